@@ -54,19 +54,10 @@ async function leaderName(page: Page): Promise<string> {
   return labels[0]?.split(",")[0] ?? "";
 }
 
-/** Goes back on the tape until that node leads ("": nobody), a step when the last one is drawn. */
-async function goBackTo(page: Page, name: string): Promise<void> {
-  await page.getByRole("slider", { name: "Moment shown" }).focus();
-  await expect
-    .poll(
-      async () => {
-        const now = await leaderName(page);
-        if (now !== name) await page.keyboard.press("ArrowLeft");
-        return now;
-      },
-      { interval: 400 },
-    )
-    .toBe(name);
+/** Goes back to the moment of the latest line that says so, under 'What happened'. */
+async function goBackTo(page: Page, words: string): Promise<void> {
+  const lines = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
+  await lines.filter({ hasText: words }).first().getByTitle("Show this moment").click();
 }
 
 async function choose(page: Page, node: string, item: string): Promise<void> {
@@ -96,16 +87,13 @@ test("a cluster is there, answers, and survives its leader; its past has another
     await expect
       .poll(() => page.getByRole("region", { name: "Result" }).innerText())
       .toMatch(/fruit = pear\s*revision 2/);
-    // Steps on the tape are seconds: it must have led for longer, or one could step over it.
-    const tape = page.getByRole("slider", { name: "Moment shown" });
-    const seconds = async () => Number(await tape.getAttribute("aria-valuenow"));
-    await expect.poll(seconds).toBeGreaterThan(3);
     await choose(page, first, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));
 
     // Before the crash it still leads. There another node is killed: it never happened.
-    await goBackTo(page, first);
+    await goBackTo(page, "fruit");
+    await expect.poll(() => leaderName(page)).toBe(first);
     const other = first === "Node 1" ? "Node 2" : "Node 1";
     await choose(page, other, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${other}, .*crashed`) }).waitFor();
@@ -149,35 +137,28 @@ test("a link opens the same moment elsewhere", async () => {
 
 test("an election, and another one in its past: the winner's requests are dropped", async () => {
   await visit(async (page) => {
-    await leader(page).first().waitFor();
-    await page.getByRole("button", { name: "Freeze" }).click();
     const due = page.getByRole("region", { name: "Due next" });
+    await due.waitFor();
     const dead = await leaderName(page);
     await choose(page, dead, "Crash");
-    await page.getByRole("button", { name: new RegExp(`^${dead}, .*crashed`) }).waitFor();
-    const tape = page.getByRole("slider", { name: "Moment shown" });
-    const seconds = async () => Number(await tape.getAttribute("aria-valuenow"));
-    const crashedAt = await seconds();
-    // While the cluster is frozen, time goes on for two seconds after what was heard last.
-    await expect.poll(seconds).toBeGreaterThan(crashedAt);
+    await crashed(page).waitFor();
     await due.getByLabel("Run until").selectOption({ label: "somebody else leads" });
     await leader(page).first().waitFor();
     const winner = await leaderName(page);
 
-    await goBackTo(page, "");
+    await goBackTo(page, `${dead} was killed`);
+    await expect.poll(() => leaderName(page)).toBe("");
     const requests = due.getByRole("button", { name: `${winner}'s request for a pre-vote` });
     // However quick the steps are: the first begins the other future, the next ones go on in it.
     const futures = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
     await due.getByRole("button", { name: "Step" }).dblclick();
     await expect.poll(() => futures.count()).toBeGreaterThan(1);
-    await expect
-      .poll(async () => {
-        const count = await requests.count();
-        // One step more would deliver the first of them.
-        if (count === 0) await due.getByRole("button", { name: "Step" }).click();
-        return count;
-      })
-      .toBeGreaterThan(0);
+    // Each step is seen before the next: one too many would deliver the first of the requests.
+    for (let shown = await due.innerText(); (await requests.count()) === 0;) {
+      await due.getByRole("button", { name: "Step" }).click();
+      await expect.poll(() => due.innerText()).not.toBe(shown);
+      shown = await due.innerText();
+    }
     const other = ["Node 1", "Node 2", "Node 3"].find((node) => node !== dead && node !== winner);
     await choose(page, other ?? "", "Time out now");
     for (let left = await requests.count(); left > 0; left -= 1) {
@@ -188,7 +169,8 @@ test("an election, and another one in its past: the winner's requests are droppe
     await page.getByRole("button", { name: "Thaw" }).click();
     await page.getByRole("button", { name: new RegExp(`^${other}, leader`) }).waitFor();
     expect(await futures.count()).toBe(2);
-  });
+    // Frozen at a moment that the address names, it is the same election on every machine.
+  }, `${url}?simulate=42&at=1`);
 });
 
 /** Each has something that the others have not; packages/lessons plays all that there are. */
