@@ -30,8 +30,9 @@ test("where other machines reach it, calls and sockets need the token", async ()
   const authorization = `Bearer ${token?.text}`;
   const url = `http://127.0.0.1:${port}/`;
   expect((await fetch(url)).status).toBe(403);
-  // It is only starting; but it answers.
-  expect((await fetch(url, { headers: { authorization } })).status).toBe(503);
+  // It is only starting; but it answers, and has a browser come again.
+  const early = await fetch(url, { headers: { authorization } });
+  expect([early.status, early.headers.get("refresh")]).toEqual([503, "1"]);
   expect(await upgrade(port, [])).toBe("403");
   expect(await upgrade(port, [`Authorization: ${authorization}`])).toBe("404");
 });
