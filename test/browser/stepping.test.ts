@@ -73,7 +73,13 @@ test("what if: a copy goes on from here, and the real nodes stay as they are", a
   const leads = button(/^Node \d, leader, .*running/);
   const leader = (await leads.getAttribute("aria-label")) ?? "";
   const before = await playground.nodes();
+  // However long the copy takes: what is done meanwhile does not reach the real ones.
+  const copy = Promise.withResolvers<void>();
+  await page.route(/CopyCluster$/, (route) => copy.promise.then(() => route.continue()));
   await button("What if…").click();
+  await button("Crash the leader").click({ force: true });
+  await page.getByText("The cluster is being copied").first().waitFor();
+  copy.resolve();
   await page.getByText(/^Simulated from your cluster at \d\d:\d\d:\d\d$/).waitFor();
   await button(leader).click();
   await page.getByRole("menuitem", { name: "Crash" }).click();

@@ -91,5 +91,8 @@ export const recordedCommands = refusing("This is a recording: nothing can be as
 /** While the past is shown, nothing may be done by mistake to the present. */
 export const pastCommands = refusing("This is the past: go live to change something.");
 
+/** After 'What if…' what is done is meant for the copy: it must not reach the real cluster. */
+export const copyingCommands = refusing("The cluster is being copied: do that in the copy.");
+
 /** Nothing is sent while the playground is gone: so it is certain that nothing was changed. */
 export const lostCommands = refusing("The playground does not answer. Is it still running?");

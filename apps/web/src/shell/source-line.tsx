@@ -5,12 +5,12 @@
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { useState } from "react";
-import { useCommands, useServices, useStore, useTimeline } from "../state/use.ts";
+import { useCommands, usePart, useServices, useStore, useTimeline } from "../state/use.ts";
 import { copyLink } from "../share/link.ts";
 import { lifeOf } from "../sources/life.ts";
 import type { Origin, Simulation, SimulationState } from "../sources/simulation.ts";
 import { WhichProcesses } from "./attached.tsx";
-import { notice, noticeFailure } from "../state/ui.ts";
+import { notice, noticeFailure, ui } from "../state/ui.ts";
 import { report } from "./notices.tsx";
 import { Promises } from "./promises.tsx";
 import { ALONE, WayToRealOnes } from "./real-ones.tsx";
@@ -69,17 +69,15 @@ function Copied({ origin }: { readonly origin: Origin }) {
 /** The same cluster again, to try things with; offered while that stands still. */
 function WhatIf() {
   const { source, timeline, open } = useServices();
-  const [copying, setCopying] = useState(false);
+  const copying = usePart(ui, (state) => state.copying);
   const go = () => {
     if (copying) return;
-    setCopying(true);
+    ui.change({ copying: true });
     void import("../sources/what-if.ts")
       .then(({ whatIf }) => whatIf(source, timeline.getState().view))
       .then((simulation) => open(simulation, simulation))
-      .catch((error: unknown) => {
-        setCopying(false);
-        noticeFailure(error);
-      });
+      .catch(noticeFailure)
+      .finally(() => ui.change({ copying: false }));
   };
   return (
     <button

@@ -26,6 +26,8 @@ export interface UiState {
   readonly helpOpen: boolean;
   /** What is shown now goes on paper. */
   readonly printing: boolean;
+  /** A copy of the live cluster was asked for, and is not shown yet. */
+  readonly copying: boolean;
 }
 
 const THEME_KEY = "raftarium.theme";
@@ -53,6 +55,7 @@ export const ui = createStore<UiState>({
   notices: [],
   helpOpen: false,
   printing: false,
+  copying: false,
 });
 
 export function showTheme(theme: Theme): void {

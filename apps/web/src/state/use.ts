@@ -11,12 +11,13 @@ import {
   useState,
   useSyncExternalStore,
 } from "react";
-import { lostCommands, pastCommands, type Commands } from "../commands.ts";
+import { copyingCommands, lostCommands, pastCommands, type Commands } from "../commands.ts";
 import type { Simulation } from "../sources/simulation.ts";
 import type { Source } from "../sources/source.ts";
 import type { Loop } from "./loop.ts";
 import type { Store } from "./store.ts";
 import type { Frame, Timeline, TimelineState } from "./timeline.ts";
+import { ui } from "./ui.ts";
 
 export interface Services {
   /** To seek, and to look at what is remembered. */
@@ -49,11 +50,13 @@ export function useCommands(): Commands {
   const { commands } = source;
   const soughtUs = useTimeline((state) => state.soughtUs);
   const lost = useTimeline((state) => state.connection.state === "lost");
+  const copying = usePart(ui, (state) => state.copying);
   const inPast = useMemo(
     () => (soughtUs === null ? null : (simulation?.commandsAt(soughtUs) ?? pastCommands)),
     [simulation, soughtUs],
   );
   if (commands.unavailable !== null) return commands;
+  if (copying) return copyingCommands;
   if (inPast !== null) return inPast;
   return lost ? lostCommands : commands;
 }
