@@ -4,6 +4,7 @@ import type { OpenedStorage } from "@raftarium/storage";
 import {
   createPeerSecurity,
   createTransport,
+  type ConnectionTimeouts,
   type LinkGate,
   type PeerTransport,
   type TransportOptions,
@@ -50,6 +51,9 @@ export interface ConnectedNode {
   readonly ticks: TickSource;
 }
 
+/** There no packet is lost in silence, and each look for signs of life wakes a node that idles. */
+const ON_ONE_MACHINE: ConnectionTimeouts = { silenceMs: 4000, connectMs: 300 };
+
 export async function connectNode(options: ConnectedNodeOptions): Promise<ConnectedNode> {
   const { config, identity, gate, yielding, certificates, log } = options;
   let node: NodeApi<never> | null = null;
@@ -62,7 +66,7 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     clientUrls: config.advertiseClientUrls,
     peers: configured,
     gate,
-    timeouts: connectionTimeoutsOf(config.timing),
+    timeouts: options.playground ? ON_ONE_MACHINE : connectionTimeoutsOf(config.timing),
     security:
       certificates === null
         ? undefined

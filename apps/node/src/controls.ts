@@ -13,10 +13,10 @@ import { timesOf } from "./node-options.ts";
 import { Stepping } from "./stepping.ts";
 import type { TickSource } from "./tick-source.ts";
 
-/** How often the process looks whether it stood still. */
-const PULSE_MS = 50;
-/** A process that did not run for this long was stopped, or as good as stopped. */
-const STALL_MS_MIN = 500;
+/** How often the process looks whether it stood still: seldom, for each look wakes an idle node. */
+const PULSE_MS = 300;
+/** A process that was not seen to run for this long was stopped, or as good as stopped. */
+const STALL_MS_MIN = PULSE_MS + 450;
 /** How long after a stall the last settings apply again, if the playground says nothing. */
 const STALL_GRACE_MS = 2000;
 /**

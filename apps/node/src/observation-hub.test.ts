@@ -89,6 +89,19 @@ test("the node is observed only while somebody reads", () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
+test("while nothing happens no timer runs, unless there is something to look at", () => {
+  const look = vi.fn(() => false);
+  hub.whileObserved(look);
+  hub.subscribe(new Reader());
+  node.observe(truncated(3));
+  vi.advanceTimersByTime(1000);
+  expect([look.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
+  look.mockReturnValue(true);
+  hub.lookSoon();
+  vi.advanceTimersByTime(1000);
+  expect(look).toHaveBeenCalledTimes(11);
+});
+
 test("a reader gets a full view first, then what follows, together", () => {
   const reader = new Reader();
   hub.subscribe(reader);

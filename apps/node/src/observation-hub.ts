@@ -69,8 +69,8 @@ export class ObservationHub {
   #only: Subscriber | null = null;
   #flushTimer: NodeJS.Timeout | null = null;
   #windowTimer: NodeJS.Timeout | null = null;
-  #lookTimer: NodeJS.Timeout | undefined;
-  #look: (() => void) | null = null;
+  #lookTimer: NodeJS.Timeout | null = null;
+  #look: (() => boolean) | null = null;
   #busy = false;
   /** Full views, to whomever. */
   viewsSent = 0;
@@ -89,9 +89,21 @@ export class ObservationHub {
     return this.#subscribers.size > 0;
   }
 
-  /** Calls `look` about ten times a second while there are subscribers, and once after that. */
-  whileObserved(look: () => void): void {
+  /**
+   * While there are subscribers, calls `look` soon after each observation, at most ten times a second;
+   * and once when the last has left. True from it: it is to be called again, though nothing is observed.
+   */
+  whileObserved(look: () => boolean): void {
     this.#look = look;
+  }
+
+  /** There may be something new to look at, of which there is no observation. */
+  lookSoon(): void {
+    if (!this.observed) return;
+    this.#lookTimer ??= setTimeout(() => {
+      this.#lookTimer = null;
+      if (this.#look?.() === true) this.lookSoon();
+    }, LOOK_MS);
   }
 
   /** A full view first, then everything that follows. `ready`: the sink has room again. */
@@ -166,7 +178,6 @@ export class ObservationHub {
     this.#node.setObserver((observation) => this.#take(observation));
     this.#countInWindow = 0;
     this.#setBusy(false);
-    this.#lookTimer = setInterval(() => this.#look?.(), LOOK_MS);
   }
 
   #stop(): void {
@@ -175,28 +186,30 @@ export class ObservationHub {
     this.#followed.clear();
     if (this.#flushTimer !== null) clearTimeout(this.#flushTimer);
     if (this.#windowTimer !== null) clearTimeout(this.#windowTimer);
+    if (this.#lookTimer !== null) clearTimeout(this.#lookTimer);
     this.#flushTimer = null;
     this.#windowTimer = null;
-    clearInterval(this.#lookTimer);
+    this.#lookTimer = null;
     this.#look?.();
   }
 
   #count(observations: number): void {
+    this.#windowTimer ??= setTimeout(() => this.#nextWindow(), WINDOW_MS);
+    this.lookSoon();
     this.#countInWindow += observations;
     if (!this.#busy && this.#countInWindow > OBSERVATIONS_PER_WINDOW_MAX) this.#setBusy(true);
   }
 
-  /** The window begins anew. */
+  /** The window begins anew; unless the node is busy, with the next observation: an idle one sleeps. */
   #setBusy(busy: boolean): void {
     this.#busy = busy;
     for (const sample of [this.#messages, this.#requests, this.#namedRequests]) sample.begin(busy);
     if (this.#windowTimer !== null) clearTimeout(this.#windowTimer);
-    this.#windowTimer = setTimeout(() => this.#nextWindow(), busy ? BUSY_WINDOW_MS : WINDOW_MS);
+    this.#windowTimer = busy ? setTimeout(() => this.#nextWindow(), BUSY_WINDOW_MS) : null;
     this.#node.gather(busy);
   }
 
   #nextWindow(): void {
-    this.#windowTimer = null;
     const count = this.#countInWindow + this.#node.tellGathered();
     const lengthInWindows = this.#busy ? BUSY_WINDOW_MS / WINDOW_MS : 1;
     const busy = count > OBSERVATIONS_PER_WINDOW_MAX * lengthInWindows;

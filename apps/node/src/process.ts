@@ -157,7 +157,8 @@ function observedBy(hub: ObservationHub) {
     observing: () => hub.observed,
     showsRequest: (named: boolean) => hub.showsRequest(named),
     viewsSent: () => hub.viewsSent,
-    whileObserved: (look: () => void) => hub.whileObserved(look),
+    whileObserved: (look: () => boolean) => hub.whileObserved(look),
+    lookSoon: () => hub.lookSoon(),
   };
 }
 

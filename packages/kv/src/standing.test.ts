@@ -33,6 +33,8 @@ function started() {
   return {
     viewers,
     lessor,
+    standing,
+    streams,
     apply: (command: Uint8Array) => {
       machine.apply(command, 1);
       watches.advance();
@@ -60,6 +62,19 @@ function started() {
 
 const lock = (lease: bigint, key: string) =>
   encodeCommand({ kind: "put", key: bytesOf(key), value: bytesOf("pg1"), lease });
+
+test("it wants another look for as long as there is a stream or a lease", () => {
+  const { standing, streams, watch, apply } = started();
+  expect(standing.look()).toBe(false);
+  const stream = watch("order/");
+  expect(standing.look()).toBe(true);
+  streams.delete(stream);
+  expect(standing.look()).toBe(false);
+  apply(encodeCommand({ kind: "lease-grant", id: 7n, ttl: 5 }));
+  expect(standing.look()).toBe(true);
+  apply(encodeCommand({ kind: "lease-revoke", id: 7n }));
+  expect(standing.look()).toBe(false);
+});
 
 test("watches are reported by client, with what they heard, and once", () => {
   const { viewers, watch, apply, after } = started();

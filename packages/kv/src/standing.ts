@@ -23,7 +23,7 @@ type Stream = Pick<WatchStream, "client" | "ranges" | "size" | "sent">;
 export interface StandingParts {
   readonly machine: Pick<KvMachine, "leases" | "shownLeases">;
   readonly lessor: Lessor;
-  readonly streams: Iterable<Stream>;
+  readonly streams: ReadonlySet<Stream>;
   readonly node: {
     basicStatus(): { readonly role: string };
     observe(body: ObservationBody): void;
@@ -48,11 +48,14 @@ export class Standing {
     this.#parts = parts;
   }
 
-  /** To be called about ten times a second. */
-  look(): void {
+  /**
+   * To be called about ten times a second. False: there is neither a stream nor a lease to look at,
+   * until a stream is opened, or the node does something.
+   */
+  look(): boolean {
     const { observing, streams } = this.#parts;
     const isViewed = observing();
-    if (!isViewed && !this.#isViewed) return;
+    if (!isViewed && !this.#isViewed) return false;
     this.#isViewed = isViewed;
     const viewsSent = this.#parts.viewsSent();
     if (!isViewed || viewsSent !== this.#viewsSent) {
@@ -64,6 +67,7 @@ export class Standing {
       this.#lookAtWatches(streams);
       this.#lookAtLeases();
     } else for (const stream of streams) stream.sent = null;
+    return streams.size > 0 || this.#known.length > 0;
   }
 
   #observe(body: ObservationBody): void {
@@ -92,6 +96,7 @@ export class Standing {
     const isLeader = node.basicStatus().role === "leader";
     if (!isLeader || !machine.leases().wereUsed) {
       this.#leases = "";
+      this.#known = [];
       return;
     }
     const now = machine.shownLeases(lessor);

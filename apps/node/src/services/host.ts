@@ -49,8 +49,9 @@ export interface ServiceHost extends RequestHost {
   readonly withoutLeases: () => readonly NodeId[];
   /** How often viewers were sent a full view. Left out: nobody ever is. */
   readonly viewsSent?: () => number;
-  /** Calls `look` about ten times a second while somebody observes, and once after that. Left out: nobody does. */
-  readonly whileObserved?: (look: () => void) => void;
+  /** As ObservationHub has them. Left out: nobody observes. */
+  readonly whileObserved?: (look: () => boolean) => void;
+  readonly lookSoon?: () => void;
   /** The link from a peer to this node is cut by a fault: what it forwards does not arrive. */
   readonly isCut?: (source: NodeId) => boolean;
   /** Passes a client's request on to another node. False: it was not sent. */

@@ -16,7 +16,7 @@ const LOOK_MS = 500;
 
 export interface WatchServiceParts {
   readonly hosted: HostedKv;
-  readonly host: Pick<ServiceHost, "frozen" | "observing">;
+  readonly host: Pick<ServiceHost, "frozen" | "observing" | "lookSoon">;
   readonly headers: ResponseHeaders;
   readonly requests: Pick<Requests, "turns" | "askers">;
 }
@@ -50,6 +50,7 @@ export class WatchService {
         // A client that comes from another node is sent at once what it missed.
         if (host.observing()) stream.sent = { count: 0, last: null };
         this.streams.add(stream);
+        host.lookSoon?.();
         call.once("cancelled", () => {
           this.streams.delete(stream);
           stream.close();
