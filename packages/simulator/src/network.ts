@@ -210,7 +210,6 @@ export class Network {
         this.#ports.counts.add(reason === "overflow" ? "message crowded out" : "message dropped");
         this.#emitDropped(envelope, "loss");
       },
-      later: (task) => task(),
     });
     const link = { stream, faults: NO_FAULTS, healed: false, lanes: new Map() };
     this.#connect(link);

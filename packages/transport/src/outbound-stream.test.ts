@@ -1,4 +1,4 @@
-import type { Envelope } from "@raftarium/node";
+import type { Envelope, Message } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
 import { readFrame } from "./exchange.ts";
 import type { Sink } from "./outbound-stream.ts";
@@ -48,6 +48,7 @@ beforeEach(() => {
       hello: () => Buffer.alloc(0),
       onSent: () => undefined,
       onDropped: (dropped) => lost.push(dropped),
+      isObserved: () => false,
     },
   );
 });
@@ -101,15 +102,17 @@ test("one chunk at a time; other messages pass it", () => {
   expect(sink.written).toEqual([first, ballot, second]);
 });
 
-test("what only announces a commit leaves a turn later, unless something follows it", async () => {
+test("what only announces a commit waits, until the peer needs it or the stream goes", () => {
   outbound.attach(sink);
-  const [first = 0, second = 0] = send(envelope(heartbeat()), envelope(heartbeat()));
+  const notice = (leaderCommit: number) => envelope({ ...heartbeat(), leaderCommit } as Message);
+  const [first = 0, second = 0] = send(notice(0), notice(1));
   expect(sink.written).toEqual([first]);
-  await new Promise((resolve) => setImmediate(resolve));
+  outbound.hurry();
   expect(sink.written).toEqual([first, second]);
-  const followed = send(envelope(heartbeat()), envelope(heartbeat()), envelope(vote()));
-  expect(sink.written).toEqual([first, second, ...followed]);
-  expect(lost).toEqual([]);
+  const last = notice(2);
+  send(last);
+  outbound.close();
+  expect(lost).toEqual([last]);
 });
 
 test("without a stream messages are lost, unless one is on its way", () => {

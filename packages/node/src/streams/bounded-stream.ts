@@ -15,8 +15,6 @@ export interface EnvelopeSink {
 
 export interface BoundedStreamPorts {
   onDropped(envelope: Envelope, reason: "overflow" | "loss"): void;
-  /** Runs `task` a turn later. */
-  later(task: () => void): void;
 }
 
 /** What the stream may hold unwritten; beyond this, messages wait in our queue. */
@@ -29,18 +27,12 @@ export class BoundedStream {
     this.#full = false;
     this.#pump();
   };
-  readonly #onTurn = (): void => {
-    if (this.#postponed) this.#pump();
-  };
   #sink: EnvelopeSink | null = null;
   #full = false;
   #unwrittenBytes = 0;
   #chunkUnwritten = false;
   /** A connection is being made: what is sent now may wait for it. */
   #waiting = false;
-  /** Of the last append: a higher one is a question that clients' reads wait for. */
-  #readRound = -1;
-  #postponed = false;
 
   constructor(limits: QueueLimits, ports: BoundedStreamPorts) {
     this.#ports = ports;
@@ -49,10 +41,8 @@ export class BoundedStream {
 
   send(envelope: Envelope): void {
     if (this.#sink === null && !this.#waiting) return this.#ports.onDropped(envelope, "loss");
-    if (this.#postponed) this.#pump();
     this.queue.push(envelope);
-    if (this.#saysNothingUrgent(envelope)) this.#postpone();
-    else this.#pump();
+    this.#pump();
   }
 
   /** From now on messages wait (up to the limits) for `attach`. */
@@ -77,23 +67,7 @@ export class BoundedStream {
     for (const envelope of this.queue.clear()) this.#ports.onDropped(envelope, "loss");
   }
 
-  /** An append that only says what is committed, or that the leader is there. */
-  #saysNothingUrgent({ message }: Envelope): boolean {
-    if (message.type !== "append-entries") return false;
-    const asks = message.readRound !== this.#readRound;
-    this.#readRound = message.readRound;
-    return message.entries.length === 0 && !asks;
-  }
-
-  /** A turn later, so that the answers to the clients whose writes were committed leave first. */
-  #postpone(): void {
-    if (this.#postponed) return;
-    this.#postponed = true;
-    this.#ports.later(this.#onTurn);
-  }
-
   #pump(): void {
-    this.#postponed = false;
     const sink = this.#sink;
     if (sink === null) return;
     while (!this.#full && this.#unwrittenBytes < UNWRITTEN_BYTES_MAX) {
