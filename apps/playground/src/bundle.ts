@@ -1,7 +1,7 @@
 /** The node's program in one file: it starts in less than half the time of its sources. */
 import { mkdirSync, renameSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Plugin } from "esbuild";
+import type { BuildOptions, OutputFile, Plugin } from "esbuild";
 import { buildDirectory } from "./build-directory.ts";
 import { isStale } from "./stale.ts";
 
@@ -67,10 +67,23 @@ export async function bundleWith(
   return program;
 }
 
+let buildCount = 0;
+
+/** esbuild's own process would stay for as long as the playground does, with 100 MB. */
+async function runEsbuild(options: BuildOptions & { write: false }): Promise<OutputFile[]> {
+  const esbuild = await import("esbuild");
+  buildCount += 1;
+  try {
+    return (await esbuild.build(options)).outputFiles;
+  } finally {
+    buildCount -= 1;
+    if (buildCount === 0) await esbuild.stop();
+  }
+}
+
 async function build(root: string, program: string, plugins: Plugin[]): Promise<void> {
   const begun = new Date();
-  const esbuild = await import("esbuild");
-  const { outputFiles } = await esbuild.build({
+  const outputFiles = await runEsbuild({
     entryPoints: [join(root, "apps/node/src/main.ts")],
     absWorkingDir: root,
     outfile: program,
