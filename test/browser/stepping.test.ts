@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { dueOf } from "@raftarium/observer";
 import { dueText } from "@raftarium/words";
-import type { Locator } from "playwright-core";
+import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
 import { barriersOn } from "./barriers.ts";
@@ -74,12 +74,12 @@ test("what if: a copy goes on from here, and the real nodes stay as they are", a
   const leader = (await leads.getAttribute("aria-label")) ?? "";
   const before = await playground.nodes();
   // However long the copy takes: what is done meanwhile does not reach the real ones.
-  const copy = Promise.withResolvers<void>();
-  await page.route(/CopyCluster$/, (route) => copy.promise.then(() => route.continue()));
+  const held: Route[] = [];
+  await page.route(/CopyCluster$/, (route) => void held.push(route), { times: 1 });
   await button("What if…").click();
   await button("Crash the leader").click({ force: true });
   await page.getByText("The cluster is being copied").first().waitFor();
-  copy.resolve();
+  await (await eventually("the request for a copy", () => held[0])).continue();
   await page.getByText(/^Simulated from your cluster at \d\d:\d\d:\d\d$/).waitFor();
   await button(leader).click();
   await page.getByRole("menuitem", { name: "Crash" }).click();

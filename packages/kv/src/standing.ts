@@ -23,7 +23,7 @@ type Stream = Pick<WatchStream, "client" | "ranges" | "size" | "sent">;
 export interface StandingParts {
   readonly machine: Pick<KvMachine, "leases" | "shownLeases">;
   readonly lessor: Lessor;
-  readonly streams: ReadonlySet<Stream>;
+  readonly streams: Iterable<Stream>;
   readonly node: {
     basicStatus(): { readonly role: string };
     observe(body: ObservationBody): void;
@@ -67,7 +67,8 @@ export class Standing {
       this.#lookAtWatches(streams);
       this.#lookAtLeases();
     } else for (const stream of streams) stream.sent = null;
-    return streams.size > 0 || this.#known.length > 0;
+    const [first] = streams;
+    return first !== undefined || this.#known.length > 0;
   }
 
   #observe(body: ObservationBody): void {
