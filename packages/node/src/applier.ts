@@ -45,6 +45,9 @@ export class Applier<Result> {
    */
   #awaitsRestore = false;
 
+  /** Of all entries that were applied since the node started. */
+  appliedBytes = 0;
+
   /** Of the next entry, which was begun. */
   #steps: Steps<Applied<Result>> | null = null;
 
@@ -121,6 +124,7 @@ export class Applier<Result> {
       applied = step?.value ?? machine.apply(data, index);
     }
     this.#appliedIndex = index;
+    this.appliedBytes += data.length;
     this.#listener.onEntry(entry, applied);
     return true;
   }

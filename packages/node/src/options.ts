@@ -8,11 +8,11 @@ export interface RaftNodeOptions {
   readonly incarnation: number;
   /** Take a snapshot once this many entries were applied since the last one. */
   readonly snapshotEntries: number;
-  /** ... or once the commands applied since the last one hold this many bytes. */
+  /** ... or once the commands applied since the last one hold this many bytes. Both grow with a state beyond 128 MiB. */
   readonly snapshotBytes: number;
   /** Hand so many bytes of it to storage at a time, at least. Default: 64 KiB. */
   readonly snapshotPieceBytes?: number;
-  /** Ask the machine for maintenance once so many entries were applied since. Default: 500. */
+  /** Ask the machine for maintenance once so many entries, or 8 MiB, were applied since. Default: 500. */
   readonly maintenanceEntries?: number;
   /** Wall time of one tick, microseconds; for the timers that people see. */
   readonly tickUs: number;

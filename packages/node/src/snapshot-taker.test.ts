@@ -64,6 +64,18 @@ test("[23] §7 the core hears of a snapshot only when storage has all of it", ()
   expect(saved).toEqual([3]);
 });
 
+test.each([
+  [128, [3, 6, 9]],
+  [256, [3, 9]],
+])("thesis 5.1.3: snapshots of %i MiB are taken at %j", (mebibytes, indexes) => {
+  const { completions, saved, apply } = rig(Array.from({ length: mebibytes }, () => KIB * KIB));
+  for (let index = 1; index <= 10; index += 1) {
+    apply(index);
+    while (completions.length > 0) completions.shift()!();
+  }
+  expect(saved).toEqual(indexes);
+});
+
 test("an empty piece ends a turn: others get theirs while the machine looks for more", () => {
   const { written, completions, saved, apply } = rig([10, 0, 0, 5]);
   for (const index of [1, 2, 3]) apply(index);

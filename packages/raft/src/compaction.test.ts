@@ -33,6 +33,20 @@ describe("§7 compaction", () => {
     expect(node.raft.entries(0, 9).map(({ index }) => index)).toEqual([3, 4, 5]);
   });
 
+  test.each([
+    [100, 64],
+    [5120, 80],
+    [10_000, 100],
+  ])("of %i trailing entries of 1 MiB, %i are kept", (trailingEntries, keptCount) => {
+    const data = new Uint8Array(1024 * 1024);
+    const entries = logOf(...Array.from({ length: 100 }, () => 1)).map((one) => ({ ...one, data }));
+    const log = recovered(1, entries, { commitIndex: 100 });
+    const node = new Driver(optionsFor(1, { recovered: log, trailingEntries }));
+    node.tick();
+    node.step({ kind: "snapshot-saved", index: 100 });
+    expect(node.raft.entries(1, 100).length).toBe(keptCount);
+  });
+
   test("a follower that is catching up keeps the entries that it needs, within a bound", () => {
     const node = new Driver(optionsFor(1, { trailingEntries: 2 })).lead(3);
     for (let i = 0; i < 8; i++) {

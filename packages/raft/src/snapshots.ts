@@ -11,6 +11,9 @@ import type { NodeId, SnapshotChunk, SnapshotMetadata } from "./types.ts";
 
 /** How many times trailingEntries a leader keeps at most, for followers that are catching up. */
 const trailingEntriesHeld = 8;
+/** Trailing entries may take so much on average; and together so much, however few they are. */
+const trailingBytesPerEntry = 16 * 1024;
+const trailingBytesMin = 64 * 1024 * 1024;
 /**
  * For peers that were sent a snapshot: keeps the entries of at most this many snapshot intervals.
  */
@@ -96,7 +99,7 @@ export function retry(core: Core): void {
 export function compactionIndex(core: Core, betweenSnapshots: number, short: boolean): LogIndex {
   const { index } = core.snapshot!;
   if (short) return index;
-  const { trailingEntries } = core.options;
+  const trailingEntries = trailingEntriesAt(core, index);
   // Otherwise a follower that installs a snapshot while the log grows would need another one at once,
   // again and again.
   const needed = lastIndexOfAll(core, () => true);
@@ -108,6 +111,17 @@ export function compactionIndex(core: Core, betweenSnapshots: number, short: boo
   const neededAfterSnapshots = lastIndexOfAll(core, ({ neededSnapshot }) => neededSnapshot);
   const held = Math.max(neededAfterSnapshots, index - snapshotsHeld * betweenSnapshots);
   return Math.min(trail, held);
+}
+
+/** As the options say; fewer where they are large, for all of them are in memory. */
+function trailingEntriesAt({ log, options }: Core, index: LogIndex): number {
+  const { trailingEntries } = options;
+  let bytesLeft = Math.max(trailingBytesMin, trailingEntries * trailingBytesPerEntry);
+  for (let count = 0; count < Math.min(trailingEntries, index - log.baseIndex); count++) {
+    bytesLeft -= log.byteCount(index - count, index - count);
+    if (bytesLeft < 0) return count;
+  }
+  return trailingEntries;
 }
 
 /** The last index that every active peer has, of those that count. */

@@ -199,7 +199,7 @@ export interface RaftOptions extends RaftTimes {
   readonly inflightBytesMax: number;
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
-  /** Entries kept behind a snapshot, so that a slightly slow follower needs none. */
+  /** Entries kept behind a snapshot, so that a slightly slow follower needs none. Of large ones, fewer. */
   readonly trailingEntries: number;
   /** Emit `observe` effects from the start; `setObserving` changes it. */
   readonly observing: boolean;
