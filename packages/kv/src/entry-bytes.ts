@@ -33,7 +33,7 @@ export function writeEntry(
   writer.byte(END);
 }
 
-function writeVersion(writer: ByteWriter, facts: VersionFacts): void {
+export function writeVersion(writer: ByteWriter, facts: VersionFacts): void {
   const { value, modRevision, order, createRevision, version, lease } = facts;
   writer
     .byte(value === null ? DELETION : lease === undefined ? PUT : LEASED_PUT)

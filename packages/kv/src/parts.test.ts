@@ -69,6 +69,26 @@ describe("memory", () => {
     expect(restored.stats().versionCount).toBe(500);
   });
 
+  test("a long history of one key comes in pieces, as it was when the snapshot began", () => {
+    const [machine, copy] = [createKv(), createKv()];
+    const put = (key: string, fill: number) =>
+      machine.apply(encodePut(bytesOf(key), new Uint8Array(40_000).fill(fill)), 1);
+    for (let round = 0; round < 20; round += 1) for (const key of ["a", "b"]) put(key, round);
+    const bytesIn = (pieces: Iterable<Uint8Array>) => [...pieces].flatMap((one) => [...one]).join();
+    const before = bytesIn(machine.snapshot());
+    const restoring = copy.restore();
+    for (const piece of machine.snapshot()) {
+      expect(piece.length).toBeLessThan(150_000);
+      restoring.write(piece);
+      put("a", 99);
+      compactNow(machine);
+      settle(machine);
+    }
+    restoring.end();
+    expect(copy.stats().versionCount).toBe(40);
+    expect(bytesIn(copy.snapshot()) === before).toBe(true);
+  });
+
   test("a snapshot that is abandoned before its first piece holds nothing back", () => {
     const machine = createKv();
     const abandoned = machine.snapshot();
