@@ -2,6 +2,7 @@
 import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
 import { endNameOf } from "./key-range.ts";
 import { KeyValues } from "./key-values.ts";
+import { countOf } from "./search.ts";
 import { READ_WORK, type Pace, type Steps } from "./steps.ts";
 import type { Store } from "./store.ts";
 import type { KeyRange, KeyValue } from "./types.ts";
@@ -54,14 +55,45 @@ function versionsOf(store: Store, name: string, from: number, through: number): 
   return versions.toReversed();
 }
 
+/** A key with more later versions than this is not gone through again. */
+const LATER_VERSIONS_MAX = 64;
+
+/**
+ * Finds what revisions wrote, for one that reads them in their order while the store is held. A key's
+ * versions are linked from the newest on: to begin there for each of them would take time with the square
+ * of their number.
+ */
+export class HistoryReader {
+  readonly store: Store;
+  /** Oldest first. */
+  readonly #longHistories = new Map<string, readonly Version[]>();
+
+  constructor(store: Store) {
+    this.store = store;
+  }
+
+  /** Oldest first. */
+  versionsAt(name: string, revision: number): Version[] {
+    let versions = this.#longHistories.get(name);
+    // Of its last revision there may be more by now.
+    if (versions === undefined || versions.at(-1)!.modRevision <= revision) {
+      versions = versionsOf(this.store, name, revision, Infinity);
+      if (versions.length > LATER_VERSIONS_MAX) this.#longHistories.set(name, versions);
+    }
+    const start = countOf(versions, ({ modRevision }) => modRevision < revision);
+    const end = countOf(versions, ({ modRevision }) => modRevision <= revision);
+    return versions.slice(start, end);
+  }
+}
+
 /** All of one key from a revision through another, which must be newer than the compacted one. */
-export function eventsOfKey(
+export function* eventsOfKey(
   store: Store,
   name: string,
   from: number,
   through: number,
-): readonly KvEvent[] {
-  return versionsOf(store, name, from, through).map(eventOf);
+): Generator<KvEvent, undefined, undefined> {
+  for (const version of versionsOf(store, name, from, through)) yield eventOf(version);
 }
 
 const NO_EVENTS: readonly KvEvent[] = [];
@@ -88,7 +120,7 @@ const ORDER_BYTES = 4;
  * what this one wrote must be held.
  */
 export function* visitEvents(
-  store: Store,
+  history: HistoryReader,
   revision: number,
   wants: (key: Uint8Array) => boolean,
   pace: Pace,
@@ -97,10 +129,10 @@ export function* visitEvents(
   // As values that sort as the events do.
   const places = new KeyValues();
   const writer = new ByteWriter();
-  for (const key of store.changed.keysAt(revision)) {
+  for (const key of history.store.changed.keysAt(revision)) {
     pace.spend(1);
     if (wants(key)) {
-      const versions = versionsOf(store, nameOf(key), revision, revision);
+      const versions = history.versionsAt(nameOf(key), revision);
       for (const { order } of versions.length === 0 ? [{ order: 0 }] : versions) {
         const value = writer.u32(order).raw(key).take();
         places.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
@@ -112,7 +144,7 @@ export function* visitEvents(
   for (const index of yield* places.order(Infinity, "value", 1, pace)) {
     const { value } = places.at(index);
     const [key, order] = [value.slice(ORDER_BYTES), new ByteReader(value).u32()];
-    const versions = versionsOf(store, nameOf(key), revision, revision);
+    const versions = history.versionsAt(nameOf(key), revision);
     const version = versions.find((each) => each.order === order);
     take(version === undefined ? deletionOf(key, revision) : eventOf(version));
     pace.spend(READ_WORK);

@@ -1,11 +1,12 @@
 /** What watches hear, beside what the store says that was written. */
 import { bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { KvEvent } from "./events.ts";
 import { encodeCommand } from "./command.ts";
 import { createKv, type KvChange, type KvMachine } from "./machine.ts";
 import type { Steps } from "./steps.ts";
+import { Store } from "./store.ts";
 import { commandArbitrary, keyArbitrary } from "./testing/arbitrary.ts";
 import { ALL, apply, del, put, txn } from "./testing/requests.ts";
 import type { Command, KeyValue } from "./types.ts";
@@ -312,6 +313,30 @@ test("a revision that wrote very many keys is sent in steps, and whole, while ot
   const after = Array.from({ length: Math.min(count, 200) }, (_, at) => `k${at}`);
   expect(ear.heard.map(({ key }) => nameOf(key))).toEqual([...keys, ...after]);
   expect(patient.heard.map(({ key }) => nameOf(key))).toEqual(after.slice(1));
+});
+
+test("a range catches up with a key that was written very often, and does not go through it each time", () => {
+  const kv = createKv();
+  const values: string[] = [];
+  const write = (): void => {
+    values.push(`${values.length}`);
+    apply(kv, put("k", values.at(-1)!));
+  };
+  while (values.length < 10_000) write();
+  const later = new Later();
+  const watches = kv.watches(later.run);
+  const ear = new Ear();
+  watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: 2 }, ear);
+  const find = vi.spyOn(Store.prototype, "find");
+  onTestFinished(() => find.mockRestore());
+  while (later.waiting.length > 0) {
+    later.draw();
+    write();
+    watches.advance();
+  }
+  expect(values.length).toBeGreaterThan(10_005);
+  expect(ear.heard.map(({ kv: now }) => nameOf(now!.value))).toEqual(values);
+  expect(find.mock.calls.length).toBeLessThan(500);
 });
 
 test("a watch that catches up while a snapshot comes misses nothing of it", () => {

@@ -7,7 +7,14 @@
  * is gathered for it. If that was compacted meanwhile, it is notified.
  */
 import { nameOf } from "@raftarium/bytes";
-import { containsKey, eventsAt, eventsOfKey, visitEvents, type KvEvent } from "./events.ts";
+import {
+  HistoryReader,
+  containsKey,
+  eventsAt,
+  eventsOfKey,
+  visitEvents,
+  type KvEvent,
+} from "./events.ts";
 import { Pace, type Steps } from "./steps.ts";
 import type { Store } from "./store.ts";
 import type { KeyRange } from "./types.ts";
@@ -171,20 +178,23 @@ export class Watches {
     const visited = name === null ? Infinity : store.compactedRevision;
     // A snapshot may take the store's place between the steps: this one has nothing of what came after.
     const newest = (): number => Math.min(this.revision, store.revision);
+    const history = new HistoryReader(store);
     while (watch.next <= Math.min(visited, newest()) && watch.sentBytes < BATCH_BYTES) {
-      yield* visitEvents(store, watch.next, watch.wants, pace, take);
+      yield* visitEvents(history, watch.next, watch.wants, pace, take);
       watch.next += 1;
     }
     if (name !== null && watch.next > visited) {
       const events = eventsOfKey(store, name, watch.next, newest());
-      let notified = 0;
+      let event = events.next().value;
+      let taken = 0;
       // A revision is never parted.
-      const goesOn = (): boolean =>
-        watch.sentBytes < BATCH_BYTES ||
-        events[notified]!.revision === events[notified - 1]?.revision;
-      for (; notified < events.length && goesOn(); notified += 1) take(events[notified]!);
+      while (event !== undefined && (watch.sentBytes < BATCH_BYTES || event.revision === taken)) {
+        take(event);
+        taken = event.revision;
+        event = events.next().value;
+      }
       // It may want only what is still to come.
-      watch.next = events[notified]?.revision ?? Math.max(watch.next, newest() + 1);
+      watch.next = event?.revision ?? Math.max(watch.next, newest() + 1);
     }
     if (watch.sentBytes > 0) watch.listener.flush();
   }
