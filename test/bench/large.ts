@@ -9,6 +9,7 @@ import { VALUE_BYTES, fill } from "./fill.ts";
 import { appliedIndex, processorUs, residentMb } from "./processes.ts";
 
 const KEYS = 1_000_000;
+const KEYS_PER_LINE = 100_000;
 /** Shares no factor with their number: so each is written once, in no order. */
 const STRIDE = 7919;
 
@@ -27,8 +28,14 @@ export async function measureLarge(
     const { name } = contender;
     const members = await contender.members();
     const client = new Client(members[0]!.address, credentials.createInsecure());
-    const keyOf = (at: number): string => `key-${String((at * STRIDE) % KEYS).padStart(8, "0")}`;
-    say(`${name}: ${KEYS} keys are written`);
+    const begunMs = performance.now();
+    const keyOf = (at: number): string => {
+      if (at % KEYS_PER_LINE === 0) {
+        const seconds = ((performance.now() - begunMs) / 1000).toFixed(0);
+        say(`${name}: ${at} of ${KEYS} keys are written, in ${seconds} s`);
+      }
+      return `key-${String((at * STRIDE) % KEYS).padStart(8, "0")}`;
+    };
     await fill(client, KEYS, keyOf).finally(() => client.close());
     const resident = members.map(({ pid }) => residentMb(pid));
     const restartSeconds = await measureRestart(contender);
