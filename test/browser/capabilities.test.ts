@@ -52,7 +52,7 @@ test("a write in a session is sent until it is answered, and counts once", async
   expect(JSON.parse(output)).toMatchObject({ kvs: [{ value: "pear", version: 2 }] });
 });
 
-test("how the leader sends to each: a stream, or a probe of who is silent", async () => {
+test("how the leader sends to each: a stream, or a probe of one that is silent", async () => {
   const leader = await playground.leader();
   await node(leader.id).click();
   await page.keyboard.press("Escape");

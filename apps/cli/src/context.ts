@@ -28,7 +28,7 @@ export interface GlobalOptions {
 }
 
 /** Where nodes are, and as whom they are asked. */
-export interface Place extends Pick<
+export interface NodeAccess extends Pick<
   GlobalOptions,
   "endpoints" | "user" | "cacert" | "cert" | "key"
 > {
@@ -96,7 +96,7 @@ export function createContext(io: Io, options: GlobalOptions) {
   /** @param place other nodes than those of the command line, or calls that Ctrl-C doesn't end */
   const withNodes = <Result>(
     act: (client: RaftClient) => Promise<Result>,
-    place: Place = { ...options, signal: io.signal },
+    place: NodeAccess = { ...options, signal: io.signal },
   ): Promise<Result> => connected(io, options.timeout.callMs, place, act);
 
   return {
@@ -133,7 +133,7 @@ export function createContext(io: Io, options: GlobalOptions) {
 }
 
 /** undefined: nothing was said of certificates. */
-function tlsOf({ cacert, cert, key }: Pick<Place, "cacert" | "cert" | "key">) {
+function tlsOf({ cacert, cert, key }: Pick<NodeAccess, "cacert" | "cert" | "key">) {
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   return isSecure ? { trustedCaFile: cacert, certFile: cert, keyFile: key } : undefined;
 }
@@ -141,7 +141,7 @@ function tlsOf({ cacert, cert, key }: Pick<Place, "cacert" | "cert" | "key">) {
 async function connected<Result>(
   io: Io,
   timeoutMs: number,
-  place: Place,
+  place: NodeAccess,
   act: (client: RaftClient) => Promise<Result>,
 ): Promise<Result> {
   const { endpoints, user, signal } = place;

@@ -40,13 +40,13 @@ export type Line<Result> = Generator<
   KvResponse | undefined
 >;
 
-export interface Place {
+export interface LinePlace {
   readonly key: Uint8Array;
   readonly createRevision: number;
   readonly lease: bigint;
 }
 
-export interface TakenPlace extends Place {
+export interface TakenPlace extends LinePlace {
   /** Another one if the client has asked again since, at whichever node. */
   readonly modRevision: number;
 }
@@ -92,7 +92,7 @@ export function giveUpPlace(place: TakenPlace, wasThere: boolean): LineTxn | nul
 }
 
 /** Ends when the place is the first in line. False: it is gone, with its lease. */
-export function* waitForTurn(name: Uint8Array, { key, createRevision }: Place): Line<boolean> {
+export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlace): Line<boolean> {
   for (;;) {
     const { kvs, revision } = (yield {
       kind: "range",
@@ -111,12 +111,12 @@ export function* waitForTurn(name: Uint8Array, { key, createRevision }: Place): 
 }
 
 /** Another value, if the key is still the same one: see `succeeded`. */
-export function putAt({ key, createRevision, lease }: Place, value: Uint8Array): LineTxn {
+export function putAt({ key, createRevision, lease }: LinePlace, value: Uint8Array): LineTxn {
   return changeOf(isAt("create", key, createRevision), { kind: "put", key, value, lease });
 }
 
 /** Deletes the key, if it is still the same one. */
-export function leaveLine({ key, createRevision }: Omit<Place, "lease">): LineTxn {
+export function leaveLine({ key, createRevision }: Omit<LinePlace, "lease">): LineTxn {
   return changeOf(isAt("create", key, createRevision), { kind: "delete-range", key });
 }
 

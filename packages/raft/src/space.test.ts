@@ -33,7 +33,7 @@ function refusals(node: Driver, freesSpace = false): string[] {
 }
 
 describe("a full disk", () => {
-  test("the leader's: it hands over to who has room, whatever the priorities", () => {
+  test("the leader's: it hands over to a node that has room, whatever the priorities", () => {
     const node = leader([2], { priority: 9 });
     expect(node.sentOf("timeout-now")).toEqual([]);
     node.step({ kind: "disk-space", full: true });

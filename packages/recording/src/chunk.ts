@@ -102,7 +102,7 @@ export async function packedBytes(
   return packText(await paced(textOf(chunk), pause));
 }
 
-/** For who can't wait: a simulation goes on only when this is done. */
+/** For callers that can't wait: a simulation goes on only when this is done. */
 export function packChunkAtOnce(
   chunk: Chunk,
   pack: (text: string) => Uint8Array<ArrayBuffer>,

@@ -12,7 +12,7 @@ import {
   type Line,
   type LineChange,
   type LineTxn,
-  type Place,
+  type LinePlace,
   type TakenPlace,
   type RangeRequest,
   type Watch,
@@ -62,7 +62,7 @@ export interface KvServicePorts {
   readonly waitForTurn: typeof waitForTurn;
 }
 
-export type LockAnswer = ({ readonly outcome: "ok" } & Place) | Refusal;
+export type LockAnswer = ({ readonly outcome: "ok" } & LinePlace) | Refusal;
 
 /** The client that waits. */
 interface Waiting {

@@ -10,7 +10,7 @@ import {
   type Line,
   type LineChange,
   type LineTxn,
-  type Place,
+  type LinePlace,
   type RangeRequest,
   type Watch,
   type Watches,
@@ -27,7 +27,7 @@ const OWN_LEASE_TTL = 60n;
 /** How long to wait before asking again for whoever is before, milliseconds. */
 const AGAIN_MS = 100;
 
-export interface PlaceInLine extends Place {
+export interface PlaceInLine extends LinePlace {
   readonly header: ResponseHeader | undefined;
 }
 
@@ -105,7 +105,7 @@ export class Lines {
   }
 
   /** Deletes the key, if it is still the same one. */
-  leave(place: Omit<Place, "lease">, call: Pick<OuterCall, "metadata">) {
+  leave(place: Omit<LinePlace, "lease">, call: Pick<OuterCall, "metadata">) {
     return this.#txnInPlaceOf(call, leaveLine(place));
   }
 

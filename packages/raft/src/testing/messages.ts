@@ -8,11 +8,11 @@ import type {
 import type { Entry, LogIndex, Term } from "../types.ts";
 
 /** The last entry before those that are sent, or the last of a log. */
-type Place = readonly [index: LogIndex, term: Term];
+type LogPosition = readonly [index: LogIndex, term: Term];
 
 export function append(
   term: Term,
-  [prevLogIndex, prevLogTerm]: Place,
+  [prevLogIndex, prevLogTerm]: LogPosition,
   entries: readonly Entry[] = [],
   rest: Partial<AppendEntries> = {},
 ): AppendEntries {
@@ -31,7 +31,7 @@ export function appendResponse(
 
 export function requestVote(
   term: Term,
-  [lastLogIndex, lastLogTerm]: Place,
+  [lastLogIndex, lastLogTerm]: LogPosition,
   rest: Partial<RequestVote> = {},
 ): RequestVote {
   const asked = { preVote: false, leadershipTransfer: false, lastLogIndex, lastLogTerm };
