@@ -27,7 +27,7 @@ const OWN_LEASE_TTL = 60n;
 /** How long to wait before asking again for whoever is before, milliseconds. */
 const AGAIN_MS = 100;
 
-export interface PlaceInLine extends LinePlace {
+export interface AnsweredPlace extends LinePlace {
   readonly header: ResponseHeader | undefined;
 }
 
@@ -67,7 +67,7 @@ export class Lines {
     givenLease: bigint,
     value: Uint8Array,
     call: OuterCall,
-  ): Promise<PlaceInLine> {
+  ): Promise<AnsweredPlace> {
     const lease = givenLease === 0n ? await this.#grant(call) : givenLease;
     const { result: place } = await this.#walk(takePlace(name, lease, value), call);
     const wasThere = !call.cancelled;
