@@ -186,15 +186,15 @@ class Stalls {
    * own time.
    */
   async #stall(): Promise<Stall> {
+    const stallAt = async (port: number) => {
+      const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+      const read = (name: string): number =>
+        1000 * Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
+      return [read("stall_seconds"), read("stall_processor_seconds")] as const;
+    };
+    // A follower is down for as long as it takes to write all keys.
     const stalls = await Promise.all(
-      this.#ports.map((port) =>
-        eventually("metrics", async () => {
-          const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-          const read = (name: string): number =>
-            1000 * Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
-          return [read("stall_seconds"), read("stall_processor_seconds")] as const;
-        }),
-      ),
+      this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_MS_MAX)),
     );
     const before = this.#stolenMs;
     this.#stolenMs = stolenMs();
