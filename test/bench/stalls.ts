@@ -186,12 +186,6 @@ class Stalls {
    * own time.
    */
   async #stall(): Promise<Stall> {
-    const stallAt = async (port: number) => {
-      const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-      const read = (name: string): number =>
-        1000 * Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
-      return [read("stall_seconds"), read("stall_processor_seconds")] as const;
-    };
     // A follower is down for as long as it takes to write all keys.
     const stalls = await Promise.all(
       this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_MS_MAX)),
@@ -252,6 +246,14 @@ class Stalls {
     );
     return 0;
   }
+}
+
+/** Of the node with this port for metrics: how long it stood still, and computed; milliseconds. */
+async function stallAt(port: number): Promise<readonly [number, number]> {
+  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  const read = (name: string): number =>
+    1000 * Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
+  return [read("stall_seconds"), read("stall_processor_seconds")];
 }
 
 /** What the host of a virtual machine took of each processor, in ticks of 10 ms (proc_stat(5)). */
