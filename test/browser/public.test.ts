@@ -139,6 +139,7 @@ test("an election, and another one in its past: the winner's requests are droppe
   await visit(async (page) => {
     const due = page.getByRole("region", { name: "Due next" });
     await due.waitFor();
+    await leader(page).first().waitFor();
     const dead = await leaderName(page);
     await choose(page, dead, "Crash");
     await crashed(page).waitFor();
