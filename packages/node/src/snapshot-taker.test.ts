@@ -67,7 +67,7 @@ test("[23] §7 the core hears of a snapshot only when storage has all of it", ()
 test.each([
   [128, [3, 6, 9]],
   [256, [3, 9]],
-])("thesis 5.1.3: snapshots of %i MiB are taken at %j", (mebibytes, indexes) => {
+])("snapshots of %i MiB are taken at %j", (mebibytes, indexes) => {
   const { completions, saved, apply } = rig(Array.from({ length: mebibytes }, () => KIB * KIB));
   for (let index = 1; index <= 10; index += 1) {
     apply(index);
