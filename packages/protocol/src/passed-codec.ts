@@ -93,13 +93,10 @@ export function decodePassed(bytes: Uint8Array): Passed | null {
   const answers: PassedAnswer[] = [];
   while (reader.at < end && reader.ok) {
     if (reader.varint() !== lengthTag(1)) return null;
-    if (isRequests) {
-      const { text: method, number: patienceMs, ...rest } = readItem(reader, end, REQUEST);
-      requests.push({ ...rest, method, patienceMs });
-    } else {
-      const { text: details, number: code, ...rest } = readItem(reader, end, ANSWER);
-      answers.push({ ...rest, details, code });
-    }
+    const layout = isRequests ? REQUEST : ANSWER;
+    const { id, text, message, number, headers } = readItem(reader, end, layout);
+    if (isRequests) requests.push({ id, method: text, message, patienceMs: number, headers });
+    else answers.push({ id, code: number, details: text, message, headers });
   }
   if (!reader.ok || reader.at !== end) return null;
   return isRequests ? { kind: "requests", requests } : { kind: "answers", answers };
