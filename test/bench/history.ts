@@ -13,6 +13,7 @@ import {
   FIFTY_AT_ONCE,
   MAKES,
   ORDINARY,
+  REGISTER,
   WRONGS,
   playCrowd,
 } from "@raftarium/linearizability/testing";
@@ -29,6 +30,8 @@ const shapes: readonly [string, HistoryShape, number][] = [
   ["the same, with deletes", { ...ORDINARY, mix: withDeletes }, 2],
   ["the same, five values in all", { ...ORDINARY, values: 5 }, 2],
   ["the same, mostly cas", { ...ORDINARY, mix: mostlyCas }, 2],
+  ["4,000 operations, one key, five values", { ...REGISTER, values: 5 }, 10],
+  ["4,000 operations, one key, twenty values", { ...REGISTER, values: 20 }, 10],
   ["500 operations, one key, 50 clients", crowd, 10],
   ["the same, with deletes", { ...crowd, mix: withDeletes }, 10],
   ["the same, five values in all", { ...crowd, values: 5 }, 10],

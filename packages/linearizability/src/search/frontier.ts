@@ -1,5 +1,5 @@
 /**
- * One attempt at an order, forward in time, return by return (just-in-time linearization: Lowe,
+ * The way to an order, forward in time, return by return (just-in-time linearization: Lowe,
  * "Testing for linearizability", 2017). Only the most promising configurations are kept: a beam.
  *
  * A configuration is: the value of each key; which pending writes are used up; and which pending
@@ -31,6 +31,20 @@ const WAYS_EACH = 8;
 const WAYS_MAX = 1 << 22;
 /** Each configuration is compared with at most so many others that have the same values. */
 const COMPARED_MAX = 512;
+/** How many events of a value are looked ahead at, for each configuration that is kept. */
+const HORIZON_EACH = 2;
+/** Below this width overdue writes are tried only where nothing else will do. */
+const OVERDUE_WIDTH_MIN = 256;
+/** The configurations are saved once for so many events. */
+const CHECKPOINT_EVERY = 32;
+
+/** `stuck`: no configuration is left, but one that was dropped might have gone on. */
+export type Outcome = Verdict | "arrived" | "stuck";
+
+interface Checkpoint {
+  readonly data: Int32Array;
+  readonly wasDropped: boolean;
+}
 
 export class Frontier {
   readonly #plan: Plan;
@@ -42,8 +56,10 @@ export class Frontier {
   readonly #feasibility: ValueFeasibility | null;
   readonly #trail = new Trail();
   readonly #limits: SearchLimits;
-  readonly #width: number;
-  readonly #waysMax: number;
+  readonly #checkpoints: Checkpoint[] = [];
+  /** The most promising configuration at the last event that was reached. */
+  #farthest = { event: 0, note: Trail.START };
+  #width = 1;
   #level: Records;
   #nextLevel: Records;
   readonly #ways: RecordSet;
@@ -52,12 +68,13 @@ export class Frontier {
   readonly #stamps: Int32Array;
   #stamp = 0;
   #wasDropped = false;
+  #triesOverdue = false;
+  #wasOverdueLeftOut = false;
   /** The next event. */
   event = 0;
   visitedCount = 0;
 
-  /** @param width so many configurations are kept from one event to the next. */
-  constructor(plan: Plan, width: number, limits: SearchLimits, looksAhead: boolean) {
+  constructor(plan: Plan, limits: SearchLimits, looksAhead: boolean) {
     this.#plan = plan;
     this.#moves = plan.moves;
     this.#layout = layoutOf(plan);
@@ -66,8 +83,6 @@ export class Frontier {
     this.#ratings = new Ratings(plan, this.#pending);
     this.#feasibility = looksAhead ? new ValueFeasibility(plan, this.#pending) : null;
     this.#limits = limits;
-    this.#width = width;
-    this.#waysMax = Math.min(width * WAYS_EACH, WAYS_MAX);
     this.#level = new Records(this.#layout.length);
     this.#nextLevel = new Records(this.#layout.length);
     this.#ways = new RecordSet(this.#layout.length);
@@ -80,27 +95,52 @@ export class Frontier {
     this.#level.push(first, 0);
   }
 
-  run(): Verdict {
+  /**
+   * Goes on up to an event, or to the end.
+   *
+   * @param width so many configurations are kept from one event to the next.
+   */
+  run(width: number, endEvent: number): Outcome {
     const { events } = this.#plan;
+    this.#width = width;
     for (; this.event < events.length; this.event += 1) {
+      if (this.event >= endEvent) return "arrived";
+      if (this.event === this.#checkpoints.length * CHECKPOINT_EVERY) this.#save();
       const at = events[this.event]! >> 1;
       if ((events[this.event]! & 1) === 0) {
         this.#call(at);
         continue;
       }
-      if (this.isOver() || !this.#return(at)) return "unknown";
-      if (this.#nextLevel.count === 0) return this.#wasDropped ? "unknown" : "illegal";
+      if (this.#isOver() || !this.#return(at)) return this.#stop("unknown");
+      if (this.#nextLevel.count === 0) return this.#stop(this.#wasDropped ? "stuck" : "illegal");
       [this.#level, this.#nextLevel] = [this.#nextLevel, this.#level];
     }
-    return "ok";
+    return this.#stop("ok");
   }
 
-  /**
-   * The order that the most promising configuration found so far: positions in the group's steps.
-   */
+  /** Returns to how things stood at this event, or a little before. */
+  goBack(event: number): void {
+    this.#checkpoints.length = 1 + Math.floor(event / CHECKPOINT_EVERY);
+    const { data, wasDropped } = this.#checkpoints.at(-1)!;
+    while (this.event > (this.#checkpoints.length - 1) * CHECKPOINT_EVERY) {
+      this.event -= 1;
+      this.#pending.undo(this.#plan.events[this.event]!);
+    }
+    this.#level.count = 0;
+    for (let start = 0; start < data.length; start += this.#level.words) {
+      this.#level.push(data, start);
+    }
+    this.#wasDropped = wasDropped;
+  }
+
+  get farthestEvent(): number {
+    return this.#farthest.event;
+  }
+
+  /** The longest order that was found: positions in the group's steps. */
   order(): readonly number[] {
-    const last = this.#level.data[this.#layout.note]!;
-    return replay(this.#plan, this.#trail.to(last), this.event);
+    const { note, event } = this.#farthest;
+    return replay(this.#plan, this.#trail.to(note), event);
   }
 
   timeReached(): number {
@@ -108,7 +148,19 @@ export class Frontier {
     return event === undefined ? Number.POSITIVE_INFINITY : this.#moves[event >> 1]!.return;
   }
 
-  isOver(): boolean {
+  #save(): void {
+    const { data, count, words } = this.#level;
+    this.#checkpoints.push({ data: data.slice(0, count * words), wasDropped: this.#wasDropped });
+  }
+
+  #stop(outcome: Outcome): Outcome {
+    const { event } = this;
+    const note = this.#level.data[this.#layout.note]!;
+    if (event > this.#farthest.event) this.#farthest = { event, note };
+    return outcome;
+  }
+
+  #isOver(): boolean {
     return this.visitedCount > this.#limits.budget || this.#limits.isOutOfTime();
   }
 
@@ -128,19 +180,32 @@ export class Frontier {
     this.#ways.clear();
     this.#results.clear();
     // This return itself must still be possible.
-    this.#feasibility?.moveTo(this.event - 1);
+    this.#feasibility?.moveTo(this.event - 1, this.#width * HORIZON_EACH);
     for (let place = 0; place < this.#level.count; place += 1) {
       this.#load(this.#level, place);
       this.#begin(at);
     }
-    const ways = this.#ways.records;
-    for (let place = 0; place < ways.count; place += 1) {
-      if (place % CLOCK_EVERY === CLOCK_EVERY - 1 && this.isOver()) return false;
-      this.#load(ways, place);
-      this.#goOn(at);
+    this.#wasOverdueLeftOut = false;
+    if (!this.#followWays(at, this.#width >= OVERDUE_WIDTH_MIN)) return false;
+    if (this.#wasOverdueLeftOut) {
+      if (this.#results.records.count > 0) this.#wasDropped = true;
+      else if (!this.#followWays(at, true)) return false;
     }
     this.#pending.end(at);
     this.#select(at);
+    if (this.#nextLevel.count === 0) this.#pending.undo(this.#plan.events[this.event]!);
+    return true;
+  }
+
+  /** False: the limits were reached. */
+  #followWays(at: number, triesOverdue: boolean): boolean {
+    const ways = this.#ways.records;
+    this.#triesOverdue = triesOverdue;
+    for (let place = 0; place < ways.count; place += 1) {
+      if (place % CLOCK_EVERY === CLOCK_EVERY - 1 && this.#isOver()) return false;
+      this.#load(ways, place);
+      this.#goOn(at);
+    }
     return true;
   }
 
@@ -175,14 +240,22 @@ export class Frontier {
     // Of several moves with the same effect one is enough: `at` itself, else the first to return.
     this.#stamp += 1;
     if (isBlind) this.#try(at, at, isOwed);
-    for (const candidate of this.#pending.blind) this.#try(candidate, at, isOwed);
+    this.#tryAll(this.#pending.blind, at, isOwed);
     this.#stamp += 1;
     if (!isBlind && this.#moves[at]!.writes.length > 0) this.#try(at, at, isOwed);
     for (let slot = 0; slot < this.#plan.slotCount; slot += 1) {
       const from = this.#transitions.current[slot]!;
-      for (const candidate of this.#pending.swapsFrom[from]!) this.#try(candidate, at, isOwed);
+      this.#tryAll(this.#pending.swapsFrom[from]!, at, isOwed);
     }
-    for (const candidate of this.#pending.swapsFromAny) this.#try(candidate, at, isOwed);
+    this.#tryAll(this.#pending.swapsFromAny, at, isOwed);
+  }
+
+  #tryAll(candidates: readonly number[], at: number, isOwed: boolean): void {
+    for (const candidate of candidates) {
+      if (this.#triesOverdue || !this.#pending.isOverdue(candidate, this.event)) {
+        this.#try(candidate, at, isOwed);
+      } else this.#wasOverdueLeftOut = true;
+    }
   }
 
   #try(candidate: number, at: number, isOwed: boolean): void {
@@ -227,7 +300,8 @@ export class Frontier {
   }
 
   #addWay(record: Int32Array): void {
-    if (this.#ways.records.count < this.#waysMax) this.#ways.add(record);
+    const waysMax = Math.min(this.#width * WAYS_EACH, WAYS_MAX);
+    if (this.#ways.records.count < waysMax) this.#ways.add(record);
     else this.#wasDropped = true;
   }
 
@@ -241,9 +315,9 @@ export class Frontier {
     const { data, count, words } = this.#results.records;
     const { requires, writes } = this.#moves[at]!;
     const concerned = [...requires, ...writes];
-    this.#feasibility?.moveTo(this.event);
+    this.#feasibility?.moveTo(this.event, this.#width * HORIZON_EACH);
     const { slotCount } = this.#plan;
-    this.#ratings.begin();
+    this.#ratings.begin(this.event);
     const scores = Float64Array.from({ length: count }, (_, place) =>
       this.#ratings.rate(data, place * words),
     );

@@ -4,10 +4,18 @@
  */
 import type { Move, Moves } from "./moves.ts";
 
+/** A write is overdue when each client has called or returned so many times since it was called. */
+const OVERDUE_TURNS = 6;
+
 /** What is the same for every run over the same moves. */
 export interface Plan extends Moves {
   /** Calls and returns in order of time: twice the move's number, plus one for a return. */
   readonly events: Int32Array;
+  /** By move: the places of its call and its return among the events. */
+  readonly callEvents: Int32Array;
+  readonly returnEvents: Int32Array;
+  /** How many moves that returned were pending at once, at most. */
+  readonly clientCount: number;
   /** The seat of each move. It is free again after the move's return. */
   readonly seats: Int32Array;
   /** How many 32-bit words a set of seats takes. */
@@ -28,14 +36,19 @@ export function planOf(prepared: Moves): Plan {
   );
   const seats = new Int32Array(moves.length);
   const free: number[] = [];
-  let seatCount = 0;
-  for (const event of events) {
+  let [seatCount, busyCount, clientCount] = [0, 0, 0];
+  const callEvents = new Int32Array(moves.length);
+  const returnEvents = new Int32Array(moves.length);
+  for (const [place, event] of events.entries()) {
     const at = event >> 1;
+    ((event & 1) === 0 ? callEvents : returnEvents)[at] = place;
     if ((event & 1) === 1) free.push(seats[at]!);
     else seats[at] = free.pop() ?? seatCount++;
+    if (!moves[at]!.optional) busyCount += (event & 1) === 0 ? 1 : -1;
+    clientCount = Math.max(clientCount, busyCount);
   }
   const words = Math.max(1, Math.ceil(seatCount / 32));
-  return { ...prepared, events, seats, words };
+  return { ...prepared, events, callEvents, returnEvents, clientCount, seats, words };
 }
 
 /** A write of one key that requires nothing. It may be overwritten at once, unseen. */
@@ -92,14 +105,18 @@ export class Pending {
     this.swapsFrom = slotOf.map(() => []);
     this.bySeat = new Int32Array(words * 32).fill(-1);
     this.looksLeft = new Int32Array(slotOf.length);
-    for (const move of moves) {
-      for (const cell of [...move.requires, ...move.refuses]) this.looksLeft[cell]! += 1;
-    }
+    for (const at of moves.keys()) this.#countLooks(at, 1);
   }
 
   /** Whether it touches several slots. */
   isWide(at: number): boolean {
     return this.#isWide[at] === 1;
+  }
+
+  /** A write of unknown outcome that has mostly happened by now, if it ever does. */
+  isOverdue(at: number, event: number): boolean {
+    const { moves, callEvents, clientCount } = this.#plan;
+    return moves[at]!.optional && callEvents[at]! + OVERDUE_TURNS * clientCount < event;
   }
 
   call(at: number): void {
@@ -114,12 +131,28 @@ export class Pending {
   }
 
   end(at: number): void {
+    this.#remove(at);
+    this.#countLooks(at, -1);
+  }
+
+  /** Takes back the last event, which was this one of the plan's. */
+  undo(event: number): void {
+    const at = event >> 1;
+    if ((event & 1) === 0) return this.#remove(at);
+    this.call(at);
+    this.#countLooks(at, 1);
+  }
+
+  #remove(at: number): void {
     this.bySeat[this.#plan.seats[at]!] = -1;
     this.#turnBits(at);
     for (const list of this.#listsOf(at)) list.splice(list.indexOf(at), 1);
+  }
+
+  #countLooks(at: number, change: number): void {
     const { requires, refuses } = this.#plan.moves[at]!;
-    for (const cell of requires) this.looksLeft[cell]! -= 1;
-    for (const cell of refuses) this.looksLeft[cell]! -= 1;
+    for (const cell of requires) this.looksLeft[cell]! += change;
+    for (const cell of refuses) this.looksLeft[cell]! += change;
   }
 
   /** By return, optional moves last. */

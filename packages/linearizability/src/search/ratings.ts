@@ -12,6 +12,8 @@ import { bitCount } from "./records.ts";
  */
 const MISSING = 2;
 const OUT_OF_REACH = 1;
+/** What it costs to have used a write that is overdue: it could have served at any later time. */
+const OVERDUE = 8;
 
 export class Ratings {
   readonly #plan: Plan;
@@ -22,6 +24,7 @@ export class Ratings {
    */
   readonly #usedOnes: Int32Array;
   readonly #owedOnes: Int32Array;
+  readonly #overdueOnes: Int32Array;
   /** By cell. Valid if the cell's stamp is the present one. */
   readonly #stamps: Int32Array;
   readonly #supplies: Int32Array;
@@ -34,6 +37,7 @@ export class Ratings {
     this.#pending = pending;
     this.#usedOnes = new Int32Array(plan.words);
     this.#owedOnes = new Int32Array(plan.words);
+    this.#overdueOnes = new Int32Array(plan.words);
     this.#stamps = new Int32Array(plan.slotOf.length);
     this.#supplies = new Int32Array(plan.slotOf.length);
     this.#reachable = new Uint8Array(plan.slotOf.length);
@@ -41,16 +45,19 @@ export class Ratings {
   }
 
   /** Looks at what is pending, for the ratings that follow. */
-  begin(): void {
+  begin(event: number): void {
     const { moves } = this.#plan;
     this.#usedOnes.fill(0);
     this.#owedOnes.fill(0);
-    for (const [seat, at] of this.#pending.bySeat.entries()) {
+    this.#overdueOnes.fill(0);
+    const { bySeat } = this.#pending;
+    for (let seat = 0; seat < bySeat.length; seat += 1) {
+      const at = bySeat[seat]!;
       if (at === -1) continue;
-      const isBlindOne = isBlind(moves[at]!);
       // A blind or optional write that is unused can still serve. The others must take effect
       // anyhow.
-      const ones = isBlindOne || moves[at]!.optional ? this.#usedOnes : this.#owedOnes;
+      let ones = isBlind(moves[at]!) || moves[at]!.optional ? this.#usedOnes : this.#owedOnes;
+      if (this.#pending.isOverdue(at, event)) ones = this.#overdueOnes;
       ones[seat >> 5]! |= 1 << (seat & 31);
     }
   }
@@ -62,6 +69,7 @@ export class Ratings {
     let sum = this.#rateOwed(data, start);
     for (let word = 0; word < words; word += 1) {
       sum += bitCount(data[used + word]! & this.#usedOnes[word]!);
+      sum += bitCount(data[used + word]! & this.#overdueOnes[word]!) * OVERDUE;
       sum += bitCount(data[used + words + word]! & this.#owedOnes[word]!);
     }
     return sum;

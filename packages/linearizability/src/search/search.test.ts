@@ -1,10 +1,11 @@
 /** The search against brute force. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
-import { isExplainable } from "../testing/brute-force.ts";
+import { isExplainable, isRightInThisOrder } from "../testing/brute-force.ts";
 import { createChance } from "../testing/chance.ts";
-import { ORDINARY, generateHistory } from "../testing/histories.ts";
+import { ORDINARY, REGISTER, generateHistory } from "../testing/histories.ts";
 import type { Chance, HistoryShape } from "../testing/histories.ts";
+import { get, ok, open, put } from "../testing/operations.ts";
 import { flipSwapped, moveReturn, swapReads } from "../testing/spoils.ts";
 import { search } from "./search.ts";
 import { groupsOf } from "../steps.ts";
@@ -82,11 +83,13 @@ function expectOrder({ steps }: Group, order: readonly Step[], seed: number): vo
     const certain = isTxn ? { ...action, succeeded: true } : action;
     return { client: 1, action: certain, call: place * 2, return: place * 2 + 1, outcome: "ok" };
   });
-  expect(isExplainable(inARow), `seed ${seed}`).toBe(true);
-  for (const step of steps) {
-    // Refusals that fit anywhere may be missing.
-    if (!step.optional && step.succeeds === true) expect(order, `seed ${seed}`).toContain(step);
-  }
+  expect(isRightInThisOrder(inARow), `seed ${seed}`).toBe(true);
+  const taken = new Set(order);
+  // Refusals that fit anywhere may be missing.
+  const missing = steps.filter(
+    (step) => !step.optional && step.succeeds === true && !taken.has(step),
+  );
+  expect(missing, `seed ${seed}`).toEqual([]);
 }
 
 const SEEDS = 1_000;
@@ -112,6 +115,41 @@ describe.each([
     expect(illegal).toBeGreaterThan(SEEDS / 50);
     expect(illegal).toBeLessThan(SEEDS);
   });
+});
+
+test.each([5, 20])(
+  "an order of 4,000 operations with %i values, unknown ones among them, is found soon",
+  (values) => {
+    const [group] = groupsOf(generateHistory({ ...REGISTER, values }, createChance(1)));
+    const { verdict, order } = search(group!, { ...generous, budget: 400_000 });
+    expect(verdict).toBe("ok");
+    expectOrder(group!, order, values);
+  },
+  30_000,
+);
+
+test.each([
+  [300, "ok"],
+  [301, "illegal"],
+])("300 unknown writes of one value, seen %i times long after: %s", (count, verdict) => {
+  const unknown = Array.from({ length: 300 }, (_, at) => open(2 + at, at, put("late")));
+  const seen = Array.from({ length: count }, (_, at) => [
+    ok(1, 400 + 4 * at, 401 + 4 * at, put("other")),
+    ok(1, 402 + 4 * at, 403 + 4 * at, get("late")),
+  ]);
+  expect(verdictOf([...unknown, ...seen.flat()], count)).toBe(verdict);
+});
+
+test("an unknown write of long ago may have to come before one that could do without it", () => {
+  const meanwhile = Array.from({ length: 20 }, (_, at) => ok(1, 2 * at, 2 * at + 1, get(null)));
+  const history = [
+    open(3, 0, put("late")),
+    ...meanwhile,
+    ok(2, 100, 110, get("late")),
+    ok(1, 100, 101, put("last")),
+    ok(1, 120, 121, get("last")),
+  ];
+  expect(verdictOf(history, 0)).toBe("ok");
 });
 
 test("what was dropped makes it uncertain, never illegal", () => {

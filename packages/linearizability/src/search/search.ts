@@ -1,17 +1,22 @@
 /**
- * Looks for an order that explains everything: a beam search forward in time (`frontier.ts`),
- * repeated with twice as many configurations until it is certain. An order that was found is
- * certain; that there is none is certain if no configuration had to be dropped.
+ * Looks for an order that explains everything: a beam search forward in time (`frontier.ts`). Where
+ * it gets stuck, the last stretch is tried again with more configurations; if that does not help,
+ * everything is. An order that was found is certain; that there is none is certain if nothing had to
+ * be left out.
  */
 import type { Verdict, SearchLimits } from "./verdict.ts";
 import type { Group, Step } from "../steps.ts";
-import { Frontier } from "./frontier.ts";
+import { Frontier, type Outcome } from "./frontier.ts";
 import { toMoves } from "./moves.ts";
 import { planOf } from "./pending.ts";
-import { withoutUnseen } from "./unseen.ts";
+import { withFewAlike, withoutUnseen } from "./unseen.ts";
 
 /** Configurations that the first attempt keeps. */
-const WIDTH_MIN = 16;
+const WIDTH_MIN = 8;
+/** A stretch that is tried again with twice the width has twice so many events, and so on. */
+const STRETCH_EVENTS = 32;
+/** After a hard place the width is halved once for so many events. */
+const NARROWING_EVENTS = 64;
 
 export interface SearchResult {
   readonly verdict: Verdict;
@@ -35,20 +40,39 @@ export const PLAINLY_ILLEGAL: SearchResult = {
 export function search(group: Group, limits: SearchLimits, looksAhead = true): SearchResult {
   const moves = toMoves(group);
   if (moves === null) return PLAINLY_ILLEGAL;
-  const plan = planOf(withoutUnseen(moves));
+  const all = withoutUnseen(moves);
   let visitedCount = 0;
-  let order: readonly number[] = [];
-  let farthest = -1;
+  let farthest = { event: -1, order: [] as readonly number[] };
   for (let width = WIDTH_MIN; ; width *= 2) {
+    const tried = withFewAlike(all, width);
     const budget = limits.budget - visitedCount;
-    const frontier = new Frontier(plan, width, { ...limits, budget }, looksAhead);
-    const verdict = frontier.run();
+    const frontier = new Frontier(planOf(tried), { ...limits, budget }, looksAhead);
+    const verdict = attempt(frontier, width);
     visitedCount += frontier.visitedCount;
-    if (frontier.event > farthest || verdict === "ok") order = frontier.order();
-    farthest = Math.max(farthest, frontier.event);
-    if (verdict !== "unknown" || frontier.isOver()) {
-      const steps = order.map((at) => group.steps[at]!);
-      return { verdict, visitedCount, order: steps, stuckAt: frontier.timeReached() };
+    if (frontier.farthestEvent > farthest.event || verdict === "ok") {
+      farthest = { event: frontier.farthestEvent, order: frontier.order() };
     }
+    if (verdict === "stuck" || (verdict === "illegal" && tried !== all)) continue;
+    const order = farthest.order.map((at) => group.steps[at]!);
+    return { verdict, visitedCount, order, stuckAt: frontier.timeReached() };
+  }
+}
+
+/** Stuck, if another try at a hard place would cost about as much as to begin again. */
+function attempt(frontier: Frontier, width: number): Exclude<Outcome, "arrived"> {
+  let factor = 1;
+  let endEvent = NARROWING_EVENTS;
+  for (;;) {
+    const outcome = frontier.run(width * factor, endEvent);
+    if (outcome === "arrived") {
+      factor = Math.max(1, factor / 2);
+      endEvent += NARROWING_EVENTS;
+      continue;
+    }
+    factor *= 2;
+    const stretch = STRETCH_EVENTS * factor;
+    if (outcome !== "stuck" || stretch * factor > frontier.event) return outcome;
+    endEvent = Math.max(endEvent, frontier.event + NARROWING_EVENTS);
+    frontier.goBack(frontier.event - stretch);
   }
 }

@@ -42,6 +42,33 @@ export function withoutUnseen({ moves, slotOf, slotCount }: Moves): Moves {
 }
 
 /**
+ * Of writes of unknown outcome that would do the same, only the last `count` are pending: with few
+ * values all others would be until the end. An order of what is left is one of the whole, but not the
+ * other way round.
+ *
+ * @returns `all` itself, if there are no more than that.
+ */
+export function withFewAlike(all: Moves, count: number): Moves {
+  const moves = [...all.moves];
+  const byEffect = new Map<string, number[]>();
+  let isChanged = false;
+  for (const [at, { optional, requires, writes, call }] of all.moves.entries()) {
+    if (!optional) continue;
+    const effect = `${requires.join()} ${writes.join()}`;
+    const alike = byEffect.get(effect) ?? [];
+    byEffect.set(effect, alike);
+    const oldest = alike.at(-count);
+    alike.push(at);
+    if (oldest === undefined) continue;
+    const move = moves[oldest]!;
+    if (call < move.call || call >= move.return) continue;
+    moves[oldest] = { ...move, return: call };
+    isChanged = true;
+  }
+  return isChanged ? { ...all, moves } : all;
+}
+
+/**
  * By slot, in order of call: writes of unknown outcome whose values nobody looks at. All that they
  * can do is to explain a refusal, just before it. Slots are left out where a refusal has several
  * conditions.

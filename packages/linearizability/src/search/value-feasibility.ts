@@ -8,11 +8,10 @@
  * operation does not find the value, the configuration leads nowhere.
  */
 import type { Pending, Plan } from "./pending.ts";
-import { RecordSet } from "./records.ts";
+import { RecordSet, bitCount } from "./records.ts";
 
 const NEVER = 0x7fffffff;
-/** How many of a cell's next events are looked at. */
-const HORIZON = 400;
+const HORIZON_MAX = 400;
 
 const NOTHING = -1;
 
@@ -47,6 +46,7 @@ export class ValueFeasibility {
   readonly #known: RecordSet;
   readonly #question: Int32Array;
   #event = NOTHING;
+  #horizon = 0;
   /**
    * Unused writes of the value; moves that must still replace it, both by return; and reads that
    * waited for it at the start.
@@ -65,15 +65,13 @@ export class ValueFeasibility {
     const { moves, events, slotOf, slotCount, words } = plan;
     this.#question = new Int32Array(3 + words * 2);
     this.#known = new RecordSet(this.#question.length);
-    this.#callEvents = new Int32Array(moves.length);
-    this.#returnEvents = new Int32Array(moves.length);
+    this.#callEvents = plan.callEvents;
+    this.#returnEvents = plan.returnEvents;
     const courses = slotOf.map(() => ({ events: [] as number[], roles: [] as number[], next: 0 }));
     const bySlot: number[][] = Array.from({ length: slotCount }, () => []);
     for (const [event, entry] of events.entries()) {
       const at = entry >> 1;
       const { requires, writes, optional } = moves[at]!;
-      if ((entry & 1) === 0) this.#callEvents[at] = event;
-      else this.#returnEvents[at] = event;
       const add = (cell: number, role: number): void => {
         courses[cell]!.events.push(event);
         courses[cell]!.roles.push(role);
@@ -91,8 +89,9 @@ export class ValueFeasibility {
     this.#bySlot = bySlot;
   }
 
-  /** Sets the event after which `isFeasible` looks. */
-  moveTo(event: number): void {
+  /** Sets the event after which `isFeasible` looks, and at how many of a cell's events. */
+  moveTo(event: number, horizon: number): void {
+    this.#horizon = Math.min(horizon, HORIZON_MAX);
     this.#event = event;
     this.#known.clear();
   }
@@ -115,11 +114,15 @@ export class ValueFeasibility {
     const isThere = data[start + slot] === cell;
     const used = start + slotCount;
     const question = this.#question;
+    let supply = 0;
     for (let word = 0; word < words; word += 1) {
       const row = cell * words + word;
       question[word] = writers[row]! & ~data[used + word]!;
       question[words + word] = needs[row]! & data[used + words + word]!;
+      supply += bitCount(question[word]!);
     }
+    // A write for each operation that would be looked at: hardly worth the look.
+    if (supply * 2 >= this.#horizon) return true;
     const leave = isThere ? this.#nextOther(cell, this.#event) : OUTSIDE;
     question[words * 2] = cell;
     question[words * 2 + 1] = leave;
@@ -175,7 +178,7 @@ export class ValueFeasibility {
     const { events } = course;
     while (course.next > 0 && events[course.next - 1]! > this.#event) course.next -= 1;
     while (course.next < events.length && events[course.next]! <= this.#event) course.next += 1;
-    const end = Math.min(events.length, course.next + HORIZON);
+    const end = Math.min(events.length, course.next + this.#horizon);
     for (let place = course.next; place < end; place += 1) {
       if (this.#isIn && this.#leaveAt < events[place]!) this.#leave(this.#leaveAt);
       if (!this.#goThrough(events[place]!, course.roles[place]!, cell)) return false;

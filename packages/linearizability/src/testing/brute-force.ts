@@ -45,3 +45,10 @@ export function isExplainable(history: readonly Operation[], state: State = new 
     return outcomes(state, operation).some((after) => isExplainable(rest, after));
   });
 }
+
+/** Whether a store that does them one after the other answers so. For any number of operations. */
+export function isRightInThisOrder(operations: readonly Operation[]): boolean {
+  let state: State | undefined = new Map();
+  for (const operation of operations) state &&= outcomes(state, operation)[0];
+  return state !== undefined;
+}

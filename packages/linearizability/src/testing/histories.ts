@@ -35,6 +35,14 @@ export const ORDINARY: HistoryShape = {
   mix: { put: 4, get: 5, delete: 0, cas: 1 },
 };
 
+/** As Jepsen tests a register: as many reads as writes and as swaps. */
+export const REGISTER: HistoryShape = {
+  ...ORDINARY,
+  operations: 4000,
+  keys: 1,
+  mix: { put: 1, get: 1, delete: 0, cas: 1 },
+};
+
 interface Planned {
   readonly client: number;
   readonly key: string;
