@@ -15,6 +15,8 @@ export class Leases {
    * have leases, which those can't read.
    */
   wereUsed = false;
+  /** The one that was granted last, even if it has ended. */
+  newest: Lease | null = null;
 
   get size(): number {
     return this.#byId.size;
@@ -32,7 +34,8 @@ export class Leases {
   /** It must not be there yet. */
   grant(id: bigint, ttl: number): void {
     this.wereUsed = true;
-    this.#byId.set(id, { id, ttl, keys: new Set() });
+    this.newest = { id, ttl, keys: new Set() };
+    this.#byId.set(id, this.newest);
   }
 
   /** Its keys are deleted already. */

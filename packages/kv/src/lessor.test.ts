@@ -1,5 +1,5 @@
 /** Who holds a lease may rely on it: it never ends before its time, whoever leads. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Leases } from "./leases.ts";
 import { Lessor } from "./lessor.ts";
 
@@ -49,4 +49,16 @@ test("a lease that was revoked and granted anew has its own time", () => {
   expect(lessor.look(10_000, 1)).toEqual([]);
   expect(lessor.look(20_000, 1)).toEqual([]);
   expect(lessor.look(20_100, 1)).toEqual([1n]);
+});
+
+test("leases are gone through only when one is new, or may be over", () => {
+  const { leases, lessor } = started();
+  const all = vi.spyOn(leases, "all");
+  for (let nowMs = 100; nowMs <= 5000; nowMs += 100) lessor.look(nowMs, 1);
+  expect(all).not.toHaveBeenCalled();
+  leases.grant(2n, 1);
+  expect(lessor.look(5100, 1)).toEqual([]);
+  expect(lessor.look(6100, 1)).toEqual([]);
+  expect(lessor.look(6200, 1)).toEqual([2n]);
+  expect(all).toHaveBeenCalledTimes(2);
 });

@@ -31,6 +31,9 @@ export class Lessor {
   #term: number | null = null;
   #nowMs = 0;
   #lookAtMs = 0;
+  /** Of the leases up to `#newest`, none is over before this time. */
+  #firstEndMs = 0;
+  #newest: Lease | null = null;
 
   constructor(leases: () => Leases) {
     this.#leases = leases;
@@ -49,12 +52,18 @@ export class Lessor {
       this.#endsAt = new WeakMap();
       this.#ending = new WeakSet();
       this.#lookAtMs = nowMs;
+      this.#firstEndMs = nowMs;
     }
     if (term === null || nowMs < this.#lookAtMs) return [];
     this.#lookAtMs = nowMs + LOOK_MS;
+    const leases = this.#leases();
+    if (nowMs < this.#firstEndMs && leases.newest === this.#newest) return [];
+    this.#newest = leases.newest;
+    this.#firstEndMs = Infinity;
     const over: bigint[] = [];
-    for (const lease of this.#leases().all()) {
+    for (const lease of leases.all()) {
       const endsAt = this.#endsAt.get(lease);
+      this.#firstEndMs = Math.min(this.#firstEndMs, endsAt ?? nowMs + lifeOf(lease));
       if (endsAt === undefined) this.#endsAt.set(lease, nowMs + lifeOf(lease));
       else if (endsAt <= nowMs && !this.#ending.has(lease)) {
         this.#ending.add(lease);
