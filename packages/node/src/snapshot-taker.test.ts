@@ -38,8 +38,8 @@ function rig(pieces: readonly number[]) {
     snapshotPieceBytes: 256 * KIB,
   } as unknown as RaftNodeOptions;
   const taker = new SnapshotTaker(options, ports, (index) => saved.push(index));
-  const apply = (index: number): void => {
-    const entry: Entry = { index, term: 1, kind: "command", data: new Uint8Array(8) };
+  const apply = (index: number, bytes = 8): void => {
+    const entry: Entry = { index, term: 1, kind: "command", data: new Uint8Array(bytes) };
     taker.entryApplied(entry);
     taker.consider();
   };
@@ -65,16 +65,21 @@ test("[23] §7 the core hears of a snapshot only when storage has all of it", ()
 });
 
 test.each([
-  [128, [3, 6, 9]],
-  [256, [3, 9]],
-])("snapshots of %i MiB are taken at %j", (mebibytes, indexes) => {
-  const { completions, saved, apply } = rig(Array.from({ length: mebibytes }, () => KIB * KIB));
-  for (let index = 1; index <= 10; index += 1) {
-    apply(index);
-    while (completions.length > 0) completions.shift()!();
-  }
-  expect(saved).toEqual(indexes);
-});
+  [128, 8, [3, 6, 9]],
+  [256, 8, [3, 9]],
+  [32, 512 * KIB, [2, 4, 6, 8, 10]],
+  [256, 2 * KIB * KIB, [1, 5, 9]],
+])(
+  "snapshots of %i MiB, with entries of %i bytes, are taken at %j",
+  (mebibytes, bytes, indexes) => {
+    const { completions, saved, apply } = rig(Array.from({ length: mebibytes }, () => KIB * KIB));
+    for (let index = 1; index <= 10; index += 1) {
+      apply(index, bytes);
+      while (completions.length > 0) completions.shift()!();
+    }
+    expect(saved).toEqual(indexes);
+  },
+);
 
 test("an empty piece ends a turn: others get theirs while the machine looks for more", () => {
   const { written, completions, saved, apply } = rig([10, 0, 0, 5]);
