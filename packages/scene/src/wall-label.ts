@@ -1,4 +1,4 @@
-/** Where a wall's word stands: at one of its ends, on no dot, no node and no name. */
+/** Where a wall's word stands: at one of its ends, on no dot, no node, no name and no note. */
 import { wayOf } from "./geometry.ts";
 import { LABEL_HEIGHT } from "./layout.ts";
 import type { Layout, Place, Point } from "./types.ts";
@@ -13,6 +13,10 @@ interface Box {
 /** Of "cut off", with some air. */
 const WORD = { halfWidth: 25, halfHeight: 9 };
 const NAME_HALF_WIDTH = 50;
+const NOTE_HALF_HEIGHT = 9;
+const NOTE_BESIDE = { halfWidth: 68, halfHeight: 23 };
+/** Most nodes have no note: a place for one counts so much less than what is there for certain. */
+const NOTE_WEIGHT = 0.01;
 /** From the end of the wall to the middle of the word, beside the word's own half. */
 const AWAY = 5;
 const DIRECTIONS: readonly Point[] = [0, -1, 1, -2, 2, -3, 3, 4].map((eighth) => ({
@@ -42,6 +46,22 @@ function boxesOf(layout: Layout, { x, y, labelSide }: Place): readonly Box[] {
   return [node, name];
 }
 
+/** Half of the longest note above or below a name, pixels. On a narrow stage it is shorter. */
+export function noteHalfWidth({ width }: Layout["size"]): number {
+  return width < 640 ? 50 : 106;
+}
+
+/** Where the page says what keeps a node from getting on: beyond its name, or under it. */
+function noteOf({ timerRadius, size }: Layout, { x, y, labelSide }: Place): Box {
+  const side = labelSide === "left" || labelSide === "above" ? -1 : 1;
+  if (labelSide === "left" || labelSide === "right") {
+    const middle = x + side * (timerRadius + 12 + NOTE_BESIDE.halfWidth);
+    return { x: middle, y: y + LABEL_HEIGHT / 2 + NOTE_BESIDE.halfHeight, ...NOTE_BESIDE };
+  }
+  const middle = y + side * (timerRadius + LABEL_HEIGHT + NOTE_HALF_HEIGHT);
+  return { x, y: middle, halfWidth: noteHalfWidth(size), halfHeight: NOTE_HALF_HEIGHT };
+}
+
 /** @returns the middle of the word's baseline. */
 export function labelPlace(layout: Layout, dots: readonly Point[]): Point {
   const { width, height } = layout.size;
@@ -49,6 +69,7 @@ export function labelPlace(layout: Layout, dots: readonly Point[]): Point {
     ...dots.map((dot) => ({ ...dot, halfWidth: 2, halfHeight: 2 })),
     ...[...layout.places.values()].flatMap((place) => boxesOf(layout, place)),
   ];
+  const notes = [...layout.places.values()].map((place) => noteOf(layout, place));
   let best: Point = { x: 0, y: 0 };
   let least = Infinity;
   const ends = [
@@ -66,7 +87,9 @@ export function labelPlace(layout: Layout, dots: readonly Point[]): Point {
       const outside =
         Math.abs(x - width / 2) > width / 2 - WORD.halfWidth ||
         Math.abs(y - height / 2) > height / 2 - WORD.halfHeight;
-      const covered = taken.reduce((sum, other) => sum + overlap(box, other), outside ? 1e5 : 0);
+      const over = (boxes: readonly Box[]): number =>
+        boxes.reduce((sum, other) => sum + overlap(box, other), 0);
+      const covered = (outside ? 1e5 : 0) + over(taken) + NOTE_WEIGHT * over(notes);
       if (covered < least) [least, best] = [covered, { x, y: y + 4 }];
     }
   }

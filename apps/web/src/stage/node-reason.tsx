@@ -1,7 +1,7 @@
 /** Beside a node: what keeps it from getting on. Only where something is in the way, and lasts. */
 import { weightOf, whyOfNode, type Why } from "@raftarium/observer";
 import { whyNote, whyText, type WhyNote } from "@raftarium/words";
-import type { Layout, NodeMark, Stage } from "@raftarium/scene";
+import { noteHalfWidth, type Layout, type NodeMark, type Stage } from "@raftarium/scene";
 import { useEffect, useState, type CSSProperties } from "react";
 import { useTimeline } from "../state/use.ts";
 
@@ -46,11 +46,6 @@ function useReason(nodeId: number): Reason {
   return useLasting(reason);
 }
 
-/** Half of the longest, pixels: it ends before the stage does. On a narrow stage it is shorter. */
-const HALF = 106;
-const HALF_NARROW = 50;
-const NARROW = 640;
-
 /** Between the stage and what stands over it there is room for this much. */
 const ABOVE = 5;
 
@@ -65,7 +60,8 @@ function placeOf({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): C
     return { right: along(size.width - wordAt.x), top: down(wordAt.y + 20) };
   }
   const top = nameAt.y < y ? Math.max(-ABOVE, nameAt.y - 28) : wordAt.y + 13;
-  const half = size.width < NARROW ? HALF_NARROW : HALF;
+  // It ends before the stage does.
+  const half = noteHalfWidth(size);
   // Nor does it reach into the clients' column.
   const left = hasColumn ? clients.x + 10 : 0;
   const middle = Math.max(left + half, Math.min(size.width - half, wordAt.x));
