@@ -60,7 +60,10 @@ function describeAnswer({
   const what = strong(request === undefined ? "a request" : requestText(request));
   const why = detail === "" ? "" : `: ${withoutServer(detail)}`;
   const many = (did: string): FeedEvent => {
-    const words = (count: number) => say`${did} ${count} requests, the last: ${what}${why}`;
+    const words = (count: number) =>
+      count === 1
+        ? say`${did} 1 request: ${what}${why}`
+        : say`${did} ${count} requests, the last: ${what}${why}`;
     return counted(nodeId, `${nodeId} ${outcome}`, words);
   };
   if (outcome === "failed") {

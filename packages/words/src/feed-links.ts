@@ -107,6 +107,7 @@ function listChanges(changed: readonly string[], before: Links, after: Links): s
   });
   const shown = sentences.slice(0, LINKS_LISTED_MAX);
   const more = sentences.length - shown.length;
-  const sentence = shown.join("; ") + (more > 0 ? `; and ${more} more links changed` : "");
+  const links = more === 1 ? "link" : "links";
+  const sentence = shown.join("; ") + (more > 0 ? `; and ${more} more ${links} changed` : "");
   return capitalised(sentence);
 }
