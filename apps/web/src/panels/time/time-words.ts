@@ -44,22 +44,27 @@ export function entryFinder(index: number): string {
 }
 
 const ENTRY = /^index (\d+)$/;
+/** A number belongs to the word that says what it counts. */
+const PHRASES = /\b(?:term|node|index|commit) \d+\b|\S+/g;
+
+/** `term 3` is not in `term 30`. */
+function says(text: string, phrase: string): boolean {
+  if (!phrase.includes(" ")) return text.includes(phrase);
+  return text.split(phrase).some((after, at) => at > 0 && !/^\d/.test(after));
+}
 
 /** Whether all that was typed is in what a message would say; `index 7`: whether it carried that entry. */
 export function finderOf(typed: string): ((flight: MessageFlight) => boolean) | null {
   const [, index] = ENTRY.exec(typed.trim().toLowerCase()) ?? [];
   if (index !== undefined) return (flight) => carries(flight, Number(index));
-  const wanted = typed
-    .toLowerCase()
-    .split(" ")
-    .filter((word) => word !== "");
-  if (wanted.length === 0) return null;
+  const wanted = typed.toLowerCase().replaceAll(/\s+/g, " ").match(PHRASES);
+  if (wanted === null) return null;
   const known = new WeakMap<MessageFlight, boolean>();
   return (flight) => {
     let found = known.get(flight);
     if (found === undefined) {
       const text = flightWords(flight).join(" ").toLowerCase();
-      found = wanted.every((word) => text.includes(word));
+      found = wanted.every((phrase) => says(text, phrase));
       known.set(flight, found);
     }
     return found;

@@ -1,0 +1,22 @@
+import type { MessageFlight } from "@raftarium/observer";
+import { expect, test } from "vitest";
+import { finderOf, flightWords } from "./time-words.ts";
+
+const REPLY = {
+  source: 2,
+  target: 3,
+  message: { kind: "append", reply: true, term: 30, success: true, matchIndex: 7 },
+  end: null,
+} as MessageFlight;
+
+test.each([
+  ["term 30", true],
+  ["Reply  TERM  30", true],
+  ["node 3 app", true],
+  ["7", true],
+  ["term 3", false],
+  ["term 7", false],
+  ["node 7", false],
+])("whether '%s' finds an answer of term 30 about index 7: %s", (typed, isFound) => {
+  expect(finderOf(typed)?.(REPLY), flightWords(REPLY).join(" ")).toBe(isFound);
+});
