@@ -32,6 +32,8 @@ export interface Shape {
   readonly clients: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
+  /** Of each operation, before anything is measured. */
+  readonly warmingSeconds: number;
 }
 
 export interface Measured extends LoadResult {
@@ -73,12 +75,19 @@ export function contenders(ours: TestCluster, etcd: EtcdCluster | null): readonl
 }
 
 /** Node.js compiles what runs often: a server that has run for a while is faster. */
-const WARMING_SECONDS = 3;
+export const WARMING_SECONDS = 3;
 
 /** For two clusters of ours that differ in one thing: short turns, and many. */
 export const BESIDE = {
   client: { description: "load by grpc-js", run: runLoad },
-  shape: { operations: ["put"], targets: ["leader"], clients: [64, 256], seconds: 1, rounds: 15 },
+  shape: {
+    operations: ["put"],
+    targets: ["leader"],
+    clients: [64, 256],
+    seconds: 1,
+    rounds: 15,
+    warmingSeconds: WARMING_SECONDS,
+  },
 } as const;
 
 /** In turns: who comes first changes from round to round, for a machine may be slow for a while. */
@@ -105,7 +114,7 @@ export async function compare(
   // Each operation before all, so that nobody is measured cold.
   for (const operation of shape.operations) {
     const warming = { operation, target: "all", clients: 256 } as const;
-    for (const side of sides) await measure(side, warming, WARMING_SECONDS);
+    for (const side of sides) await measure(side, warming, shape.warmingSeconds);
   }
   const rows: Row[] = [];
   for (const operation of shape.operations) {

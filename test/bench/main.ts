@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startCluster } from "../processes/cluster.ts";
 import { benchCore } from "./core.ts";
-import { compare, contenders, type Target } from "./against.ts";
+import { WARMING_SECONDS, compare, contenders, type Target } from "./against.ts";
 import { startEtcd, type EtcdCluster } from "./etcd.ts";
 import { measureFailover } from "./failover.ts";
 import { measureFollowers } from "./followers.ts";
@@ -31,6 +31,7 @@ const HELP = `pnpm bench [options]: throughput and latency of three durable node
   --at LIST         all: requests go to all nodes in turn; leader (default all,leader)
   --seconds S       of each measurement (default 4)
   --rounds N        alternating rounds; the median counts (default 3)
+  --warm S          load of each operation before anything is measured (default ${WARMING_SECONDS})
   --no-failover     leave out the failover measurement
   --idle            instead: processor time and memory of nodes that nobody asks anything
   --memory          instead: resident memory, idle and after a million puts
@@ -55,6 +56,7 @@ const { values } = parseArgs({
     operations: { type: "string", default: "put,get" },
     seconds: { type: "string", default: "4" },
     rounds: { type: "string", default: "3" },
+    warm: { type: "string", default: String(WARMING_SECONDS) },
     "no-failover": { type: "boolean", default: false },
     idle: { type: "boolean", default: false },
     memory: { type: "boolean", default: false },
@@ -125,6 +127,7 @@ async function measureThree(directory: string): Promise<unknown> {
       clients: values.clients.split(",").map(Number),
       seconds: Number(values.seconds),
       rounds: Number(values.rounds),
+      warmingSeconds: Number(values.warm),
     };
     const rows = await compare(sides, client, shape, say);
     return { rows, failover: values["no-failover"] ? null : await measureFailover(ours, say) };
