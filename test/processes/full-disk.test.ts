@@ -65,14 +65,28 @@ async function freeSpace(member: Member, from: number, to: number): Promise<void
 }
 
 /** Puts key after key until one is refused; returns how many there are, and why no more. */
-async function fill(member: Member): Promise<{ count: number; error: unknown }> {
-  for (let count = 0; ; count += 1) {
+async function fill(member: Member, from = 0): Promise<{ count: number; error: unknown }> {
+  for (let count = from; ; count += 1) {
     try {
       await put(member, count);
     } catch (error) {
       return { count, error };
     }
   }
+}
+
+/**
+ * The same, until the alarm is seen as well. It may end before anybody asks: a snapshot that is under
+ * way frees the log.
+ */
+function fillUntilAlarm(member: Member): ReturnType<typeof fill> {
+  let count = 0;
+  return eventually("a refusal and its alarm", async () => {
+    const filled = await fill(member, count);
+    count = filled.count;
+    expect(await alarms(member)).toEqual([AlarmType.NOSPACE]);
+    return count > 0 && filled;
+  });
 }
 
 /** Somebody else's file takes all that is left. */
@@ -94,19 +108,21 @@ function takeAllSpace(id: number): string {
 mountTest(
   "a cluster of one: deletes and a compaction free the disk, without a restart",
   async () => {
-    const { members } = await start(1, 40);
+    const mebibytes = 40;
+    const { members } = await start(1, mebibytes);
     const only = members[0] as Member;
     await cluster!.leader();
-    for (let round = 0; round < 3; round += 1) {
-      const { count, error } = await fill(only);
+    // More than the disk holds: snapshots alone can't make room for that.
+    for (let written = 0; written <= mebibytes * MIB;) {
+      const { count, error } = await fillUntilAlarm(only);
       expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
       const [advice] = (error as ServiceError).metadata.get(ADVICE_HEADER);
       expect(advice).toContain("delete keys and compact");
-      expect(await alarms(only)).toEqual([AlarmType.NOSPACE]);
       // A fair part of the disk was of use.
-      if (round === 0) expect(count * VALUE_BYTES).toBeGreaterThan(8 * MIB);
-      await freeSpace(only, 0, Math.ceil(count / 2));
-      expect(await alarms(only)).toEqual([]);
+      if (written === 0) expect(count * VALUE_BYTES).toBeGreaterThan(8 * MIB);
+      written += count * VALUE_BYTES;
+      await freeSpace(only, 0, Math.floor(count / 2));
+      await expect.poll(() => alarms(only)).toEqual([]);
       // What was not deleted is there.
       const { kvs } = await callUnary(only.client, KV.method.range, { key: keyOf(count - 1) });
       expect(kvs[0]?.value).toEqual(new Uint8Array(VALUE_BYTES).fill(count - 1));
