@@ -4,13 +4,13 @@
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { setPriority } from "node:os";
-import { relative, resolve } from "node:path";
+import { resolve } from "node:path";
 import { runChecks } from "./check.ts";
 import { bringBrowser, findBrowser } from "./browser/find-browser.ts";
 import { VERSION_TESTS, bringNodes } from "./node-versions.ts";
-import { REPORTS, SUMMARY } from "./reports.ts";
+import { REPORTS, SUMMARY, readReport } from "./reports.ts";
 
 /** Pure packages (ARCHITECTURE.md): nothing there has state of its own, so test files may share what they load. */
 const PURE = [
@@ -41,22 +41,11 @@ const COMPUTING: Readonly<Record<string, readonly string[]>> = {
 /** As nice(1) has it: a third of what others get, where both want the same core. */
 const LOWER = 5;
 
-interface Report {
-  readonly numPassedTests: number;
-  readonly numPendingTests: number;
-  readonly numTodoTests: number;
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly status: string;
-    readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
-  }[];
-}
-
 const report = (line: string): void => void process.stdout.write(`${line}\n`);
 
 let passed = 0;
 let skipped = 0;
-/** By name, one for each failure. */
+/** One for each failure: its name, and below it the reason where that is known. */
 const failed: string[] = [];
 
 rmSync(REPORTS, { recursive: true, force: true });
@@ -126,9 +115,9 @@ async function runTests(
     setPriority(vitest.pid, LOWER);
   }
   const [status] = (await once(vitest, "exit")) as [number | null];
-  const content = read(file);
+  const content = readReport(file, where);
   passed += content.passed;
-  failed.push(...content.failed.map((what) => `${what}${where}`));
+  failed.push(...content.failed);
   skipped += content.skipped;
   // A run that ended badly with nothing counted as failed is a failure all the same.
   if (status !== 0 && content.failed.length === 0) failed.push(`the run '${name}' as a whole`);
@@ -141,25 +130,4 @@ async function runTests(
 function buildPage(): string | null {
   const { status } = spawnSync("apps/web/node_modules/.bin/vite", ["build", "apps/web"]);
   return status === 0 ? resolve("apps/web/dist/page") : null;
-}
-
-function read(file: string): { passed: number; failed: readonly string[]; skipped: number } {
-  let parsed: Report;
-  try {
-    parsed = JSON.parse(readFileSync(file, "utf8")) as Report;
-  } catch {
-    return { passed: 0, failed: [], skipped: 0 };
-  }
-  const failures = parsed.testResults.flatMap(({ name, status, assertionResults }) => {
-    const path = relative("", name);
-    const bad = assertionResults.filter((result) => result.status === "failed");
-    // A file that could not be loaded, or prepared, has no test that failed, and is one failure.
-    if (status === "failed" && bad.length === 0) return [path];
-    return bad.map(({ fullName }) => `${path}: ${fullName}`);
-  });
-  return {
-    passed: parsed.numPassedTests,
-    failed: failures,
-    skipped: parsed.numPendingTests + parsed.numTodoTests,
-  };
 }
