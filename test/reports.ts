@@ -10,7 +10,8 @@ export const SUMMARY = `${REPORTS}/summary.txt`;
 const REASON_LENGTH_MAX = 300;
 
 /** What vitest's JSON reporter writes. */
-interface Report {
+export interface Report {
+  readonly numTotalTests: number;
   readonly numPassedTests: number;
   readonly numPendingTests: number;
   readonly numTodoTests: number;
@@ -20,6 +21,7 @@ interface Report {
     readonly message: string;
     readonly assertionResults: readonly {
       readonly status: string;
+      readonly title: string;
       readonly fullName: string;
       readonly failureMessages: readonly string[] | null;
     }[];

@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from
 import { symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Report } from "../reports.ts";
 import { patchSources } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
 
@@ -14,15 +15,6 @@ export interface UnitTestResult {
   readonly testCount: number;
   /** Titles of the tests that fail. */
   readonly failed: readonly string[];
-}
-
-interface Report {
-  readonly numTotalTests: number;
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly status: string;
-    readonly assertionResults: readonly { readonly title: string; readonly status: string }[];
-  }[];
 }
 
 /** @throws Error if a patch does not fit the source any more, or no test ran. */

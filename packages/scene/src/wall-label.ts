@@ -1,6 +1,6 @@
 /** Where a wall's word stands: at one of its ends, on no dot, no node, no name and no note. */
 import { wayOf } from "./geometry.ts";
-import { LABEL_HEIGHT } from "./layout.ts";
+import { LABEL_HEIGHT, WIDE } from "./layout.ts";
 import type { Layout, Place, Point } from "./types.ts";
 
 interface Box {
@@ -48,7 +48,7 @@ function boxesOf(layout: Layout, { x, y, labelSide }: Place): readonly Box[] {
 
 /** Half of the longest note above or below a name, pixels. On a narrow stage it is shorter. */
 export function noteHalfWidth({ width }: Layout["size"]): number {
-  return width < 640 ? 50 : 106;
+  return width < WIDE ? 50 : 106;
 }
 
 /** Where the page says what keeps a node from getting on: beyond its name, or under it. */

@@ -35,8 +35,6 @@ interface Course {
 export class ValueFeasibility {
   readonly #plan: Plan;
   readonly #pending: Pending;
-  readonly #callEvents: Int32Array;
-  readonly #returnEvents: Int32Array;
   readonly #courses: readonly Course[];
   /** By slot: the moves that require or write any of its values, by call. */
   readonly #bySlot: readonly (readonly number[])[];
@@ -65,8 +63,6 @@ export class ValueFeasibility {
     const { moves, events, slotOf, slotCount, words } = plan;
     this.#question = new Int32Array(3 + words * 2);
     this.#known = new RecordSet(this.#question.length);
-    this.#callEvents = plan.callEvents;
-    this.#returnEvents = plan.returnEvents;
     const courses = slotOf.map(() => ({ events: [] as number[], roles: [] as number[], next: 0 }));
     const bySlot: number[][] = Array.from({ length: slotCount }, () => []);
     for (const [event, entry] of events.entries()) {
@@ -155,14 +151,14 @@ export class ValueFeasibility {
     let [low, high] = [0, list.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#callEvents[list[middle]!]! <= event) low = middle + 1;
+      if (this.#plan.callEvents[list[middle]!]! <= event) low = middle + 1;
       else high = middle;
     }
     let first = NEVER;
-    for (; low < list.length && this.#callEvents[list[low]!]! < first; low += 1) {
+    for (; low < list.length && this.#plan.callEvents[list[low]!]! < first; low += 1) {
       const at = list[low]!;
-      if (this.#returnEvents[at]! < first && this.#isOther(at, slot, cell)) {
-        first = this.#returnEvents[at]!;
+      if (this.#plan.returnEvents[at]! < first && this.#isOther(at, slot, cell)) {
+        first = this.#plan.returnEvents[at]!;
       }
     }
     return first;
@@ -251,15 +247,15 @@ export class ValueFeasibility {
   }
 
   #hasLooked(at: number): boolean {
-    const call = this.#callEvents[at]!;
+    const call = this.#plan.callEvents[at]!;
     if (call > this.#event) return this.#lastIn > call;
     return this.#lastIn > this.#event || !this.#waiting.includes(at);
   }
 
   #insert(list: number[], at: number): void {
-    const end = this.#returnEvents[at]!;
+    const end = this.#plan.returnEvents[at]!;
     let place = list.length;
-    while (place > 0 && this.#returnEvents[list[place - 1]!]! > end) place -= 1;
+    while (place > 0 && this.#plan.returnEvents[list[place - 1]!]! > end) place -= 1;
     list.splice(place, 0, at);
   }
 }
