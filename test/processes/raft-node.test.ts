@@ -283,6 +283,11 @@ test("metrics are served where the configuration says", async () => {
     return Number(/^raftarium_applied_index (\d+)$/m.exec(text)?.[1]) > 0 ? text : undefined;
   });
   expect(metrics).toMatch(/^raftarium_stall_seconds \d/m);
+  for (const path of ["health", "livez", "readyz"]) {
+    await expect
+      .poll(async () => (await fetch(`http://${metricsAddress}/${path}`)).status)
+      .toBe(200);
+  }
   // The same on the node's own port.
   const own = await (await fetch(`http://${member.address}/metrics`)).text();
   expect(own).toMatch(/^etcd_server_proposals_applied_total [1-9]/m);

@@ -2,7 +2,6 @@
 import type { Socket } from "node:net";
 import { splitAddress } from "./address.ts";
 import type { NodeConfig } from "./config.ts";
-import type { Metrics } from "./metrics.ts";
 import { listenForConnections, type ListeningPort } from "./port.ts";
 
 /** @throws Error naming the address and what to do if it can't be listened on. */
@@ -17,11 +16,11 @@ export function listen(
 
 /** @throws Error as `listen` does. */
 export function listenForMetrics(
-  served: Metrics,
   { id, metrics }: NodeConfig,
-): Promise<{ close(): void }> {
+  take: (connection: Socket) => void,
+): Promise<ListeningPort> {
   const address = metrics?.listen ?? "";
-  return served.serve(address).catch((error: Error) => {
+  return listenForConnections(address, take).catch((error: Error) => {
     throw cannotListen(id, "serve metrics on", address, error);
   });
 }

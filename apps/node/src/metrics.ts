@@ -1,8 +1,6 @@
 /** Prometheus metrics: on the node's port, and on one of their own. */
-import type { Server } from "node:http";
 import { Counter, Histogram, Registry, collectDefaultMetrics } from "prom-client";
 import type { TransportStats } from "@raftarium/transport";
-import { splitAddress } from "./address.ts";
 import { addEtcdMetrics } from "./etcd-metrics.ts";
 import { addGauge, type Measured } from "./measuring.ts";
 import { StallWatch, type Stall } from "./stalls.ts";
@@ -12,8 +10,6 @@ export interface Metrics {
   requestEnded(method: string, code: string, seconds: number): void;
   /** As Prometheus reads them, and what that is for HTTP. */
   text(): Promise<{ readonly type: string; readonly text: string }>;
-  /** Serves `GET /metrics`. Rejects if the address can't be listened on. */
-  serve(address: string): Promise<{ close(): void }>;
 }
 
 export function createMetrics(measured: Measured): Metrics {
@@ -78,31 +74,10 @@ export function createMetrics(measured: Measured): Metrics {
   const countForEtcd = addEtcdMetrics(registry, measured);
   const metrics: Metrics = {
     text: async () => ({ type: registry.contentType, text: await registry.metrics() }),
-    serve: (address) => serve(metrics, address),
     requestEnded(method, code, seconds) {
       requests.observe({ method, code }, seconds);
       countForEtcd(method, code);
     },
   };
   return metrics;
-}
-
-function serve(metrics: Metrics, address: string): Promise<Server> {
-  // An `import` would load Node.js' WebSocket, too: see bundle.ts of the playground.
-  const { createServer } = process.getBuiltinModule("node:http");
-  const server = createServer((request, response) => {
-    if (request.method !== "GET" || request.url !== "/metrics") {
-      response.writeHead(404).end("expected GET /metrics\n");
-      return;
-    }
-    metrics.text().then(
-      ({ type, text }) => response.writeHead(200, { "content-type": type }).end(text),
-      (error: unknown) => response.writeHead(500).end(`${String(error)}\n`),
-    );
-  });
-  const { host, port } = splitAddress(address);
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, () => resolve(server));
-  });
 }

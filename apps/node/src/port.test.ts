@@ -1,6 +1,9 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect } from "node:net";
 import { PassThrough } from "node:stream";
-import { expect, test } from "vitest";
-import { splitByProtocol } from "./port.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { listenForConnections, splitByProtocol } from "./port.ts";
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
@@ -23,4 +26,20 @@ test.each([
     }
     expect(taken).toEqual([[protocol, Buffer.from(said)]]);
   }
+});
+
+test.runIf(process.platform === "linux")("an accepted connection has TCP keep-alive", async () => {
+  const listening = await listenForConnections("127.0.0.1:0", (socket) => socket.resume());
+  const client = connect(listening.port, "127.0.0.1");
+  onTestFinished(() => {
+    client.destroy();
+    listening.close();
+  });
+  await once(client, "connect");
+  const [local, remote] = [listening.port, client.localPort!].map(
+    (port) => `0100007F:${port.toString(16).toUpperCase().padStart(4, "0")}`,
+  );
+  // The columns after the addresses are the state, the queues and the timer; timer 02 is keep-alive.
+  const row = new RegExp(`${local} ${remote} \\S+ \\S+ (\\d\\d):`);
+  await expect.poll(() => row.exec(readFileSync("/proc/net/tcp", "utf8"))?.[1]).toBe("02");
 });

@@ -17,6 +17,12 @@ type Take = (connection: Duplex) => void;
 /** How HTTP/2 begins (RFC 9113, section 3.4), and no request of HTTP/1.1. */
 const HTTP2_START = Buffer.from("PRI ");
 
+/**
+ * TCP keep-alive frees the watches and lock requests of a client whose host vanished without closing its
+ * connection. The first probe is sent after 30 idle seconds, as in etcd.
+ */
+export const TCP_KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
+
 const ignore = (): void => undefined;
 
 /** Hands a connection on by its protocol, once the client has said enough. */
@@ -77,7 +83,7 @@ export async function listenForConnections(
   let port = wanted;
   for (const { address: ip } of await lookup(host, { all: true })) {
     try {
-      const server = createServer({ noDelay: true }, take);
+      const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, take);
       port = await listen(server, port, ip);
       servers.push(server);
     } catch (error) {

@@ -12,7 +12,6 @@ import { endOnDefects } from "./defects.ts";
 import { hasStartedBefore } from "./incarnation.ts";
 import { LazyMetrics } from "./lazy-metrics.ts";
 import { leaveOnSignals } from "./leaving.ts";
-import { listenForMetrics } from "./listening.ts";
 import type { Log } from "./log.ts";
 import { machineOf } from "./machine-loader.ts";
 import { connectionTimeoutsOf } from "./node-options.ts";
@@ -116,7 +115,8 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   serving = served;
 
   const address = await served.listen(config);
-  const metricsServer = config.metrics && (await listenForMetrics(await metrics.load(), config));
+  // With a metrics port, counters start now and not at the first scrape.
+  if (config.metrics !== undefined) await metrics.load();
   transport.start();
   served.ready();
   // A playground says how fast time passes.
@@ -136,7 +136,6 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
       if (!playground) hub.sayThatItLeaves();
       hub.close();
       transport.close();
-      metricsServer?.close();
       await served.close();
       await data.close();
     },

@@ -15,7 +15,8 @@ import type { Controls } from "./controls.ts";
 import { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
 import { nameIn } from "./gateway/guard.ts";
 import { HttpConnections } from "./gateway/http.ts";
-import { listen } from "./listening.ts";
+import { serveHttp2Requests } from "./gateway/http2.ts";
+import { listen, listenForMetrics } from "./listening.ts";
 import type { ObservationHub } from "./observation-hub.ts";
 import { splitByProtocol, type ListeningPort } from "./port.ts";
 import { observerService, type WatchedProcess } from "./observer-service.ts";
@@ -50,9 +51,11 @@ export class Serving {
   readonly clients: ClientServices;
   readonly #server = new Server({ ...SERVER_OPTIONS });
   readonly #http: HttpConnections;
+  readonly #monitoring: HttpConnections;
   readonly #health = createHealth();
   readonly #front: ServingOptions["front"];
   #port: ListeningPort | null = null;
+  #metricsPort: ListeningPort | null = null;
   /** It takes no connections and calls any more; resolves when all are over. */
   #leaving: Promise<void> | null = null;
 
@@ -72,6 +75,8 @@ export class Serving {
       });
     const gateway = new Gateway({ calls, host, node, metrics, isOwnName });
     this.#http = new HttpConnections(gateway.answer);
+    this.#monitoring = new HttpConnections(gateway.answerMonitoring);
+    serveHttp2Requests(server, gateway.answer);
     transport.addTo(server);
     const serveWatchers: Serve = (service, handlers) => {
       const admitted = admitting<typeof service>(handlers, watchers.admit);
@@ -98,6 +103,9 @@ export class Serving {
     };
     const take = (connection: Socket): void => splitByProtocol(connection, speakers);
     this.#port = await listen(config, this.#front?.(take) ?? take);
+    if (config.metrics !== undefined) {
+      this.#metricsPort = await listenForMetrics(config, (socket) => this.#monitoring.take(socket));
+    }
     return config.listen.replace(/:\d+$/, `:${this.#port.port}`);
   }
 
@@ -113,6 +121,8 @@ export class Serving {
    */
   async stop(): Promise<void> {
     this.#port?.close();
+    this.#metricsPort?.close();
+    this.#monitoring.close();
     this.#health.close();
     this.#leaving = new Promise((resolve) => this.#server.tryShutdown(() => resolve()));
     const until = performance.now() + ANSWER_MS_MAX;

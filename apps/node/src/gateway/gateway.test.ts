@@ -10,14 +10,17 @@ import { Gateway } from "./gateway.ts";
 /** As an answer may be: its status, and its text up to where it was read. */
 type Answer = readonly [status: number, text: string];
 
-async function serve(overrides: Partial<ServiceHost> = {}) {
+async function serve(
+  overrides: Partial<ServiceHost> = {},
+  listener: "answer" | "answerMonitoring" = "answer",
+) {
   const node = await serveScriptedNode(1, overrides);
   const host = { diskFull: () => false, requestTimeoutMs: () => 50, ...overrides };
   const { jsonCalls: calls } = node.services;
   const isOwnName = (name: string): boolean => name === "node-1.example";
   const metrics = () => Promise.reject(new Error("nobody asks"));
   const gateway = new Gateway({ calls, host, node: node.api, metrics, isOwnName });
-  const server = createServer(gateway.answer);
+  const server = createServer(gateway[listener]);
   const port = await listen(server);
   onTestFinished(async () => {
     server.closeAllConnections();
@@ -28,7 +31,7 @@ async function serve(overrides: Partial<ServiceHost> = {}) {
   const ask = (path: string, body?: string, headers = {}, lines = Infinity): Promise<Answer> =>
     new Promise((resolve, reject) => {
       const method = body === undefined ? "GET" : "POST";
-      const asked = send({ port, path, method, headers }, (response) => {
+      const asked = send({ host: "127.0.0.1", port, path, method, headers }, (response) => {
         let text = "";
         const done = (): void => resolve([response.statusCode ?? 0, text]);
         response.on("end", done).on("data", (piece: Buffer) => {
@@ -90,16 +93,57 @@ test("each message of a stream is one chunk, however long: clients parse them on
   expect(rest).toEqual([""]);
 });
 
-test("web pages are refused, directly and by a name that was made to point here", async () => {
+const PUT = ["/v3/kv/put", '{"key": "YQ=="}'] as const;
+const OWN_HOSTS = ["127.0.0.1:1", "[::1]:1", "LocalHost", "node-1.example:7101"];
+
+test("a request with an Origin header is rejected for every host", async () => {
   const { ask } = await serve();
-  const put = ["/v3/kv/put", '{"key": "YQ=="}'] as const;
-  for (const host of ["127.0.0.1:1", "[::1]:1", "LocalHost", "node-1.example:7101"]) {
-    expect((await ask(...put, { host }))[0]).toBe(200);
-    const [status, text] = await ask(...put, { host, origin: `http://${host}` });
-    expect([status, text]).toEqual([403, expect.stringContaining("expected no header Origin")]);
+  for (const host of [...OWN_HOSTS, "page.example:7101"]) {
+    for (const origin of [`http://${host}`, "null"]) {
+      const [status, text] = await ask(...PUT, { host, origin });
+      expect([status, text]).toEqual([403, expect.stringContaining("expected no header Origin")]);
+    }
   }
-  const [status, text] = await ask(...put, { host: "page.example:7101" });
-  expect([status, text]).toEqual([403, expect.stringContaining("advertiseClientUrls")]);
+});
+
+test.each([
+  ["curl", { "user-agent": "curl/8.14.1", accept: "*/*" }],
+  ["Node.js's fetch", { "user-agent": "node", "accept-language": "*", "sec-fetch-mode": "cors" }],
+  ["PowerShell", { "user-agent": "Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.0" }],
+])("%s is served under a service name or a proxy's upstream name", async (_client, headers) => {
+  const { ask } = await serve();
+  for (const host of [...OWN_HOSTS, "etcd:2379", "raftarium-client:7101", "upstream"]) {
+    expect((await ask(...PUT, { ...headers, host }))[0]).toBe(200);
+    expect((await ask("/version", undefined, { ...headers, host }))[0]).toBe(200);
+  }
+});
+
+test.each([
+  ["its User-Agent", { "user-agent": "Mozilla/5.0 (X11; Linux) Gecko/20100101 Firefox/140.0" }],
+  ["Sec-Fetch-Site", { "sec-fetch-site": "same-origin", "sec-fetch-mode": "cors" }],
+  [
+    "Accept-Language, although the page replaced it",
+    { "user-agent": "node", "accept-language": "" },
+  ],
+])("a browser is recognized by %s, and rejected after DNS rebinding", async (_sign, headers) => {
+  const { ask } = await serve();
+  const get = (host: string): Promise<Answer> => ask("/version", undefined, { ...headers, host });
+  expect(await get("page.example:7101")).toEqual([
+    403,
+    expect.stringContaining("advertiseClientUrls"),
+  ]);
+  for (const host of OWN_HOSTS) expect((await get(host))[0]).toBe(200);
+});
+
+test("the metrics port serves the health checks, and rejects API calls and web pages", async () => {
+  const { node, ask } = await serve({}, "answerMonitoring");
+  const statuses = (...paths: string[]): Promise<number[]> =>
+    Promise.all(paths.map(async (path) => (await ask(path))[0]));
+  expect(await statuses("/health", "/livez", "/readyz?verbose")).toEqual([200, 200, 200]);
+  expect((await ask(...PUT))[0]).toBe(404);
+  expect((await ask("/health", undefined, { origin: "http://page.example" }))[0]).toBe(403);
+  node.leaderId = null;
+  expect(await statuses("/health", "/livez", "/readyz")).toEqual([503, 200, 503]);
 });
 
 test("health, as etcd reports it", async () => {

@@ -1,4 +1,4 @@
-/** What the node answers to HTTP/1.1: etcd's JSON gateway, and the pages that etcd has beside it. */
+/** What the node answers to HTTP: etcd's JSON gateway, and the pages that etcd has beside it. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { status as Status } from "@grpc/grpc-js";
 import type { JsonCalls } from "@raftarium/protocol/grpc";
@@ -12,6 +12,8 @@ import { checkHealth, type HealthParts } from "./health.ts";
 const BODY_BYTES_MAX = (FRAME_BYTES_MAX * 4) / 3;
 
 const NO_PAGE = "404 page not found\n";
+
+const MONITORING_PATH = /^\/(metrics|health|livez|readyz)(\/|$)/;
 
 export interface GatewayOptions extends HealthParts {
   readonly calls: JsonCalls;
@@ -28,15 +30,7 @@ export class Gateway {
   }
 
   readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
-    response.setHeader("x-content-type-options", "nosniff");
-    // By TLS, the certificate says whether a name is ours.
-    const isOwnName = "encrypted" in request.socket ? () => true : this.#options.isOwnName;
-    const reason = refusal(request.headers, isOwnName);
-    if (reason !== null) {
-      request.resume();
-      sendError(response, 403, Status.PERMISSION_DENIED, reason);
-      return;
-    }
+    if (!this.#admit(request, response)) return;
     const pieces: Buffer[] = [];
     let length = 0;
     request.on("data", (piece: Buffer) => {
@@ -44,21 +38,46 @@ export class Gateway {
       if (length <= BODY_BYTES_MAX) pieces.push(piece);
     });
     request.on("end", () => {
+      // Over HTTP/2, "end" is also emitted for a request that the client cancelled halfway.
+      if (request.aborted) return;
       const url = URL.parse(request.url ?? "/", "http://node");
       if (url === null) return sendText(response, 404, NO_PAGE);
-      const { searchParams } = url;
       // etcd's own name for it before version 3.4, which it still answers to.
       const pathname = url.pathname.replace(/^\/v3beta\//, "/v3/");
-      if (!pathname.startsWith("/v3/")) {
-        this.#page(pathname, searchParams, request, response).catch((error: unknown) =>
-          sendText(response, 500, `${String(error)}\n`),
-        );
-      } else if (length > BODY_BYTES_MAX) {
+      if (!pathname.startsWith("/v3/")) this.#sendPage(url, request, response);
+      else if (length > BODY_BYTES_MAX) {
         const text = `raftarium: expected a request of at most ${BODY_BYTES_MAX} bytes, got ${length}`;
         sendError(response, 429, Status.RESOURCE_EXHAUSTED, text);
       } else this.#call(pathname, Buffer.concat(pieces).toString(), request, response);
     });
   };
+
+  /** Serves the metrics port. That port has no TLS or authentication, so it must not expose the API. */
+  readonly answerMonitoring = (request: IncomingMessage, response: ServerResponse): void => {
+    if (!this.#admit(request, response)) return;
+    request.resume();
+    const url = URL.parse(request.url ?? "/", "http://node");
+    if (url !== null && MONITORING_PATH.test(url.pathname)) this.#sendPage(url, request, response);
+    else sendText(response, 404, "expected GET /metrics, /health, /livez or /readyz\n");
+  };
+
+  /** Returns false, after responding with 403, if the request comes from a web page. */
+  #admit(request: IncomingMessage, response: ServerResponse): boolean {
+    response.setHeader("x-content-type-options", "nosniff");
+    // By TLS, the certificate says whether a name is ours.
+    const isOwnName = "encrypted" in request.socket ? () => true : this.#options.isOwnName;
+    const reason = refusal(request, isOwnName);
+    if (reason === null) return true;
+    request.resume();
+    sendError(response, 403, Status.PERMISSION_DENIED, reason);
+    return false;
+  }
+
+  #sendPage(url: URL, request: IncomingMessage, response: ServerResponse): void {
+    this.#page(url.pathname, url.searchParams, request, response).catch((error: unknown) =>
+      sendText(response, 500, `${String(error)}\n`),
+    );
+  }
 
   #call(path: string, body: string, request: IncomingMessage, response: ServerResponse): void {
     const { calls } = this.#options;

@@ -1,8 +1,11 @@
 /**
- * Which requests by HTTP/1.1 are answered. Browsers can send these, so a page of somebody else's must not
- * reach the node, neither directly nor by a name that points at it (DNS rebinding).
+ * Keeps web pages away from the node's HTTP API, and lets programs in under any host name.
+ *
+ * A browser sends `Origin` with every POST and with every cross-origin request whose response a page can
+ * read. That leaves DNS rebinding: a page whose own name resolves to the node sends a same-origin GET
+ * without `Origin`. A request for an unknown host name is therefore rejected if a browser sent it.
  */
-import type { IncomingHttpHeaders } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 
 /** The name or IP address in a Host, without its port. */
@@ -14,22 +17,34 @@ export function nameIn(host: string): string {
 }
 
 /**
- * Null if a request with these headers may be answered; else a sentence that says why not.
+ * Returns the reason to reject a request, or null if the request may be served.
  *
  * @param isOwnName whether a name is known to stand for a node: nobody else can make it point here
  */
 export function refusal(
-  { host, origin }: IncomingHttpHeaders,
+  { method, headers }: Pick<IncomingMessage, "method" | "headers">,
   isOwnName: (name: string) => boolean,
 ): string | null {
+  const { origin, host = String(headers[":authority"] ?? "") } = headers;
   if (origin !== undefined) {
     return `raftarium: a node answers programs, and no web pages: expected no header Origin, got ${origin}`;
   }
-  const name = nameIn(host ?? "");
+  if (!isFromBrowser(method, headers)) return null;
+  const name = nameIn(host);
   // Browsers always name a host, and look nothing up for an address.
   if (name === "" || name === "localhost" || isIP(name) !== 0 || isOwnName(name)) return null;
   return (
-    `raftarium: expected the header Host to be an IP address, localhost or a name of a member, got ${host}; ` +
+    `raftarium: expected a browser's Host header to be an IP address, localhost or the name of a member, got ${host}; ` +
     "if clients reach this node by that name, add it to advertiseClientUrls"
   );
+}
+
+/** Recognizes a browser in a request that has no `Origin` header. */
+function isFromBrowser(method: string | undefined, headers: IncomingHttpHeaders): boolean {
+  if (headers["sec-fetch-site"] !== undefined) return true;
+  if (headers["user-agent"]?.includes("Gecko") === true) return true;
+  if (method === "POST") return false;
+  // A page can replace User-Agent, but it can neither remove Accept-Language nor add a Sec- header.
+  // Node.js's fetch() also sends Accept-Language; unlike browsers, it sends Sec-Fetch-Mode alone.
+  return headers["accept-language"] !== undefined && headers["sec-fetch-mode"] === undefined;
 }

@@ -6,7 +6,7 @@ import type { RequestListener, Server } from "node:http";
 import type { Duplex } from "node:stream";
 
 /** What a client may take to send its request, milliseconds; an answer may take as long as it likes. */
-const REQUEST_MS_MAX = 60_000;
+export const REQUEST_MS_MAX = 60_000;
 
 export class HttpConnections {
   readonly #open = new Set<Duplex>();

@@ -65,6 +65,23 @@ export function takeStreams(
   };
 }
 
+/** Passes every request that is not a gRPC call to `take`. The conditions of `takeStreams` apply. */
+export function takeNonGrpcStreams(
+  server: Server,
+  take: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void,
+): void {
+  const internals = server as unknown as { _streamHandler: StreamHandler };
+  const others = internals._streamHandler;
+  internals._streamHandler = function handle(interceptors, stream, headers) {
+    if (isGrpcRequest(headers)) others.call(this, interceptors, stream, headers);
+    else take(stream, headers);
+  };
+}
+
+export function isGrpcRequest(headers: IncomingHttpHeaders): boolean {
+  return headers["content-type"]?.startsWith("application/grpc") === true;
+}
+
 /** Begins an answer of several messages. */
 export function beginMessages(stream: ServerHttp2Stream): void {
   stream.respond(HEADERS, WITH_TRAILERS);

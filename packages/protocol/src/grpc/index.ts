@@ -28,7 +28,9 @@ export {
   PREFIX_BYTES,
   beginMessages,
   endMessages,
+  isGrpcRequest,
   refuseStream,
+  takeNonGrpcStreams,
   takeStreams,
 } from "./http2-streams.ts";
 export { servePlainCalls } from "./plain-calls.ts";
