@@ -11,6 +11,7 @@ import { Client, Server, credentials, status } from "@grpc/grpc-js";
 import {
   StatusError,
   addReflection,
+  addHandlers,
   addService,
   callServerStream,
   callUnary,
@@ -37,7 +38,7 @@ beforeEach(async () => {
   server = new Server();
   health = createHealth();
   health.setServing("", true);
-  addService(server, Health, health.implementation);
+  addHandlers(server, Health, health.implementation);
   addReflection(server, [KV, PlaygroundService, Health, ServerReflection]);
   address = await bind(server);
 });

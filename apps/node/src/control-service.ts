@@ -2,7 +2,7 @@
 import { status as Status } from "@grpc/grpc-js";
 import { CodecError, linkFromWire, messageIdFromWire, timingFromWire } from "@raftarium/protocol";
 import { StepAction, type NodeControlService, type StepRequest } from "@raftarium/protocol/control";
-import { StatusError, unary, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import { StatusError, unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
 import type { RaftTiming as WireTiming } from "@raftarium/protocol/observer";
 import {
   CLOCK_RATE_MAX,
@@ -20,11 +20,9 @@ import type { Controls } from "./controls.ts";
 import type { Stepping } from "./stepping.ts";
 
 /** Errors thrown here reach the caller as the status of its call. */
-export function controlService(
-  controls: Controls,
-): ServiceImplementation<typeof NodeControlService> {
+export function controlService(controls: Controls): ServiceHandlers<typeof NodeControlService> {
   return {
-    configure: unary(({ speed, frozen, links, disk, clockRate: rate, timing = null }) => {
+    configure: unaryHandler(({ speed, frozen, links, disk, clockRate: rate, timing = null }) => {
       const clockRate = rate ?? NO_CLOCK_FAULT.rate;
       const { delayMs, fail, full } = disk ?? NO_DISK_FAULT;
       checkRange("the speed", speed, SPEED_MIN, SPEED_MAX);
@@ -42,20 +40,20 @@ export function controlService(
       });
       return {};
     }),
-    step: unary(async (request) => {
+    step: unaryHandler(async (request) => {
       step(controls.stepping, request);
       await controls.stepping.settled();
       return {};
     }),
-    campaign: unary(({ endedTerm }) => {
+    campaign: unaryHandler(({ endedTerm }) => {
       controls.campaign(endedTerm === undefined ? null : Number(endedTerm));
       return {};
     }),
-    transferLeadership: unary(({ nodeId }) => {
+    transferLeadership: unaryHandler(({ nodeId }) => {
       controls.transferLeadership(Number(nodeId));
       return {};
     }),
-    copy: unary(() => ({ memory: controls.copy() })),
+    copy: unaryHandler(() => ({ memory: controls.copy() })),
   };
 }
 

@@ -1,5 +1,5 @@
 /** ObserverService: a node's observations as a stream. */
-import { unary, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import { unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
 import type { ObserverService } from "@raftarium/protocol/observer";
 import { observationToWire } from "@raftarium/protocol";
 import { nowUs } from "./clock.ts";
@@ -19,19 +19,16 @@ export interface WatchedProcess {
 export function observerService(
   hub: ObservationHub,
   { nodeId, incarnation, ...process }: WatchedProcess,
-): ServiceImplementation<typeof ObserverService> {
+): ServiceHandlers<typeof ObserverService> {
   return {
     observe(call) {
       const subscription = hub.subscribe({
         write: (observations) => call.write({ observations: observations.map(observationToWire) }),
       });
-      call.on("drain", () => subscription.ready());
-      const close = (): void => subscription.close();
-      call.on("cancelled", close);
-      call.on("close", close);
-      call.on("error", close);
+      call.onDrain(() => subscription.ready());
+      call.onClose(() => subscription.close());
     },
-    getProcess: unary(() => ({
+    getProcess: unaryHandler(() => ({
       ...process,
       nodeId: BigInt(nodeId),
       incarnation: BigInt(incarnation),

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { placesOf } from "@raftarium/node";
-import { addReflection, addService, createHealth } from "@raftarium/protocol/grpc";
+import { addReflection, addHandlers, createHealth, withCheck } from "@raftarium/protocol/grpc";
 import { NodeControlService } from "@raftarium/protocol/control";
 import { Health } from "@raftarium/protocol/health";
 import { ObserverService } from "@raftarium/protocol/observer";
@@ -23,7 +23,7 @@ import { observerService, type WatchedProcess } from "./observer-service.ts";
 import { addClientServices, type ClientServices } from "./services/index.ts";
 import type { Hosted, ServiceHost } from "./services/index.ts";
 import type { Serve } from "./services/kv-services.ts";
-import { admitting, type Watchers } from "./watchers.ts";
+import type { Watchers } from "./watchers.ts";
 
 /** When the node leaves: how long the requests that it has may take ... */
 const ANSWER_MS_MAX = 1000;
@@ -79,8 +79,8 @@ export class Serving {
     serveHttp2Requests(server, gateway.answer);
     transport.addTo(server);
     const serveWatchers: Serve = (service, handlers) => {
-      const admitted = admitting<typeof service>(handlers, watchers.admit);
-      if (watchers.byToken) addService(server, service, admitted);
+      const admitted = withCheck(service, handlers, () => watchers.admit);
+      if (watchers.byToken) addHandlers(server, service, admitted);
       else this.clients.serve(service, admitted);
     };
     serveWatchers(ObserverService, observerService(hub, options.process));

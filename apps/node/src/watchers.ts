@@ -3,15 +3,14 @@
  * beyond this machine it takes a token, and the rest is off until the configuration says otherwise.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { type Metadata, status as Status } from "@grpc/grpc-js";
-import type { DescService } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
 import { ATTACH_HEADER } from "@raftarium/protocol/headers";
-import { StatusError, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import { StatusError, type Call } from "@raftarium/protocol/grpc";
 import { isLoopback, splitAddress } from "./address.ts";
 import type { NodeConfig } from "./config.ts";
 
 /** Throws a StatusError that says what to do. */
-type Admit = (call: { readonly metadata: Metadata }) => void;
+type Admit = (call: Call) => void;
 
 export interface Watchers {
   readonly admit: Admit;
@@ -38,9 +37,9 @@ export function admitWatchers(
     return { admit, byToken: false };
   }
   const expected = digestOf(token);
-  const admit: Admit = ({ metadata }) => {
-    const [given] = metadata.get(ATTACH_HEADER);
-    if (given !== undefined && timingSafeEqual(digestOf(String(given)), expected)) return;
+  const admit: Admit = ({ caller }) => {
+    const given = caller.header(ATTACH_HEADER);
+    if (given !== undefined && timingSafeEqual(digestOf(given), expected)) return;
     throw new StatusError(
       Status.UNAUTHENTICATED,
       `node ${id} is watched only with its token: expected attach.token of its configuration ` +
@@ -51,21 +50,6 @@ export function admitWatchers(
 }
 
 const ANYBODY: Watchers = { admit: () => {}, byToken: false };
-
-/** The same handlers, for those who are let in. */
-export function admitting<Service extends DescService>(
-  handlers: ServiceImplementation<Service>,
-  admit: Admit,
-): ServiceImplementation<Service> {
-  const guarded = Object.entries<(...call: never[]) => unknown>(handlers).map(([name, handle]) => {
-    const guard = (...call: never[]): unknown => {
-      admit(call[0] as unknown as Parameters<Admit>[0]);
-      return handle(...call);
-    };
-    return [name, guard];
-  });
-  return Object.fromEntries(guarded) as ServiceImplementation<Service>;
-}
 
 /** All of one length, so that comparing them takes the same time. */
 function digestOf(text: string): Buffer {

@@ -3,15 +3,13 @@ import { timingSafeEqual } from "node:crypto";
 import { status as Status } from "@grpc/grpc-js";
 import { ERRORS, type Asked, type Asker, type KvMachine, type User } from "@raftarium/kv";
 import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
-import { StatusError } from "@raftarium/protocol/grpc";
+import { StatusError, type Call, type Caller } from "@raftarium/protocol/grpc";
 import { failed, kvFailure } from "../services/failure.ts";
 import type { JsonTokens } from "./json-tokens.ts";
 import { Tokens } from "./tokens.ts";
 
 /** As much of a call as says who asks. */
-export interface AskingCall {
-  readonly metadata: { get(name: string): readonly (string | Buffer)[] };
-}
+export type AskingCall = Pick<Call, "caller">;
 
 export interface AskersOptions {
   /** What the playground that started this node shows: it may do everything. Left out: there is none. */
@@ -29,7 +27,7 @@ export class Askers {
   readonly #machine: Pick<KvMachine, "users" | "refusal" | "from"> | null;
   readonly #options: AskersOptions;
   /** Whoever began a call has it to its end, though its token grows old. */
-  readonly #known = new WeakMap<AskingCall["metadata"], Asker>();
+  readonly #known = new WeakMap<Caller, Asker>();
 
   /** @param machine null: it knows no users, and everybody may do everything */
   constructor(
@@ -43,10 +41,10 @@ export class Askers {
 
   of(call: AskingCall): Asker | StatusError {
     if (this.#machine?.users().isEnabled !== true) return "nobody";
-    const known = this.#known.get(call.metadata);
+    const known = this.#known.get(call.caller);
     if (known !== undefined) return known;
     const asker = this.#find(call);
-    if (!(asker instanceof StatusError)) this.#known.set(call.metadata, asker);
+    if (!(asker instanceof StatusError)) this.#known.set(call.caller, asker);
     return asker;
   }
 
@@ -88,9 +86,8 @@ export class Askers {
       if (claims.revision < users.revision) return kvFailure(ERRORS.oldLogin);
       return users.get(claims.username) ?? INVALID_TOKEN;
     }
-    const shown = call.metadata.get(OPERATOR_HEADER)[0];
-    if (operatorKey !== undefined && isEqual(shown?.toString() ?? "", operatorKey))
-      return "cluster";
+    const shown = call.caller.header(OPERATOR_HEADER);
+    if (operatorKey !== undefined && isEqual(shown ?? "", operatorKey)) return "cluster";
     return users.get(certifiedName?.(call) ?? "") ?? "nobody";
   }
 }
@@ -99,9 +96,9 @@ export class Askers {
  * etcd's gRPC clients send one header, those of its JSON gateway the other. Python's etcd3 sends it twice,
  * which node:http2 joins.
  */
-function tokenIn({ metadata }: AskingCall): string | undefined {
-  const token = metadata.get(TOKEN_HEADER)[0] ?? metadata.get("authorization")[0];
-  return token?.toString().replace(/^Bearer |,.*$/gi, "");
+function tokenIn({ caller }: AskingCall): string | undefined {
+  const token = caller.header(TOKEN_HEADER) ?? caller.header("authorization");
+  return token?.replace(/^Bearer |,.*$/gi, "");
 }
 
 function isEqual(given: string, expected: string): boolean {

@@ -2,7 +2,6 @@ import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Metadata } from "@grpc/grpc-js";
 import { ERRORS, createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
 import { expect, test } from "vitest";
 import { Askers } from "./askers.ts";
@@ -32,9 +31,10 @@ test("who has the public key checks tokens; a change of users ends them", () => 
   change("enable", { secret: "signs" });
   const token = new Askers(kv, { jwt: signing }).tokenFor(kv.users().get("root")!);
   const asked = (text: string): unknown => {
-    const metadata = new Metadata();
-    metadata.set("token", text);
-    return new Askers(kv, { jwt: checking }).of({ metadata });
+    const header = (name: string) => (name === "token" ? text : undefined);
+    return new Askers(kv, { jwt: checking }).of({
+      caller: { peer: "", certificate: undefined, header },
+    });
   };
   expect(asked(token)).toMatchObject({ name: "root" });
   expect(

@@ -6,10 +6,16 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
-import { status as Status, type handleUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import { ERRORS, encodeCommand, type Asked, type KvResult } from "@raftarium/kv";
 import { Auth } from "@raftarium/protocol/etcd";
-import { StatusError, toStatusError, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import {
+  StatusError,
+  toStatusError,
+  type ServiceHandlers,
+  type Respond,
+  type UnaryHandler,
+} from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { Passwords, isHash } from "../rights/passwords.ts";
 import { COMMANDS, permissionToWire, type Asking, type Change } from "./auth-commands.ts";
@@ -29,7 +35,7 @@ const WRONG_PASSWORD = failed(
 
 const ROOT: Asked = { kind: "root" };
 
-type Implementation = ServiceImplementation<typeof Auth>;
+type Implementation = ServiceHandlers<typeof Auth>;
 
 export class AuthService {
   readonly handlers: Implementation;
@@ -78,7 +84,7 @@ export class AuthService {
     return this.#parts.hosted.machine.users();
   }
 
-  #change(name: Change): handleUnaryCall<never, object> {
+  #change(name: Change): UnaryHandler<never, object> {
     const { hosted, host, headers, writes } = this.#parts;
     const kind: WriteKind<DescMessage, DescMessage, KvResult> = {
       method: Auth.method[name],
@@ -102,7 +108,7 @@ export class AuthService {
     method: DescMethodUnary<I, O>,
     asks: Asked | null | ((request: MessageShape<I>) => Asked),
     answer: (request: MessageShape<I>) => object | Promise<object>,
-  ): handleUnaryCall<MessageShape<I>, MessageInitShape<O>> {
+  ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
     const { reads } = this.#parts;
     const isLogin = method.name === Auth.method.authenticate.name;
     const describe = (): string => (isLogin ? "log in" : "look up users and roles");
@@ -116,7 +122,7 @@ export class AuthService {
       };
       const asked = typeof asks === "function" ? asks(request) : asks;
       const read = { method, asks: asked, serializable: false, describe, look };
-      reads.read(read, call, done as sendUnaryData<object>);
+      reads.read(read, call, done as Respond<object>);
     };
   }
 
@@ -142,8 +148,8 @@ export class AuthService {
   /** What is passed on, replicated and kept is the hash: the password itself goes no further. */
   #hashing<I extends DescMessage, O>(
     { input }: DescMethodUnary<I>,
-    handle: handleUnaryCall<MessageShape<I>, O>,
-  ): handleUnaryCall<MessageShape<I>, O> {
+    handle: UnaryHandler<MessageShape<I>, O>,
+  ): UnaryHandler<MessageShape<I>, O> {
     return (call, done) => {
       // A new message, or the one that came would be passed on.
       const request = call.request as unknown as WithPassword;
@@ -154,7 +160,7 @@ export class AuthService {
       const goOn = (hash: string): void => {
         const hashed = create(input, { ...facts, hashedPassword: hash } as never);
         const inner = new InnerCall(hashed, call);
-        handle(inner as never, (error, answer) => {
+        handle(inner, (error, answer) => {
           done(error, answer);
           inner.end();
         });
@@ -170,7 +176,7 @@ export class AuthService {
 export function withoutUsers(
   headers: ResponseHeaders,
   reason: string,
-): ServiceImplementation<typeof Auth> {
+): ServiceHandlers<typeof Auth> {
   return {
     ...notServed(Auth, reason),
     authStatus(_call, done) {

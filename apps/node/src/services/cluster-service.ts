@@ -9,7 +9,7 @@ import {
   type NodeId,
 } from "@raftarium/node";
 import { Cluster, type MemberAddRequest, type MemberSchema } from "@raftarium/protocol/etcd";
-import type { ServiceImplementation } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { isAddress } from "../address.ts";
 import { failed } from "./failure.ts";
@@ -35,7 +35,7 @@ export function clusterService(
   reads: Reads,
   writes: Writes,
   host: MemberHost,
-): ServiceImplementation<typeof Cluster> {
+): ServiceHandlers<typeof Cluster> {
   // Responses about members carry no revision, as in etcd.
   const header = (): ReturnType<typeof headerToWire> => headerToWire(0, headers.now());
   const members = (): Member[] => membersOf(node.configuration(), host);
@@ -61,7 +61,7 @@ export function clusterService(
       writes,
       Cluster.method.memberAdd,
       (configuration, call) => {
-        const [given] = call.metadata.get(MEMBER_ID_HEADER);
+        const given = call.caller.header(MEMBER_ID_HEADER);
         const nodeId = given === undefined ? unusedId(configuration) : Number(given);
         return additionOf(configuration, nodeId, call.request);
       },

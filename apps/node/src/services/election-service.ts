@@ -1,20 +1,20 @@
 /** v3electionpb.Election: whoever is first in line leads, and its value says who that is. */
 import { status as Status } from "@grpc/grpc-js";
-import { toStatusError, unary, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
 import type { Election, LeaderKey } from "@raftarium/protocol/election";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { lineOf, putAt } from "@raftarium/kv";
 import { failed } from "./failure.ts";
 import type { Lines } from "./lines.ts";
 
-export function electionService(lines: Lines): ServiceImplementation<typeof Election> {
+export function electionService(lines: Lines): ServiceHandlers<typeof Election> {
   return {
-    campaign: unary(async ({ name, lease: given, value }, call) => {
+    campaign: unaryHandler(async ({ name, lease: given, value }, call) => {
       const place = await lines.join(name, given, value, call);
       const { header, key, createRevision, lease } = place;
       return { header, leader: { name, key, rev: BigInt(createRevision), lease } as LeaderKey };
     }),
-    proclaim: unary(async ({ leader, value }, call) => {
+    proclaim: unaryHandler(async ({ leader, value }, call) => {
       if (leader === undefined) throw NO_KEY;
       const { key, rev, lease } = leader;
       const place = { key, createRevision: Number(rev), lease };
@@ -22,7 +22,7 @@ export function electionService(lines: Lines): ServiceImplementation<typeof Elec
       if (!succeeded) throw failed(Status.UNKNOWN, "election: not leader");
       return { header };
     }),
-    leader: unary(async ({ name }, call) => {
+    leader: unaryHandler(async ({ name }, call) => {
       const { kvs, header } = await lines.first(name, call);
       if (kvs.length === 0) throw failed(Status.UNKNOWN, "election: no leader");
       return { header, kv: kvs[0] };
@@ -36,7 +36,7 @@ export function electionService(lines: Lines): ServiceImplementation<typeof Elec
           const [kv] = kvs;
           if (kv !== undefined && kv.modRevision !== sent?.modRevision) {
             // Who reads slowly hears next who leads then: what was said meanwhile would pile up here.
-            await new Promise((resolve) => call.write({ header, kv }, resolve));
+            await new Promise<void>((resolve) => call.write({ header, kv }, resolve));
             sent = kv;
           }
           const fromRevision = Number(header?.revision ?? 0n) + 1;
@@ -44,10 +44,10 @@ export function electionService(lines: Lines): ServiceImplementation<typeof Elec
         }
       };
       observe().catch((error: unknown) => {
-        if (!call.cancelled) call.emit("error", toStatusError(error));
+        if (!call.cancelled) call.end(toStatusError(error));
       });
     },
-    resign: unary(async ({ leader }, call) => {
+    resign: unaryHandler(async ({ leader }, call) => {
       if (leader === undefined) throw NO_KEY;
       const place = { key: leader.key, createRevision: Number(leader.rev) };
       const { header } = await lines.leave(place, call);

@@ -12,8 +12,8 @@ import type { NodeId } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
 import type { PassedRequest } from "@raftarium/protocol";
 import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
-import { JsonCalls, addService, servePlainCalls } from "@raftarium/protocol/grpc";
-import type { ServiceImplementation } from "@raftarium/protocol/grpc";
+import { JsonCalls, addHandlers, servePlainCalls } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
 import {
   MembershipService,
   SessionService,
@@ -72,11 +72,11 @@ export function addClientServices(
   const passedCalls = new PassedCalls();
   const jsonCalls = new JsonCalls();
   const leaders = new LeaderDemand(node, host);
-  const guard = <S extends DescService>(service: S, handlers: ServiceImplementation<S>) =>
+  const guard = <S extends DescService>(service: S, handlers: ServiceHandlers<S>) =>
     leaders.guarded(service, guardedBy(askers, service, handlers));
   const serveHere: Serve = (service, handlers) => {
     const guarded = guard(service, handlers);
-    addService(server, service, guarded);
+    addHandlers(server, service, guarded);
     jsonCalls.add(service, guarded);
   };
   const serve: Serve = (service, handlers) => {

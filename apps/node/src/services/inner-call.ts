@@ -1,4 +1,4 @@
-/** Calls that a node makes of its own services for a client: as much of a grpc-js call as those look at. */
+/** The `Call` adapter for requests that one service makes of another on behalf of a client. */
 import { create, fromBinary } from "@bufbuild/protobuf";
 import type {
   DescMessage,
@@ -6,35 +6,23 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { Metadata } from "@grpc/grpc-js";
-import { encodeAnswer, type Handler } from "@raftarium/protocol/grpc";
+import { CloseListeners, encodeAnswer } from "@raftarium/protocol/grpc";
+import type { Call, Caller, UnaryHandler } from "@raftarium/protocol/grpc";
 
-/** The client's own call. */
-export interface OuterCall {
-  readonly cancelled: boolean;
-  readonly metadata: Metadata;
-  getPeer(): string;
-  once(event: "cancelled", listener: () => void): unknown;
-  off?(event: "cancelled", listener: () => void): unknown;
-}
+/** The parts of the client's call that an inner call inherits. */
+export type OuterCall = Pick<Call, "caller" | "cancelled">;
 
-/** In place of a client that has gone. */
-export const NOBODY: OuterCall = {
-  cancelled: false,
-  metadata: new Metadata(),
-  getPeer: () => "this node",
-  once: () => undefined,
-};
-
-export class InnerCall<Request> {
+export class InnerCall<Request> implements Call<Request> {
   readonly request: Request;
-  readonly metadata: Metadata;
+  readonly caller: Caller;
+  /** The client's deadline is not inherited, because its call may be open for days. */
+  readonly deadlineMs = Infinity;
   readonly #outer: OuterCall;
-  #onEnd: (() => void)[] = [];
+  readonly #closeListeners = new CloseListeners();
 
   constructor(request: Request, outer: OuterCall) {
     this.request = request;
-    this.metadata = outer.metadata;
+    this.caller = outer.caller;
     this.#outer = outer;
   }
 
@@ -42,42 +30,27 @@ export class InnerCall<Request> {
     return this.#outer.cancelled;
   }
 
-  getPeer(): string {
-    return this.#outer.getPeer();
+  onClose(listener: () => void): () => void {
+    return this.#closeListeners.add(listener);
   }
 
-  /** The client's, if any, is of no use: its call may be open for days. */
-  getDeadline(): number {
-    return Infinity;
-  }
-
-  once(_event: "cancelled", listener: () => void): void {
-    this.#onEnd.push(listener);
-  }
-
-  /** The answer was taken, or nobody wants it any more. */
+  /** Closes the call. Its creator must do so once the handler has responded. */
   end(): void {
-    const listeners = this.#onEnd;
-    this.#onEnd = [];
-    for (const listener of listeners) listener();
+    this.#closeListeners.notify();
   }
 }
 
-/** Rejects with the service's own StatusError. */
+/** Calls a handler as the client of `outer`. Rejects with the handler's StatusError. */
 export function askWithin<I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
-  handler: Handler<DescMethodUnary<I, O>>,
+  handle: UnaryHandler<MessageShape<I>, MessageInitShape<O>>,
   request: MessageInitShape<I>,
   outer: OuterCall,
 ): Promise<MessageShape<O>> {
   const call = new InnerCall(create(method.input, request), outer);
   return new Promise((resolve, reject) => {
-    const handle = handler as unknown as (
-      call: unknown,
-      done: (error: Error | null, answer: MessageInitShape<O>) => void,
-    ) => void;
     handle(call, (error, answer) => {
-      if (error === null) resolve(fromBinary(method.output, encodeAnswer(method.output, answer)));
+      if (error === null) resolve(fromBinary(method.output, encodeAnswer(method.output, answer!)));
       else reject(error);
       call.end();
     });

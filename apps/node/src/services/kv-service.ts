@@ -1,6 +1,6 @@
 /** etcdserverpb.KV over the key-value machine. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
-import { status as Status, type sendUnaryData } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import {
   describeRequest,
   encodeCommand,
@@ -20,7 +20,7 @@ import type {
   Steps,
   TxnRequest as TxnOfRanges,
 } from "@raftarium/kv";
-import type { Pieces, StatusError, ServiceImplementation } from "@raftarium/protocol/grpc";
+import type { Pieces, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/protocol/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@raftarium/protocol/etcd";
 import type { Answerer } from "@raftarium/protocol/kv";
@@ -42,7 +42,7 @@ import { refusalWithoutLeases } from "./lease-service.ts";
 import { rangeStream } from "./range-stream.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
 import type { Reads } from "./reads.ts";
-import { Request, type AnyCall, type Requests } from "./request.ts";
+import { Request, type Requests } from "./request.ts";
 import type { WriteKind, Writes } from "./writes.ts";
 
 export interface KvServiceParts {
@@ -54,7 +54,7 @@ export interface KvServiceParts {
   readonly writes: Writes;
 }
 
-export function kvService(parts: KvServiceParts): ServiceImplementation<typeof KV> {
+export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const { hosted, headers, requests, reads, writes } = parts;
   const { machine, limits } = hosted;
   const put = {
@@ -83,8 +83,8 @@ export function kvService(parts: KvServiceParts): ServiceImplementation<typeof K
   const accepted = <Asked extends Operation | Exclude<Command, Operation>>(
     method: DescMethodUnary,
     request: Asked | KvFailure,
-    call: AnyCall,
-    done: sendUnaryData<never>,
+    call: Call,
+    done: Respond<never>,
   ): request is Asked => {
     const failure = "ok" in request ? request : validate(request, limits);
     if (failure === null) return true;
@@ -97,7 +97,7 @@ export function kvService(parts: KvServiceParts): ServiceImplementation<typeof K
     return false;
   };
 
-  const handlers: ServiceImplementation<typeof KV> = {
+  const handlers: ServiceHandlers<typeof KV> = {
     rangeStream: rangeStream((call, done) => handlers.range(call, done)),
     range(call, done) {
       const request = rangeFromWire(call.request);

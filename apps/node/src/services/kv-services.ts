@@ -3,7 +3,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import { Standing } from "@raftarium/kv";
 import { Auth, KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { Election } from "@raftarium/protocol/election";
-import type { ServiceImplementation } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
 import { AuthService, withoutUsers } from "./auth-service.ts";
@@ -20,7 +20,7 @@ import { WatchService } from "./watch-service.ts";
 
 export const KV_SERVICES = [KV, Watch, Lease, Lock, Election, Auth] as const;
 
-export type Serve = <S extends DescService>(service: S, handlers: ServiceImplementation<S>) => void;
+export type Serve = <S extends DescService>(service: S, handlers: ServiceHandlers<S>) => void;
 
 /**
  * Returns what ends them.

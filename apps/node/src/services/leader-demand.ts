@@ -5,25 +5,23 @@
 import type { DescService } from "@bufbuild/protobuf";
 import { Leaderless } from "@raftarium/node";
 import type { NodeApi } from "@raftarium/node";
-import type { ServiceImplementation } from "@raftarium/protocol/grpc";
-import type { AskingCall } from "../rights/askers.ts";
+import { withCheck } from "@raftarium/protocol/grpc";
+import type {
+  Call,
+  ServerStreamCall,
+  ServiceHandlers,
+  StatusError,
+} from "@raftarium/protocol/grpc";
 import { failureOf, removalOf } from "./failure.ts";
 import type { ServiceHost } from "./host.ts";
 
 /** How often to look for a leader. */
 const LOOK_MS = 500;
 
-interface Call extends AskingCall {
-  once(event: "cancelled", listener: () => void): unknown;
-  emit(event: "error", error: Error): unknown;
-}
-
-type AnyHandler = (call: Call, done?: unknown) => void;
-
 export class LeaderDemand {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
-  readonly #streams = new Set<Call>();
+  readonly #streams = new Set<ServerStreamCall>();
   readonly #leaderless = new Leaderless();
   readonly #looking: NodeJS.Timeout;
   #isTooLong = false;
@@ -37,21 +35,10 @@ export class LeaderDemand {
     this.#looking = setInterval(() => this.#look(), LOOK_MS).unref();
   }
 
-  guarded<S extends DescService>(
-    service: S,
-    handlers: ServiceImplementation<S>,
-  ): ServiceImplementation<S> {
-    const all = handlers as unknown as Readonly<Record<string, AnyHandler>>;
-    const guarded = service.methods.map(({ localName, methodKind }) => {
-      const handle = all[localName]!;
-      const isStream = methodKind !== "unary";
-      const guard: AnyHandler = (call, done) => {
-        if (call.metadata.get("hasleader")[0] === "true") this.#admit(call, isStream);
-        handle(call, done);
-      };
-      return [localName, guard];
+  guarded<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
+    return withCheck(service, handlers, ({ methodKind }) => (call) => {
+      if (call.caller.header("hasleader") === "true") this.#admit(call, methodKind !== "unary");
     });
-    return Object.fromEntries(guarded) as ServiceImplementation<S>;
   }
 
   close(): void {
@@ -63,8 +50,9 @@ export class LeaderDemand {
     const isMissing = isStream ? this.#isTooLong : this.#node.basicStatus().leaderId === null;
     if (isMissing && this.#host.frozen?.() !== true) throw this.#refusal();
     if (!isStream) return;
-    this.#streams.add(call);
-    call.once("cancelled", () => this.#streams.delete(call));
+    const stream = call as ServerStreamCall;
+    this.#streams.add(stream);
+    call.onClose(() => this.#streams.delete(stream));
   }
 
   #look(): void {
@@ -72,11 +60,11 @@ export class LeaderDemand {
     const { leaderId } = this.#node.basicStatus();
     this.#isTooLong = this.#leaderless.look(leaderId, LOOK_MS, this.#host.requestTimeoutMs());
     if (!this.#isTooLong) return;
-    for (const call of this.#streams) call.emit("error", this.#refusal());
+    for (const call of this.#streams) call.end(this.#refusal());
     this.#streams.clear();
   }
 
-  #refusal(): Error {
+  #refusal(): StatusError {
     return removalOf(this.#node) ?? failureOf("no-leader");
   }
 }

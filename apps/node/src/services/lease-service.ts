@@ -5,15 +5,15 @@
 import { randomBytes } from "node:crypto";
 import { create, type DescMessage, type DescMethodUnary } from "@bufbuild/protobuf";
 import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { status as Status, type ServerDuplexStream, type ServerUnaryCall } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import { Lessor, type Asked, encodeCommand, validate, type KvResult } from "@raftarium/kv";
 import { askAsLeader } from "@raftarium/node";
 import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
-import type { ServiceImplementation, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { RenewalService } from "@raftarium/protocol/machine";
-import { clientOf, type ClientCall } from "./client.ts";
+import { clientOf } from "./client.ts";
 import { failed, kvFailure } from "./failure.ts";
 import type { HostedKv, ServiceHost } from "./host.ts";
 import { InnerCall } from "./inner-call.ts";
@@ -35,8 +35,8 @@ export interface LeaseServiceParts {
 }
 
 export class LeaseService {
-  readonly handlers: ServiceImplementation<typeof Lease>;
-  readonly renewals: ServiceImplementation<typeof RenewalService>;
+  readonly handlers: ServiceHandlers<typeof Lease>;
+  readonly renewals: ServiceHandlers<typeof RenewalService>;
   readonly #parts: LeaseServiceParts;
   readonly lessor: Lessor;
   readonly #stopLooking: () => void;
@@ -148,10 +148,10 @@ export class LeaseService {
     method: DescMethodUnary<I, O>,
     words: string,
     asks: (request: MessageShape<I>) => Asked,
-    answer: (request: MessageShape<I>, call: ClientCall) => MessageInitShape<O>,
+    answer: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
   ) {
     const { node } = this.#parts.hosted;
-    return (call: ServerUnaryCall<MessageShape<I>, unknown>): WriteKind<I, O> => ({
+    return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
       method,
       asks,
       describe: () => `${words} lease ${leaseIdOf(call)}`,
@@ -177,26 +177,26 @@ export class LeaseService {
     };
   }
 
-  #keepAlive(call: ServerDuplexStream<LeaseKeepAliveRequest, MessageInitShape<never>>): void {
+  #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest, MessageInitShape<never>>): void {
     let openCount = 0;
     let isOver = false;
     const endIfDone = (): void => {
       if (isOver && openCount === 0) call.end();
     };
-    call.on("data", ({ ID }: LeaseKeepAliveRequest) => {
+    call.onRequest(({ ID }) => {
       openCount += 1;
       const request = create(LeaseKeepAliveRequestSchema, { ID });
       const inner = new InnerCall(request, call);
-      this.renewals.renew(inner as never, (error, answer) => {
+      this.renewals.renew(inner, (error, answer) => {
         openCount -= 1;
         inner.end();
         if (call.cancelled) return;
         if (error === null) call.write(answer as never);
-        else call.emit("error", error);
+        else call.end(error);
         endIfDone();
       });
     });
-    call.on("end", () => {
+    call.onRequestsEnd(() => {
       isOver = true;
       endIfDone();
     });
@@ -221,7 +221,7 @@ export function refusalWithoutLeases(
   return failed(Status.UNAVAILABLE, text);
 }
 
-function leaseIdOf({ request }: ServerUnaryCall<unknown, unknown>): string {
+function leaseIdOf({ request }: Call): string {
   return (request as { ID: bigint }).ID.toString(16);
 }
 

@@ -17,9 +17,9 @@ import {
 } from "@raftarium/kv";
 import { KV, Lease } from "@raftarium/protocol/etcd";
 import type { RangeResponse, ResponseHeader } from "@raftarium/protocol/etcd";
-import type { ServiceImplementation, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError, Call } from "@raftarium/protocol/grpc";
 import { failed, failureOf } from "./failure.ts";
-import { NOBODY, askWithin, type OuterCall } from "./inner-call.ts";
+import { askWithin, type OuterCall } from "./inner-call.ts";
 import { rangeAnswer, rangeCall, txnAnswer, txnCall } from "./line-calls.ts";
 
 /** Seconds that a lock lives without a lease of its own. */
@@ -38,16 +38,16 @@ interface Walked<Result> {
 }
 
 export class Lines {
-  readonly #kv: ServiceImplementation<typeof KV>;
-  readonly #leases: ServiceImplementation<typeof Lease>;
+  readonly #kv: ServiceHandlers<typeof KV>;
+  readonly #leases: ServiceHandlers<typeof Lease>;
   readonly #watches: Watches;
   /** What ends the waiting of each. */
   readonly #waiting = new Set<() => void>();
   #isClosed = false;
 
   constructor(
-    kv: ServiceImplementation<typeof KV>,
-    leases: ServiceImplementation<typeof Lease>,
+    kv: ServiceHandlers<typeof KV>,
+    leases: ServiceHandlers<typeof Lease>,
     watches: Watches,
   ) {
     this.#kv = kv;
@@ -66,7 +66,7 @@ export class Lines {
     name: Uint8Array,
     givenLease: bigint,
     value: Uint8Array,
-    call: OuterCall,
+    call: Call,
   ): Promise<AnsweredPlace> {
     const lease = givenLease === 0n ? await this.#grant(call) : givenLease;
     const { result: place } = await this.#walk(takePlace(name, lease, value), call);
@@ -82,7 +82,7 @@ export class Lines {
     }
   }
 
-  async #walk<Result>(line: Line<Result>, call: OuterCall): Promise<Walked<Result>> {
+  async #walk<Result>(line: Line<Result>, call: Call): Promise<Walked<Result>> {
     let answer: KvResponse | undefined;
     let header: ResponseHeader | undefined;
     for (;;) {
@@ -105,17 +105,17 @@ export class Lines {
   }
 
   /** Deletes the key, if it is still the same one. */
-  leave(place: Omit<LinePlace, "lease">, call: Pick<OuterCall, "metadata">) {
+  leave(place: Omit<LinePlace, "lease">, call: Call) {
     return this.#txnInPlaceOf(call, leaveLine(place));
   }
 
   /** For a caller who may have gone. */
-  #txnInPlaceOf({ metadata }: Pick<OuterCall, "metadata">, txn: LineTxn) {
-    return this.txn(txn, { ...NOBODY, metadata });
+  #txnInPlaceOf({ caller }: Call, txn: LineTxn) {
+    return this.txn(txn, { caller, cancelled: false });
   }
 
   /** Whoever is the first in line now. */
-  first(name: Uint8Array, call: OuterCall): Promise<RangeResponse> {
+  first(name: Uint8Array, call: Call): Promise<RangeResponse> {
     const order = { sortOrder: "ascend", sortTarget: "create", limit: 1 } as const;
     return this.#read({ kind: "range", ...lineOf(name), ...order }, call);
   }
@@ -124,36 +124,34 @@ export class Lines {
     return askWithin(KV.method.txn, this.#kv.txn, txnCall(txn), call);
   }
 
-  async change(
-    { watched, fromRevision }: Omit<LineChange, "kind">,
-    call: OuterCall,
-  ): Promise<void> {
+  async change({ watched, fromRevision }: Omit<LineChange, "kind">, call: Call): Promise<void> {
     this.check(call);
     let watches: readonly Watch[] = [];
     let wake = ignore;
+    let stopListening = ignore;
     await new Promise<void>((resolve) => {
       wake = resolve;
       this.#waiting.add(wake);
-      call.once("cancelled", wake);
+      stopListening = call.onClose(wake);
       const listener = { isFull: false, add: wake, flush: ignore, compacted: wake, synced: ignore };
       watches = watched.map((request) =>
         this.#watches.open({ ...request, startRevision: fromRevision }, listener),
       );
     });
     for (const watch of watches) watch.close();
-    call.off?.("cancelled", wake);
+    stopListening();
     this.#waiting.delete(wake);
     this.check(call);
   }
 
   /** @throws StatusError if nobody waits any more, or this node stops. */
-  check(call: OuterCall): void {
+  check(call: Call): void {
     if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");
   }
 
   /** Asks again until there is a leader: nothing changes by it, and the caller may have waited for long. */
-  async #read(range: RangeRequest, call: OuterCall): Promise<RangeResponse> {
+  async #read(range: RangeRequest, call: Call): Promise<RangeResponse> {
     for (;;) {
       this.check(call);
       try {
@@ -165,7 +163,7 @@ export class Lines {
     }
   }
 
-  async #grant(call: OuterCall): Promise<bigint> {
+  async #grant(call: Call): Promise<bigint> {
     const request = { TTL: OWN_LEASE_TTL };
     return (await askWithin(Lease.method.leaseGrant, this.#leases.leaseGrant, request, call)).ID;
   }

@@ -1,5 +1,5 @@
 /** v3lockpb.Lock, for clients that leave the waiting in line to the node. */
-import { unary, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import { unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { Lock } from "@raftarium/protocol/lock";
 import { askWithin } from "./inner-call.ts";
@@ -9,14 +9,14 @@ const NO_VALUE = new Uint8Array(0);
 
 export function lockService(
   lines: Lines,
-  kv: ServiceImplementation<typeof KV>,
-): ServiceImplementation<typeof Lock> {
+  kv: ServiceHandlers<typeof KV>,
+): ServiceHandlers<typeof Lock> {
   return {
-    lock: unary(async ({ name, lease }, call) => {
+    lock: unaryHandler(async ({ name, lease }, call) => {
       const { header, key } = await lines.join(name, lease, NO_VALUE, call);
       return { header, key };
     }),
-    unlock: unary(async ({ key }, call) => {
+    unlock: unaryHandler(async ({ key }, call) => {
       const { method } = KV;
       const { header } = await askWithin(method.deleteRange, kv.deleteRange, { key }, call);
       return { header };

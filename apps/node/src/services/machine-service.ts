@@ -3,7 +3,7 @@ import { status as Status } from "@grpc/grpc-js";
 import type { Steps } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { toStatusError } from "@raftarium/protocol/grpc";
-import type { ServiceImplementation, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
 import { failed } from "./failure.ts";
 import type { HostedCustom } from "./host.ts";
 import type { Reads } from "./reads.ts";
@@ -15,7 +15,7 @@ export function machineService(
   { machine, commandBytesMax }: HostedCustom,
   reads: Reads,
   writes: Writes,
-): ServiceImplementation<typeof StateMachineService> {
+): ServiceHandlers<typeof StateMachineService> {
   const propose: WriteKind<Propose["input"], Propose["output"], Uint8Array> = {
     method: StateMachineService.method.propose,
     takesSession: true,

@@ -3,7 +3,7 @@ import type { DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { askAsLeader, type NodeApi } from "@raftarium/node";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
-import type { ServiceImplementation, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { FORMAT_VERSION } from "@raftarium/storage";
 import { nowUs } from "../clock.ts";
@@ -35,9 +35,7 @@ export interface MaintenanceParts {
   readonly writes: Writes;
 }
 
-export function maintenanceService(
-  parts: MaintenanceParts,
-): ServiceImplementation<typeof Maintenance> {
+export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typeof Maintenance> {
   const { host, hosted, headers, reads, writes } = parts;
   const node: MaintainedNode = hosted.node;
   const header = () => headerToWire(revisionOf(hosted), headers.now());
@@ -96,7 +94,7 @@ export function maintenanceService(
   function awaitLeader(
     target: number,
     call: { readonly cancelled: boolean },
-    done: (error: Error | null, response?: object) => void,
+    done: (error: StatusError | null, response?: object) => void,
   ): void {
     const deadlineMs = performance.now() + host.requestTimeoutMs();
     const look = (): void => {

@@ -9,7 +9,7 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { status as Status, type ServerUnaryCall, type handleUnaryCall } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import { RETRY_MS } from "@raftarium/node";
 import type {
   Configuration,
@@ -21,7 +21,12 @@ import type {
   ProposalOutcome,
   Term,
 } from "@raftarium/node";
-import { toStatusError, type StatusError } from "@raftarium/protocol/grpc";
+import {
+  toStatusError,
+  type StatusError,
+  type Call,
+  type UnaryHandler,
+} from "@raftarium/protocol/grpc";
 import { failed } from "./failure.ts";
 import type { Writes } from "./writes.ts";
 
@@ -57,12 +62,9 @@ export function changing<I extends DescMessage, O extends DescMessage>(
   node: MembershipApi,
   writes: Writes,
   method: DescMethodUnary<I, O>,
-  plan: (
-    configuration: Configuration,
-    call: ServerUnaryCall<MessageShape<I>, MessageInitShape<O>>,
-  ) => Planned,
+  plan: (configuration: Configuration, call: Call<MessageShape<I>>) => Planned,
   answer: (change: ConfigurationChange) => MessageInitShape<O>,
-): handleUnaryCall<MessageShape<I>, MessageInitShape<O>> {
+): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
   return (call, done) => {
     const change = new MemberChange(node, (configuration) => plan(configuration, call));
     const kind = {

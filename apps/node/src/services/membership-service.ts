@@ -2,7 +2,7 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { Configuration, NodeId } from "@raftarium/node";
-import type { ServiceImplementation } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { memberOf } from "./cluster-service.ts";
 import { failed } from "./failure.ts";
@@ -19,7 +19,7 @@ const BEHIND_MAX = 1000;
 export function membershipService(
   node: MembershipApi,
   writes: Writes,
-): ServiceImplementation<typeof MembershipService> {
+): ServiceHandlers<typeof MembershipService> {
   const plan = (configuration: Configuration, call: { readonly request: Asked }): Planned =>
     changeTo(node, configuration, call.request);
   return { setVoters: changing(node, writes, setVoters, plan, () => ({})) };

@@ -3,23 +3,29 @@
  * with a call that says what the node knows of the client's.
  */
 import type { DescService } from "@bufbuild/protobuf";
-import { Metadata, status as Status, type sendUnaryData } from "@grpc/grpc-js";
+import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { NodeId } from "@raftarium/node";
 import type { PassedRequest } from "@raftarium/protocol";
-import { unaryMethods, viewAsBuffer } from "@raftarium/protocol/grpc";
-import type { ServiceImplementation, StatusError, UnaryMethod } from "@raftarium/protocol/grpc";
+import { CloseListeners, unaryMethods, viewAsBuffer } from "@raftarium/protocol/grpc";
+import type {
+  Call,
+  Caller,
+  Respond,
+  ServiceHandlers,
+  StatusError,
+  UnaryMethod,
+} from "@raftarium/protocol/grpc";
 import type { Answering } from "@raftarium/transport";
 import { failed } from "./failure.ts";
 import { FORWARDED_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";
 
 const NOTHING = new Uint8Array(0);
-const NO_VALUES: string[] = [];
 
 export class PassedCalls {
   /** By path. */
   readonly methods = new Map<string, UnaryMethod>();
 
-  add<S extends DescService>(service: S, implementation: ServiceImplementation<S>): void {
+  add<S extends DescService>(service: S, implementation: ServiceHandlers<S>): void {
     for (const method of unaryMethods(service, implementation)) {
       this.methods.set(method.path, method);
     }
@@ -34,8 +40,8 @@ export class PassedCalls {
     }
     const message = method.read(viewAsBuffer(request.message));
     const call = new PassedCall(source, message, request, answers);
-    const done: sendUnaryData<unknown> = (error, answer) => {
-      if (error !== null) refuse(request.id, answers, error as StatusError);
+    const done: Respond<unknown> = (error, answer) => {
+      if (error !== null) refuse(request.id, answers, error);
       else {
         const message = method.write(answer);
         const ok = { id: request.id, code: Status.OK, details: "", message, headers: [] };
@@ -58,14 +64,18 @@ function refuse(
   answers.add({ id, code, details, message: NOTHING, headers });
 }
 
-/** As much of a grpc-js call as the services look at. */
-class PassedCall {
+/** The `Call` adapter for requests that a follower forwards on the peer stream. */
+class PassedCall implements Call, Caller {
   readonly request: unknown;
-  readonly metadata = this;
+  readonly caller: Caller = this;
+  /** The follower has replaced the client's credentials with a token. */
+  readonly certificate = undefined;
+  /** The time limit comes in PATIENCE_HEADER. */
+  readonly deadlineMs = Infinity;
   readonly #source: NodeId;
   readonly #arrived: PassedRequest;
   readonly #answers: Answering;
-  #onEnd: (() => void)[] | null = null;
+  readonly #closeListeners = new CloseListeners();
 
   constructor(source: NodeId, request: unknown, arrived: PassedRequest, answers: Answering) {
     this.#source = source;
@@ -78,31 +88,24 @@ class PassedCall {
     return this.#answers.over;
   }
 
-  /** Of its metadata. */
-  get(name: string): string[] {
-    if (name === FORWARDED_HEADER) return [String(this.#source)];
-    if (name === PATIENCE_HEADER) return [String(this.#arrived.patienceMs)];
-    for (const header of this.#arrived.headers) if (header.name === name) return [header.value];
-    return NO_VALUES;
+  header(name: string): string | undefined {
+    if (name === FORWARDED_HEADER) return String(this.#source);
+    if (name === PATIENCE_HEADER) return String(this.#arrived.patienceMs);
+    for (const header of this.#arrived.headers) if (header.name === name) return header.value;
+    return undefined;
   }
 
-  getPeer(): string {
+  get peer(): string {
     return `node ${this.#source}`;
   }
 
-  getDeadline(): number {
-    return Infinity;
-  }
-
-  once(_event: "cancelled", listener: () => void): void {
-    (this.#onEnd ??= []).push(listener);
+  onClose(listener: () => void): () => void {
+    return this.#closeListeners.add(listener);
   }
 
   /** The answer has left, or never will. */
   end(): void {
-    const listeners = this.#onEnd ?? [];
-    this.#onEnd = null;
-    for (const listener of listeners) listener();
+    this.#closeListeners.notify();
   }
 }
 

@@ -1,6 +1,6 @@
 /** KV.RangeStream: what Range answers, in parts that need little memory, all of one revision. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { status as Status, type ServerWritableStream } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import {
   KV,
   RangeRequest_SortOrder as Order,
@@ -9,7 +9,12 @@ import {
   type RangeResponse,
   type RangeStreamResponseSchema,
 } from "@raftarium/protocol/etcd";
-import { toStatusError, type Handler, type StatusError } from "@raftarium/protocol/grpc";
+import {
+  toStatusError,
+  type MethodHandler,
+  type StatusError,
+  type ServerStreamCall,
+} from "@raftarium/protocol/grpc";
 import { failed } from "./failure.ts";
 import { askWithin } from "./inner-call.ts";
 
@@ -17,18 +22,18 @@ import { askWithin } from "./inner-call.ts";
 const PART_BYTES = 1024 * 1024;
 const FIRST_KEYS = 100;
 
-type Call = ServerWritableStream<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
+type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
 
 /** @param range answers the parts: each is a range of its own. */
 export function rangeStream(
-  range: Handler<typeof KV.method.range>,
-): Handler<typeof KV.method.rangeStream> {
+  range: MethodHandler<typeof KV.method.range>,
+): MethodHandler<typeof KV.method.rangeStream> {
   return (call) => {
     const refused = refusalOf(call.request);
-    if (refused !== null) return void call.emit("error", refused);
+    if (refused !== null) return call.end(refused);
     send(call, range).then(
       () => call.end(),
-      (error: unknown) => call.emit("error", toStatusError(error)),
+      (error: unknown) => call.end(toStatusError(error)),
     );
   };
 }
@@ -49,7 +54,7 @@ function refusalOf(request: RangeRequest): StatusError | null {
   return failed(Status.UNIMPLEMENTED, `RangeStream does not support ${what}`);
 }
 
-async function send(call: Call, range: Handler<typeof KV.method.range>): Promise<void> {
+async function send(call: Call, range: MethodHandler<typeof KV.method.range>): Promise<void> {
   const wanted = call.request.limit > 0n ? Number(call.request.limit) : Infinity;
   let { key, revision, serializable } = call.request;
   let header: RangeResponse["header"];
@@ -64,7 +69,7 @@ async function send(call: Call, range: Handler<typeof KV.method.range>): Promise
     sent += kvs.length;
     const isLast = !more || sent >= wanted;
     const rangeResponse = isLast ? { header, kvs, more, count: total } : { kvs };
-    await new Promise((resolve) => call.write({ rangeResponse }, resolve));
+    await new Promise<void>((resolve) => call.write({ rangeResponse }, resolve));
     if (isLast) return;
     // The rest is of the same revision, which this node has.
     serializable = true;

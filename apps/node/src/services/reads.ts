@@ -1,9 +1,8 @@
 /** Reads: after the cluster has confirmed that this node's state is new enough, or at once. */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
-import type { ServerUnaryCall, sendUnaryData } from "@grpc/grpc-js";
 import type { Asked } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
-import type { Pieces, StatusError } from "@raftarium/protocol/grpc";
+import type { Pieces, StatusError, Call, Respond } from "@raftarium/protocol/grpc";
 import { Request, type Requests, type ServedAttempts } from "./request.ts";
 
 type Answer<Response> = Response | Pieces | StatusError | Promise<Response>;
@@ -30,7 +29,7 @@ export class Reads {
     this.#attempts = attempts;
   }
 
-  read<I, O>(read: Read<O>, call: ServerUnaryCall<I, O>, done: sendUnaryData<O>): void {
+  read<O>(read: Read<O>, call: Call, done: Respond<O>): void {
     const request = new Request(this.#requests, read.method, call, done);
     request.start(() => {
       const { serializable } = read;

@@ -1,6 +1,6 @@
 /** What clients' calls add to requests: gRPC, answers that wait to be read, and steps. */
 import type { DescMethodUnary, Message } from "@bufbuild/protobuf";
-import { status as Status, type ServerUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import { ANSWER_BYTES_MAX, type Asked, type Asker } from "@raftarium/kv";
 import { LongReads, OpenRequest, OpenRequests, Turns, isSteps } from "@raftarium/node";
 import type {
@@ -14,7 +14,14 @@ import type {
 } from "@raftarium/node";
 import type { ClientView, ObservationBody } from "@raftarium/observer";
 import type { Header } from "@raftarium/protocol";
-import { Pieces, StatusError, encodeAnswer, toStatusError } from "@raftarium/protocol/grpc";
+import {
+  Pieces,
+  StatusError,
+  encodeAnswer,
+  toStatusError,
+  type Call,
+  type Respond,
+} from "@raftarium/protocol/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import {
   CLIENT_HEADER,
@@ -92,26 +99,23 @@ export class Requests extends OpenRequests<StatusError> {
   }
 }
 
-/** Anything with a call to answer, whatever its messages. */
-export type AnyCall = ServerUnaryCall<unknown, unknown>;
-
 /** The header names the node that the client asked, as etcd's does. */
 export function nameAnswerer(response: unknown, nodeId: NodeId): void {
   const { header } = response as { header?: { memberId?: bigint } };
   if (header?.memberId !== undefined) header.memberId = BigInt(nodeId);
 }
 
-function termsOf(call: AnyCall): RequestTerms {
-  const { metadata } = call;
-  const source = Number(metadata.get(FORWARDED_HEADER)[0] ?? 0);
-  const headerMs = Number(metadata.get(PATIENCE_HEADER)[0] ?? Number.NaN);
-  const name = String(metadata.get(REQUEST_ID_HEADER)[0] ?? "");
+function termsOf(call: Call): RequestTerms {
+  const { caller } = call;
+  const source = Number(caller.header(FORWARDED_HEADER) ?? 0);
+  const headerMs = Number(caller.header(PATIENCE_HEADER) ?? Number.NaN);
+  const name = caller.header(REQUEST_ID_HEADER) ?? "";
   const hasPatience = headerMs > 0;
   return {
     // Anybody can send a header: what is no node's id counts for nothing.
     forwardedBy: Number.isSafeInteger(source) && source > 0 ? source : null,
     name: isRequestId(name) ? name : null,
-    patienceMs: hasPatience ? headerMs : Number(call.getDeadline()) - Date.now(),
+    patienceMs: hasPatience ? headerMs : call.deadlineMs - Date.now(),
     hasPatience,
   };
 }
@@ -120,16 +124,11 @@ function termsOf(call: AnyCall): RequestTerms {
 export class Request extends OpenRequest<StatusError> {
   declare readonly requests: Requests;
   readonly #method: DescMethodUnary;
-  readonly #call: AnyCall;
-  readonly #done: sendUnaryData<never>;
+  readonly #call: Call;
+  readonly #done: Respond<never>;
   #waitsForRoom = false;
 
-  constructor(
-    requests: Requests,
-    method: DescMethodUnary,
-    call: AnyCall,
-    done: sendUnaryData<never>,
-  ) {
+  constructor(requests: Requests, method: DescMethodUnary, call: Call, done: Respond<never>) {
     super(requests, termsOf(call));
     this.#method = method;
     this.#call = call;
@@ -138,7 +137,7 @@ export class Request extends OpenRequest<StatusError> {
 
   /** Its connection. */
   get client(): string {
-    return this.#call.getPeer();
+    return this.#call.caller.peer;
   }
 
   get over(): boolean {
@@ -167,8 +166,8 @@ export class Request extends OpenRequest<StatusError> {
     if (token !== undefined) headers.push({ name: TOKEN_HEADER, value: token });
     if (this.observedId !== null) headers.push({ name: REQUEST_ID_HEADER, value: this.observedId });
     for (const name of [MEMBER_ID_HEADER, ...SESSION_HEADERS]) {
-      const [value] = this.#call.metadata.get(name);
-      if (value !== undefined) headers.push({ name, value: String(value) });
+      const value = this.#call.caller.header(name);
+      if (value !== undefined) headers.push({ name, value });
     }
     // Whose lease it is matters for as long as that lives. Puts are too many.
     if (this.#method.parent !== KV) {

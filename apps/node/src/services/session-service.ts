@@ -2,12 +2,12 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { closeSession, isSessionNotice, openSession, type SessionNotice } from "@raftarium/node";
-import type { ServiceImplementation } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { failed } from "./failure.ts";
 import type { WriteKind, Writes } from "./writes.ts";
 
-export function sessionService(writes: Writes): ServiceImplementation<typeof SessionService> {
+export function sessionService(writes: Writes): ServiceHandlers<typeof SessionService> {
   const open = kindOf(SessionService.method.openSession, "open a session", (notice) =>
     notice.session === "opened" ? { session: BigInt(notice.id) } : null,
   );

@@ -1,14 +1,15 @@
 /** etcdserverpb.Maintenance.Snapshot: the state of this node as a stream, drawn as the client reads. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { status as Status, type ServerWritableStream } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
+import type { ServerStreamCall } from "@raftarium/protocol/grpc";
 import { backupOf } from "../backup-file.ts";
 import { failed } from "./failure.ts";
 import type { Hosted } from "./host.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
 
-type SnapshotCall = ServerWritableStream<
+type SnapshotCall = ServerStreamCall<
   SnapshotRequest,
   MessageInitShape<typeof SnapshotResponseSchema>
 >;
@@ -49,18 +50,18 @@ function send(call: SnapshotCall, { clusterName, hosted, headers, version }: Sna
     clearTimeout(waiting);
     if (call.cancelled) return;
     const { value: piece } = pieces.next();
-    if (piece === undefined) return void call.end();
+    if (piece === undefined) return call.end();
     const { bytes: blob, isLast } = piece;
     leftBytes = Math.max(1, leftBytes - blob.length);
     waiting = setTimeout(() => {
       const text = "raftarium: the snapshot was given up, since nobody has read on for a minute";
-      call.emit("error", failed(Status.DEADLINE_EXCEEDED, text));
+      call.end(failed(Status.DEADLINE_EXCEEDED, text));
     }, UNREAD_MS_MAX).unref();
     // Others have their turn before the next one.
     const remainingBytes = BigInt(isLast ? 0 : leftBytes);
     call.write({ header, remainingBytes, blob, version }, () => void setImmediate(next));
   };
-  call.once("cancelled", () => {
+  call.onClose(() => {
     clearTimeout(waiting);
     pieces.return(undefined);
   });

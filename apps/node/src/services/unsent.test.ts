@@ -1,4 +1,4 @@
-import { EventEmitter } from "node:events";
+import { CloseListeners, type Caller } from "@raftarium/protocol/grpc";
 import { expect, test } from "vitest";
 import { BYTES_PER_TURN_MAX, COUNTED_BYTES_MIN, SMALL_BYTES_MAX, UnsentAnswers } from "./unsent.ts";
 
@@ -8,23 +8,23 @@ const ANSWER = 256 * KIB;
 const PER_CLIENT = 4 * ANSWER;
 const LIMITS = { unsentBytesPerClientMax: PER_CLIENT, unsentBytesMax: 64 * ANSWER };
 
-class FakeCall extends EventEmitter {
-  readonly #peer: string;
+class FakeCall {
+  readonly caller: Caller;
+  readonly #closeListeners = new CloseListeners();
   cancelled = false;
 
   constructor(peer: string) {
-    super();
-    this.#peer = peer;
+    this.caller = { peer, certificate: undefined, header: () => undefined };
   }
 
-  getPeer(): string {
-    return this.#peer;
+  onClose(listener: () => void): () => void {
+    return this.#closeListeners.add(listener);
   }
 
-  /** As grpc-js reports it: sent, reset by the client, or its connection gone. */
+  /** The response was sent, the client reset the stream, or the connection closed. */
   end(): void {
     this.cancelled = true;
-    this.emit("cancelled");
+    this.#closeListeners.notify();
   }
 }
 

@@ -3,6 +3,7 @@
  * so answers for a client that asks for much and reads nothing must not all be made: beyond a limit
  * its requests wait, while those of others go on.
  */
+import type { Call } from "@raftarium/protocol/grpc";
 
 export interface UnsentLimits {
   /** The limit for one connection. */
@@ -30,12 +31,8 @@ const PART_OF_REST_MAX = 0.25;
  */
 export const BYTES_PER_TURN_MAX = 2 * 1024 * 1024;
 
-/** The part of a call that is needed here. It emits `cancelled` at its end, however it ends. */
-export interface Answered {
-  readonly cancelled: boolean;
-  getPeer(): string;
-  once(event: "cancelled", listener: () => void): unknown;
-}
+/** The part of a call that is needed here. */
+export type Answered = Pick<Call, "caller" | "cancelled" | "onClose">;
 
 interface Waiting {
   /** Nobody waits for it any more. */
@@ -98,7 +95,7 @@ export class UnsentAnswers {
     this.bytes += bytes;
     this.#bytesInTurn += bytes;
     this.#wakeSoon();
-    call.once("cancelled", () => {
+    call.onClose(() => {
       account.bytes -= bytes;
       this.bytes -= bytes;
       this.#forgetIdle(account);
@@ -128,7 +125,7 @@ export class UnsentAnswers {
   }
 
   #accountOf(call: Answered): Account {
-    const peer = call.getPeer();
+    const peer = call.caller.peer;
     return this.#accounts.get(peer) ?? { peer, bytes: 0, waiting: [] };
   }
 

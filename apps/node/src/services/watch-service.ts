@@ -2,7 +2,7 @@
 import type { Watches } from "@raftarium/kv";
 import type { Watch } from "@raftarium/protocol/etcd";
 import { WatchAnswers } from "@raftarium/protocol/kv-steps";
-import type { ServiceImplementation, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
 import { failureOf, removalOf } from "./failure.ts";
 import type { HostedKv, ServiceHost } from "./host.ts";
 import type { Requests } from "./request.ts";
@@ -22,7 +22,7 @@ export interface WatchServiceParts {
 }
 
 export class WatchService {
-  readonly handlers: ServiceImplementation<typeof Watch>;
+  readonly handlers: ServiceHandlers<typeof Watch>;
   readonly watches: Watches;
   readonly #parts: WatchServiceParts;
   readonly streams = new Set<WatchCallStream>();
@@ -51,7 +51,7 @@ export class WatchService {
         if (host.observing()) stream.sent = { count: 0, last: null };
         this.streams.add(stream);
         host.lookSoon?.();
-        call.once("cancelled", () => {
+        call.onClose(() => {
           this.streams.delete(stream);
           stream.close();
         });

@@ -1,5 +1,4 @@
 /** One client's stream of watches, by gRPC. What it is sent is the key-value machine's to say. */
-import type { ServerDuplexStream } from "@grpc/grpc-js";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   WatchStream,
@@ -14,7 +13,7 @@ import {
   type WatchRequest,
   type WatchResponseSchema,
 } from "@raftarium/protocol/etcd";
-import type { StatusError } from "@raftarium/protocol/grpc";
+import type { StatusError, BidiStreamCall } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import type { WatchAnswer, WatchAnswers } from "@raftarium/protocol/kv-steps";
 import { clientOf } from "./client.ts";
@@ -22,7 +21,7 @@ import type { Askers } from "../rights/askers.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
 
 export type WatchAnswerInit = MessageInitShape<typeof WatchResponseSchema>;
-export type WatchCall = ServerDuplexStream<WatchRequest, WatchAnswerInit>;
+export type WatchCall = BidiStreamCall<WatchRequest, WatchAnswerInit>;
 
 interface StreamParts {
   readonly headers: ResponseHeaders;
@@ -45,7 +44,7 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
     };
     super(watches, sender, clientOf(call));
     this.#call = call;
-    call.on("data", ({ requestUnion: { case: kind, value } }) => {
+    call.onRequest(({ requestUnion: { case: kind, value } }) => {
       if (kind === "createRequest") this.create(creationFromWire(value));
       else if (kind === "cancelRequest") this.cancel(value.watchId);
       else if (kind === "progressRequest") this.requestProgress();
@@ -54,7 +53,7 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
 
   end(reason: StatusError): void {
     this.close();
-    this.#call.emit("error", reason);
+    this.#call.end(reason);
   }
 }
 

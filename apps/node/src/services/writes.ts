@@ -5,12 +5,12 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { status as Status, type ServerUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import { ERRORS, type Asked, type Asker } from "@raftarium/kv";
 import { Attempts, RETRY_MS, isSessionNotice, loggedCommand, ownedBy } from "@raftarium/node";
 import type { LogIndex, NodeApi, NodeId, ProposalOutcome, Steps, Term } from "@raftarium/node";
 import type { CommandIntent } from "@raftarium/observer";
-import { StatusError, type Pieces } from "@raftarium/protocol/grpc";
+import { StatusError, type Pieces, type Call, type Respond } from "@raftarium/protocol/grpc";
 import { failed, failureOf, kvFailure, removalOf } from "./failure.ts";
 import { Forwarder } from "./forwarder.ts";
 import { positionOf, refusalBySession } from "./session.ts";
@@ -88,8 +88,8 @@ export class Writes {
   write<I extends DescMessage, O extends DescMessage>(
     kind: WriteKind<I, O>,
     command: Uint8Array,
-    call: ServerUnaryCall<MessageShape<I>, MessageInitShape<O>>,
-    done: sendUnaryData<MessageInitShape<O>>,
+    call: Call<MessageShape<I>>,
+    done: Respond<MessageInitShape<O>>,
   ): void {
     const request = new Request(this.#requests, kind.method, call, done);
     request.start(() => {
@@ -101,7 +101,7 @@ export class Writes {
     const source = request.forwardedBy;
     // The link is cut, so the request does not arrive, and its sender learns nothing.
     if (source !== null && this.#requests.host.isCut?.(source) === true) return;
-    const position = positionOf(call.metadata);
+    const position = positionOf(call.caller);
     if (position instanceof StatusError) return request.fail(position);
     if (position !== null && kind.takesSession !== true) {
       const text = `${kind.method.name}: expected no session, got ${position.session}`;

@@ -6,6 +6,7 @@ import type { DescMessage, DescMethod } from "@bufbuild/protobuf";
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { UntypedHandleCall, sendUnaryData } from "@grpc/grpc-js";
 import { OUTCOME_HEADER } from "../refusal.ts";
+import type { AnyHandler } from "./call.ts";
 import { StatusError, toStatusError } from "./status-error.ts";
 
 /** Messages within one another in a request. A transaction within a transaction counts as two. */
@@ -47,16 +48,28 @@ function explain(typeName: string, length: number, reason: string): StatusError 
   return new StatusError(Status.INVALID_ARGUMENT, details, metadata);
 }
 
-interface AnyCall {
+/** Rejects an unreadable request, and turns an error that the handler throws into the call's status. */
+export function guardedUnary(handle: AnyHandler): AnyHandler {
+  return (call, done) => {
+    if (call.request instanceof Unreadable) return done(call.request.error);
+    try {
+      handle(call, done);
+    } catch (error) {
+      done(toStatusError(error));
+    }
+  };
+}
+
+interface NativeCall {
   readonly request: unknown;
   emit(event: "error", error: Error): boolean;
   push(message: unknown): boolean;
 }
 
-/** The handler, never called with what `orUnreadable` could not read. */
+/** Does the same for a native grpc-js handler of any kind of method. */
 export function guarded(method: DescMethod, handler: UntypedHandleCall): UntypedHandleCall {
-  const handle = handler as unknown as (call: AnyCall, done?: sendUnaryData<unknown>) => void;
-  const guard = (call: AnyCall, done?: sendUnaryData<unknown>): void => {
+  const handle = handler as unknown as (call: NativeCall, done?: sendUnaryData<unknown>) => void;
+  const guard = (call: NativeCall, done?: sendUnaryData<unknown>): void => {
     // An error that a stream emits is its status.
     const refuse = (error: unknown): void => {
       if (done === undefined) call.emit("error", toStatusError(error));

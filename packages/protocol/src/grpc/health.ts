@@ -1,5 +1,5 @@
 /** grpc.health.v1.Health: what load balancers and `grpc_health_probe` ask. */
-import { status as Status, type ServerWritableStream } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type {
   Health,
@@ -7,16 +7,16 @@ import type {
   HealthCheckResponseSchema,
 } from "../gen/grpc/health/v1/health_pb.ts";
 import { HealthCheckResponse_ServingStatus as ServingStatus } from "../gen/grpc/health/v1/health_pb.ts";
-import { unary, type ServiceImplementation } from "./service.ts";
+import { unaryHandler, type ServerStreamCall, type ServiceHandlers } from "./call.ts";
 import { StatusError } from "./status-error.ts";
 
-type Watcher = ServerWritableStream<
+type Watcher = ServerStreamCall<
   HealthCheckRequest,
   MessageInitShape<typeof HealthCheckResponseSchema>
 >;
 
 export interface HealthService {
-  readonly implementation: ServiceImplementation<typeof Health>;
+  readonly implementation: ServiceHandlers<typeof Health>;
   /** `service` is a full name, or "" for the server as a whole. Sends it to all who watch it. */
   setServing(service: string, serving: boolean): void;
   /** Nothing is served any more. Ends all watches, so that a graceful shutdown need not wait for them. */
@@ -30,7 +30,7 @@ export function createHealth(): HealthService {
 
   const health: HealthService = {
     implementation: {
-      check: unary(({ service }: HealthCheckRequest) => {
+      check: unaryHandler(({ service }: HealthCheckRequest) => {
         const status = statuses.get(service);
         if (status !== undefined) return { status };
         const known = [...statuses.keys()].map((name) => JSON.stringify(name)).join(", ");
@@ -41,9 +41,7 @@ export function createHealth(): HealthService {
       }),
       watch(call) {
         watchers.set(call, call.request.service);
-        const forget = (): boolean => watchers.delete(call);
-        call.on("cancelled", forget);
-        call.on("close", forget);
+        call.onClose(() => watchers.delete(call));
         const status = statuses.get(call.request.service) ?? ServingStatus.SERVICE_UNKNOWN;
         call.write({ status });
       },

@@ -13,10 +13,17 @@ import type {
 } from "node:http2";
 import type { Server } from "@grpc/grpc-js";
 import type { Pieces } from "../pieces.ts";
+import { connectionOf } from "./connection.ts";
 import type { StatusError } from "./status-error.ts";
 
 /** Before each message: one byte that says whether it is compressed, four of its length. */
 export const PREFIX_BYTES = 5;
+
+/**
+ * Tells the grpc-js adapter the TLS server name of a connection with a client certificate, which grpc-js
+ * does not expose. A value that the client sent is discarded.
+ */
+export const SERVER_NAME_HEADER = "raftarium-tls-server-name";
 
 const HEADERS = { ":status": 200, "content-type": "application/grpc+proto" } as const;
 const TRAILERS = { "grpc-status": "0" } as const;
@@ -61,7 +68,9 @@ export function takeStreams(
   internals._streamHandler = function handle(interceptors, stream, headers) {
     const { "grpc-encoding": encoding = "identity", "content-type": type = "" } = headers;
     const isPlain = encoding === "identity" && type.startsWith("application/grpc");
-    if (!isPlain || !take(stream, headers)) others.call(this, interceptors, stream, headers);
+    if (isPlain && take(stream, headers)) return;
+    headers[SERVER_NAME_HEADER] = connectionOf(stream.session).certificate?.serverName;
+    others.call(this, interceptors, stream, headers);
   };
 }
 

@@ -2,12 +2,25 @@
  * `@raftarium/protocol/grpc` (Node.js): the generated services on grpc-js.
  *
  *     const server = new Server();
- *     addService(server, KV, { range: unary(async (request) => ({ kvs: [] })), ... });
+ *     addHandlers(server, KV, { range: unaryHandler(async (request) => ({ kvs: [] })), ... });
  *     addReflection(server, [KV, Health]);
  *     const response = await callUnary(client, KV.method.range, { key });
  */
 export { OUTCOME_HEADER } from "../refusal.ts";
 export { Pieces } from "../pieces.ts";
+export { CloseListeners, unaryHandler, withCheck } from "./call.ts";
+export type {
+  BidiStreamCall,
+  Call,
+  Caller,
+  ClientCertificate,
+  MethodHandler,
+  Respond,
+  ServerStreamCall,
+  ServiceHandlers,
+  UnaryHandler,
+} from "./call.ts";
+export { addHandlers } from "./grpc-js-calls.ts";
 export { StatusError, toStatusError } from "./status-error.ts";
 export {
   addService,

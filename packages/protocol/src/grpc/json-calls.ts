@@ -10,19 +10,21 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:
 import { Duplex } from "node:stream";
 import { create, getOption, hasOption } from "@bufbuild/protobuf";
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
-import { Metadata, status as Status, type sendUnaryData } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import { http } from "../gen/google/api/annotations_pb.ts";
 import { OUTCOME_HEADER, REASON_HEADER } from "../refusal.ts";
+import { CloseListeners, handlerOf } from "./call.ts";
+import type { AnyHandler, BidiStreamCall, Caller, ServiceHandlers } from "./call.ts";
+import { connectionOf } from "./connection.ts";
 import { deadlineIn } from "./deadline.ts";
-import { guarded } from "./guard.ts";
 import { readMessages } from "./json-reader.ts";
 import { writeJson } from "./json-writer.ts";
-import { encodeAnswer, type ServiceImplementation } from "./service.ts";
+import { encodeAnswer } from "./service.ts";
 import { toStatusError, type StatusError } from "./status-error.ts";
 
 interface Served {
   readonly method: DescMethod;
-  readonly handle: (call: JsonCall, done: sendUnaryData<never>) => void;
+  readonly handle: AnyHandler;
 }
 
 /** Where a method is, by POST; empty: nowhere. */
@@ -36,10 +38,9 @@ export class JsonCalls {
   readonly #served = new Map<string, Served>();
 
   /** Methods without a path are left out. */
-  add<S extends DescService>(service: S, implementation: ServiceImplementation<S>): void {
+  add<S extends DescService>(service: S, handlers: ServiceHandlers<S>): void {
     for (const method of service.methods) {
-      const handler = implementation[method.localName as keyof S["method"]] as never;
-      const handle = guarded(method, handler) as unknown as Served["handle"];
+      const handle = handlerOf(handlers, method);
       for (const path of httpPathsOf(method)) this.#served.set(path, { method, handle });
     }
   }
@@ -55,61 +56,97 @@ export class JsonCalls {
     try {
       call.open(readMessages(method.input, body), handle);
     } catch (error) {
-      call.fail(toStatusError(error));
+      call.end(toStatusError(error));
     }
   }
 }
 
-/** As much of a grpc-js call as handlers look at, of any kind of method. */
-class JsonCall extends Duplex {
-  readonly metadata: Metadata;
+/** The `Call` adapter for the JSON gateway, for every kind of method. */
+class JsonCall implements Omit<BidiStreamCall<unknown, unknown>, "request"> {
+  readonly caller: Caller;
+  readonly deadlineMs: number;
   cancelled = false;
   request: unknown = null;
   readonly #method: DescMethod;
-  readonly #headers: IncomingHttpHeaders;
-  readonly #peer: string;
   readonly #response: ServerResponse;
+  readonly #closeListeners = new CloseListeners();
+  /** Queues the requests and responses of a streaming call. */
+  readonly #messages = new Duplex({
+    objectMode: true,
+    read: () => undefined,
+    write: (message, _encoding, done) => this.#sendMessage(message, done),
+    final: (done) => {
+      this.#finish();
+      done();
+    },
+  });
+  /** The status that follows the queued responses; undefined means OK. */
+  #error: StatusError | undefined;
 
   constructor(method: DescMethod, request: IncomingMessage, response: ServerResponse) {
-    super({ objectMode: true, emitClose: false });
     this.#method = method;
-    this.#headers = request.headers;
     this.#response = response;
-    this.metadata = metadataOf(request.headers);
-    const { remoteAddress = "unknown", remotePort = 0 } = request.socket;
-    this.#peer = `${remoteAddress}:${remotePort}`;
-    this.on("error", (error) => this.fail(toStatusError(error)));
-    // However it ended.
+    this.caller = callerOf(request);
+    this.deadlineMs = deadlineIn(request.headers);
+    this.#messages.on("error", (error) => this.#fail(toStatusError(error)));
     response.once("close", () => {
       this.cancelled = true;
-      this.emit("cancelled");
-      this.destroy();
+      this.#closeListeners.notify();
+      this.#messages.destroy();
     });
   }
 
-  open(messages: readonly unknown[], handle: Served["handle"]): void {
+  open(messages: readonly unknown[], handle: AnyHandler): void {
     const { methodKind, input } = this.#method;
     if (methodKind === "unary" || methodKind === "server_streaming") {
       this.request = messages[0] ?? create(input);
     } else {
-      for (const message of messages) this.push(message);
-      this.push(null);
+      for (const message of messages) this.#messages.push(message);
+      this.#messages.push(null);
     }
     handle(this, (error, answer) => {
-      if (error !== null) this.fail(toStatusError(error));
+      if (error !== null) this.#fail(error);
       else this.#answer(answer);
     });
   }
 
-  getPeer(): string {
-    return this.#peer;
+  onClose(listener: () => void): () => void {
+    return this.#closeListeners.add(listener);
   }
 
-  getDeadline(): number {
-    return deadlineIn(this.#headers);
+  write(response: unknown, onSent?: () => void): boolean {
+    if (!this.#messages.writableEnded) return this.#messages.write(response, onSent);
+    if (onSent !== undefined) process.nextTick(onSent);
+    return false;
   }
 
-  fail(error: StatusError): void {
+  onDrain(listener: () => void): void {
+    this.#messages.on("drain", listener);
+  }
+
+  end(error?: StatusError): void {
+    if (this.#messages.writableEnded) return;
+    this.#error = error;
+    this.#messages.end();
+  }
+
+  onRequest(listener: (request: unknown) => void): void {
+    this.#messages.on("data", listener);
+  }
+
+  onRequestsEnd(listener: () => void): void {
+    this.#messages.on("end", listener);
+  }
+
+  pause(): void {
+    this.#messages.pause();
+  }
+
+  resume(): void {
+    this.#messages.resume();
+  }
+
+  #fail(error: StatusError): void {
     if (this.#response.writableEnded) return;
     const { code, details: message, metadata } = error;
     const isStream = this.#method.methodKind !== "unary";
@@ -149,11 +186,7 @@ class JsonCall extends Duplex {
     else this.#response.write(value, () => void setImmediate(() => this.#send(texts, done)));
   }
 
-  override _read(): void {
-    // All that there is to read was pushed.
-  }
-
-  override _write(message: unknown, _encoding: string, done: (error?: Error | null) => void): void {
+  #sendMessage(message: unknown, done: () => void): void {
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
     const texts = this.#write(message, '{"result":', "}\n");
     // In one chunk: there are clients that take each for a message, such as lua-resty-etcd.
@@ -170,10 +203,10 @@ class JsonCall extends Duplex {
     gather();
   }
 
-  override _final(done: () => void): void {
+  #finish(): void {
+    if (this.#error !== undefined) return this.#fail(this.#error);
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
     this.#response.end();
-    done();
   }
 }
 
@@ -185,14 +218,18 @@ const JSON_TYPE = { "content-type": "application/json" } as const;
 /** Headers by these names say what metadata says, as for grpc-gateway. */
 const PREFIX = "grpc-metadata-";
 
-function metadataOf(headers: IncomingHttpHeaders): Metadata {
-  const given = { ...headers };
+function callerOf({ headers, socket }: IncomingMessage): Caller {
+  const given: IncomingHttpHeaders = { ...headers };
   for (const [name, value] of Object.entries(headers)) {
     if (name.startsWith(PREFIX)) given[name.slice(PREFIX.length)] = value;
   }
   // What etcd's clients by gRPC call `token`.
   if (headers.authorization !== undefined) given["token"] ??= headers.authorization;
-  return Metadata.fromHttp2Headers(given);
+  return {
+    ...connectionOf(socket),
+    certificate: undefined,
+    header: (name) => given[name]?.toString(),
+  };
 }
 
 const HTTP_STATUSES: Partial<Record<Status, number>> = {

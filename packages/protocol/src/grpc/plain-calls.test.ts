@@ -43,10 +43,10 @@ const errorOf = (call: Promise<unknown>): Promise<ServiceError> =>
 test("plain calls are handled here, compressed ones by grpc-js, and the answers are the same", async () => {
   const byLibrary: boolean[] = [];
   const { dial } = await serve((call, done) => {
-    byLibrary.push("getPath" in call);
-    expect(call.metadata.get("raftarium-session")).toEqual(["7"]);
-    expect(call.getPeer()).toMatch(/^127\.0\.0\.1:\d+$/);
-    expect(Math.abs(Number(call.getDeadline()) - Date.now() - 60_000)).toBeLessThan(30_000);
+    byLibrary.push(call.constructor.name === "GrpcJsCall");
+    expect(call.caller.header("raftarium-session")).toBe("7");
+    expect(call.caller.peer).toMatch(/^127\.0\.0\.1:\d+$/);
+    expect(Math.abs(call.deadlineMs - Date.now() - 60_000)).toBeLessThan(30_000);
     done(null, { header: { revision: BigInt(call.request.value.length) } });
   });
   const metadata = new Metadata();
@@ -66,7 +66,7 @@ test("a call whose answer nobody reads is not over", async () => {
   const { address, dial } = await serve((call, done) => {
     if (call.request.key.length > 0) return done(null, {});
     asked();
-    call.once("cancelled", over);
+    call.onClose(over);
     done(null, { prevKv: { value: new Uint8Array(32 * 1024 * 1024) } });
   });
   // A line that can be stopped: more is on its way then than the system keeps.
@@ -178,7 +178,7 @@ test("a handler learns that the client gave up", async () => {
   const cancelled = vi.fn();
   const client = new AbortController();
   const { dial } = await serve((call, done) => {
-    call.once("cancelled", () => {
+    call.onClose(() => {
       cancelled(call.cancelled);
       // Nobody is there to read it.
       done(null, {});

@@ -4,10 +4,12 @@
  * without them a call costs about half. What is unusual (compressed requests, streams, unknown methods)
  * goes on to grpc-js.
  */
-import type { Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
 import { OUTCOME_HEADER } from "../refusal.ts";
 import { Pieces } from "../pieces.ts";
+import type { Call, Caller, ClientCertificate } from "./call.ts";
+import { connectionOf, type Connection } from "./connection.ts";
 import { deadlineIn } from "./deadline.ts";
 import {
   PREFIX_BYTES,
@@ -17,7 +19,7 @@ import {
   takeStreams,
 } from "./http2-streams.ts";
 import type { UnaryMethod } from "./service.ts";
-import { StatusError, toStatusError } from "./status-error.ts";
+import { StatusError } from "./status-error.ts";
 
 /**
  * From now on the server has plain calls of these methods handled here (see takeStreams).
@@ -51,19 +53,16 @@ const ignore = (): void => undefined;
 /** A longer answer leaves piece by piece. */
 const WHOLE_BYTES_MAX = 64 * 1024;
 const NOTHING: Buffer = Buffer.alloc(0);
-const NO_VALUES: string[] = [];
 
-/** `address:port` of each connection's other end. */
-const peers = new WeakMap<Http2Session, string>();
-
-/** As much of a grpc-js call as handlers of unary methods look at. */
-class PlainCall {
+/** The `Call` adapter for the fast path. It is its own Caller, which saves an allocation per request. */
+class PlainCall implements Call, Caller {
   readonly stream: ServerHttp2Stream;
-  readonly metadata = this;
+  readonly caller: Caller = this;
   request: unknown = null;
   answered = false;
   readonly #method: UnaryMethod;
   readonly #headers: IncomingHttpHeaders;
+  readonly #connection: Connection;
   /** The message as it came: usually that is all of it. */
   #head = NOTHING;
   #rest: Buffer[] | null = null;
@@ -77,6 +76,7 @@ class PlainCall {
     this.#method = method;
     this.stream = stream;
     this.#headers = headers;
+    this.#connection = connectionOf(stream.session);
   }
 
   take(bytes: Buffer, messageBytesMax: number): void {
@@ -106,7 +106,7 @@ class PlainCall {
     this.request = this.#method.read(bytes.subarray(PREFIX_BYTES));
     this.#method.handle(this, (error, answer) => {
       if (error === null) this.#answer(answer);
-      else this.#refuse(toStatusError(error));
+      else this.#refuse(error);
     });
   }
 
@@ -114,36 +114,31 @@ class PlainCall {
     return this.stream.closed || this.stream.destroyed;
   }
 
-  /** Of its metadata. */
-  get(name: string): string[] {
+  header(name: string): string | undefined {
     const value = this.#headers[name];
-    if (value === undefined) return NO_VALUES;
-    return typeof value === "string" ? [value] : value;
+    return typeof value === "string" ? value : value?.[0];
   }
 
-  getPeer(): string {
-    const { session } = this.stream;
-    if (session === undefined) return "unknown";
-    let peer = peers.get(session);
-    if (peer === undefined) {
-      const { remoteAddress = "unknown", remotePort = 0 } = session.socket;
-      peer = `${remoteAddress}:${remotePort}`;
-      peers.set(session, peer);
-    }
-    return peer;
+  get peer(): string {
+    return this.#connection.peer;
   }
 
-  getDeadline(): number {
+  get certificate(): ClientCertificate | undefined {
+    return this.#connection.certificate;
+  }
+
+  get deadlineMs(): number {
     return deadlineIn(this.#headers);
   }
 
-  /** The call is over, however it ended, and its answer takes no more memory. */
-  once(_event: "cancelled", listener: () => void): void {
+  onClose(listener: () => void): () => void {
     this.#isAwaited = true;
-    this.stream.once("close", () => {
+    const closed = (): void => {
       if (this.#whenLeft === null) listener();
       else this.#whenLeft.push(listener);
-    });
+    };
+    this.stream.once("close", closed);
+    return () => void this.stream.off("close", closed);
   }
 
   #answer(answer: unknown): void {

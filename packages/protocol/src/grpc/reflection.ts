@@ -18,13 +18,14 @@ import type {
   ServerReflectionRequest,
   ServerReflectionResponseSchema,
 } from "../gen/grpc/reflection/v1/reflection_pb.ts";
-import { addService, type ServiceImplementation } from "./service.ts";
+import type { ServiceHandlers } from "./call.ts";
+import { addHandlers } from "./grpc-js-calls.ts";
 
 /** Offers the descriptions of these services, under the protocol's name and its older one. */
 export function addReflection(server: Server, services: readonly DescService[]): void {
   const implementation = createReflection(services);
-  addService(server, ServerReflection, implementation);
-  addService(server, inV1Alpha(ServerReflection), implementation);
+  addHandlers(server, ServerReflection, implementation);
+  addHandlers(server, inV1Alpha(ServerReflection), implementation);
 }
 
 /** v1alpha differs from v1 by its name only. */
@@ -43,7 +44,7 @@ type Answer = NonNullable<
 /** Answers for these services and every type they mention. */
 export function createReflection(
   services: readonly DescService[],
-): ServiceImplementation<typeof ServerReflection> {
+): ServiceHandlers<typeof ServerReflection> {
   const files = withImports(services.map(({ file }) => file));
   const registry = createRegistry(...files);
 
@@ -78,7 +79,7 @@ export function createReflection(
 
   return {
     serverReflectionInfo(call) {
-      call.on("data", (request: ServerReflectionRequest) => {
+      call.onRequest((request) => {
         const taken = call.write({
           validHost: request.host,
           originalRequest: request,
@@ -87,8 +88,8 @@ export function createReflection(
         // Who doesn't read is not asked for more questions.
         if (!taken) call.pause();
       });
-      call.on("drain", () => call.resume());
-      call.on("end", () => call.end());
+      call.onDrain(() => call.resume());
+      call.onRequestsEnd(() => call.end());
     },
   };
 }

@@ -29,7 +29,6 @@ import type {
   handleClientStreamingCall,
   handleServerStreamingCall,
   handleUnaryCall,
-  sendUnaryData,
 } from "@grpc/grpc-js";
 
 import {
@@ -45,7 +44,8 @@ import {
   writeRangeResponse,
 } from "../kv-codec.ts";
 import { Pieces } from "../pieces.ts";
-import { NESTING_MAX, guarded, orUnreadable } from "./guard.ts";
+import { handlerOf, type AnyHandler, type ServiceHandlers } from "./call.ts";
+import { NESTING_MAX, guarded, guardedUnary, orUnreadable } from "./guard.ts";
 import { toStatusError } from "./status-error.ts";
 
 type Shape<D extends DescMessage> = MessageShape<D>;
@@ -147,7 +147,7 @@ export function toMethodDefinition<I extends DescMessage, O extends DescMessage>
   };
 }
 
-/** Adds a service to a grpc-js server; the compiler holds the handlers against the proto. */
+/** Adds native grpc-js handlers to a server. For handlers that take a `Call`, see `addHandlers`. */
 export function addService<S extends DescService>(
   server: Server,
   service: S,
@@ -180,26 +180,25 @@ export interface UnaryMethod {
   readonly path: string;
   /** What can't be read is refused by `handle`. */
   read(bytes: Buffer): unknown;
-  handle(call: object, done: sendUnaryData<unknown>): void;
+  readonly handle: AnyHandler;
   write(answer: unknown): Uint8Array;
 }
 
 export function unaryMethods<S extends DescService>(
   service: S,
-  implementation: ServiceImplementation<S>,
+  handlers: ServiceHandlers<S>,
 ): UnaryMethod[] {
   return service.methods
     .filter(({ methodKind }) => methodKind === "unary")
     .map((method): UnaryMethod => {
       const { path, requestDeserialize, responseSerialize } = definitionFor(method);
-      const handler = implementation[method.localName as keyof S["method"]];
-      const handle = guarded(method, handler as never) as unknown as UnaryMethod["handle"];
+      const handle = guardedUnary(handlerOf(handlers, method));
       return { path, read: requestDeserialize, write: responseSerialize, handle };
     });
 }
 
 /**
- * A unary handler from a function that returns (a promise of) the answer. What it throws becomes
+ * A native grpc-js handler from a function that returns (a promise of) the answer. What it throws becomes
  * the status: a StatusError as it is, anything else INTERNAL with its message.
  */
 export function unary<Request, Response>(

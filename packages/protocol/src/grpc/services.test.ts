@@ -28,6 +28,22 @@ class FakeCall extends EventEmitter {
     return this.written.length < 3;
   }
 
+  onClose(listener: () => void): void {
+    this.once("close", listener);
+  }
+
+  onDrain(listener: () => void): void {
+    this.on("drain", listener);
+  }
+
+  onRequest(listener: (request: unknown) => void): void {
+    this.on("data", listener);
+  }
+
+  onRequestsEnd(listener: () => void): void {
+    this.on("end", listener);
+  }
+
   pause(): void {
     this.paused = true;
   }
@@ -58,7 +74,7 @@ test("a watcher of one service hears of that one, each change once", () => {
     { status: ServingStatus.SERVICE_UNKNOWN },
     { status: ServingStatus.SERVING },
   ]);
-  kv.emit("cancelled");
+  kv.emit("close");
   health.setServing("kv", true);
   expect(kv.written).toHaveLength(3);
   health.close();

@@ -5,8 +5,8 @@ import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { KV } from "../gen/etcdserverpb/rpc_pb.ts";
-import { addService, servePlainCalls, unaryMethods } from "../grpc/index.ts";
-import type { ServiceImplementation } from "../grpc/index.ts";
+import { addHandlers, servePlainCalls, unaryMethods } from "../grpc/index.ts";
+import type { ServiceHandlers } from "../grpc/index.ts";
 
 /** Returns the port. */
 export async function listen(server: NetServer): Promise<number> {
@@ -20,7 +20,7 @@ export async function bind(server: Server, address = "127.0.0.1:0"): Promise<str
   return `127.0.0.1:${await bindTo(address, ServerCredentials.createInsecure())}`;
 }
 
-export type Put = ServiceImplementation<typeof KV>["put"];
+export type Put = ServiceHandlers<typeof KV>["put"];
 
 /** Until the test ends: a server that is asked for puts, and handles them without grpc-js. */
 export async function servePuts(
@@ -31,7 +31,7 @@ export async function servePuts(
   const others = { range: other, rangeStream: other, deleteRange: other, txn: other };
   const handlers = { put, ...others, compact: other };
   const server = new Server({ "grpc.enable_channelz": 0, ...options });
-  addService(server, KV, handlers);
+  addHandlers(server, KV, handlers);
   const methods = unaryMethods(KV, handlers).map((method) => [method.path, method] as const);
   servePlainCalls(server, new Map(methods), 1000);
   onTestFinished(() => server.forceShutdown());

@@ -1,0 +1,42 @@
+/** Reads a client's address and certificate from its connection. */
+import type { Http2Session } from "node:http2";
+import type { Socket } from "node:net";
+import type { PeerCertificate, TLSSocket } from "node:tls";
+import type { Caller, ClientCertificate } from "./call.ts";
+
+export type Connection = Pick<Caller, "peer" | "certificate">;
+
+const CLOSED: Connection = { peer: "unknown", certificate: undefined };
+
+/** Parsing a certificate takes longer than serving a request, so it is done once per connection. */
+const connections = new WeakMap<Http2Session | Socket, Connection>();
+
+/** @param source undefined if the connection has closed */
+export function connectionOf(source: Http2Session | Socket | undefined): Connection {
+  if (source === undefined) return CLOSED;
+  let connection = connections.get(source);
+  if (connection === undefined) {
+    if (source.destroyed) return CLOSED;
+    connection = describe("socket" in source ? source.socket : source);
+    connections.set(source, connection);
+  }
+  return connection;
+}
+
+function describe(socket: Socket | TLSSocket): Connection {
+  const { remoteAddress = "unknown", remotePort = 0 } = socket;
+  const peer = `${remoteAddress}:${remotePort}`;
+  const tls = socket as TLSSocket;
+  if (!tls.authorized) return { peer, certificate: undefined };
+  const serverName = typeof tls.servername === "string" ? tls.servername : "";
+  return { peer, certificate: toClientCertificate(tls.getPeerCertificate(), serverName) };
+}
+
+export function toClientCertificate(
+  certificate: Partial<PeerCertificate> | null | undefined,
+  serverName: string,
+): ClientCertificate | undefined {
+  if (certificate?.subject === undefined) return undefined;
+  const name = certificate.subject.CN;
+  return { commonName: typeof name === "string" ? name : undefined, serverName };
+}

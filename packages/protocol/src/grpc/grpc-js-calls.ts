@@ -1,0 +1,106 @@
+/** The `Call` adapter for grpc-js, which serves streams and every call that the fast path leaves to it. */
+import type { DescService } from "@bufbuild/protobuf";
+import type { Server, ServerDuplexStream } from "@grpc/grpc-js";
+import { handlerOf } from "./call.ts";
+import type {
+  BidiStreamCall,
+  Caller,
+  ClientCertificate,
+  Respond,
+  ServiceHandlers,
+} from "./call.ts";
+import { toClientCertificate } from "./connection.ts";
+import { SERVER_NAME_HEADER } from "./http2-streams.ts";
+import { addService, type ServiceImplementation } from "./service.ts";
+import type { StatusError } from "./status-error.ts";
+
+/** The widest of grpc-js's call types. A handler's type allows only what its kind of call has. */
+type NativeCall = ServerDuplexStream<unknown, unknown> & { readonly request?: unknown };
+
+/** Serves the handlers through grpc-js. Calls carry a certificate if the server uses `takeStreams`. */
+export function addHandlers<S extends DescService>(
+  server: Server,
+  service: S,
+  handlers: ServiceHandlers<S>,
+): void {
+  const entries = service.methods.map((method) => {
+    const handle = handlerOf(handlers, method);
+    const adapt = (call: NativeCall, done: Respond<unknown>): void =>
+      handle(new GrpcJsCall(call), done);
+    return [method.localName, adapt];
+  });
+  addService(server, service, Object.fromEntries(entries) as ServiceImplementation<S>);
+}
+
+class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, Caller {
+  readonly request: unknown;
+  readonly caller: Caller = this;
+  readonly certificate: ClientCertificate | undefined;
+  readonly #call: NativeCall;
+
+  constructor(call: NativeCall) {
+    this.#call = call;
+    this.request = call.request;
+    // The certificate is read now because cleanup, such as leaving a lock's queue, outlives the connection.
+    const serverName = this.header(SERVER_NAME_HEADER);
+    this.certificate =
+      serverName === undefined
+        ? undefined
+        : toClientCertificate(call.getAuthContext().sslPeerCertificate, serverName);
+  }
+
+  get peer(): string {
+    return this.#call.getPeer();
+  }
+
+  header(name: string): string | undefined {
+    return this.#call.metadata.get(name)[0]?.toString();
+  }
+
+  get deadlineMs(): number {
+    return Number(this.#call.getDeadline());
+  }
+
+  get cancelled(): boolean {
+    return this.#call.cancelled;
+  }
+
+  onClose(listener: () => void): () => void {
+    // grpc-js emits this event at the end of every call, not only on cancellation.
+    this.#call.once("cancelled", listener);
+    return () => void this.#call.off("cancelled", listener);
+  }
+
+  write(response: unknown, onSent?: () => void): boolean {
+    if (!this.#call.writableEnded) return this.#call.write(response, onSent);
+    // A write after the end would replace the status of the call.
+    if (onSent !== undefined) process.nextTick(onSent);
+    return false;
+  }
+
+  onDrain(listener: () => void): void {
+    this.#call.on("drain", listener);
+  }
+
+  end(error?: StatusError): void {
+    if (this.#call.writableEnded) return;
+    if (error === undefined) this.#call.end();
+    else this.#call.emit("error", error);
+  }
+
+  onRequest(listener: (request: unknown) => void): void {
+    this.#call.on("data", listener);
+  }
+
+  onRequestsEnd(listener: () => void): void {
+    this.#call.on("end", listener);
+  }
+
+  pause(): void {
+    this.#call.pause();
+  }
+
+  resume(): void {
+    this.#call.resume();
+  }
+}
