@@ -1,6 +1,8 @@
 /** A cluster of real nodes changes to TLS while a client writes; then clients of any kind come by it. */
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -10,7 +12,7 @@ import { bytesOf } from "@raftarium/bytes";
 import { openSession, type Outcome } from "@raftarium/client";
 import { connectNodes, type ConnectOptions } from "@raftarium/client/connect";
 import { createAuthority, type TestAuthority } from "@raftarium/protocol/testing";
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf } from "./playground.ts";
@@ -96,6 +98,23 @@ test("the page shows nodes that speak TLS", async () => {
   const page = await playgroundOf(run(process.execPath, [program, one, "--port", "0", ...files]));
   expect((await page.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
   await page.close();
+});
+
+test("a client that offers h2 and http/1.1 can use gRPC and JSON on one connection", async () => {
+  const { address } = cluster.member(1);
+  const [ca, cert, key] = [ann.trustedCaFile, ann.certFile, ann.keyFile].map((file) =>
+    readFileSync(file),
+  );
+  const [host = "", port = ""] = address.split(":");
+  const options = { host, port: Number(port), ca, cert, key, ALPNProtocols: ["h2", "http/1.1"] };
+  const session = connectHttp2(`https://${address}`, { createConnection: () => connect(options) });
+  onTestFinished(() => session.destroy());
+  const json = session.request({ ":method": "POST", ":path": "/v3/maintenance/status" }).end("{}");
+  expect(JSON.parse((await json.toArray()).join(""))).toHaveProperty("raftTerm");
+  const headers = { ":method": "POST", "content-type": "application/grpc" };
+  const grpc = session.request({ ...headers, ":path": "/etcdserverpb.Maintenance/Status" });
+  grpc.resume().end(Buffer.alloc(5));
+  expect((await once(grpc, "trailers"))[0]).toMatchObject({ "grpc-status": "0" });
 });
 
 test("etcdctl comes in with a certificate, not without, and is the user whom it names", async () => {

@@ -74,7 +74,13 @@ export function contradictions(config: NodeConfig): string[] {
   return [...mistakes, ...tlsContradictions(config)];
 }
 
-function tlsContradictions({ tls, peerTls }: NodeConfig): string[] {
+/** True if the configuration describes a single-node cluster. Members may still be added later. */
+export function startsAlone({ peers, join }: NodeConfig): boolean {
+  return peers.length === 1 && !join;
+}
+
+function tlsContradictions(config: NodeConfig): string[] {
+  const { tls, peerTls } = config;
   if (tls === undefined) {
     return peerTls === undefined
       ? []
@@ -90,7 +96,7 @@ function tlsContradictions({ tls, peerTls }: NodeConfig): string[] {
       mistakes.push(
         "tls.trustedCaFile: expected the CA of the clients' certificates, since clientCertAuth is true, got nothing",
       );
-    } else if (peerTls?.trustedCaFile === undefined) {
+    } else if (peerTls?.trustedCaFile === undefined && !startsAlone(config)) {
       mistakes.push(
         "tls.trustedCaFile: expected the CA that signed the nodes' certificates " +
           "(or in peerTls, if clients need none), got nothing",

@@ -1,11 +1,15 @@
 /** By HTTP and JSON; test/parity holds the answers to requests of a kind against etcd's own. */
-import { listen } from "@raftarium/protocol/testing/servers";
+import { bind, listen } from "@raftarium/protocol/testing/servers";
+import { once } from "node:events";
 import { createServer, request as send } from "node:http";
+import { connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
+import { Server } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
 import { Gateway } from "./gateway.ts";
+import { serveHttp2Requests } from "./http2.ts";
 
 /** As an answer may be: its status, and its text up to where it was read. */
 type Answer = readonly [status: number, text: string];
@@ -43,7 +47,7 @@ async function serve(
       });
       asked.on("error", reject).end(body);
     });
-  return { node, port, ask };
+  return { node, port, ask, gateway };
 }
 
 test("a lease's id is never rounded, and several requests of a stream may come in one body", async () => {
@@ -174,4 +178,58 @@ test("a path that is no URL has an answer like any other", async () => {
   const { ask } = await serve();
   for (const path of ["//", "//[", "/%"]) expect((await ask(path))[0]).toBe(404);
   expect((await ask("/metrics"))[0]).toBe(500);
+});
+
+/** Connects to the gateway over HTTP/2, behind a gRPC server that has no services. */
+async function serveHttp2() {
+  const { gateway } = await serve();
+  const server = new Server({ "grpc.enable_channelz": 0 });
+  serveHttp2Requests(server, gateway.answer);
+  const session = connectHttp2(`http://${await bind(server)}`);
+  onTestFinished(() => {
+    session.destroy();
+    server.forceShutdown();
+  });
+  const post = (path: string, headers = {}) =>
+    session.request({ ":method": "POST", ":path": path, ...headers });
+  const ask = async (path: string, body: string, headers = {}): Promise<Answer> => {
+    const stream = post(path, headers).end(body);
+    const [response] = (await once(stream, "response")) as [{ ":status": number }];
+    return [response[":status"], (await stream.toArray()).join("")];
+  };
+  return { session, post, ask };
+}
+
+test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", async () => {
+  const { post, ask } = await serveHttp2();
+  expect((await ask("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}'))[0]).toBe(200);
+  const watch = post("/v3/watch").end('{"create_request": {"key": "YQ==", "start_revision": 2}}');
+  let events = "";
+  watch.on("data", (chunk: Buffer) => (events += chunk.toString()));
+  await expect.poll(() => events).toContain('"value":"Yg=="');
+  watch.close(constants.NGHTTP2_CANCEL);
+  const call = post("/no.Such/Method", { "content-type": "application/grpc" }).end();
+  expect((await once(call, "response"))[0]).toMatchObject({ "grpc-status": "12" });
+  expect((await ask(...PUT, { origin: "https://page.example" }))[0]).toBe(403);
+  expect(
+    (await ask(...PUT, { ":authority": "page.example", "sec-fetch-site": "same-origin" }))[0],
+  ).toBe(403);
+});
+
+test("an HTTP/2 request that is cancelled before its end is not executed", async () => {
+  const { ask, session } = await serveHttp2();
+  const cancel = new AbortController();
+  const put = session.request(
+    { ":method": "POST", ":path": "/v3/kv/put" },
+    { signal: cancel.signal },
+  );
+  put.on("error", () => undefined).write('{"key": "Yw=="}');
+  // A round trip on the same connection ensures that the server has received the partial request.
+  await ask(...PUT);
+  cancel.abort();
+  await ask(...PUT);
+  expect(await ask("/v3/kv/range", '{"key": "Yw=="}')).toEqual([
+    200,
+    expect.not.stringContaining("kvs"),
+  ]);
 });

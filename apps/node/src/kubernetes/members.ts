@@ -4,6 +4,7 @@ import { explain, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import type { Member } from "@raftarium/protocol/etcd";
 import type { NodeConfig } from "../config.ts";
+import { clientFilesOf } from "../tls/node-certificates.ts";
 
 const RETRY_MS = 500;
 /** Two of the longest election timeouts, and a change that waits for another. */
@@ -27,12 +28,12 @@ export interface Members {
 
 /** @param say what is waited for, each time that it changes */
 export function askMembers(
-  { tls }: Pick<NodeConfig, "tls">,
+  config: Pick<NodeConfig, "tls">,
   addresses: readonly string[],
   say: (text: string) => void,
 ): Members {
   const { client, close }: Connection = connectNodes(addresses, {
-    tls,
+    tls: clientFilesOf(config),
     program: "kubernetes",
     timeoutMs: ANSWER_MS_MAX,
     user: ownUser(process.env["RAFTARIUM_USER"]),

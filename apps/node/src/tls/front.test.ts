@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { connect, createServer } from "node:http2";
 import { tmpdir } from "node:os";
@@ -10,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseConfig } from "../config.ts";
 import { listenForConnections, splitByProtocol } from "../port.ts";
 import { createTlsFront } from "./front.ts";
-import { openCertificates } from "./node-certificates.ts";
+import { checkCertificates, clientFilesOf, openCertificates } from "./node-certificates.ts";
 
 let directory: string;
 let authority: TestAuthority;
@@ -25,11 +26,14 @@ beforeAll(() => {
 afterAll(() => closing.forEach((close) => close()));
 
 /** A port that answers `in` to whoever comes in. */
-async function open(more: object = {}): Promise<{ port: number; log: string[] }> {
+async function open(
+  more: object = {},
+  settings: object = {},
+): Promise<{ port: number; log: string[] }> {
   const tls = { ...authority.node("node"), trustedCaFile: authority.file, ...more };
   const peers = [{ id: 1, address: "127.0.0.1:7101" }];
   const source = { cluster: "test", id: 1, listen: "127.0.0.1:0", dataDir: "data", peers, tls };
-  const { config } = parseConfig(JSON.stringify(source), "node.yaml");
+  const { config } = parseConfig(JSON.stringify({ ...source, ...settings }), "node.yaml");
   const log: string[] = [];
   const http2 = createServer((_request, response) => void response.end("in"));
   const take = createTlsFront(
@@ -56,7 +60,11 @@ function answer(port: number, files: TlsFiles | null, servername = "localhost"):
   });
   return new Promise<string>((resolve, reject) => {
     session.on("error", reject);
-    const stream = session.request({ ":method": "POST", ":path": "/" });
+    const stream = session.request({
+      ":method": "POST",
+      ":path": "/",
+      "content-type": "application/grpc",
+    });
     let text = "";
     stream.on("response", (headers) => {
       text += decodeURIComponent(String(headers["grpc-message"] ?? ""));
@@ -67,7 +75,7 @@ function answer(port: number, files: TlsFiles | null, servername = "localhost"):
   }).finally(() => session.destroy());
 }
 
-test("who speaks HTTP/1.1, too, is answered in it, as that has the JSON", async () => {
+test("a client that offers both h2 and http/1.1 gets h2, in either order", async () => {
   const { port } = await open({ clientCertAuth: false });
   const chosen = (ALPNProtocols: string[]) =>
     new Promise((resolve, reject) => {
@@ -77,7 +85,9 @@ test("who speaks HTTP/1.1, too, is answered in it, as that has the JSON", async 
         socket.destroy();
       }).on("error", reject);
     });
-  expect(await chosen(["h2", "http/1.1"])).toBe("http/1.1");
+  expect(await chosen(["h2", "http/1.1"])).toBe("h2");
+  expect(await chosen(["http/1.1", "h2"])).toBe("h2");
+  expect(await chosen(["http/1.1"])).toBe("http/1.1");
   expect(await chosen(["h2"])).toBe("h2");
 });
 
@@ -117,3 +127,109 @@ test("by default a CA means that clients need a certificate; allowPlain lets in 
   expect(await answer(port, null)).toBe("in");
   expect(log).toEqual(["a connection came without TLS"]);
 });
+
+test("a rejected HTTP/2 request that is not gRPC gets status 403 and the reason", async () => {
+  const { port } = await open();
+  const session = connect(`https://127.0.0.1:${port}`, { ca: readFileSync(authority.file) });
+  closing.push(() => session.destroy());
+  const stream = session.request({ ":path": "/version" });
+  expect((await once(stream, "response"))[0]).toMatchObject({ ":status": 403 });
+  expect((await stream.toArray()).join("")).toContain("expected a certificate of this client");
+});
+
+test("a CA file with only an intermediate trusts that CA, and neither its root nor a sibling", async () => {
+  const issuer = authority.intermediate("issuer");
+  const trustedCaFile = issuer.file;
+  const { port } = await open({ ...issuer.node("issued"), trustedCaFile });
+  const ask = (files: TlsFiles, name?: string) => answer(port, { trustedCaFile, ...files }, name);
+  expect(await ask(issuer.client("carol"))).toBe("in");
+  expect(await ask(issuer.node("issued-2"), PEER_NAME)).toBe("in");
+  expect(await ask(issuer.expire(issuer.client("dan")))).toContain("has expired");
+  for (const outsider of [authority, authority.intermediate("sibling")]) {
+    expect(await ask(outsider.client("erin"))).toContain("found one of another CA");
+  }
+});
+
+test("an intermediate CA that is restricted to servers cannot vouch for clients", async () => {
+  const issuer = authority.intermediate("for-servers", ["extendedKeyUsage=serverAuth"]);
+  const trustedCaFile = issuer.file;
+  const { port } = await open({ ...issuer.node("server"), trustedCaFile });
+  expect(await answer(port, { trustedCaFile, ...issuer.client("frank") })).toContain(
+    "expected a certificate of this client",
+  );
+});
+
+test("a certificate without extendedKeyUsage is a node's only if it names a host", async () => {
+  const trustedCaFile = authority.file;
+  const unmarked = (name: string, names?: string): TlsFiles => ({
+    trustedCaFile,
+    ...authority.issue(name, names === undefined ? [] : [`subjectAltName=${names}`]),
+  });
+  const peer = unmarked("peer", "IP:127.0.0.1");
+  const newcomer = unmarked("newcomer", "DNS:node-4.example");
+  const user = unmarked("grace");
+  const { port } = await open(peer);
+  expect(await answer(port, newcomer, PEER_NAME)).toBe("in");
+  expect(await answer(port, user)).toBe("in");
+  expect(await answer(port, user, PEER_NAME)).toContain("CN=grace with neither");
+
+  // Where the nodes' certificates have the extension, one without it must name a configured peer.
+  const marked = await open();
+  expect(await answer(marked.port, peer, PEER_NAME)).toBe("in");
+  expect(await answer(marked.port, newcomer, PEER_NAME)).toContain("CN=newcomer with neither");
+  const separate = await open({ trustedCaFile: other.file }, { peerTls: { trustedCaFile } });
+  expect(await answer(separate.port, newcomer, PEER_NAME)).toBe("in");
+});
+
+test("a server-only certificate is accepted unless the node needs it to dial peers", async () => {
+  const extensions = ["subjectAltName=IP:127.0.0.1", "extendedKeyUsage=serverAuth"];
+  const trustedCaFile = authority.file;
+  const tls = { ...authority.issue("server-only", extensions), trustedCaFile };
+  const peers = [1, 2].map((id) => ({ id, address: `127.0.0.1:710${id}` }));
+  const check = (settings: object) => {
+    const source = {
+      cluster: "test",
+      id: 1,
+      listen: "127.0.0.1:7101",
+      dataDir: "data",
+      peers,
+      tls,
+    };
+    return checkCertificates(parseConfig(JSON.stringify({ ...source, ...settings }), "node.yaml"));
+  };
+  const alone = check({ peers: peers.slice(0, 1) });
+  expect(alone.warnings).toEqual([expect.stringContaining("before you add a member")]);
+  expect(clientFilesOf(alone.config)).toEqual({ trustedCaFile });
+  expect(check({ peerTls: authority.node("for-peers") }).warnings).toEqual([]);
+  expect(() => check({})).toThrow("found one for servers only");
+  expect(() => check({ peers: peers.slice(1), join: true })).toThrow("found one for servers only");
+  const { port } = await open(tls);
+  expect(await answer(port, { trustedCaFile, ...authority.client("heidi") })).toBe("in");
+});
+
+test("a single node needs no CA, and then accepts no peer", async () => {
+  const { port } = await open({ trustedCaFile: undefined });
+  const trustedCaFile = authority.file;
+  expect(await answer(port, { trustedCaFile })).toBe("in");
+  expect(await answer(port, { trustedCaFile, ...authority.node("node-3") }, PEER_NAME)).toContain(
+    "set peerTls.trustedCaFile",
+  );
+});
+
+test.each(["localhost", PEER_NAME])(
+  "TLS renegotiation is refused for the server name %s",
+  async (servername) => {
+    const { port } = await open();
+    const { certFile, keyFile } = authority.node("renegotiator");
+    const [ca, cert, key] = [authority.file, certFile, keyFile].map((file) => readFileSync(file));
+    const options = { ca, cert, key, servername, checkServerIdentity: () => undefined };
+    const socket = connectByTls({ ...options, host: "127.0.0.1", port, maxVersion: "TLSv1.2" });
+    closing.push(() => socket.destroy());
+    await once(socket, "secureConnect");
+    const outcome = await new Promise((resolve) => {
+      socket.on("error", resolve).resume();
+      socket.renegotiate({}, (error) => resolve(error ?? "renegotiated"));
+    });
+    expect(outcome).toMatchObject({ code: "ERR_SSL_NO_RENEGOTIATION" });
+  },
+);

@@ -5,12 +5,12 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type TLSSocket } from "node:tls";
-import { tlsReasonOf } from "@raftarium/protocol/tls";
+import { hasExtendedKeyUsage, tlsReasonOf, type CertificateFiles } from "@raftarium/protocol/tls";
 import { PEER_NAME, Seldom } from "@raftarium/transport";
 import type { NodeConfig } from "../config.ts";
 import type { Log } from "../log.ts";
 import { handOn } from "../port.ts";
-import { isOfNode, type NodeCertificates } from "./node-certificates.ts";
+import { acceptsPeers, isOfNode, type NodeCertificates } from "./node-certificates.ts";
 import { refuseConnection } from "./refusing.ts";
 
 /** How a connection by TLS begins: with a record that holds a handshake (RFC 8446, section 5.1). */
@@ -19,20 +19,20 @@ const HANDSHAKE_MS_MAX = 10_000;
 
 /** @param take gets the connections that may come in, without their TLS. */
 export function createTlsFront(
-  { tls }: NodeConfig,
+  config: NodeConfig,
   { clients, peers }: NodeCertificates,
   log: Pick<Log, "warn">,
   take: (connection: Socket) => void,
 ): (connection: Socket) => void {
-  const clientCertificates = clientCertificatesOf(tls);
+  const { tls } = config;
   const seldom = new Seldom<string>();
   const warn = (from = "unknown", text: string): void => {
     if (seldom.isDue(from, text)) log.warn({ from }, text);
   };
   const server = createServer({
     ...clients.texts,
-    // Clients of gRPC speak nothing but HTTP/2. Who speaks both, as curl does, wants JSON: that is HTTP/1.1.
-    ALPNCallback: ({ protocols }) => ["http/1.1", "h2"].find((name) => protocols.includes(name)),
+    // HTTP/2 comes first because it carries both gRPC and JSON.
+    ALPNProtocols: ["h2", "http/1.1"],
     handshakeTimeout: HANDSHAKE_MS_MAX,
     // A client that is refused can be sent the reason.
     requestCert: true,
@@ -44,7 +44,7 @@ export function createTlsFront(
     refuseConnection(connection, reason);
   };
   server.on("secureConnection", (connection) => {
-    const reason = refusalOf(connection, clientCertificates);
+    const reason = refusalOf(connection, config, peers);
     if (reason === null) take(connection);
     else refuse(connection, reason);
   });
@@ -75,9 +75,17 @@ function clientCertificatesOf(tls: NodeConfig["tls"]): ClientCertificates {
 }
 
 /** Why this client, or node, may not come in; null: it may. */
-function refusalOf(connection: TLSSocket, ofClients: ClientCertificates): string | null {
+function refusalOf(
+  connection: TLSSocket,
+  config: NodeConfig,
+  peers: CertificateFiles,
+): string | null {
+  const ofClients = clientCertificatesOf(config.tls);
   const isPeer = (connection as { servername?: unknown }).servername === PEER_NAME;
   if (!isPeer && ofClients === "ignored") return null;
+  if (isPeer && !acceptsPeers(config)) {
+    return "expected a client, found a node; to accept other nodes, set peerTls.trustedCaFile on the node that was dialled";
+  }
   const certificate = connection.getPeerX509Certificate();
   if (certificate === undefined) {
     if (!isPeer && ofClients === "checked") return null;
@@ -88,7 +96,13 @@ function refusalOf(connection: TLSSocket, ofClients: ClientCertificates): string
     const whose = `this ${isPeer ? "node" : "client"}, ${shownName(certificate)}`;
     return tlsReasonOf(code, whose) ?? `expected a valid certificate of ${whose}: ${code}`;
   }
-  if (!isPeer || isOfNode(certificate)) return null;
+  if (!isPeer || isOfNode(certificate, config, peers)) return null;
+  if (!hasExtendedKeyUsage(certificate)) {
+    return (
+      "expected a node's certificate, with extendedKeyUsage=serverAuth,clientAuth or with a peer's host in " +
+      `subjectAltName, found one of ${shownName(certificate)} with neither`
+    );
+  }
   return `expected a node's certificate (extendedKeyUsage=serverAuth,clientAuth), found one of ${shownName(certificate)} for other uses`;
 }
 

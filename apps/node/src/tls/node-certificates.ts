@@ -1,19 +1,24 @@
 /** The certificates that a node's configuration names: one for clients, and one for the other nodes. */
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
-import { CertificateFiles, TlsFileError } from "@raftarium/protocol/tls";
+import { placesOf } from "@raftarium/node";
+import {
+  CLIENT_AUTH,
+  CertificateFiles,
+  SERVER_AUTH,
+  TlsFileError,
+  allowsUsage,
+  hasExtendedKeyUsage,
+  type TlsFiles,
+} from "@raftarium/protocol/tls";
 import { splitAddress } from "../address.ts";
+import { startsAlone } from "../config-rules.ts";
 import type { LoadedConfig, NodeConfig } from "../config.ts";
 
 export interface NodeCertificates {
   readonly clients: CertificateFiles;
   readonly peers: CertificateFiles;
 }
-
-/** What a certificate may be used for (RFC 5280, section 4.2.1.12). */
-const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
-const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 /**
  * @param onNews is called when files were read again, and what is wrong with them
@@ -36,8 +41,10 @@ export function openCertificates(
   };
   const clients = open("tls", tls);
   const peers = open(config.peerTls === undefined ? "tls" : "peerTls", peerFiles);
-  const certificate = new X509Certificate(readFileSync(peerFiles.certFile));
-  if (!isOfNode(certificate)) {
+  const certificate = certificateOf(peers);
+  // A node presents its certificate as a client only when it dials a peer.
+  const usages = startsAlone(config) ? [SERVER_AUTH] : [SERVER_AUTH, CLIENT_AUTH];
+  if (!usages.every((usage) => allowsUsage(certificate, usage))) {
     throw new Error(
       `${peerFiles.certFile}: expected a node's certificate, for servers and clients ` +
         `(extendedKeyUsage=serverAuth,clientAuth), found ${usesOf(certificate)}`,
@@ -58,7 +65,14 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
   const { certFile } = peerFilesOf(config);
   const own = config.peers.find(({ id }) => id === config.id);
   const found = new Set([...warnings, ...opened.clients.warnings, ...opened.peers.warnings]);
-  if (own !== undefined && !names(new X509Certificate(readFileSync(certFile)), own.address)) {
+  const certificate = certificateOf(opened.peers);
+  if (!allowsUsage(certificate, CLIENT_AUTH)) {
+    found.add(
+      `${certFile}: this certificate is for servers only, which is enough for a single node; ` +
+        "before you add a member, replace it by one with extendedKeyUsage=serverAuth,clientAuth",
+    );
+  }
+  if (own !== undefined && !names(certificate, own.address)) {
     found.add(
       `${certFile}: expected it to name ${splitAddress(own.address).host}, where the others dial this ` +
         "node, found other names: they will refuse it (subjectAltName)",
@@ -67,17 +81,48 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
   return { ...loaded, warnings: [...found] };
 }
 
-/** A client's certificate of the same CA must not do for a node. */
-export function isOfNode({ keyUsage }: X509Certificate): boolean {
-  // Without an extension there are no uses, whatever the types say.
-  const uses = (keyUsage as string[] | undefined) ?? [];
-  return uses.includes(SERVER_AUTH) && uses.includes(CLIENT_AUTH);
+/**
+ * Decides whether a verified certificate belongs to a node. A node may act for any user, so a client's
+ * certificate from the same CA must not pass.
+ *
+ * @param own this node's files for connections between nodes
+ */
+export function isOfNode(
+  certificate: X509Certificate,
+  config: NodeConfig,
+  own: CertificateFiles,
+): boolean {
+  if (hasExtendedKeyUsage(certificate)) {
+    return allowsUsage(certificate, SERVER_AUTH) && allowsUsage(certificate, CLIENT_AUTH);
+  }
+  // Clients' certificates often lack the extension too, but only a node needs a name to be dialled by.
+  if (!/(^|, )(DNS|IP Address):/.test(certificate.subjectAltName ?? "")) return false;
+  const sharesCaWithClients = peerFilesOf(config).trustedCaFile === config.tls?.trustedCaFile;
+  if (!sharesCaWithClients || !hasExtendedKeyUsage(certificateOf(own))) return true;
+  // This CA marks its nodes' certificates, so an unmarked one must name a configured peer.
+  const addresses = config.peers.flatMap(({ address }) => placesOf(address));
+  return addresses.some((address) => names(certificate, address));
 }
 
-function usesOf({ keyUsage }: X509Certificate): string {
-  const uses = (keyUsage as string[] | undefined) ?? [];
-  if (uses.includes(SERVER_AUTH)) return "one for servers only";
-  return uses.includes(CLIENT_AUTH) ? "one for clients only" : "one that names neither";
+/** Without a CA for peers the node accepts none: Node.js would otherwise trust every public CA. */
+export function acceptsPeers(config: NodeConfig): boolean {
+  return peerFilesOf(config).trustedCaFile !== undefined;
+}
+
+/** Returns the files with which the node calls the client API. It presents no server-only certificate. */
+export function clientFilesOf({ tls }: Pick<NodeConfig, "tls">): TlsFiles | undefined {
+  if (tls === undefined) return undefined;
+  const isForClients = allowsUsage(certificateOf(new CertificateFiles(tls)), CLIENT_AUTH);
+  return isForClients ? tls : { trustedCaFile: tls.trustedCaFile };
+}
+
+function certificateOf(files: CertificateFiles): X509Certificate {
+  return new X509Certificate(files.texts.cert as string);
+}
+
+function usesOf(certificate: X509Certificate): string {
+  if (allowsUsage(certificate, SERVER_AUTH)) return "one for servers only";
+  return allowsUsage(certificate, CLIENT_AUTH) ? "one for clients only" : "one that names neither";
 }
 
 function names(certificate: X509Certificate, address: string): boolean {

@@ -2,7 +2,7 @@
 import { performServerHandshake, type ServerHttp2Session } from "node:http2";
 import type { Duplex } from "node:stream";
 import { status as Status } from "@grpc/grpc-js";
-import { StatusError, refuseStream } from "@raftarium/protocol/grpc";
+import { StatusError, isGrpcRequest, refuseStream } from "@raftarium/protocol/grpc";
 import { splitByProtocol } from "../port.ts";
 
 /** Long enough for a client to ask something, and to hear the answer. */
@@ -25,9 +25,14 @@ export function refuseConnection(connection: Duplex, reason: string): void {
     http2() {
       const session: ServerHttp2Session = performServerHandshake(connection);
       session.on("error", ignore);
-      session.on("stream", (stream) => {
+      session.on("stream", (stream, headers) => {
         stream.on("error", ignore);
-        refuseStream(stream, new StatusError(Status.FAILED_PRECONDITION, reason));
+        if (isGrpcRequest(headers)) {
+          refuseStream(stream, new StatusError(Status.FAILED_PRECONDITION, reason));
+          return;
+        }
+        stream.respond({ ":status": 403, "content-type": "text/plain; charset=utf-8" });
+        stream.resume().end(`${reason}\n`);
       });
     },
   });

@@ -12,14 +12,26 @@ export interface TestAuthority {
   /** Both kinds are made like this in docs/security.md. */
   node(name: string, names?: string): CertificateOf;
   client(name: string): CertificateOf;
+  /** Issues a certificate with exactly these extensions, in OpenSSL's syntax. */
+  issue(name: string, extensions: readonly string[]): CertificateOf;
+  /** Creates an intermediate CA below this one. Its `file` holds only its own certificate. */
+  intermediate(name: string, extensions?: readonly string[]): TestAuthority;
   /** The same certificate, but its time has passed. */
   expire(certificate: CertificateOf): CertificateOf;
 }
 
 const KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"];
 
-/** A CA with its files in that directory. */
-export function createAuthority(directory: string, authority = "ca"): TestAuthority {
+/**
+ * A CA with its files in that directory.
+ *
+ * @param signing further arguments of `openssl req` for the CA's own certificate; by default it is self-signed
+ */
+export function createAuthority(
+  directory: string,
+  authority = "ca",
+  signing: readonly string[] = [],
+): TestAuthority {
   const openssl = (...args: readonly string[]): void => {
     execFileSync("openssl", args, { cwd: directory, stdio: "pipe" });
   };
@@ -37,9 +49,21 @@ export function createAuthority(directory: string, authority = "ca"): TestAuthor
     return { certFile, keyFile };
   };
   const self = ["-subj", `/CN=${authority}`, "-keyout", own.keyFile, "-out", own.certFile];
-  openssl("req", "-x509", ...KEY, ...self);
+  openssl("req", "-x509", ...KEY, ...self, ...signing);
   return {
     file: own.certFile,
+    issue,
+    intermediate(name, extensions = []) {
+      const all = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign", ...extensions];
+      const added = all.flatMap((extension) => ["-addext", extension]);
+      return createAuthority(directory, name, [
+        "-CA",
+        own.certFile,
+        "-CAkey",
+        own.keyFile,
+        ...added,
+      ]);
+    },
     node: (name, names = "IP:127.0.0.1,DNS:localhost") =>
       issue(name, [`subjectAltName=${names}`, "extendedKeyUsage=serverAuth,clientAuth"]),
     client: (name) => issue(name, ["extendedKeyUsage=clientAuth"]),

@@ -8,6 +8,7 @@ import { statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import type { SecureContext, SecureContextOptions, Server } from "node:tls";
 import { TooLongError, readCertificates } from "../bounded-files.ts";
+import { withIntermediatesTrusted } from "./trust-anchors.ts";
 
 export interface TlsFiles {
   /** The certificate, followed by those between it and the CA, if there are any. */
@@ -37,6 +38,11 @@ const DAY_MS = 86_400_000;
 /** A certificate that is about to expire is reported so long before. */
 const SOON_DAYS = 14;
 const READABLE_BY_ALL = 0o004;
+/**
+ * A certificate is checked once, after the first handshake of a connection. Session tickets would skip it,
+ * and renegotiation would let the other side replace it afterwards.
+ */
+const SECURE_OPTIONS = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
 
 export class CertificateFiles {
   readonly #files: TlsFiles;
@@ -131,8 +137,12 @@ function read(files: TlsFiles): Read {
     checkKey(keyFile, key ?? "", certFile, certificate.x509);
     certificates.push(certificate);
   }
-  // Each connection shows its certificate: none goes on from an earlier one.
-  const texts = { cert, key, ca, secureOptions: constants.SSL_OP_NO_TICKET };
+  const texts = {
+    cert,
+    key,
+    ca: ca && withIntermediatesTrusted(ca),
+    secureOptions: SECURE_OPTIONS,
+  };
   const access = keyFile === undefined ? [] : accessOf(keyFile);
   return { texts, context: createSecureContext(texts), stamp, certificates, access };
 }

@@ -3,3 +3,4 @@ export { CertificateFiles, TlsFileError } from "./certificate-files.ts";
 export type { TlsFiles } from "./certificate-files.ts";
 export { mayLackTls, tlsReasonOf } from "./reasons.ts";
 export { hostIn, identityOf } from "./host.ts";
+export { CLIENT_AUTH, SERVER_AUTH, allowsUsage, hasExtendedKeyUsage } from "./key-usage.ts";

@@ -1,0 +1,31 @@
+/** Tests the agent's HTTPS server. */
+import { once } from "node:events";
+import { copyFileSync, mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { createAuthority } from "@raftarium/protocol/testing";
+import { createSupervisor } from "@raftarium/supervisor";
+import { expect, onTestFinished, test } from "vitest";
+import { serve } from "./server.ts";
+
+test("the agent presents a renewed certificate on the next connection", async () => {
+  const authority = createAuthority(mkdtempSync(join(tmpdir(), "raftarium-agent-")));
+  const tls = authority.node("first");
+  const renewed = authority.node("renewed");
+  const host = "127.0.0.1";
+  const supervisor = createSupervisor({ onChange: () => undefined });
+  const { port, close } = await serve(supervisor, { files: [], host, port: 0, token: null, tls });
+  onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
+  const presentedSubject = async (): Promise<string | undefined> => {
+    const socket = connect({ host, port, ca: readFileSync(authority.file) });
+    await once(socket, "secureConnect");
+    const subject = socket.getPeerX509Certificate()?.subject;
+    socket.destroy();
+    return subject;
+  };
+  expect(await presentedSubject()).toBe("CN=first");
+  copyFileSync(renewed.certFile, tls.certFile);
+  copyFileSync(renewed.keyFile, tls.keyFile);
+  expect(await presentedSubject()).toBe("CN=renewed");
+});
