@@ -1,12 +1,12 @@
 /** The shell: one grid in which nothing overlaps. */
 import { NetworkButton } from "./panels/network/network-button.tsx";
-import { LogPanel } from "./panels/log.tsx";
+import { LogPanel } from "./panels/log/log.tsx";
 import { SidePanels } from "./panels/side.tsx";
-import { TapePanel } from "./panels/tape.tsx";
-import { Boundary } from "./shell/boundary.tsx";
-import { FRAMED } from "./shell/framed.ts";
+import { TapePanel } from "./panels/tape/tape.tsx";
+import { Boundary } from "./ui/boundary.tsx";
+import { FRAMED } from "./state/framed.ts";
 import { Help } from "./shell/help.tsx";
-import { Notices } from "./shell/notices.tsx";
+import { Notices } from "./ui/notices.tsx";
 import { SourceLine } from "./shell/source-line.tsx";
 import { TopBar } from "./shell/top-bar.tsx";
 import { useTimeline } from "./state/use.ts";

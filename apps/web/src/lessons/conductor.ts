@@ -13,12 +13,12 @@ import {
   type Lesson,
   type Progress,
 } from "@raftarium/lessons";
-import { messageOf } from "../commands.ts";
+import { messageOf } from "../commands/types.ts";
 import { createStore } from "../state/store.ts";
 import type { Services } from "../state/use.ts";
 import { keepProgress, keptProgress } from "./keeping.ts";
 import { makeMoves, viewOf, type LessonCluster } from "./making.ts";
-import { lessonsPlace } from "./place.ts";
+import { lessonsPlace } from "../state/lessons-place.ts";
 import { prepare } from "./preparing.ts";
 
 export interface LessonState {

@@ -3,7 +3,7 @@ import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";
 import { useServices } from "../state/use.ts";
 import { ui } from "../state/ui.ts";
-import { lessonAddress, takeLesson } from "./place.ts";
+import { lessonAddress, takeLesson } from "../state/lessons-place.ts";
 import { runOf } from "./run.ts";
 
 interface LessonLinkProps {

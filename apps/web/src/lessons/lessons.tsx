@@ -6,7 +6,7 @@ import { useServices, useStore, type Services } from "../state/use.ts";
 import { Conductor } from "./conductor.ts";
 import { LessonList } from "./list.tsx";
 import { LessonPage } from "./page.tsx";
-import { lessonsPlace } from "./place.ts";
+import { lessonsPlace } from "../state/lessons-place.ts";
 
 /** Whoever comes back finds the lesson as it was left; another cluster begins it anew. */
 let current: { readonly source: Services["source"]; readonly conductor: Conductor } | null = null;

@@ -1,11 +1,11 @@
 /** All lessons, in order, each with a link of its own. */
 import { LESSONS } from "@raftarium/lessons";
 import { useEffect, useRef } from "react";
-import { TextButton } from "../shell/button.tsx";
-import { Panel } from "../shell/panel.tsx";
+import { TextButton } from "../ui/button.tsx";
+import { Panel } from "../ui/panel.tsx";
 import { useStore } from "../state/use.ts";
 import { LessonLink } from "./lesson-link.tsx";
-import { lessonsPlace } from "./place.ts";
+import { lessonsPlace } from "../state/lessons-place.ts";
 
 export function LessonList() {
   const { name } = useStore(lessonsPlace);

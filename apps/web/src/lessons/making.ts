@@ -2,8 +2,8 @@
 import type { ClusterAction } from "@raftarium/faults";
 import type { Move } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import type { Commands } from "../commands.ts";
-import { askByHand } from "../panels/client-hand.ts";
+import type { Commands } from "../commands/types.ts";
+import { askByHand } from "../state/client-hand.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
 

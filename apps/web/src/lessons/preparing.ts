@@ -1,8 +1,8 @@
 /** Makes of the cluster that is there one with which a lesson can begin. */
 import { begin, setUp, type Lesson, type Progress } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import { ANY_REQUEST } from "../commands.ts";
-import { reviving, undoingAll } from "../panels/network/healing.ts";
+import { ANY_REQUEST } from "../commands/types.ts";
+import { reviving, undoingAll } from "../commands/healing.ts";
 import { arrived, type Simulation } from "../sources/simulation.ts";
 import { wait } from "../state/wait.ts";
 import { makeMoves, viewOf, type LessonCluster } from "./making.ts";

@@ -1,6 +1,6 @@
 /** In a lecture, a presenter's remote turns the pages, wherever the focus is. */
 import { useEffect } from "react";
-import { hasModifier, isTyping } from "../shell/keys.ts";
+import { hasModifier, isTyping } from "../ui/keys.ts";
 import type { Conductor } from "./conductor.ts";
 import { turnOf } from "./remote.ts";
 

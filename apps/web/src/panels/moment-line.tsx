@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { showMoment } from "../state/show-moment.ts";
 import { useServices } from "../state/use.ts";
-import { clockWords } from "./format.ts";
+import { clockWords } from "../ui/format.ts";
 
 interface MomentLineProps {
   readonly atUs: number;

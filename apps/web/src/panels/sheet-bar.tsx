@@ -1,5 +1,5 @@
 /** On a phone: what opens over the stage. */
-import { Button } from "../shell/button.tsx";
+import { Button } from "../ui/button.tsx";
 import { useStore } from "../state/use.ts";
 import { LOG_TABS, sheets } from "./sheets.ts";
 

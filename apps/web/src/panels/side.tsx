@@ -1,12 +1,12 @@
 /** The right column: client, what is due, inspector, what happened; or the network and time. */
 import { FirstVisit } from "../lessons/first-visit.tsx";
-import { lessonsPlace } from "../lessons/place.ts";
-import { lazily } from "../shell/lazily.tsx";
+import { lessonsPlace } from "../state/lessons-place.ts";
+import { lazily } from "../ui/lazily.tsx";
 import { useStore } from "../state/use.ts";
-import { ClientPanel } from "./client-panel.tsx";
-import { DuePanel } from "./due-panel.tsx";
-import { FeedPanel } from "./feed-panel.tsx";
-import { Inspector } from "./inspector.tsx";
+import { ClientPanel } from "./client/client-panel.tsx";
+import { DuePanel } from "./due/due-panel.tsx";
+import { FeedPanel } from "./feed/feed-panel.tsx";
+import { Inspector } from "./inspector/inspector.tsx";
 import { sheets } from "./sheets.ts";
 
 const ConnectPanel = lazily(() => import("./connect/connect-panel.tsx"));

@@ -24,7 +24,7 @@ async function isRecording(file: File): Promise<boolean> {
  */
 export async function openFile(file: File, open: (source: Source) => void): Promise<void> {
   if (!(await isRecording(file))) {
-    const { openPrinted } = await import("../output/open.ts");
+    const { openPrinted } = await import("../see/open.ts");
     return await openPrinted(file, file.name, open);
   }
   const saved = await readRecording(await file.arrayBuffer());

@@ -1,14 +1,14 @@
 /** The deeds that everybody wants first, one click each, and the way back. */
 import { leaderOf, type ClusterView } from "@raftarium/observer";
-import { all } from "../commands.ts";
-import { undoingAll } from "../panels/network/healing.ts";
+import { all } from "../commands/types.ts";
+import { undoingAll } from "../commands/healing.ts";
 import { ui } from "../state/ui.ts";
 import { useCommands, usePart, useServices, useTimeline } from "../state/use.ts";
-import { Action } from "./action.tsx";
-import { Button } from "./button.tsx";
+import { Action } from "../ui/action.tsx";
+import { Button } from "../ui/button.tsx";
 import { CrashLeader } from "./crash-leader.tsx";
-import { useKeys } from "./keys.ts";
-import { report } from "./notices.tsx";
+import { useKeys } from "../ui/keys.ts";
+import { report } from "../ui/notices.tsx";
 
 /** The leader comes to the smaller side, where it can commit nothing: the other side elects its own. */
 export function halvesOf(view: ClusterView): readonly (readonly number[])[] {

@@ -1,8 +1,8 @@
 /** What everybody wants to see first. */
 import { leaderOf } from "@raftarium/observer";
 import { useCommands, useTimeline } from "../state/use.ts";
-import { Action } from "./action.tsx";
-import { report } from "./notices.tsx";
+import { Action } from "../ui/action.tsx";
+import { report } from "../ui/notices.tsx";
 
 export function CrashLeader({ label = "Crash the leader" }: { readonly label?: string }) {
   const commands = useCommands();

@@ -2,9 +2,9 @@
 import { useEffect, useRef } from "react";
 import { ui } from "../state/ui.ts";
 import { usePart, useServices } from "../state/use.ts";
-import { Button } from "./button.tsx";
-import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
-import { lazily } from "./lazily.tsx";
+import { Button } from "../ui/button.tsx";
+import { Glyphs, type GlyphMeaning } from "../stage/glyphs.tsx";
+import { lazily } from "../ui/lazily.tsx";
 
 const HelpLessons = lazily(() => import("../lessons/help-lessons.tsx"));
 

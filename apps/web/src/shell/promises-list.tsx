@@ -2,8 +2,8 @@
 import { PROMISES } from "@raftarium/checker";
 import type { ViolationView } from "@raftarium/observer";
 import { capitalised } from "@raftarium/words";
-import { clockWords } from "../panels/format.ts";
-import { Button } from "./button.tsx";
+import { clockWords } from "../ui/format.ts";
+import { Button } from "../ui/button.tsx";
 import { showMoment } from "../state/show-moment.ts";
 import { useServices, useTimeline } from "../state/use.ts";
 

@@ -1,7 +1,7 @@
 /** Whether what Raft promises holds: a quiet word, until it doesn't. */
 import { useState } from "react";
 import { useTimeline } from "../state/use.ts";
-import { lazily } from "./lazily.tsx";
+import { lazily } from "../ui/lazily.tsx";
 
 const PromisesList = lazily(() => import("./promises-list.tsx"));
 

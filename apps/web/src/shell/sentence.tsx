@@ -2,7 +2,7 @@
 import { headlineOf, sentenceOf, wordsText } from "@raftarium/words";
 import { useRef, useState } from "react";
 import { useCalmView, useServices, useTimeline } from "../state/use.ts";
-import { WordsLine } from "./words.tsx";
+import { WordsLine } from "../ui/words.tsx";
 
 /** The numbers in it may be calm; that somebody else leads is news. */
 export function Sentence() {

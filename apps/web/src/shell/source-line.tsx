@@ -11,7 +11,7 @@ import { lifeOf } from "../sources/life.ts";
 import type { Origin, Simulation, SimulationState } from "../sources/simulation.ts";
 import { WhichProcesses } from "./attached.tsx";
 import { notice, noticeFailure, ui } from "../state/ui.ts";
-import { report } from "./notices.tsx";
+import { report } from "../ui/notices.tsx";
 import { Promises } from "./promises.tsx";
 import { ALONE, WayToRealOnes } from "./real-ones.tsx";
 

@@ -2,7 +2,7 @@
 import { speedText } from "@raftarium/words";
 import { useState } from "react";
 import { useCommands, useTimeline } from "../state/use.ts";
-import { report } from "./notices.tsx";
+import { report } from "../ui/notices.tsx";
 
 const DIVISORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 

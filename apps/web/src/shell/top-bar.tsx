@@ -1,12 +1,12 @@
 /** The bar: what this is, how the cluster is in one sentence, and what concerns all of it. */
-import { lessonsPlace, toggleLessons } from "../lessons/place.ts";
+import { lessonsPlace, toggleLessons } from "../state/lessons-place.ts";
 import { chooseTheme, ui } from "../state/ui.ts";
 import { useCommands, usePart, useStore, useTimeline } from "../state/use.ts";
-import { Action } from "./action.tsx";
+import { Action } from "../ui/action.tsx";
 import { Breaking } from "./breaking.tsx";
-import { Button } from "./button.tsx";
-import { useKeys } from "./keys.ts";
-import { report } from "./notices.tsx";
+import { Button } from "../ui/button.tsx";
+import { useKeys } from "../ui/keys.ts";
+import { report } from "../ui/notices.tsx";
 import { Sentence } from "./sentence.tsx";
 import { Share } from "./share.tsx";
 import { Speed } from "./speed.tsx";

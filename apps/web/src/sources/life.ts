@@ -4,7 +4,7 @@
  */
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
-import { recordedCommands } from "../commands.ts";
+import { recordedCommands } from "../commands/types.ts";
 import type { Source } from "./source.ts";
 
 export interface Life {

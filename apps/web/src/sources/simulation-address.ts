@@ -3,7 +3,7 @@
  * nodes, what was done and when decide everything, so the address is the run.
  */
 import { NODES_MAX } from "@raftarium/faults";
-import { messageOf } from "../commands.ts";
+import { messageOf } from "../commands/types.ts";
 import type { SimulatedRun } from "@raftarium/simulator/cluster";
 
 export interface SharedRun {

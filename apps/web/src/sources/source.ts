@@ -1,6 +1,6 @@
 /** Where observations come from: a live cluster, a recording or a simulation. */
 import type { ComponentType } from "react";
-import type { Commands } from "../commands.ts";
+import type { Commands } from "../commands/types.ts";
 import type { Timeline } from "../state/timeline.ts";
 
 export interface Source {

@@ -1,6 +1,6 @@
 /** What the colours and shapes say, always in sight where there is room. */
 import { latencyWords, type Layout } from "@raftarium/scene";
-import { Glyphs, type GlyphMeaning } from "../shell/glyphs.tsx";
+import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
 import { useClients } from "./clients.tsx";
 import { legendRoom } from "./legend-room.ts";

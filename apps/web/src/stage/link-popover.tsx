@@ -2,11 +2,11 @@
 import { NO_LINK_FAULT } from "@raftarium/faults";
 import { linkKey, type LinkFault } from "@raftarium/observer";
 import { useEffect, useRef } from "react";
-import { Button } from "../shell/button.tsx";
-import { report } from "../shell/notices.tsx";
-import { NumberSelect, delayWords, rateWords } from "../shell/number-select.tsx";
+import { Button } from "../ui/button.tsx";
+import { report } from "../ui/notices.tsx";
+import { NumberSelect, delayWords, rateWords } from "../ui/number-select.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
-import { Floating, type Anchor } from "./floating.tsx";
+import { Floating, type Anchor } from "../ui/floating.tsx";
 
 interface LinkPopoverProps {
   readonly a: number;

@@ -2,12 +2,12 @@
 import { nodeById, type MessageFlight, type MessageSummary } from "@raftarium/observer";
 import { capitalised } from "@raftarium/words";
 import { useEffect, useRef } from "react";
-import { Button } from "../shell/button.tsx";
-import { report } from "../shell/notices.tsx";
+import { Button } from "../ui/button.tsx";
+import { report } from "../ui/notices.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
 import { fateWords } from "./fate.ts";
-import { Floating, type Anchor } from "./floating.tsx";
-import { moveFocus } from "./menu.tsx";
+import { Floating, type Anchor } from "../ui/floating.tsx";
+import { moveFocus } from "../ui/menu.tsx";
 
 interface MessagePopoverProps {
   readonly flight: MessageFlight;

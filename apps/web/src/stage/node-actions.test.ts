@@ -2,7 +2,7 @@ import type { ClusterAction } from "@raftarium/faults";
 import { nodeById, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, configured, cut, health, link, links } from "@raftarium/observer/testing";
 import { describe, expect, test } from "vitest";
-import { recordedCommands, type Commands } from "../commands.ts";
+import { recordedCommands, type Commands } from "../commands/types.ts";
 import { nodeActionsOf } from "./node-actions.ts";
 
 const THREE = [{ role: "leader", leaderId: 1, term: 2 } as const, { term: 2 }, { term: 2 }];

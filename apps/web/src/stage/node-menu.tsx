@@ -1,10 +1,10 @@
 /** What can be done to a node. */
 import { nodeById } from "@raftarium/observer";
-import { report } from "../shell/notices.tsx";
+import { report } from "../ui/notices.tsx";
 import { notice } from "../state/ui.ts";
 import { useCommands, useTimeline } from "../state/use.ts";
-import type { Anchor } from "./floating.tsx";
-import { Menu } from "./menu.tsx";
+import type { Anchor } from "../ui/floating.tsx";
+import { Menu } from "../ui/menu.tsx";
 import { nodeActionsOf, type NodeAction } from "./node-actions.ts";
 
 interface NodeMenuProps {

@@ -13,7 +13,7 @@ import {
   type MouseEvent,
   type ReactNode,
 } from "react";
-import { report } from "../shell/notices.tsx";
+import { report } from "../ui/notices.tsx";
 import { ui } from "../state/ui.ts";
 import {
   useCommands,

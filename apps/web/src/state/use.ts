@@ -11,7 +11,7 @@ import {
   useState,
   useSyncExternalStore,
 } from "react";
-import { copyingCommands, lostCommands, pastCommands, type Commands } from "../commands.ts";
+import { copyingCommands, lostCommands, pastCommands, type Commands } from "../commands/types.ts";
 import type { Simulation } from "../sources/simulation.ts";
 import type { Source } from "../sources/source.ts";
 import type { Loop } from "./loop.ts";

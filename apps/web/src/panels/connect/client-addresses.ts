@@ -1,7 +1,7 @@
 /** Where programs reach the nodes. */
 import type { ClusterNode } from "@raftarium/observer";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import { nextRequestId } from "../../request-id.ts";
+import { nextRequestId } from "../../commands/request-id.ts";
 
 /** Of a list of members, as it is in JSON. */
 export interface Member {

@@ -2,7 +2,7 @@
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
-import { hasDiskFault, reviving } from "./healing.ts";
+import { hasDiskFault, reviving } from "../../commands/healing.ts";
 
 /** From 0 up to, but not including, 1. */
 export type Chance = () => number;

@@ -1,9 +1,9 @@
-import { ANY_REQUEST, DONE, recordedCommands, type Commands } from "../../commands.ts";
+import { ANY_REQUEST, DONE, recordedCommands, type Commands } from "../../commands/types.ts";
 import type { ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { clusterOf, killed } from "@raftarium/observer/testing";
 import { nextAction } from "./autopilot.ts";
-import { createDiary, noting } from "../../diary.ts";
+import { createDiary, noting } from "../../commands/diary.ts";
 import { replay } from "./replay.ts";
 
 const crash: ClusterAction = { kind: "crash", nodeId: 1 };

@@ -2,12 +2,12 @@
 import type { TimedAction } from "@raftarium/faults";
 import { randomLcg } from "d3";
 import { useEffect, useEffectEvent, useRef, useState } from "react";
-import { Button, TextButton } from "../../shell/button.tsx";
+import { Button, TextButton } from "../../ui/button.tsx";
 import { save } from "../../share/save.ts";
 import { notice, noticeFailure } from "../../state/ui.ts";
 import { useCommands, useServices, useStore } from "../../state/use.ts";
 import { nextAction, type Chance } from "./autopilot.ts";
-import { diary } from "../../diary.ts";
+import { diary } from "../../commands/diary.ts";
 import { Group } from "./fields.tsx";
 import { replay } from "./replay.ts";
 

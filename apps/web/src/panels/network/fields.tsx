@@ -1,11 +1,11 @@
 /** The parts that the panel is made of. */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ReactNode } from "react";
-import { all } from "../../commands.ts";
-import { TextButton } from "../../shell/button.tsx";
-import { report } from "../../shell/notices.tsx";
+import { all } from "../../commands/types.ts";
+import { TextButton } from "../../ui/button.tsx";
+import { report } from "../../ui/notices.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/use.ts";
-import { undoing, type Part } from "./healing.ts";
+import { undoing, type Part } from "../../commands/healing.ts";
 
 /** Does all of these, and says what was refused. */
 export function useActions(): (actions: readonly ClusterAction[]) => void {

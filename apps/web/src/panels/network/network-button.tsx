@@ -2,7 +2,7 @@
 import { faultOfAll } from "@raftarium/scene";
 import { useStore, useTimeline } from "../../state/use.ts";
 import { sheets } from "../sheets.ts";
-import { undoingAll } from "./healing.ts";
+import { undoingAll } from "../../commands/healing.ts";
 
 export function NetworkButton() {
   const { networkOpen } = useStore(sheets);

@@ -1,13 +1,13 @@
 /** Everything that can be wrong with a cluster, and how its time passes: one place to set it. */
 import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/faults";
-import { CloseButton, TextButton } from "../../shell/button.tsx";
-import { NumberSelect, delayWords, rateWords } from "../../shell/number-select.tsx";
-import { Panel } from "../../shell/panel.tsx";
+import { CloseButton, TextButton } from "../../ui/button.tsx";
+import { NumberSelect, delayWords, rateWords } from "../../ui/number-select.tsx";
+import { Panel } from "../../ui/panel.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/use.ts";
 import { sheets } from "../sheets.ts";
 import { ByHand } from "./by-hand.tsx";
 import { Group, useActions } from "./fields.tsx";
-import { timingOf } from "./healing.ts";
+import { timingOf } from "../../commands/healing.ts";
 import { SHAPES, amountOf, cutInto, setAmount, type Shape } from "./shapes.ts";
 import { longestWayMs, stabilityWords } from "./stability.ts";
 

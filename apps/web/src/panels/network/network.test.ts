@@ -2,7 +2,7 @@ import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView, LinkView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { clusterOf, cut, link, links, type Said } from "@raftarium/observer/testing";
-import { undoing, undoingAll } from "./healing.ts";
+import { undoing, undoingAll } from "../../commands/healing.ts";
 import { amountOf, cutInto, setAmount } from "./shapes.ts";
 import { stabilityWords } from "./stability.ts";
 

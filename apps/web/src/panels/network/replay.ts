@@ -1,6 +1,6 @@
 /** Does a list of actions again, each at its time in the cluster. */
 import type { TimedAction } from "@raftarium/faults";
-import type { Commands } from "../../commands.ts";
+import type { Commands } from "../../commands/types.ts";
 import { wait } from "../../state/wait.ts";
 
 /** How time passes in the cluster now. */

@@ -6,7 +6,7 @@ import {
   type RequestView,
 } from "@raftarium/observer";
 import { requestText, whyText, withoutServer } from "@raftarium/words";
-import { durationWords } from "../format.ts";
+import { durationWords } from "../../ui/format.ts";
 
 /** Those under way first, then the others; the newest first. */
 export function requestLines(view: ClusterView) {

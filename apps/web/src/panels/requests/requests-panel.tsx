@@ -1,6 +1,6 @@
 /** All requests, whoever made them: where each is now, and what became of it. */
-import { TextButton } from "../../shell/button.tsx";
-import { Panel } from "../../shell/panel.tsx";
+import { TextButton } from "../../ui/button.tsx";
+import { Panel } from "../../ui/panel.tsx";
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
 import { requestLines } from "./request-words.ts";

@@ -1,7 +1,7 @@
 /** What of the diagram is shown, and how near. */
 import { FAMILIES, type Family } from "@raftarium/scene/time";
 import type { RefObject } from "react";
-import { TextButton } from "../../shell/button.tsx";
+import { TextButton } from "../../ui/button.tsx";
 import type { TimeView } from "./time-view.ts";
 
 export interface Filter {

@@ -1,7 +1,7 @@
 /** The diagram of time: a line for each node, an arrow for each message. Fetched when first opened. */
 import type { Family } from "@raftarium/scene/time";
 import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
-import { Tip } from "../../shell/tip.tsx";
+import { Tip } from "../../ui/tip.tsx";
 import { usePalette } from "../../stage/drawn.tsx";
 import { ui } from "../../state/ui.ts";
 import { useFrame, usePart, useServices, useStore } from "../../state/use.ts";

@@ -4,7 +4,7 @@ import { capitalised, messageText } from "@raftarium/words";
 import { fateWords } from "../../stage/fate.ts";
 import { nodeName } from "../../state/node-names.ts";
 import type { EntryPlace } from "../../state/ui.ts";
-import { clockWords } from "../format.ts";
+import { clockWords } from "../../ui/format.ts";
 
 /** The way, what it says, what became of it. */
 export function flightWords(flight: MessageFlight): readonly [string, string, string] {

@@ -1,0 +1,58 @@
+import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
+import { KV } from "@raftarium/protocol/etcd";
+import { SessionService } from "@raftarium/protocol/machine";
+import { beforeEach, expect, test, vi } from "vitest";
+import { createAsking } from "./client.ts";
+import { ANY_REQUEST } from "./types.ts";
+
+beforeEach(() => {
+  vi.stubGlobal("document", new EventTarget());
+  return () => vi.unstubAllGlobals();
+});
+
+/** A playground that answers puts so, one after the other; then all is well. */
+function playground(answers: (ConnectError | null)[]) {
+  const sent: string[] = [];
+  let sessions = 40n;
+  const transport = createRouterTransport(({ service }) => {
+    service(KV, {
+      put(_request, { requestHeader, responseHeader }) {
+        sent.push(
+          `${requestHeader.get("raftarium-session")}:${requestHeader.get("raftarium-sequence")}`,
+        );
+        responseHeader.set("raftarium-node-id", "3");
+        const error = answers.shift() ?? null;
+        if (error !== null) throw error;
+        return { header: { revision: 7n } };
+      },
+    });
+    service(SessionService, { openSession: () => ({ session: (sessions += 1n) }) });
+  });
+  const ask = createAsking(transport);
+  const put = (once: boolean) => {
+    const request = { ...ANY_REQUEST, operation: "put", key: "k", requestId: "r1", once } as const;
+    return ask(request, AbortSignal.timeout(5000));
+  };
+  return { put, sent };
+}
+
+const LOST = () => new ConnectError("lost", Code.Unavailable);
+
+test("a write is sent once; in a session, until it is answered", async () => {
+  const { put, sent } = playground([LOST(), LOST()]);
+  expect(await put(false)).toMatchObject({ outcome: "unknown", message: "lost", once: null });
+  expect(await put(true)).toMatchObject({
+    outcome: "ok",
+    revision: 7,
+    nodeId: 3,
+    once: { session: 41, attempts: 2 },
+  });
+  expect(sent).toEqual(["null:null", "41:1", "41:1"]);
+});
+
+test("a session that is gone is opened anew", async () => {
+  const { put, sent } = playground([new ConnectError("gone", Code.FailedPrecondition)]);
+  expect(await put(true)).toMatchObject({ outcome: "failed", message: "gone" });
+  expect(await put(true)).toMatchObject({ outcome: "ok", once: { session: 42 } });
+  expect(sent).toEqual(["41:1", "42:1"]);
+});

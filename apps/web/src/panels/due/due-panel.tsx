@@ -1,0 +1,154 @@
+/** While time is frozen: what waits, in its order, and what can be done to each. */
+import type { Step } from "@raftarium/faults";
+import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
+import { dueText } from "@raftarium/words";
+import { useEffect, useRef, useState } from "react";
+import { diary } from "../../commands/diary.ts";
+import { Button, TextButton } from "../../ui/button.tsx";
+import { report } from "../../ui/notices.tsx";
+import { Panel } from "../../ui/panel.tsx";
+import { stepsFor } from "../../stage/message-popover.tsx";
+import { useCommands, useTimeline } from "../../state/use.ts";
+import { useStepping } from "./use-stepping.ts";
+
+const CONDITIONS: Record<RunCondition, string> = {
+  leader: "somebody else leads",
+  commit: "an entry is committed",
+  log: "a log changes",
+  violation: "a promise breaks",
+};
+
+/** More can't be read; they come as the first ones go. */
+const SHOWN_MAX = 40;
+
+/** "+41 ms"; nothing for what is due at once. */
+function waitWords(leftUs: number | null): string {
+  if (leftUs === null) return "on hold";
+  return leftUs < 500 ? "" : `+${Math.round(leftUs / 1000)} ms`;
+}
+
+/** What can be done to it, each with its name. */
+function choicesOf(due: Due): readonly (readonly [name: string, step: Step])[] {
+  if (due.kind === "timer") {
+    return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
+  }
+  return stepsFor(due.flight).map((step) => [step.what, step]);
+}
+
+interface RowProps {
+  readonly due: Due;
+  readonly isNext: boolean;
+  readonly isOpen: boolean;
+  readonly onOpen: (key: string) => void;
+  readonly onStep: (step: Step) => void;
+}
+
+function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
+  const text = dueText(due);
+  return (
+    <li className={isNext ? "next" : undefined}>
+      <kbd aria-hidden="true">{isNext ? "N" : ""}</kbd>
+      {/* A button whose name begins with "Node " is a node. */}
+      <button
+        type="button"
+        aria-label={`Due: ${text}`}
+        aria-expanded={isOpen}
+        onClick={() => onOpen(keyOf(due))}
+      >
+        {text}
+      </button>
+      <span className="wait">{waitWords(due.leftUs)}</span>
+      {isOpen ? (
+        <span className="choices" role="group" aria-label={text}>
+          {choicesOf(due).map(([name, step]) => (
+            <TextButton key={name} onClick={() => onStep(step)}>
+              {name}
+            </TextButton>
+          ))}
+        </span>
+      ) : null}
+    </li>
+  );
+}
+
+function keyOf(due: Due): string {
+  return due.kind === "timer" ? `timer ${due.node.nodeId}` : due.flight.key;
+}
+
+function Waiting() {
+  const commands = useCommands();
+  const view = useTimeline((state) => state.view);
+  const stepping = useStepping();
+  const due = dueOf(view);
+  // The first, unless another one that still waits was chosen.
+  const [chosen, setChosen] = useState("");
+  const isChosen = due.some((each) => keyOf(each) === chosen);
+  const list = useRef<HTMLOListElement>(null);
+  const onStep = (step: Step) => {
+    report(commands.act({ kind: "step", step }));
+    // What was pressed goes away with its line.
+    list.current?.focus();
+  };
+  const controls = (
+    <>
+      {stepping.runs ? (
+        <TextButton onClick={stepping.stop}>stop here</TextButton>
+      ) : (
+        <select
+          className="text-button"
+          aria-label="Run until"
+          value=""
+          onChange={(event) => stepping.runUntil(event.target.value as RunCondition)}
+        >
+          <option value="" disabled hidden>
+            run until…
+          </option>
+          {RUN_CONDITIONS.map((condition) => (
+            <option key={condition} value={condition}>
+              {CONDITIONS[condition]}
+            </option>
+          ))}
+        </select>
+      )}
+      <Button
+        className="primary"
+        aria-label="Step"
+        aria-keyshortcuts="N"
+        title="The earliest thing happens. Key N; held down, it walks."
+        aria-disabled={due.length === 0}
+        onClick={stepping.next}
+      >
+        Step
+      </Button>
+    </>
+  );
+  return (
+    <Panel name="due" title="Due next" beside={controls}>
+      {due.length === 0 ? (
+        <p className="empty">Nothing waits: no node runs.</p>
+      ) : (
+        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
+        <ol ref={list} className="scrolls" aria-labelledby="due-title" tabIndex={0}>
+          {due.slice(0, SHOWN_MAX).map((each, at) => (
+            <Row
+              key={keyOf(each)}
+              due={each}
+              isNext={at === 0 && each.leftUs !== null}
+              isOpen={isChosen ? keyOf(each) === chosen : at === 0}
+              onOpen={setChosen}
+              onStep={onStep}
+            />
+          ))}
+        </ol>
+      )}
+    </Panel>
+  );
+}
+
+export function DuePanel() {
+  const frozen = useTimeline((state) => state.view.frozen && state.view.nodes.length > 0);
+  const speed = useTimeline((state) => state.view.speed);
+  // What is done from now on is noted at this pace.
+  useEffect(() => diary.pace(frozen ? 0 : speed, performance.now()), [frozen, speed]);
+  return frozen ? <Waiting /> : null;
+}

@@ -1,0 +1,98 @@
+/** What happened, newest first. Each line leads to its moment. */
+import { wordsText, type FeedLine } from "@raftarium/words";
+import { memo, useState, type KeyboardEvent } from "react";
+import { TextButton } from "../../ui/button.tsx";
+import { Panel } from "../../ui/panel.tsx";
+import { WordsLine } from "../../ui/words.tsx";
+import { nextEvent, showMoment } from "../../state/show-moment.ts";
+import { useCalmView, useServices, useTimeline } from "../../state/use.ts";
+import { MomentLine } from "../moment-line.tsx";
+import { sheets } from "../sheets.ts";
+import { Unknown } from "../unknown.tsx";
+
+const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
+  return (
+    <MomentLine atUs={line.atUs} className={line.tone} tabIndex={-1}>
+      <WordsLine words={line.words} />
+      {line.count > 1 ? <span className="times"> × {line.count}</span> : null}
+    </MomentLine>
+  );
+});
+
+/** More lines than this come on request. */
+const LINES_AT_FIRST = 120;
+
+export function FeedPanel() {
+  const { timeline } = useServices();
+  const recording = timeline.recording();
+  // The lines are read anew with each new view.
+  const { view, live } = useCalmView();
+  const lines = recording.lines();
+  const untilUs = live ? Infinity : view.timeUs;
+  const [heartbeats, setHeartbeats] = useState(false);
+  const [all, setAll] = useState(false);
+  const pastIsComing = useTimeline((state) => state.pastIsComing);
+  const [said, setSaid] = useState("");
+  const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
+  const past = ofKind.filter((line) => line.atUs <= untilUs);
+  const shown = all ? past : past.slice(0, LINES_AT_FIRST);
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "ArrowUp" && event.key !== "ArrowDown") return;
+    event.preventDefault();
+    const line = nextEvent(timeline, ofKind, event.key === "ArrowUp");
+    if (line === null) return;
+    showMoment(timeline, line.atUs);
+    setSaid(wordsText(line.words));
+  };
+  const controls = (
+    <p>
+      <TextButton
+        title="All that clients ask for: where it is now, and what became of it"
+        onClick={() => sheets.change({ requestsOpen: true })}
+      >
+        requests
+      </TextButton>
+      {" · "}
+      <TextButton
+        aria-pressed={heartbeats}
+        title={heartbeats ? "Hide them" : "Show them"}
+        onClick={() => setHeartbeats(!heartbeats)}
+      >
+        {heartbeats ? "heartbeats shown" : "heartbeats hidden"}
+      </TextButton>
+    </p>
+  );
+  return (
+    <Panel name="feed" title="What happened" beside={controls}>
+      {view.nodes.length === 0 || (shown.length === 0 && pastIsComing) ? (
+        <Unknown />
+      ) : shown.length === 0 ? (
+        <p className="empty">
+          {live ? "Nothing yet. Put a key, or crash a node." : "Nothing had happened yet."}
+        </p>
+      ) : (
+        <ol
+          className="scrolls"
+          aria-labelledby="feed-title"
+          // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
+          tabIndex={0}
+          onKeyDown={onKeyDown}
+        >
+          {shown.map((line) => (
+            <Line key={line.id} line={line} />
+          ))}
+          {shown.length < past.length ? (
+            <li>
+              <TextButton onClick={() => setAll(true)}>
+                {past.length - shown.length} earlier lines
+              </TextButton>
+            </li>
+          ) : null}
+        </ol>
+      )}
+      <p className="visually-hidden" role="status">
+        {said}
+      </p>
+    </Panel>
+  );
+}

@@ -1,0 +1,82 @@
+/** A future beside the one that is shown: where they parted, and what differs now. */
+import { differencesBetween, type ClusterView } from "@raftarium/observer";
+import type { Future } from "@raftarium/simulator/cluster";
+import { useState } from "react";
+import { useServices, useTimeline } from "../../state/use.ts";
+import { clockWords } from "../../ui/format.ts";
+import { partedAtUs, rowOf } from "./futures-model.ts";
+
+/** More can't be taken in at a glance. */
+const ROWS_MAX = 12;
+
+export interface ComparedProps {
+  readonly futures: readonly Future[];
+  readonly hereId: number;
+  readonly other: Future;
+  /** What the two are called. */
+  readonly names: readonly [here: string, other: string];
+  /** How the cluster was where the other one was left. */
+  readonly left: ClusterView;
+}
+
+function Table({ futures, hereId, other, names, left }: ComparedProps) {
+  const view = useTimeline((state) => state.view);
+  const startUs = useServices().timeline.recording().startUs();
+  const differences = differencesBetween(view, left);
+  const parted = clockWords(partedAtUs(futures, hereId, other.id) - startUs);
+  const more = differences.length - ROWS_MAX;
+  return (
+    <>
+      <p>
+        The same until <b>{parted}</b>.{" "}
+        {differences.length === 0 ? "Nothing differs now." : "What differs now:"}
+      </p>
+      {differences.length === 0 ? null : (
+        <table>
+          <thead>
+            <tr>
+              <td />
+              <th scope="col">{names[0]}</th>
+              <th scope="col">{names[1]}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {differences
+              .slice(0, ROWS_MAX)
+              .map(rowOf)
+              .map(([what, here, there]) => (
+                <tr key={what}>
+                  <th scope="row">{what}</th>
+                  <td>{here}</td>
+                  <td>{there}</td>
+                </tr>
+              ))}
+          </tbody>
+        </table>
+      )}
+      {more > 0 ? <p>and {more} more</p> : null}
+    </>
+  );
+}
+
+export function Compared(props: ComparedProps) {
+  const [open, setOpen] = useState(false);
+  const id = `future-${props.other.id}`;
+  return (
+    <>
+      <button type="button" popoverTarget={id} aria-label={`Compare with ${props.names[1]}`}>
+        compare
+      </button>
+      <div
+        id={id}
+        className="source-more compared"
+        popover="auto"
+        role="dialog"
+        aria-label={`${props.names[0]}, and ${props.names[1]}`}
+        onToggle={(event) => setOpen(event.newState === "open")}
+      >
+        {open ? <Table {...props} /> : null}
+      </div>
+    </>
+  );
+}

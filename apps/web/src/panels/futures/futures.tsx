@@ -1,0 +1,98 @@
+/**
+ * The futures of a simulated cluster: a line for each, from where it parted, named by what was done
+ * there; and how the cluster was where it was left.
+ */
+import { actionWords } from "@raftarium/faults";
+import { sentenceOf } from "@raftarium/words";
+import type { Future } from "@raftarium/simulator/cluster";
+import type { CSSProperties } from "react";
+import { WordsLine } from "../../ui/words.tsx";
+import type { Simulation, SimulationState } from "../../sources/simulation.ts";
+import { useServices, useStore } from "../../state/use.ts";
+import { Compared } from "./futures-compared.tsx";
+
+interface TimeScale {
+  /** Moments to pixels. */
+  readonly x: (us: number) => number;
+  readonly width: number;
+  readonly nowUs: number;
+}
+
+function nameOf({ parentId, begunBy }: Future): string {
+  if (begunBy !== null) return actionWords(begunBy);
+  return parentId === null ? "left alone" : "left alone from here";
+}
+
+/** Where there is more room: after the moment at which it parted, or before. */
+function besides(at: number, width: number): CSSProperties {
+  return at < width * 0.6
+    ? { left: at + 8, maxWidth: width - at - 8 }
+    : { right: width - at + 8, maxWidth: at - 8 };
+}
+
+interface FutureLineProps extends TimeScale {
+  readonly future: Future;
+  readonly state: SimulationState;
+  readonly onGo: (futureId: number) => void;
+}
+
+function FutureLine({ future, state, onGo, x, width, nowUs }: FutureLineProps) {
+  const isHere = future.id === state.hereId;
+  const from = x(future.partedUs);
+  const to = Math.max(from + 4, x(isHere ? nowUs : future.endUs));
+  const left = state.left.get(future.id);
+  const here = state.futures.find(({ id }) => id === state.hereId);
+  return (
+    <li aria-current={isHere ? "true" : undefined}>
+      <i className="future-span" style={{ left: from, width: to - from }} />
+      <span className="future-name" style={besides(from, width)}>
+        <button
+          type="button"
+          aria-disabled={isHere}
+          title={isHere ? "This future is shown" : "Go on with this future, where it was left"}
+          onClick={() => (isHere ? undefined : onGo(future.id))}
+        >
+          <b>{nameOf(future)}</b>
+          {isHere || left === undefined ? null : (
+            <span>
+              {" "}
+              <WordsLine words={sentenceOf(left)} />
+            </span>
+          )}
+        </button>
+        {isHere || left === undefined || here === undefined ? null : (
+          <Compared
+            futures={state.futures}
+            hereId={here.id}
+            other={future}
+            names={[nameOf(here), nameOf(future)]}
+            left={left}
+          />
+        )}
+      </span>
+    </li>
+  );
+}
+
+function Lines({ simulation, ...place }: TimeScale & { readonly simulation: Simulation }) {
+  const state = useStore(simulation.state);
+  if (state.futures.length < 2) return null;
+  return (
+    <ol className="futures" aria-label="Futures" style={{ width: place.width }}>
+      {state.futures.map((future) => (
+        <FutureLine
+          key={future.id}
+          future={future}
+          state={state}
+          onGo={(futureId) => simulation.go(futureId)}
+          {...place}
+        />
+      ))}
+    </ol>
+  );
+}
+
+export function Futures(place: TimeScale) {
+  const { simulation } = useServices();
+  return simulation === null ? null : <Lines simulation={simulation} {...place} />;
+}

@@ -1,0 +1,234 @@
+/** One node, all that is known of it, and what can be done to it now. */
+import {
+  hasProcess,
+  isExcluded,
+  leaderOf,
+  nodeById,
+  weightOf,
+  whyOfNode,
+  type ClusterNode,
+  type ClusterView,
+} from "@raftarium/observer";
+import { exclusionWords, membersWords, nodeWord, whyText } from "@raftarium/words";
+import { useState, type ComponentProps } from "react";
+import { Button } from "../../ui/button.tsx";
+import { report } from "../../ui/notices.tsx";
+import { Panel } from "../../ui/panel.tsx";
+import { hueOf, WordsLine } from "../../ui/words.tsx";
+import { nodeActionsOf } from "../../stage/node-actions.ts";
+import { ui } from "../../state/ui.ts";
+import { useCalmView, useCommands, usePart, useServices, useTimeline } from "../../state/use.ts";
+import { nodeSentences } from "./node-sentences.ts";
+import { agoWords, bytesWords, stretchWords, syncWords } from "../../ui/format.ts";
+
+const SIGNAL_NUMBERS: Record<string, string> = {
+  SIGKILL: "killed %, signal 9",
+  SIGTERM: "ended % by signal 15",
+  SIGINT: "ended % by signal 2",
+  SIGABRT: "aborted %, signal 6",
+  SIGSEGV: "broke down %, signal 11",
+};
+
+/** "pid 48217, running 3 min", "killed 14 s ago, signal 9". A simulated process has no pid. */
+function processWords(node: ClusterNode, nowUs: number): string {
+  const pid = node.pid === 0 ? "" : `pid ${node.pid}, `;
+  const sinceUs = node.healthAtUs === 0 ? 0 : nowUs - node.healthAtUs;
+  const ago = `${agoWords(sinceUs)} ago`;
+  const cause = node.cause === "" ? "" : `, ${node.cause}`;
+  switch (node.health) {
+    case "crashed":
+      return SIGNAL_NUMBERS[node.cause]?.replace("%", ago) ?? `ended ${ago}${cause}`;
+    case "stopped":
+      return `left ${ago}${cause}`;
+    case "paused":
+      return `${pid}paused ${ago}, signal 19`;
+    case "starting":
+      return `${pid}starting`;
+    case "silent":
+      return `no answer for ${agoWords(sinceUs)}`;
+    case "running":
+      // An attached one may have run long before it was seen.
+      return `${pid}${node.clockErrorUs === undefined ? "up" : "seen for"} ${agoWords(sinceUs)}`;
+  }
+}
+
+/** Rendered regularly, so that the time goes on while nothing happens. */
+function Process({ node }: { readonly node: ClusterNode }) {
+  const words = useTimeline(({ soughtUs, nowUs }) => processWords(node, soughtUs ?? nowUs));
+  return <p>{words}</p>;
+}
+
+interface FactProps extends ComponentProps<"dd"> {
+  readonly name: string;
+  readonly wide?: boolean;
+}
+
+function Fact({ name, wide = false, ...value }: FactProps) {
+  return (
+    <div className={wide ? "wide" : undefined}>
+      <dt>{name}</dt> <dd {...value} />
+    </div>
+  );
+}
+
+/** For a node without a process this is what was last known. */
+function Facts({ node }: { readonly node: ClusterNode }) {
+  const isThere = hasProcess(node);
+  const who = (nodeId: number) => (nodeId === node.nodeId ? "itself" : nodeId);
+  const inside = (fact: string | number) => (node.program ? "etcd doesn't say" : fact);
+  return (
+    <dl className={isThere ? "facts" : "facts past"}>
+      <Fact name="role">{isThere ? node.role : `was ${node.role}`}</Fact>
+      <Fact name="term" className="term-ink" data-hue={hueOf(node.term)}>
+        {node.term}
+      </Fact>
+      <Fact name="leader">{node.leaderId === null ? "unknown" : who(node.leaderId)}</Fact>
+      <Fact name="voted for">{inside(node.votedFor === null ? "nobody" : who(node.votedFor))}</Fact>
+      <Fact
+        name={node.configurationCommitted ? "members" : "members to be"}
+        wide
+        title="Who votes, and who learns; in joint consensus also who voted before"
+      >
+        {membersWords(node.configuration)}
+      </Fact>
+      <Fact name="log">{inside(stretchWords(node.firstIndex, node.lastIndex))}</Fact>
+      <Fact name="on disk to">{inside(node.durableIndex)}</Fact>
+      <Fact name="committed">{node.commitIndex}</Fact>
+      <Fact name="applied">{node.appliedIndex}</Fact>
+      <Fact name="disk">{bytesWords(node.diskBytes)}</Fact>
+      <Fact name="last fsync">{inside(syncWords(node.lastSyncUs))}</Fact>
+      <Fact name="at">{node.address === "" ? "unknown" : node.address}</Fact>
+      <Fact name="incarnation">{node.incarnation}</Fact>
+    </dl>
+  );
+}
+
+const COLUMNS = ["node", "match", "next", "in flight", "state"];
+
+/** How far the leader knows each of the others to be. */
+function Followers({ node }: { readonly node: ClusterNode }) {
+  if (node.role !== "leader" || !hasProcess(node) || node.progress.length === 0) return null;
+  return (
+    <table className="followers" aria-label="Followers">
+      <thead>
+        <tr>
+          {COLUMNS.map((name) => (
+            <th key={name} scope="col">
+              {name}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {node.progress
+          .toSorted((a, b) => a.peerId - b.peerId)
+          .map((progress) => (
+            <tr key={progress.peerId}>
+              <th scope="row">{progress.peerId}</th>
+              <td>{progress.matchIndex}</td>
+              <td>{progress.nextIndex}</td>
+              <td>{progress.inflightCount}</td>
+              <td>{progress.state}</td>
+            </tr>
+          ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** All that is known: for whoever knows the words. It stays open from node to node. */
+function More({ node }: { readonly node: ClusterNode }) {
+  const [open, setOpen] = useState(false);
+  return (
+    <details className="more" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>more</summary>
+      {open ? (
+        <>
+          <Facts node={node} />
+          <Followers node={node} />
+        </>
+      ) : null}
+    </details>
+  );
+}
+
+/** The most frequent actions; the node's menu has all of them, with reasons. */
+const FREQUENT = new Set([
+  "Crash",
+  "Restart",
+  "Pause",
+  "Resume",
+  "Isolate",
+  "Join again",
+  "Wipe its disk",
+]);
+
+/** Only what would act now; what can't be undone only where it is the way out. */
+function FrequentActions({ view, node }: Readonly<{ view: ClusterView; node: ClusterNode }>) {
+  const commands = useCommands();
+  if (commands.unavailable !== null) return null;
+  const actions = nodeActionsOf(view, node, commands).filter(
+    ({ name, reason, final = false }) =>
+      reason === null && FREQUENT.has(name) && (!final || isExcluded(node)),
+  );
+  return actions.map((action) => (
+    <Button
+      key={action.name}
+      className={action.name === "Restart" || action.name === "Resume" ? "primary" : ""}
+      title={action.hint}
+      onClick={() => {
+        // Keeps this node selected, to show what becomes of it even if another one leads by then.
+        ui.change({ selectedNodeId: node.nodeId });
+        report(action.run(), action.afterwards);
+      }}
+    >
+      {action.name}
+    </Button>
+  ));
+}
+
+export function Inspector() {
+  const recording = useServices().timeline.recording();
+  const { view } = useCalmView();
+  const selectedId = usePart(ui, (state) => state.selectedNodeId);
+  const chosen = selectedId === null ? undefined : nodeById(view, selectedId);
+  // If no node is chosen and there is no leader, the last leader stays in view.
+  const lastId = recording.tape().bands.at(-1)?.leaderId ?? 0;
+  const node = chosen ?? leaderOf(view) ?? nodeById(view, lastId) ?? view.nodes[0];
+  if (node === undefined) return null;
+  // A killed process has no last words: its last log line was about something else.
+  const lastWords = node.health === "crashed" && node.cause !== "SIGKILL" ? node.lastWords : "";
+  // The page says elsewhere that it was killed or paused.
+  const why = whyOfNode(view, node.nodeId);
+  const excluded = exclusionWords(node);
+  const title = (
+    <>
+      Node {node.nodeId}
+      <span className="visually-hidden">: {nodeWord(node)}</span>
+    </>
+  );
+  return (
+    <Panel name="inspector" title={title} beside={<Process node={node} />}>
+      {excluded === null ? null : <p className="excluded">It {excluded}.</p>}
+      {node.trouble ? <p className="excluded">It complains: {node.trouble}.</p> : null}
+      {node.bug === undefined ? null : (
+        <p className="excluded">It was started with a bug, to see it caught: {node.bug}.</p>
+      )}
+      {why === null || weightOf(why) !== "trouble" ? null : (
+        <p className="why">{whyText(why, view.timeUs)}.</p>
+      )}
+      <ul className="sentences">
+        {nodeSentences(view, node).map((words) => (
+          <li key={words[0]?.text}>
+            <WordsLine words={words} />
+          </li>
+        ))}
+      </ul>
+      {lastWords === "" ? null : <p className="last-words">Its last words: {lastWords}</p>}
+      <div className="action-row">
+        <FrequentActions view={view} node={node} />
+        <More node={node} />
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,129 @@
+/** The stores of all nodes side by side. */
+import { shown } from "@raftarium/bytes";
+import { ROWS_IN_VIEW_MAX, hasProcess } from "@raftarium/observer";
+import { memo } from "react";
+import { isSame, useCalmView } from "../../state/use.ts";
+import { rowWord } from "../log/log-model.ts";
+import { StoreFind } from "./store-find.tsx";
+import { storeTableOf, type StoreCell, type StoreRow, type StoreTable } from "./store-model.ts";
+import { Unknown } from "../unknown.tsx";
+import { useStoreFinding } from "./use-store-finding.ts";
+
+function Coming({ value }: { readonly value: string | null }) {
+  return <em>{value === null ? "to be deleted" : `→ ${shown(value)}`}</em>;
+}
+
+/** What the node that has applied most holds. */
+function Value({ value, coming }: Pick<StoreRow, "value" | "coming">) {
+  return (
+    <td className="value">
+      {value === null ? (
+        <span className="absent">–</span>
+      ) : (
+        <span className={coming === null ? "going" : ""}>{shown(value)}</span>
+      )}
+      {coming === undefined ? null : <Coming value={coming} />}
+    </td>
+  );
+}
+
+interface MarkProps {
+  readonly cell: StoreCell;
+  readonly row: StoreRow;
+  readonly faint: boolean;
+}
+
+/** Nothing, where a node holds the same; else what is different. */
+function Mark({ cell: { value, state, coming }, row, faint }: MarkProps) {
+  const also = coming !== undefined && (state !== "same" || coming !== row.coming);
+  return (
+    <td className={`${state}${faint ? " faint" : ""}`}>
+      {state === "same" ? (
+        also ? null : (
+          <span className="visually-hidden">same</span>
+        )
+      ) : (
+        <>
+          {value === null ? null : <span>{shown(value)}</span>} <small>{state}</small>
+        </>
+      )}
+      {also ? <Coming value={coming} /> : null}
+    </td>
+  );
+}
+
+interface RowProps {
+  readonly row: StoreRow;
+  /** By node: whether it has no process. */
+  readonly faint: readonly boolean[];
+}
+
+const Row = memo(function Row({ row, faint }: RowProps) {
+  return (
+    <tr>
+      <th scope="row">{shown(row.key)}</th>
+      <Value value={row.value} coming={row.coming} />
+      {row.cells.map((cell, at) => (
+        <Mark key={cell.nodeId} cell={cell} row={row} faint={faint[at] === true} />
+      ))}
+    </tr>
+  );
+}, isSame);
+
+export function StoreGrid() {
+  const { view } = useCalmView();
+  const isCut = view.nodes.some((node) => node.rows.length >= ROWS_IN_VIEW_MAX);
+  const finding = useStoreFinding(view, isCut);
+  const table = finding.page?.table ?? storeTableOf(view, finding.typed);
+  if (view.nodes.length === 0) return <Unknown />;
+  if (table.rows.length === 0 && finding.typed === "") {
+    return (
+      <p className="empty">
+        The stores are empty. Put a key: once it is committed, each node applies it to its own.
+      </p>
+    );
+  }
+  return (
+    <>
+      <StoreFind {...finding} isCut={isCut} />
+      <Stores {...table} />
+    </>
+  );
+}
+
+function Stores({ nodes, rows }: StoreTable) {
+  const faint = nodes.map((node) => !hasProcess(node));
+  return (
+    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
+    <div
+      className="store-scroll scrolls"
+      role="region"
+      aria-label="Stores of all nodes"
+      tabIndex={0}
+    >
+      <table className="store">
+        <thead>
+          <tr>
+            <th scope="col" className="corner">
+              <span className="visually-hidden">Key</span>
+            </th>
+            <th scope="col" className="value">
+              Value
+            </th>
+            {nodes.map((node) => (
+              <th scope="col" key={node.nodeId} className={!hasProcess(node) ? "faint" : ""}>
+                <b>Node {node.nodeId}</b> <span>{rowWord(node)}</span>
+                <small>applied {node.appliedIndex}</small>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <Row key={row.key} row={row} faint={faint} />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

@@ -1,0 +1,92 @@
+/** The recording on one line: bands are terms, gaps are times without a leader, ticks writes, crosses kills. */
+import type { Band, Kill, TapeModel } from "@raftarium/observer";
+import type { ScaleLinear } from "d3";
+import { hueOf } from "../../ui/words.tsx";
+
+export interface TapeScale {
+  readonly fromUs: number;
+  readonly nowUs: number;
+  readonly toUs: number;
+  readonly width: number;
+  /** Moments to pixels, and back. */
+  readonly x: ScaleLinear<number, number>;
+}
+
+/** Of what would lie on the same few pixels only the first. */
+function apart<Mark>(
+  marks: readonly Mark[],
+  pixels: number,
+  x: (mark: Mark) => number,
+): readonly Mark[] {
+  let last = -Infinity;
+  return marks.filter((mark) => {
+    const at = x(mark);
+    if (at - last < pixels) return false;
+    last = at;
+    return true;
+  });
+}
+
+function ticksPath({ x, fromUs }: TapeScale, writes: readonly number[]): string {
+  const shown = apart(
+    writes.filter((us) => us >= fromUs),
+    2,
+    (us) => Math.round(x(us)),
+  );
+  return shown.map((us) => `M${Math.round(x(us)) + 0.5} 23v5`).join("");
+}
+
+function BandMark({ band, scale }: { readonly band: Band; readonly scale: TapeScale }) {
+  const from = scale.x(band.fromUs);
+  const width = Math.max(1, scale.x(band.toUs ?? scale.nowUs) - from);
+  return (
+    <g data-hue={hueOf(band.term)}>
+      <rect className="band" x={from} y={8} width={width} height={20} />
+      {band.fromUs > scale.fromUs ? <path className="began" d={`M${from + 0.5} 3v28`} /> : null}
+      {width > 64 ? (
+        <text x={from + 7} y={20} className="band-name">
+          term {band.term}
+        </text>
+      ) : null}
+    </g>
+  );
+}
+
+interface TapePaintingProps {
+  readonly model: TapeModel;
+  readonly scale: TapeScale;
+  /** Where the moment shown is, pixels. */
+  readonly cursor: number;
+}
+
+export function TapePainting({ model, scale, cursor }: TapePaintingProps) {
+  const { fromUs, x, width } = scale;
+  const lengthOf = ({ fromUs: begunUs, toUs }: Band) => x(toUs ?? scale.nowUs) - x(begunUs);
+  const inTime = model.bands.filter(({ toUs }) => toUs === null || toUs > fromUs);
+  const brief = new Set(
+    apart(
+      inTime.filter((band) => lengthOf(band) < 1),
+      1,
+      (band) => x(band.fromUs),
+    ),
+  );
+  const kills = apart(
+    model.kills.filter(({ atUs }) => atUs >= fromUs),
+    2,
+    (kill: Kill) => x(kill.atUs),
+  );
+  return (
+    <svg className="tape-paint" width={width} height={34} aria-hidden="true">
+      {inTime
+        .filter((band) => lengthOf(band) >= 1 || brief.has(band))
+        .map((band) => (
+          <BandMark key={`${band.term}.${band.fromUs}`} band={band} scale={scale} />
+        ))}
+      <path className="writes" d={ticksPath(scale, model.writes)} />
+      {kills.map(({ nodeId, atUs }) => (
+        <path key={`${nodeId}.${atUs}`} className="kill" d={`M${x(atUs) - 3} 1l6 6m0 -6l-6 6`} />
+      ))}
+      <rect className="tape-cursor" x={cursor - 1.5} y={1} width={3} height={32} rx={1} />
+    </svg>
+  );
+}

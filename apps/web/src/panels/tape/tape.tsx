@@ -1,0 +1,167 @@
+/** The tape: the recording, painted, and the way back into it. */
+import { scaleLinear } from "d3";
+import { useRef, type KeyboardEvent, type PointerEvent } from "react";
+import { Button } from "../../ui/button.tsx";
+import { useSize } from "../../stage/local.ts";
+import { isOwnProgram } from "../../state/node-names.ts";
+import { showMoment } from "../../state/show-moment.ts";
+import { useServices, useTimeline } from "../../state/use.ts";
+import { clockWords } from "../../ui/format.ts";
+import { Futures } from "../futures/futures.tsx";
+import { SheetBar } from "../sheet-bar.tsx";
+import { TapePainting, type TapeScale } from "./tape-painting.tsx";
+
+/** A tape this long at least, so that the first seconds don't fill it. */
+const SPAN_US_MIN = 30_000_000;
+const STEP_US = 1_000_000;
+const LEAP_US = 10_000_000;
+const REPAINT_US = 500_000;
+
+/** What the tape shows, and how to go elsewhere. */
+function useTape(width: number) {
+  const { timeline } = useServices();
+  const live = useTimeline((state) => state.live);
+  const playing = useTimeline((state) => state.playing);
+  const soughtUs = useTimeline((state) => state.soughtUs);
+  const recorded = useTimeline((state) => state.connection.state === "recorded");
+  // Rendered at once when a stream begins: until then the clock says 0, and nothing can be sought.
+  const startUs = useTimeline(() => timeline.recording().startUs());
+  // It grows while the past is shown, too.
+  useTimeline((state) => Math.floor(state.nowUs / REPAINT_US));
+  const recording = timeline.recording();
+  const { nowUs, firstUs } = timeline.getState();
+  const fromUs = Math.max(startUs, firstUs);
+  const toUs = Math.max(nowUs, fromUs + (recorded ? 1 : SPAN_US_MIN));
+  const x = scaleLinear([fromUs, toUs], [0, width]).clamp(true);
+  const scale: TapeScale = { fromUs, nowUs, toUs, width, x };
+  const show = (us: number) => showMoment(timeline, us);
+  const toggle = () => {
+    if (live) return show(nowUs - 1);
+    if (playing) return timeline.pause();
+    // At its end a recording begins again.
+    if (recorded && soughtUs === nowUs) timeline.seek(fromUs);
+    timeline.play();
+  };
+  const shownUs = soughtUs ?? nowUs;
+  return { timeline, recording, live, playing, recorded, startUs, shownUs, scale, show, toggle };
+}
+
+type Tape = ReturnType<typeof useTape>;
+
+/** Where a key leads from the moment shown; null: nowhere. Infinity: to the end. */
+function keyed(key: string, shift: boolean, { shownUs, scale }: Tape): number | null {
+  if (key === "Home") return scale.fromUs;
+  if (key === "End") return Infinity;
+  // A test of somebody's own program is over in seconds.
+  const unit = isOwnProgram() ? (scale.toUs - scale.fromUs) / 100 / STEP_US : 1;
+  const stepUs = unit * (shift || key.startsWith("Page") ? LEAP_US : STEP_US);
+  if (["ArrowLeft", "ArrowDown", "PageDown"].includes(key)) return shownUs - stepUs;
+  if (["ArrowRight", "ArrowUp", "PageUp"].includes(key)) return shownUs + stepUs;
+  return null;
+}
+
+function PlayButton({ live, playing, startUs, toggle }: Tape) {
+  const runs = live || playing;
+  const title = live
+    ? "Stand still at this moment; the cluster goes on"
+    : playing
+      ? "Stand still at this moment"
+      : "Let time go on from here, as it went";
+  return (
+    <Button
+      className="play"
+      aria-label={live ? "Pause here" : playing ? "Pause" : "Play from here"}
+      title={title}
+      aria-disabled={startUs === 0}
+      onClick={toggle}
+    >
+      <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
+        <path d={runs ? "M2 1h3v10H2zM7 1h3v10H7z" : "M2 1l9 5l-9 5z"} fill="currentColor" />
+      </svg>
+    </Button>
+  );
+}
+
+function LiveButton({ live, timeline }: Tape) {
+  // What went on from a live cluster must not be taken for it.
+  const isCopy = useServices().simulation?.origin != null;
+  const lost = useTimeline((state) => state.connection.state === "lost");
+  const title = !live
+    ? "Show what happens now"
+    : lost
+      ? "What was heard last; the playground does not answer"
+      : "What is shown happens now";
+  return (
+    <Button
+      className={live && !lost ? "primary live" : "live"}
+      aria-pressed={live}
+      title={title}
+      onClick={() => timeline.goLive()}
+    >
+      {isCopy ? "Now" : "Live"}
+    </Button>
+  );
+}
+
+function momentWords({ live, recorded, shownUs, startUs, scale }: Tape): string {
+  if (live) return "now, live";
+  const clock = clockWords(shownUs - startUs);
+  return recorded ? `${clock} of ${clockWords(scale.nowUs - startUs)}` : `${clock}, in the past`;
+}
+
+export function TapePanel() {
+  const track = useRef<HTMLDivElement>(null);
+  const { width } = useSize(track);
+  const tape = useTape(width);
+  const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
+
+  const onKeyDown = (event: KeyboardEvent) => {
+    const us = keyed(event.key, event.shiftKey, tape);
+    if (event.key === " ") toggle();
+    else if (us !== null) show(us);
+    else return;
+    event.preventDefault();
+  };
+  const scrub = (event: PointerEvent<HTMLDivElement>) => {
+    const box = event.currentTarget.getBoundingClientRect();
+    show(scale.x.invert(((event.clientX - box.left) / box.width) * width));
+  };
+  const seconds = (us: number) => Math.max(0, Math.round((us - scale.fromUs) / 1_000_000));
+  return (
+    <div className="tape">
+      <SheetBar />
+      <div className="tape-line">
+        <PlayButton {...tape} />
+        <time className="tape-clock">{clockWords(shownUs - startUs)}</time>
+        <div
+          ref={track}
+          className="tape-track"
+          role="slider"
+          tabIndex={0}
+          aria-label="Moment shown"
+          aria-valuemin={0}
+          aria-valuemax={seconds(scale.nowUs)}
+          aria-valuenow={seconds(shownUs)}
+          aria-valuetext={momentWords(tape)}
+          onKeyDown={onKeyDown}
+          onPointerDown={(event) => {
+            if (startUs === 0) return;
+            event.currentTarget.setPointerCapture(event.pointerId);
+            scrub(event);
+          }}
+          onPointerMove={(event) => {
+            if (event.currentTarget.hasPointerCapture(event.pointerId)) scrub(event);
+          }}
+        >
+          <TapePainting model={recording.tape()} scale={scale} cursor={scale.x(shownUs)} />
+        </div>
+        {recorded ? (
+          <time className="tape-clock">{clockWords(scale.nowUs - startUs)}</time>
+        ) : (
+          <LiveButton {...tape} />
+        )}
+      </div>
+      <Futures x={scale.x} width={width} nowUs={scale.nowUs} />
+    </div>
+  );
+}

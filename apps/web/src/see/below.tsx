@@ -1,0 +1,28 @@
+/** Below the stage: the logs, if the source has any, and who sent what to whom when. */
+import { useState } from "react";
+import { LogGrid } from "../panels/log/log-table.tsx";
+import { lazily } from "../ui/lazily.tsx";
+import { Tabs } from "../ui/tabs.tsx";
+import { useOutput } from "./shown.ts";
+
+const TimePanel = lazily(() => import("../panels/time/time-panel.tsx"));
+const TABS = [
+  ["time", "Time"],
+  ["log", "Log"],
+] as const;
+
+export function Below() {
+  const [{ opened }] = useOutput();
+  const [tab, setTab] = useState<(typeof TABS)[number][0]>("time");
+  return (
+    <Tabs label="Time or logs" tabs={TABS} shown={tab} onShow={setTab}>
+      {opened === null ? null : tab === "time" ? (
+        <TimePanel key={opened.run.id} />
+      ) : opened.run.known.logs ? (
+        <LogGrid key={opened.run.id} />
+      ) : (
+        <p className="empty">What was printed is about elections only: the logs are unknown.</p>
+      )}
+    </Tabs>
+  );
+}

@@ -1,0 +1,50 @@
+/** Nothing was printed yet: what to do. */
+import { useState } from "react";
+import { Button } from "../ui/button.tsx";
+import { noticeFailure } from "../state/ui.ts";
+import { useServices, type Services } from "../state/use.ts";
+
+async function choose(read: Services["read"]): Promise<void> {
+  const { chooseFile } = await import("../share/files.ts");
+  const file = await chooseFile();
+  if (file !== undefined) await read(file);
+}
+
+export function How() {
+  const { read } = useServices();
+  const [typed, setTyped] = useState("");
+  const paste = (): void => {
+    read(new File([typed], "pasted text")).catch(noticeFailure);
+  };
+  return (
+    <div className="how scrolls">
+      <h2>Which promise of Raft broke, when, and why?</h2>
+      <p>
+        Let your program print what its nodes do, and this page draws it. A few lines to paste do
+        that, for Go, Python, Rust, Java, C++ and TypeScript:
+      </p>
+      <pre>npx raftarium see --helper go &gt; see.go</pre>
+      <p>Then give the page what a test printed. It stays in your browser.</p>
+      <pre>go test -v ./... &gt; run.log</pre>
+      <p>
+        <Button className="primary" onClick={() => void choose(read).catch(noticeFailure)}>
+          Choose a file
+        </Button>{" "}
+        or drop it anywhere on this page, or paste the text:
+      </p>
+      <textarea
+        className="field"
+        rows={6}
+        aria-label="What your Raft printed"
+        value={typed}
+        onChange={(event) => setTyped(event.target.value)}
+      />
+      <p>
+        <Button aria-disabled={typed.trim() === ""} onClick={paste}>
+          Read it
+        </Button>{" "}
+        <a href="?">Back to Raftarium&apos;s own cluster</a>
+      </p>
+    </div>
+  );
+}

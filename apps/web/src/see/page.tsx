@@ -1,0 +1,88 @@
+/** The page for what a program printed: its runs, and the one that is open, at the moment at which it broke. */
+import { useEffect } from "react";
+import { TapePanel } from "../panels/tape/tape.tsx";
+import { Boundary } from "../ui/boundary.tsx";
+import { Notices } from "../ui/notices.tsx";
+import { Share } from "../shell/share.tsx";
+import { ThemeToggle } from "../shell/top-bar.tsx";
+import { ui } from "../state/ui.ts";
+import { Below } from "./below.tsx";
+import { How } from "./how.tsx";
+import type { Output } from "./output.ts";
+import { RunsPanel } from "./runs-panel.tsx";
+import { OutputSentence } from "./sentence.tsx";
+import { OutputContext, useOutput } from "./shown.ts";
+import { OutputStage } from "./stage.tsx";
+import { StoryPanel } from "./story-panel.tsx";
+import "./output.css";
+
+function Caption() {
+  const [{ opened, pace }] = useOutput();
+  const skipped = opened?.run.skipped ?? [];
+  return (
+    <p className="output-caption">
+      <strong>Your own Raft</strong>, from what it printed
+      {pace > 0.7 ? null : ` · played ${Math.round(1 / pace)} times slower`}
+      {skipped.map(({ reason, count, firstLine }) => (
+        <span key={reason}>
+          {" · "}
+          {count === 1
+            ? `line ${firstLine}`
+            : `${count} lines, the first ${firstLine},`} skipped:{" "}
+          {reason}
+        </span>
+      ))}
+    </p>
+  );
+}
+
+function Run() {
+  const [{ runs, isReading, problem }] = useOutput();
+  if (runs.length === 0 && !isReading && problem === null) return <How />;
+  return (
+    <>
+      <RunsPanel />
+      <main className="stage-area" aria-label="The nodes">
+        <Caption />
+        <Boundary>
+          <OutputStage />
+        </Boundary>
+      </main>
+      <aside className="side">
+        <Boundary>
+          <StoryPanel />
+        </Boundary>
+      </aside>
+      <section className="below" aria-label="Time and logs">
+        <Boundary>
+          <Below />
+        </Boundary>
+      </section>
+      <section className="tape-area" aria-label="History">
+        <Boundary>
+          <TapePanel />
+        </Boundary>
+      </section>
+    </>
+  );
+}
+
+export function OutputPage({ output }: { readonly output: Output }) {
+  useEffect(() => () => ui.change({ selectedNodeId: null }), []);
+  return (
+    <OutputContext value={output}>
+      <div className="page output">
+        <header className="top">
+          <h1 className="wordmark">Raftarium</h1>
+          <OutputSentence />
+          <div className="controls">
+            <Share />
+            <ThemeToggle />
+          </div>
+        </header>
+        <Run />
+        <Notices />
+      </div>
+    </OutputContext>
+  );
+}

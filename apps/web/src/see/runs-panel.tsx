@@ -1,0 +1,77 @@
+/** All runs of the text: what each said of itself, and what broke in it. Two facts, kept apart. */
+import { mainFinding, type Run } from "@raftarium/any-raft";
+import { useState } from "react";
+import { TextButton } from "../ui/button.tsx";
+import { useOutput } from "./shown.ts";
+import { countsOf, momentWords } from "./words.ts";
+
+/** More runs than this: those with nothing to show come on request. */
+const ALL_MAX = 40;
+const SHOWN_MAX = 1000;
+const OUTCOMES = { passed: "pass", failed: "fail" } as const;
+
+function RunLine({ run }: { readonly run: Run }) {
+  const [{ runId }, output] = useOutput();
+  const finding = mainFinding(run);
+  const at = finding === null ? 0 : finding.atUs - run.firstUs;
+  return (
+    <li>
+      <button
+        type="button"
+        aria-current={run.id === runId ? "true" : undefined}
+        onClick={() => output.choose(run.id)}
+      >
+        <span className="run-name" title={run.name}>
+          {run.name === "" ? `Run ${run.id}` : run.name}
+        </span>{" "}
+        <span className="run-outcome" data-outcome={run.outcome}>
+          {run.outcome === null ? "" : OUTCOMES[run.outcome]}
+        </span>
+        {finding === null ? null : (
+          <span className={finding.kind === "promise" ? "run-finding broken" : "run-finding"}>
+            {finding.name}, {momentWords(at)}
+          </span>
+        )}
+      </button>
+    </li>
+  );
+}
+
+export function RunsPanel() {
+  const [{ runs, runId, isReading }, output] = useOutput();
+  const [all, setAll] = useState(false);
+  const { passed, failed, broken } = countsOf(runs);
+  const notable = runs.filter(
+    (run) => run.id === runId || run.findings.length > 0 || run.outcome === "failed",
+  );
+  const isShort = all || runs.length <= ALL_MAX;
+  const shown = (isShort ? runs : notable).slice(0, SHOWN_MAX);
+  const outcomes = [passed > 0 ? `${passed} pass` : "", failed > 0 ? `${failed} fail` : ""].filter(
+    (words) => words !== "",
+  );
+  return (
+    <nav className="runs scrolls" aria-labelledby="runs-title">
+      <h2 id="runs-title" className="panel-title">
+        Runs <span>{runs.length}</span>
+      </h2>
+      {output.name === "" ? null : <p className="runs-file">{output.name}</p>}
+      <p className="muted">{outcomes.join(", ")}</p>
+      {broken === 0 ? null : (
+        <p className="broken">
+          {broken === 1 ? "1 breaks a promise" : `${broken} break a promise`}
+        </p>
+      )}
+      {isReading ? <p className="muted">more is being read…</p> : null}
+      <ol>
+        {shown.map((run) => (
+          <RunLine key={run.id} run={run} />
+        ))}
+      </ol>
+      {isShort || shown.length === runs.length ? null : (
+        <TextButton onClick={() => setAll(true)}>
+          {runs.length - shown.length} more are well: show them
+        </TextButton>
+      )}
+    </nav>
+  );
+}

@@ -1,0 +1,36 @@
+/** What is to be said of the run that is open, in one or two sentences. Red is the fact; the guess is ink. */
+import { mainFinding } from "@raftarium/any-raft";
+import { wordsText } from "@raftarium/words";
+import { WordsLine } from "../ui/words.tsx";
+import { useOutput } from "./shown.ts";
+import { findingTitle, momentWords } from "./words.ts";
+
+export function OutputSentence() {
+  const [{ runs, runId, isReading, problem }] = useOutput();
+  const run = runId === null ? undefined : runs[runId - 1];
+  const finding = run === undefined ? null : mainFinding(run);
+  if (run === undefined || finding === null) {
+    return (
+      <p className="output-sentence" role="status">
+        {problem ?? sentenceWithout(runs.length, isReading, run?.name ?? "")}
+      </p>
+    );
+  }
+  const { kind, atUs, sentence, cause } = finding;
+  const isBroken = kind === "promise";
+  return (
+    <p className={isBroken ? "output-sentence broken" : "output-sentence"} role="status">
+      {findingTitle(finding)} at {momentWords(atUs - run.firstUs)}:{" "}
+      {isBroken ? wordsText(sentence) : <WordsLine words={sentence} />}{" "}
+      {cause === "" ? null : <i>{cause}</i>}
+    </p>
+  );
+}
+
+function sentenceWithout(runCount: number, isReading: boolean, name: string): string {
+  if (runCount === 0) {
+    return isReading ? "Reading what was printed…" : "See your own Raft, in any language.";
+  }
+  const where = name === "" ? "" : ` in ${name}`;
+  return `No promise of Raft broke${where}${isReading ? " so far" : ""}.`;
+}
