@@ -1,9 +1,11 @@
 /** Changes of users and roles: etcd's messages as commands. */
 import { randomBytes } from "node:crypto";
 import type { MessageShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
 import { ACCESSES, type Permission, type UsersRequest } from "@raftarium/kv";
 import type { Permission as WirePermission } from "@raftarium/protocol/auth";
 import type { Auth } from "@raftarium/protocol/etcd";
+import { failed } from "./failure.ts";
 
 const SECRET_BYTES = 32;
 
@@ -53,9 +55,18 @@ export const COMMANDS: {
   }),
 };
 
-/** The order of `ACCESSES` is that of etcd's numbers. One that nobody knows allows to read, the least. */
+/**
+ * The order of `ACCESSES` is that of etcd's numbers.
+ *
+ * @throws StatusError if the permission type is unknown
+ */
 function permissionFromWire({ permType, key, rangeEnd }: WirePermission): Permission {
-  return { access: ACCESSES[permType] ?? "read", key, rangeEnd };
+  const access = ACCESSES[permType];
+  if (access === undefined) {
+    const text = `raftarium: expected permType to be READ, WRITE or READWRITE, got ${permType}`;
+    throw failed(Status.INVALID_ARGUMENT, text);
+  }
+  return { access, key, rangeEnd };
 }
 
 export function permissionToWire({ access, key, rangeEnd }: Permission) {

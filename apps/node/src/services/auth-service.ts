@@ -17,13 +17,14 @@ import {
   type UnaryHandler,
 } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
-import { Passwords, isHash } from "../rights/passwords.ts";
+import { Passwords, isHash, unmatchableHash } from "../rights/passwords.ts";
 import { COMMANDS, permissionToWire, type Asking, type Change } from "./auth-commands.ts";
-import { failed, failureOf, kvFailure } from "./failure.ts";
+import { failed, kvFailure } from "./failure.ts";
 import { InnerCall } from "./inner-call.ts";
 import type { KvServiceParts } from "./kv-service.ts";
 import { refusalWithoutLeases } from "./lease-service.ts";
 import { notServed } from "./not-served.ts";
+import { Request } from "./request.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
 import type { WriteKind } from "./writes.ts";
 
@@ -31,6 +32,11 @@ const NOT_ENABLED = failed(Status.FAILED_PRECONDITION, "etcdserver: authenticati
 const WRONG_PASSWORD = failed(
   Status.INVALID_ARGUMENT,
   "etcdserver: authentication failed, invalid user ID or password",
+);
+const UNSUPPORTED_HASH = failed(
+  Status.INVALID_ARGUMENT,
+  "raftarium: expected hashedPassword to be a scrypt hash made by a node, got another format " +
+    "(bcrypt is not supported); send the password in the password field instead",
 );
 
 const ROOT: Asked = { kind: "root" };
@@ -56,8 +62,7 @@ export class AuthService {
         const { isEnabled: enabled, revision } = this.#users;
         return { enabled, authRevision: BigInt(revision) };
       }),
-      // The token that comes with it may be too old: that is why they ask.
-      authenticate: this.#read(method.authenticate, null, (request) => this.#logIn(request)),
+      authenticate: this.#authenticate(),
       userList: this.#read(method.userList, ROOT, () => ({ users: this.#users.names() })),
       roleList: this.#read(method.roleList, ROOT, () => ({ roles: this.#users.roles() })),
       userGet: this.#read(
@@ -106,20 +111,14 @@ export class AuthService {
 
   #read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
-    asks: Asked | null | ((request: MessageShape<I>) => Asked),
-    answer: (request: MessageShape<I>) => object | Promise<object>,
+    asks: Asked | ((request: MessageShape<I>) => Asked),
+    answer: (request: MessageShape<I>) => object,
   ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
     const { reads } = this.#parts;
-    const isLogin = method.name === Auth.method.authenticate.name;
-    const describe = (): string => (isLogin ? "log in" : "look up users and roles");
+    const describe = (): string => "look up users and roles";
     return (call, done) => {
       const { request } = call;
-      const look = () => {
-        const found = answer(request);
-        return found instanceof Promise
-          ? found.then((later) => this.#withHeader(later))
-          : this.#withHeader(found);
-      };
+      const look = () => this.#withHeader(answer(request));
       const asked = typeof asks === "function" ? asks(request) : asks;
       const read = { method, asks: asked, serializable: false, describe, look };
       reads.read(read, call, done as Respond<object>);
@@ -132,16 +131,35 @@ export class AuthService {
     return { header: headerToWire(hosted.machine.stats().revision, headers.now()), ...found };
   }
 
-  /** The user may be changed while the password is looked at: then it is looked at again. */
-  async #logIn({ name, password }: Asking<"authenticate">): Promise<object> {
+  /** A login is a linearizable read. Its own token is not checked, because it may have expired. */
+  #authenticate(): Implementation["authenticate"] {
+    const { requests, writes } = this.#parts;
+    return (call, done) => {
+      const request = new Request(requests, Auth.method.authenticate, call, done);
+      request.start(() => ({ description: "log in", write: false, serializable: false }));
+      if (request.finished) return;
+      writes.attempts.read(request, () => {
+        // The request timeout limits the wait for a leader. In the password queue only the client's
+        // deadline applies: a retry would start again at the end of the queue.
+        request.deadlineMs = Infinity;
+        request.lastFailure = null;
+        request.answer(this.#logIn(call.request, () => request.over));
+      });
+    };
+  }
+
+  /** Verifies the password again if it was changed in the meantime. */
+  async #logIn(
+    { name, password }: Asking<"authenticate">,
+    isAbandoned: () => boolean,
+  ): Promise<object> {
     for (;;) {
       if (!this.#users.isEnabled) return NOT_ENABLED;
-      if (this.#passwords.isBusy) return failureOf("overloaded");
       const user = this.#users.get(name);
-      const fits = await this.#passwords.fits(password, user?.password ?? "");
+      const isValid = await this.#passwords.verify(password, user, isAbandoned);
       if (this.#users.get(name)?.since !== user?.since || !this.#users.isEnabled) continue;
-      if (!fits || user === undefined) return WRONG_PASSWORD;
-      return { token: this.#parts.requests.askers.tokenFor(user) };
+      if (!isValid || user === undefined) return WRONG_PASSWORD;
+      return this.#withHeader({ token: this.#parts.requests.askers.tokenFor(user) });
     }
   }
 
@@ -154,9 +172,10 @@ export class AuthService {
       // A new message, or the one that came would be passed on.
       const request = call.request as unknown as WithPassword;
       const { $typeName: _, password, hashedPassword, ...facts } = request;
-      // Another node has made it.
-      if (password === "" && isHash(hashedPassword)) return handle(call, done);
-      if (this.#passwords.isBusy) return done(failureOf("overloaded"));
+      if (password === "" && hashedPassword !== "") {
+        // A follower forwards the hash that it has made.
+        return isHash(hashedPassword) ? handle(call, done) : done(UNSUPPORTED_HASH);
+      }
       const goOn = (hash: string): void => {
         const hashed = create(input, { ...facts, hashedPassword: hash } as never);
         const inner = new InnerCall(hashed, call);
@@ -165,8 +184,11 @@ export class AuthService {
           inner.end();
         });
       };
+      // As in etcd, a change without a new password disables logins by password.
+      const isChange = input.typeName === Auth.method.userChangePassword.input.typeName;
+      if (isChange && password === "") return goOn(unmatchableHash());
       void this.#passwords
-        .hash(password)
+        .hash(password, () => call.cancelled)
         .then(goOn, (error: unknown) => done(toStatusError(error)));
     };
   }

@@ -5,6 +5,7 @@
 import type { DescService } from "@bufbuild/protobuf";
 import { Leaderless } from "@raftarium/node";
 import type { NodeApi } from "@raftarium/node";
+import { Auth } from "@raftarium/protocol/etcd";
 import { withCheck } from "@raftarium/protocol/grpc";
 import type {
   Call,
@@ -25,6 +26,8 @@ export class LeaderDemand {
   readonly #leaderless = new Leaderless();
   readonly #looking: NodeJS.Timeout;
   #isTooLong = false;
+  /** True once this node has known a leader since it started. */
+  #hadLeader = false;
 
   constructor(
     node: Pick<NodeApi<unknown>, "basicStatus" | "status">,
@@ -36,8 +39,10 @@ export class LeaderDemand {
   }
 
   guarded<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
-    return withCheck(service, handlers, ({ methodKind }) => (call) => {
-      if (call.caller.header("hasleader") === "true") this.#admit(call, methodKind !== "unary");
+    return withCheck(service, handlers, (method) => (call) => {
+      if (call.caller.header("hasleader") !== "true") return;
+      if (method === Auth.method.authenticate) this.#admitLogin();
+      else this.#admit(call, method.methodKind !== "unary");
     });
   }
 
@@ -47,7 +52,7 @@ export class LeaderDemand {
 
   /** @throws StatusError if it has to go elsewhere */
   #admit(call: Call, isStream: boolean): void {
-    const isMissing = isStream ? this.#isTooLong : this.#node.basicStatus().leaderId === null;
+    const isMissing = this.#node.basicStatus().leaderId === null && (!isStream || this.#isTooLong);
     if (isMissing && this.#host.frozen?.() !== true) throw this.#refusal();
     if (!isStream) return;
     const stream = call as ServerStreamCall;
@@ -55,9 +60,22 @@ export class LeaderDemand {
     call.onClose(() => this.#streams.delete(stream));
   }
 
+  /**
+   * etcd's Go client logs in before it reopens a stream, with that stream's headers, and ends its
+   * watches if the login keeps failing. A login therefore waits through an election, as a stream
+   * does, and through a restart, during which etcd would not accept the connection yet.
+   *
+   * @throws StatusError if this node lost its leader too long ago
+   */
+  #admitLogin(): void {
+    const isMissing = this.#isTooLong && this.#node.basicStatus().leaderId === null;
+    if (isMissing && this.#hadLeader && this.#host.frozen?.() !== true) throw this.#refusal();
+  }
+
   #look(): void {
     if (this.#host.frozen?.() === true) return;
     const { leaderId } = this.#node.basicStatus();
+    this.#hadLeader ||= leaderId !== null;
     this.#isTooLong = this.#leaderless.look(leaderId, LOOK_MS, this.#host.requestTimeoutMs());
     if (!this.#isTooLong) return;
     for (const call of this.#streams) call.end(this.#refusal());

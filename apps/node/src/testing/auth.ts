@@ -1,0 +1,33 @@
+/** Test helpers for scripted nodes with authentication. */
+import { Metadata } from "@grpc/grpc-js";
+import { Auth } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/protocol/grpc";
+import { TOKEN_HEADER } from "@raftarium/protocol/headers";
+import type { ServiceHost } from "../services/index.ts";
+import { serveScriptedNode, type ServedNode } from "./scripted-node.ts";
+
+export const ROOT_LOGIN = { name: "root", password: "root's" };
+
+export async function addRoot({ client }: ServedNode): Promise<void> {
+  await callUnary(client, Auth.method.userAdd, ROOT_LOGIN);
+  await callUnary(client, Auth.method.userGrantRole, { user: "root", role: "root" });
+}
+
+/** Serves a leader with auth enabled and `root` as its only user. */
+export async function serveWithAuth(host: Partial<ServiceHost> = {}): Promise<ServedNode> {
+  const node = await serveScriptedNode(1, host);
+  await addRoot(node);
+  await callUnary(node.client, Auth.method.authEnable, {});
+  return node;
+}
+
+/** Logs in and returns call options that carry the token. */
+export async function withToken(
+  { client }: ServedNode,
+  login: typeof ROOT_LOGIN,
+): Promise<{ metadata: Metadata }> {
+  const { token } = await callUnary(client, Auth.method.authenticate, login);
+  const metadata = new Metadata();
+  metadata.set(TOKEN_HEADER, token);
+  return { metadata };
+}
