@@ -22,8 +22,20 @@ export const PROGRAMS: readonly Mutant[] = [
     patches: [
       {
         file: "watch-stream.ts",
-        from: "startRevision > 0 ? Math.min(revision, startRevision - 1) : revision;",
-        to: "revision;",
+        from: "      if (!isSynced) return;\n",
+        to: "",
+      },
+    ],
+  },
+  {
+    bug: "a lagging member reports progress below the start of a watch",
+    world: worlds.WATCHES,
+    packageName: "kv",
+    patches: [
+      {
+        file: "watch-stream.ts",
+        from: "return this.#stream.watches.revision >= (this.#creation.startRevision ?? 0);",
+        to: "return true;",
       },
     ],
   },

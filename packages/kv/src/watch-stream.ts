@@ -5,6 +5,7 @@
 import { compareBytes } from "@raftarium/bytes";
 import type { ClientView } from "@raftarium/observer";
 import { describeKeys } from "./describe.ts";
+import { ERRORS } from "./errors.ts";
 import type { KvEvent } from "./events.ts";
 import type { KeyRange } from "./types.ts";
 import type { Watch, WatchListener, Watches, WatchRequest } from "./watches.ts";
@@ -22,7 +23,7 @@ export interface WatchCreation extends WatchRequest {
 /** An answer without events. */
 export interface WatchNotice {
   readonly watchId: bigint;
-  /** Clients go on after it: it never names what is still to be sent. */
+  /** The store's current revision. Clients resume after the revision of a progress response. */
   readonly revision: number;
   readonly created?: boolean;
   readonly canceled?: boolean;
@@ -72,6 +73,7 @@ export class WatchStream<Events extends WatchEvents = WatchEvents> {
   #nextId = 0n;
   #unreadBytes = 0;
   #owesProgress = false;
+  readonly #retryProgress = (): void => this.answerProgress();
 
   constructor(watches: Watches, sender: WatchSender<Events>, client: ClientView = NOBODY) {
     this.client = client;
@@ -111,15 +113,14 @@ export class WatchStream<Events extends WatchEvents = WatchEvents> {
   }
 
   #create(creation: WatchCreation, revision: number): void {
-    const { watchId: wantedId = 0n, startRevision = 0 } = creation;
+    const { watchId: wantedId = 0n } = creation;
     let watchId = wantedId;
     if (watchId === 0n) {
       while (this.#isTaken(this.#nextId)) this.#nextId += 1n;
       watchId = this.#nextId;
       this.#nextId += 1n;
     }
-    const sentRevision = startRevision > 0 ? Math.min(revision, startRevision - 1) : revision;
-    this.send({ revision: sentRevision, watchId, created: true });
+    this.send({ revision, watchId, created: true });
     const watch = new OneWatch(this, watchId, creation);
     this.#open.set(watchId, watch);
     watch.open();
@@ -134,9 +135,11 @@ export class WatchStream<Events extends WatchEvents = WatchEvents> {
       this.#open.delete(watchId);
       this.send({ revision: this.watches.revision, watchId, canceled: true, cancelReason });
     }
+    this.answerProgress();
   }
 
   #refusalOf(creation: WatchCreation): string | null {
+    if ((creation.startRevision ?? 0) < 0) return ERRORS.compacted.message;
     const refusal = this.#sender.refusal?.(rangeOf(creation)) ?? null;
     if (refusal !== null) return refusal;
     const { key, rangeEnd = NO_END, watchId = 0n } = creation;
@@ -166,9 +169,14 @@ export class WatchStream<Events extends WatchEvents = WatchEvents> {
 
   /** All that this client's watches want to know up to the newest revision is on its way. */
   answerProgress(): void {
-    if (!this.#owesProgress || this.#open.size === 0) return;
+    if (!this.#owesProgress) return;
     this.watches.advance();
-    for (const { isSynced } of this.#open.values()) if (!isSynced) return;
+    // `advance` may have called this method, which then sent the response.
+    if (!this.#owesProgress || this.#open.size === 0) return;
+    for (const { hasStarted, isSynced } of this.#open.values()) {
+      if (!hasStarted) return this.watches.onNextRevision(this.#retryProgress);
+      if (!isSynced) return;
+    }
     this.#owesProgress = false;
     this.send({ watchId: NO_WATCH, revision: this.watches.revision });
   }
@@ -182,6 +190,7 @@ export class WatchStream<Events extends WatchEvents = WatchEvents> {
   close(): void {
     for (const watch of this.#open.values()) watch.close();
     this.#open.clear();
+    this.watches.offNextRevision(this.#retryProgress);
   }
 
   /** As in etcd, nobody gets the id of a watch that a compaction ended. */
@@ -259,6 +268,14 @@ class OneWatch<Events extends WatchEvents> implements WatchListener {
     return this.#watch?.isSynced === true;
   }
 
+  /**
+   * False while the store is below the start revision, as on a lagging member. No progress may be reported
+   * then: etcd's Go client would resume from that revision and receive old events again.
+   */
+  get hasStarted(): boolean {
+    return this.#stream.watches.revision >= (this.#creation.startRevision ?? 0);
+  }
+
   add(event: KvEvent): void {
     const { fragment = false, prevKv = false } = this.#creation;
     if (fragment && (this.#events?.length ?? 0) >= PART_BYTES) this.#send(true);
@@ -285,7 +302,8 @@ class OneWatch<Events extends WatchEvents> implements WatchListener {
   }
 
   notifyProgress(): void {
-    if (this.#creation.progressNotify === true && this.isSynced && !this.#hasReceived) {
+    const isIdle = this.hasStarted && this.isSynced && !this.#hasReceived;
+    if (this.#creation.progressNotify === true && isIdle) {
       this.#stream.send({ revision: this.#stream.watches.revision, watchId: this.#id });
     }
     this.#hasReceived = false;

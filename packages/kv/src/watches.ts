@@ -68,6 +68,7 @@ export class Watches {
   /** By the one key that they watch. */
   readonly #ofKeys = new Map<string, Set<Watching>>();
   readonly #ofRanges = new Set<Watching>();
+  readonly #nextRevisionListeners = new Set<() => void>();
 
   /**
    * @param store as it is now: a snapshot replaces it
@@ -107,10 +108,25 @@ export class Watches {
   /** Sends what was written since the last call. */
   advance(): void {
     const store = this.#store();
+    const previous = this.revision;
     this.#notify(store);
-    if (this.#kept.isOf(store) && store.compactedRevision === this.#kept.from) return;
-    this.#kept.release();
-    this.#kept = new Kept(store);
+    if (!this.#kept.isOf(store) || store.compactedRevision !== this.#kept.from) {
+      this.#kept.release();
+      this.#kept = new Kept(store);
+    }
+    if (this.revision === previous || this.#nextRevisionListeners.size === 0) return;
+    const listeners = [...this.#nextRevisionListeners];
+    this.#nextRevisionListeners.clear();
+    for (const listener of listeners) listener();
+  }
+
+  /** Calls `listener` once, after the next `advance` that finds a newer revision. */
+  onNextRevision(listener: () => void): void {
+    this.#nextRevisionListeners.add(listener);
+  }
+
+  offNextRevision(listener: () => void): void {
+    this.#nextRevisionListeners.delete(listener);
   }
 
   #notify(store: Store): void {
@@ -134,8 +150,9 @@ export class Watches {
     for (const watch of this.#all()) {
       // Who reads slowly may miss what is compacted.
       watch.fallBehind(revision, watch.listener.isFull ? null : this.#kept);
-      this.catchUp(watch);
     }
+    // All watches are marked first, because one that has caught up may trigger a progress response.
+    for (const watch of this.#all()) this.catchUp(watch);
   }
 
   /** In steps; until there is no room. */

@@ -33,7 +33,7 @@ const seen = ({ watchId, header, events }: WatchResponse) => ({
   events: events.map(({ kv }) => `${textOf(kv!.key)}=${textOf(kv!.value)}@${kv!.modRevision}`),
 });
 
-test("no header names a revision whose events are still to come", async () => {
+test("a watch is created at the current revision, and its events carry their last revision", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
   const { call, answers, ask } = watching(node);
@@ -43,7 +43,7 @@ test("no header names a revision whose events are still to come", async () => {
   await put(node, "a", "4");
   await expect.poll(() => answers.length).toBe(5);
   expect(answers.map(seen)).toEqual([
-    { watchId: 0n, revision: 2n, events: [] },
+    { watchId: 0n, revision: 4n, events: [] },
     { watchId: 0n, revision: 4n, events: ["a=2@3", "a=3@4"] },
     { watchId: 1n, revision: 4n, events: [] },
     { watchId: 0n, revision: 5n, events: ["a=4@5"] },

@@ -75,6 +75,7 @@ export class StayingClients {
       { timeline, fleet, linkUs: () => 0, readUs: () => 0, eventBytes: 100, name },
       { key: bytesOf(key) },
       {
+        created: () => undefined,
         noticed: () => undefined,
         heard: () => undefined,
         lost: () => timeline.after(AGAIN_US, goOn),

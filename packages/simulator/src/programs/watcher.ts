@@ -1,4 +1,4 @@
-/** A client that watches keys: at one node, and then at another, where it goes on from what it has heard. */
+/** A simulated watch client that reconnects to other nodes and resumes exactly as etcd's Go client does. */
 import type {
   KvEvent,
   WatchCreation,
@@ -26,6 +26,9 @@ export interface WatcherPorts {
 }
 
 export interface WatcherListener {
+  /** Called for each connection, with the first revision that its watch must deliver. */
+  created(firstRevision: number): void;
+  /** Called for a progress response or a cancellation. */
   noticed(notice: WatchNotice): void;
   heard(events: readonly KvEvent[]): void;
   /** Its node is gone, or sends it elsewhere: `connect` it to another one. */
@@ -58,7 +61,7 @@ interface Connection {
 }
 
 export class Watcher {
-  /** The first revision that it has not heard of; 0: it wants what comes from now on. */
+  /** The start revision of the next connection, or 0 to start after the node's current revision. */
   next = 0;
   /** Whom it asked last. */
   nodeId = 0;
@@ -128,15 +131,25 @@ export class Watcher {
     this.#listener.lost();
   }
 
+  /**
+   * Follows the Go client, which trusts the server: a progress response sets the resume revision even if that
+   * moves it backwards. A watch without a start revision resumes at the revision of its creation, not after it.
+   */
+  #updateResumeRevision({ created, canceled, compactRevision = 0n, revision }: WatchNotice): void {
+    if (canceled === true) this.next = Number(compactRevision);
+    else if (created !== true) this.next = revision + 1;
+    else if (this.next === 0) this.next = revision;
+  }
+
   #senderTo(connection: Connection): WatchSender<Gathered> {
     return {
       begin: () => new Gathered(this.#ports.eventBytes),
       send: (notice, taken) =>
         this.#arrive(connection, () => {
-          const { created = false, canceled = false, compactRevision = 0n, revision } = notice;
-          if (canceled) this.next = Number(compactRevision);
-          else if (this.next === 0 || !created) this.next = Math.max(this.next, revision + 1);
-          this.#listener.noticed(notice);
+          const startRevision = this.next;
+          this.#updateResumeRevision(notice);
+          if (notice.created === true) this.#listener.created(startRevision || notice.revision + 1);
+          else this.#listener.noticed(notice);
           this.#taken(connection, taken);
         }),
       sendEvents: (_watchId, { events }, _isPart, taken) =>

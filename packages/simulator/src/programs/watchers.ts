@@ -47,7 +47,11 @@ export class Watchers {
       return oracle.writtenAt(revision);
     };
     const isSlow = chance.happens(0.3);
+    let firstRevision = 0;
     let judge: WatchJudge | null = null;
+    // The check starts at the first response after creation, because until then a reconnecting Go client
+    // may move its start back by one revision.
+    const check = (): WatchJudge => (judge ??= new WatchJudge(firstRevision, written, wants));
     const demand = (problem: string | null): void => {
       if (problem === null) return;
       const where = `at node ${watcher.nodeId}`;
@@ -65,17 +69,21 @@ export class Watchers {
       eventBytes: chance.pick(EVENT_BYTES),
     };
     const noticed = ({ canceled = false, compactRevision = 0n, revision }: WatchNotice): void => {
-      judge ??= new WatchJudge(watcher.next, written, wants);
-      if (!canceled) return demand(judge.passed(revision));
+      if (!canceled) return demand(check().passed(revision));
       counts.add("watch met a compaction");
-      demand(judge.compacted(Number(compactRevision)));
+      demand(check().compacted(Number(compactRevision)));
       this.#goElsewhere(one);
     };
     const watcher = new Watcher(ports, wanted, {
+      created: (revision) => {
+        firstRevision = revision;
+        // Just after a reconnection, the node is most likely to be behind the client.
+        watcher.askProgress();
+      },
       noticed,
       heard: (events) =>
         demand(
-          judge!.heard(
+          check().heard(
             events.map(({ key, kv, revision }) => ({
               key: asciiOf(key),
               value: kv === null ? null : asciiOf(kv.value),
