@@ -1,7 +1,8 @@
 /** A user's own state machine (examples/counter), on real nodes, reached over gRPC. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
-import { KV } from "@raftarium/protocol/etcd";
+import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/protocol/grpc";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { ObserverService, type NodeView } from "@raftarium/protocol/observer";
@@ -108,4 +109,28 @@ test("it survives the crash of its leader; who was away catches up by a snapshot
   expect(Number((await viewOf(next)).firstIndex)).toBeGreaterThan(5);
   expect(await ask(crashed, "nuts")).toBe("20");
   expect(await ask(crashed, "apples")).toBe("6");
+});
+
+test("a backup names the state machine", async () => {
+  const stream = callServerStream(cluster.member(1).client, Maintenance.method.snapshot, {});
+  const [first] = (await stream.toArray()) as { blob: Uint8Array }[];
+  expect(JSON.parse(decoder.decode(first?.blob))).toMatchObject({ stateMachineName: "counter" });
+});
+
+test("a node with another state machine is refused by its directory and by its peers", async () => {
+  const member = cluster.member(3);
+  await cluster.kill(3);
+  const config = readFileSync(member.config, "utf8");
+  writeFileSync(member.config, config.replace(/stateMachine: .*/, "stateMachine: kv"));
+  cluster.start(3);
+  expect(await member.process?.ended).toBe(1);
+  expect(member.process?.output()).toContain('found data of "custom:counter"');
+
+  rmSync(join(cluster.directory, "node-3"), { recursive: true });
+  cluster.start(3);
+  await eventually("a refused handshake in the log", () =>
+    /expected state machine .*custom:counter/.test(member.process?.output() ?? ""),
+  );
+  await cluster.kill(3);
+  expect(await propose(await cluster.leader(), "add nuts 1")).toBe("21");
 });

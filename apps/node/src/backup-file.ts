@@ -24,6 +24,8 @@ const ETCD_MAGIC = 0xed0c_daed;
 export interface BackupFacts {
   readonly cluster: string;
   readonly stateMachine: "kv" | "custom";
+  /** The name of a custom state machine, if its module exports one. */
+  readonly stateMachineName?: string;
   /** kv: the newest that it has. */
   readonly revision?: number;
   readonly takenAt: string;

@@ -1,5 +1,6 @@
 /** The core with what it runs on: time, its log, its state machine, and the connections to its peers. */
-import { startRaftNode, type NodeApi, type NodeId, type StateMachine } from "@raftarium/node";
+import { startRaftNode } from "@raftarium/node";
+import type { NodeApi, NodeId, StateMachine } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
 import {
   createPeerSecurity,
@@ -13,9 +14,13 @@ import { nowUs } from "./clock.ts";
 import type { NodeConfig } from "./config.ts";
 import { createDefer } from "./defer.ts";
 import type { Log } from "./log.ts";
+import { formatCheckFor } from "./machine-format.ts";
+import type { Machine } from "./machine-loader.ts";
+import { checkMachineRecord } from "./machine-record.ts";
 import { connectionTimeoutsOf, nodeOptions } from "./node-options.ts";
 import { createPeers } from "./peers.ts";
 import type { ProcessIdentity } from "./process-identity.ts";
+import { createSnapshotFilter } from "./snapshot-filter.ts";
 import { createStatusLog } from "./status-log.ts";
 import type { NodeCertificates } from "./tls/node-certificates.ts";
 import { TickSource } from "./tick-source.ts";
@@ -25,7 +30,7 @@ export interface ConnectedNodeOptions {
   readonly config: NodeConfig;
   readonly identity: ProcessIdentity;
   readonly storage: OpenedStorage;
-  readonly machine: StateMachine<unknown>;
+  readonly machine: Machine;
   /** null: nobody may cut its links. */
   readonly gate: LinkGate | null;
   /** It pauses nodes, and slows their time. */
@@ -37,8 +42,6 @@ export interface ConnectedNodeOptions {
   readonly log: Log;
   /** A client's request that another node passes on. */
   readonly onRequest: NonNullable<TransportOptions["onRequest"]>;
-  /** There was a lease, or a user: peers of a version without them stay outside. */
-  readonly hadLeases: () => boolean;
   /** The connection to a peer broke, or fell silent. */
   readonly onUnreachable: (peerId: NodeId) => void;
 }
@@ -54,16 +57,21 @@ export interface ConnectedNode {
 /** There no packet is lost in silence, and each look for signs of life wakes a node that idles. */
 const ON_ONE_MACHINE: ConnectionTimeouts = { silenceMs: 4000, connectMs: 300 };
 
+/** Rejects if the data directory belongs to another state machine. */
 export async function connectNode(options: ConnectedNodeOptions): Promise<ConnectedNode> {
-  const { config, identity, gate, yielding, certificates, log } = options;
+  const { config, identity, storage, machine, gate, yielding, certificates, log } = options;
+  const formats = formatCheckFor(machine);
+  const recordMachine = await checkMachineRecord(config, machine.identity, formats, storage, log);
   let node: NodeApi<never> | null = null;
   let ticks: TickSource | null = null;
   const configured = new Map(config.peers.map(({ id, address }) => [id, address]));
+  const accepts = createSnapshotFilter(machine.identity, formats, log);
   const transport = createTransport({
     cluster: config.cluster,
     nodeId: config.id,
     incarnation: identity.incarnation,
     clientUrls: config.advertiseClientUrls,
+    stateMachine: machine.identity,
     peers: configured,
     gate,
     timeouts: options.playground ? ON_ONE_MACHINE : connectionTimeoutsOf(config.timing),
@@ -73,10 +81,11 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
         : createPeerSecurity(certificates.peers, config.tls?.allowPlain === true),
     losesSilentRequests: !options.playground,
     onRequest: options.onRequest,
-    hadLeases: options.hadLeases,
+    hadLeases: () => hadLeasesOrUsers(machine),
     senderTo: (target) => started.senderTo(target),
     started: identity.started,
     onEnvelope(envelope) {
+      if (!accepts(envelope)) return;
       yielding?.heard(envelope);
       node?.receive(envelope);
     },
@@ -99,8 +108,8 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
   });
   const started = await new Promise<NodeApi<never>>((resolve) => {
     const ports = {
-      storage: options.storage,
-      machine: options.machine as StateMachine<never>,
+      storage,
+      machine: machine.replicated as StateMachine<never>,
       scheduler: {
         nowUs,
         defer: createDefer(),
@@ -112,10 +121,12 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     startRaftNode(nodeOptions(config, identity, followMembers), ports, resolve);
   });
   node = started;
+  // The state machine has restored the snapshot, and no peer or client can reach the node yet.
+  recordMachine();
   yielding?.untilCaughtUp(() => started.status());
   // The members as the log names them, which may be newer than the file.
   followMembers(started.configuration());
-  const logStatus = createStatusLog(log, config, started, transport, options.storage);
+  const logStatus = createStatusLog(log, config, started, transport, storage);
   const { tickMs, heartbeatMs } = config.timing;
   ticks = new TickSource({
     tickMs,
@@ -132,4 +143,11 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     onTickUs: (tickUs) => started.setTickUs(tickUs),
   });
   return { node: started, transport, ticks };
+}
+
+/** Once this is true, peers of a version without leases and users are refused. */
+function hadLeasesOrUsers({ hosted }: Machine): boolean {
+  return (
+    hosted.kind === "kv" && (hosted.machine.leases().wereUsed || hosted.machine.users().wereUsed)
+  );
 }

@@ -2,11 +2,17 @@
 import { dirname, isAbsolute, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { createKv, decodeResult, DEFAULT_LIMITS, encodeResultWithin } from "@raftarium/kv";
-import { withSessions, type StateMachine } from "@raftarium/node";
+import {
+  machineIdentity,
+  withSessions,
+  type MachineIdentity,
+  type StateMachine,
+} from "@raftarium/node";
 import type { NodeConfig } from "./config.ts";
 import type { HostedCustom, HostedKv } from "./services/index.ts";
 
 const METHODS = ["apply", "query", "snapshot", "restore", "describe", "rows"] as const;
+const NAME = /^[\w./@-]{1,64}$/;
 
 /** The results of a user's own machine are bytes already. */
 const BYTES = {
@@ -19,6 +25,7 @@ export interface Machine {
   readonly hosted: Omit<HostedKv, "node"> | Omit<HostedCustom, "node">;
   /** …and the one that the log is applied to: the same, with sessions around it. */
   readonly replicated: StateMachine<unknown>;
+  readonly identity: MachineIdentity;
 }
 
 /** @throws Error as `loadMachine` does. */
@@ -28,11 +35,42 @@ export async function machineOf(config: NodeConfig, configFile: string): Promise
     const limits = { ...DEFAULT_LIMITS, requestBytesMax };
     const machine = createKv({ historyRevisionsMax, historyBytesMax, limits });
     const replicated = withSessions(machine, { encode: encodeResultWithin, decode: decodeResult });
-    return { hosted: { kind: "kv", machine, limits }, replicated };
+    return { hosted: { kind: "kv", machine, limits }, replicated, identity: machineIdentity("kv") };
   }
-  const machine = await loadMachine(config.stateMachine, configFile);
-  const replicated = withSessions(machine, BYTES);
-  return { hosted: { kind: "custom", machine, commandBytesMax: requestBytesMax }, replicated };
+  const { machine, name } = await loadMachine(config.stateMachine, configFile);
+  const sessions = withSessions(machine, BYTES);
+  const replicated = {
+    ...sessions,
+    restore: () => explainingErrors(sessions, config.stateMachine),
+  };
+  return {
+    hosted: { kind: "custom", name, machine, commandBytesMax: requestBytesMax },
+    replicated,
+    identity: machineIdentity("custom", name),
+  };
+}
+
+/** Begins a restore. An error in it is often the only sign that an unnamed module is the wrong one. */
+function explainingErrors(
+  machine: StateMachine<unknown>,
+  path: string,
+): ReturnType<StateMachine["restore"]> {
+  const restoring = machine.restore();
+  const explain = (step: () => void): void => {
+    try {
+      step();
+    } catch (error) {
+      throw new Error(
+        `stateMachine: expected ${path} to restore a snapshot, got an error: ${String(error)}; ` +
+          "if another state machine wrote the snapshot, set stateMachine to that one",
+        { cause: error },
+      );
+    }
+  };
+  return {
+    write: (chunk) => explain(() => restoring.write(chunk)),
+    end: () => explain(() => restoring.end()),
+  };
 }
 
 /**
@@ -42,11 +80,14 @@ export async function machineOf(config: NodeConfig, configFile: string): Promise
  * @param path as the configuration file has it, relative to that file
  * @throws Error naming the module and what it lacks
  */
-async function loadMachine(path: string, configFile: string): Promise<StateMachine> {
+async function loadMachine(
+  path: string,
+  configFile: string,
+): Promise<{ machine: StateMachine; name: string | undefined }> {
   const file = isAbsolute(path) ? path : resolve(dirname(configFile), path);
-  let loaded: { default?: unknown };
+  let loaded: { default?: unknown; stateMachineName?: unknown };
   try {
-    loaded = (await import(pathToFileURL(file).href)) as { default?: unknown };
+    loaded = (await import(pathToFileURL(file).href)) as typeof loaded;
   } catch (error) {
     throw new Error(
       `stateMachine: expected a module at ${file}, got an error: ${(error as Error).message}`,
@@ -58,6 +99,13 @@ async function loadMachine(path: string, configFile: string): Promise<StateMachi
       `stateMachine: expected ${file} to export a function by default, got ${typeof loaded.default}`,
     );
   }
+  const name = loaded.stateMachineName;
+  if (name !== undefined && (typeof name !== "string" || !NAME.test(name))) {
+    throw new Error(
+      `stateMachine: expected stateMachineName in ${file} to be a string of 1 to 64 letters, ` +
+        `digits or _ . / @ -, got ${typeof name === "string" ? JSON.stringify(name) : typeof name}`,
+    );
+  }
   const machine = (loaded.default as () => Partial<StateMachine>)();
   const missing = METHODS.filter((method) => typeof machine?.[method] !== "function");
   if (missing.length > 0) {
@@ -66,7 +114,7 @@ async function loadMachine(path: string, configFile: string): Promise<StateMachi
         `it lacks ${missing.join(", ")}`,
     );
   }
-  return describingAnything(machine as StateMachine);
+  return { machine: describingAnything(machine as StateMachine), name };
 }
 
 /**

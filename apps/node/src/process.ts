@@ -65,20 +65,19 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const { incarnation } = identity;
   logDirectory(log, config.dataDir, identity.isNew);
 
-  const { hosted, replicated } = await machineOf(config, configFile);
+  const machine = await machineOf(config, configFile);
+  const { hosted } = machine;
   const gate = controlled ? gateOf(config.id, playground, () => controls?.checkStall()) : null;
   const { node, transport, ticks } = await connectNode({
     config,
     identity,
     storage,
-    machine: replicated,
+    machine,
     gate,
     playground,
     yielding,
     certificates,
     log,
-    hadLeases: () =>
-      hosted.kind === "kv" && (hosted.machine.leases().wereUsed || hosted.machine.users().wereUsed),
     onRequest: (source, request, answers) => serving?.clients.take(source, request, answers),
     onUnreachable: (peerId) => serving?.clients.unreachable(peerId),
   });

@@ -24,6 +24,8 @@ export interface Hello {
   readonly knowsLeases?: boolean;
   /** Where clients reach it. Left out: where its peers do. */
   readonly clientUrls?: { readonly urls: readonly string[] };
+  /** The identity of the source's state machine. Older versions omit it. */
+  readonly stateMachine?: string;
 }
 
 export interface Header {

@@ -153,6 +153,26 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     await expect.poll(() => one.transport.knowsLeases(8)).toBe(true);
   });
 
+  test("a peer with a different state machine is refused, and the error names both", async () => {
+    const one = await startPeer(1, { stateMachine: "custom:counter" });
+    for (const stateMachine of ["kv", "custom:count", "custom:counter2"]) {
+      const two = await startPeer(2, { stateMachine, peers: new Map([[1, one.address]]) });
+      await expect
+        .poll(() => two.refusals[0]?.reason)
+        .toContain(`state machine "custom:counter", which node 1 runs, got "${stateMachine}"`);
+      two.stop();
+    }
+  });
+
+  test.each([
+    ["the same state machine", { stateMachine: "custom:counter" }],
+    ["an unnamed module", { stateMachine: "custom" }],
+    ["an older version that announces no state machine", {}],
+  ])("a peer with %s connects in both directions", async (_, options) => {
+    const [one, two] = await startPair({ stateMachine: "custom:counter" }, options);
+    expect([...one.refusals, ...two.refusals]).toEqual([]);
+  });
+
   test("where clients reach a peer is what it says of itself", async () => {
     const clientUrls = ["http://raft.example:80"];
     const [one, two] = await startPair({ clientUrls });

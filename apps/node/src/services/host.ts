@@ -18,6 +18,8 @@ export interface HostedKv {
 /** The same with a user's own state machine. */
 export interface HostedCustom {
   readonly kind: "custom";
+  /** The module's `stateMachineName` export, if it has one. */
+  readonly name?: string | undefined;
   readonly machine: StateMachine;
   readonly node: NodeApi<Uint8Array | SessionNotice>;
   readonly commandBytesMax: number;
@@ -68,5 +70,10 @@ export interface ServiceHost extends RequestHost {
   /** Clients find the members by TLS. */
   readonly isSecure?: boolean;
   /** For metrics. `code` as gRPC names it: OK, UNAVAILABLE… */
-  readonly requestEnded?: (method: string, code: string, seconds: number) => void;
+  readonly requestEnded?: (
+    method: string,
+    code: string,
+    seconds: number,
+    request: { readonly isWrite: boolean; readonly forwardedBy: NodeId | null },
+  ) => void;
 }

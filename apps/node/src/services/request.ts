@@ -263,7 +263,7 @@ export class Request extends OpenRequest<StatusError> {
 
   #ended(code: string): void {
     const { requestEnded } = this.requests.host;
-    requestEnded?.(this.#method.name, code, (performance.now() - this.startedMs) / 1000);
+    requestEnded?.(this.#method.name, code, (performance.now() - this.startedMs) / 1000, this);
   }
 }
 

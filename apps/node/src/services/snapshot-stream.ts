@@ -40,6 +40,7 @@ function send(call: SnapshotCall, { clusterName, hosted, headers, version }: Sna
     {
       cluster: clusterName,
       stateMachine: kind,
+      ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
       ...(kind === "kv" && { revision }),
       takenAt: new Date().toISOString(),
     },

@@ -57,6 +57,7 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
 
   write(write: Sent): void {
     const { request, ownCall } = write;
+    request.isWrite = true;
     const { id, leaderId } = this.#node.basicStatus();
     const isElsewhere = leaderId !== null && leaderId !== id;
     if (isElsewhere && !ownCall && request.forwardedBy === null) {

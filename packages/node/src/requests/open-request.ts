@@ -145,6 +145,8 @@ export abstract class OpenRequest<Failure> {
   /** null: nobody watches. */
   protected observedId: string | null = null;
   finished = false;
+  /** True once the node has tried to propose the request or to forward it to the leader. */
+  isWrite = false;
   /** It is in a log, or was sent to another node: without an answer its outcome is unknown. */
   underWay = false;
   /** Why the last attempt came to nothing: the answer if time runs out before the next. */

@@ -108,6 +108,15 @@ export function withSessions<Result>(
   };
 }
 
+/**
+ * Returns the offset at which the wrapped state machine's data begins in a snapshot, or null if
+ * `start` does not begin with a complete header.
+ */
+export function machineOffsetIn(start: Uint8Array): number | null {
+  if (start.length < HEADER_BYTES || MAGIC.some((byte, at) => start[at] !== byte)) return null;
+  return HEADER_BYTES + new DataView(start.buffer, start.byteOffset).getUint32(MAGIC.length);
+}
+
 /** A header, the sessions, then the machine's own pieces; all of the moment of the call. */
 function snapshotOf(
   sessions: Uint8Array,
