@@ -13,6 +13,7 @@ import {
 import { nowUs } from "./clock.ts";
 import type { NodeConfig } from "./config.ts";
 import { createDefer } from "./defer.ts";
+import { LeaderChanges } from "./leader-changes.ts";
 import type { Log } from "./log.ts";
 import { formatCheckFor } from "./machine-format.ts";
 import type { Machine } from "./machine-loader.ts";
@@ -52,6 +53,7 @@ export interface ConnectedNode {
   readonly transport: PeerTransport;
   /** Stand still until they are set. */
   readonly ticks: TickSource;
+  readonly leaderChanges: LeaderChanges;
 }
 
 /** There no packet is lost in silence, and each look for signs of life wakes a node that idles. */
@@ -65,6 +67,7 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
   let node: NodeApi<never> | null = null;
   let ticks: TickSource | null = null;
   const configured = new Map(config.peers.map(({ id, address }) => [id, address]));
+  const leaderChanges = new LeaderChanges();
   const accepts = createSnapshotFilter(machine.identity, formats, log);
   const transport = createTransport({
     cluster: config.cluster,
@@ -87,7 +90,9 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     onEnvelope(envelope) {
       if (!accepts(envelope)) return;
       yielding?.heard(envelope);
-      node?.receive(envelope);
+      if (node === null) return;
+      node.receive(envelope);
+      leaderChanges.observe(node.basicStatus());
     },
     onUnreachable(peerId) {
       node?.unreachable(peerId);
@@ -132,6 +137,7 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     tickMs,
     onTick(count) {
       started.tick(count);
+      leaderChanges.observe(started.basicStatus());
       logStatus(ticks!.passedMs);
     },
     onElapsed: (count) => started.elapse(count),
@@ -142,7 +148,7 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     },
     onTickUs: (tickUs) => started.setTickUs(tickUs),
   });
-  return { node: started, transport, ticks };
+  return { node: started, transport, ticks, leaderChanges };
 }
 
 /** Once this is true, peers of a version without leases and users are refused. */

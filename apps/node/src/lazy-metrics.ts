@@ -13,8 +13,8 @@ export class LazyMetrics {
 
   readonly load = (): Promise<Metrics> => (this.#loading ??= this.#load());
 
-  readonly requestEnded: Metrics["requestEnded"] = (method, code, seconds) =>
-    this.#metrics?.requestEnded(method, code, seconds);
+  readonly requestEnded: Metrics["requestEnded"] = (method, code, seconds, request) =>
+    this.#metrics?.requestEnded(method, code, seconds, request);
 
   async #load(): Promise<Metrics> {
     const { createMetrics } = await import("./metrics.ts");

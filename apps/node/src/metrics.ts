@@ -1,13 +1,13 @@
 /** Prometheus metrics: on the node's port, and on one of their own. */
-import { Counter, Histogram, Registry, collectDefaultMetrics } from "prom-client";
+import { Histogram, Registry, collectDefaultMetrics } from "prom-client";
 import type { TransportStats } from "@raftarium/transport";
 import { addEtcdMetrics } from "./etcd-metrics.ts";
-import { addGauge, type Measured } from "./measuring.ts";
+import { addCounter, addGauge, type Measured, type RequestListener } from "./measuring.ts";
 import { StallWatch, type Stall } from "./stalls.ts";
 
 export interface Metrics {
   /** One client request ended. `method`: Put, Range…; seconds from arrival to answer. */
-  requestEnded(method: string, code: string, seconds: number): void;
+  readonly requestEnded: RequestListener;
   /** As Prometheus reads them, and what that is for HTTP. */
   text(): Promise<{ readonly type: string; readonly text: string }>;
 }
@@ -52,15 +52,7 @@ export function createMetrics(measured: Measured): Metrics {
     },
   );
   const total = (name: string, help: string, read: (stats: TransportStats) => number): void => {
-    void new Counter({
-      name: `raftarium_peer_${name}_total`,
-      help,
-      registers,
-      collect() {
-        this.reset();
-        this.inc(read(transport.stats()));
-      },
-    });
+    addCounter(registry, `raftarium_peer_${name}_total`, help, () => read(transport.stats()));
   };
   total("messages_sent", "Messages written to peers", (stats) => stats.sentMessages);
   total("bytes_sent", "Bytes written to peers", (stats) => stats.sentBytes);
@@ -74,9 +66,9 @@ export function createMetrics(measured: Measured): Metrics {
   const countForEtcd = addEtcdMetrics(registry, measured);
   const metrics: Metrics = {
     text: async () => ({ type: registry.contentType, text: await registry.metrics() }),
-    requestEnded(method, code, seconds) {
+    requestEnded(method, code, seconds, request) {
       requests.observe({ method, code }, seconds);
-      countForEtcd(method, code);
+      countForEtcd(method, code, seconds, request);
     },
   };
   return metrics;

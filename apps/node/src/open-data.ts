@@ -6,7 +6,10 @@ import type { NodeConfig } from "./config.ts";
 import type { Log } from "./log.ts";
 
 export interface OpenedData {
-  /** Free on the disk, as last seen: nobody can wait while a disk hangs. */
+  /**
+   * Returns by how much the data can grow before writes are refused. It uses the free space as last
+   * seen, because a request must not wait for a disk that hangs.
+   */
   readonly freeBytes: () => number;
   /** The disk, where a playground may break it; null: no playground. */
   readonly faulty: FaultyDisk | null;
@@ -36,8 +39,12 @@ export async function openData(
   }))!;
   if (storage.torn !== null)
     log.warn({ torn: storage.torn }, "cut off what a crash left unfinished");
+  const diskFreeBytes = lastKnownFreeBytes(disk);
   return {
-    freeBytes: lastKnownFreeBytes(disk),
+    freeBytes() {
+      const spareBytes = diskFreeBytes() - storage.reservedBytes();
+      return storage.stats().writable ? Math.max(0, spareBytes) : 0;
+    },
     faulty,
     storage,
     async close() {

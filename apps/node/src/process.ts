@@ -58,7 +58,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const certificates = openCertificates(config, (text) => log.warn(text));
   const controlled = playground || config.attach?.control === true;
   const data = await openData(config, log, controlled ? () => controls?.speed ?? 1 : null);
-  const { storage, faulty: disk } = data;
+  const { storage, freeBytes, faulty: disk } = data;
 
   // Not earlier: only now it is certain that the directory is this node's.
   const identity = identifyProcess(config, storage.recovered, options.startsKnown);
@@ -68,7 +68,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const machine = await machineOf(config, configFile);
   const { hosted } = machine;
   const gate = controlled ? gateOf(config.id, playground, () => controls?.checkStall()) : null;
-  const { node, transport, ticks } = await connectNode({
+  const { node, transport, ticks, leaderChanges } = await connectNode({
     config,
     identity,
     storage,
@@ -81,7 +81,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
     onRequest: (source, request, answers) => serving?.clients.take(source, request, answers),
     onUnreachable: (peerId) => serving?.clients.unreachable(peerId),
   });
-  const metrics = new LazyMetrics({ node, storage, transport, hosted });
+  const metrics = new LazyMetrics({ node, storage, freeBytes, leaderChanges, transport, hosted });
   const hub = new ObservationHub(node, transport);
   if (gate !== null && disk !== null)
     controls = new Controls({ config, node, ticks, gate, disk, hub, log, playground });
@@ -94,7 +94,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
       clusterMs: () => ticks.passedMs,
       whileTimePasses: (listener) => ticks.follow(listener),
       diskBytes: () => storage.stats().diskBytes,
-      diskFreeBytes: data.freeBytes,
+      diskFreeBytes: freeBytes,
       diskFull: () => !storage.stats().writable,
       requestEnded: metrics.requestEnded,
       ...(controlled && faultsIn(() => controls)),

@@ -90,6 +90,18 @@ describe("room for the next snapshot", () => {
     expect(storage.stats().writable).toBe(true);
   });
 
+  test("the disk counts as full when its free space falls below reservedBytes", () => {
+    const rig = new Rig();
+    const storage = rig.open();
+    const capacityBytes = 200 * KIB;
+    rig.disk.capacityBytes = capacityBytes;
+    const freeBytes = (): number => capacityBytes - usedBytes(rig);
+    expect(storage.reservedBytes()).toBeLessThan(freeBytes());
+    fill(rig, storage);
+    expect(freeBytes()).toBeGreaterThan(50 * KIB);
+    expect(storage.reservedBytes()).toBeGreaterThan(freeBytes());
+  });
+
   test("it is left while a snapshot takes the place of another one, too", () => {
     const rig = new Rig();
     const storage = rig.open();

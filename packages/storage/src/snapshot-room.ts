@@ -63,6 +63,11 @@ export class SnapshotRoom {
     });
   }
 
+  /** The expected size of the next snapshot. */
+  get nextBytes(): number {
+    return Math.min(this.#saidBytes, this.#snapshots.currentBytes + this.#sinceBytes);
+  }
+
   wrote(bytes: number): void {
     this.#sinceBytes += bytes;
     this.#unseenBytes += bytes;
@@ -121,7 +126,7 @@ export class SnapshotRoom {
         error === null
           ? freeBytes + Math.max(passingBytes, this.#passingBytes())
           : Number.MAX_SAFE_INTEGER;
-      const nextBytes = Math.min(this.#saidBytes, this.#snapshots.currentBytes + this.#sinceBytes);
+      const { nextBytes } = this;
       this.short = roomBytes < 2 * nextBytes && WORTH * this.#sinceBytes >= nextBytes;
       done(roomBytes - nextBytes);
     });

@@ -73,7 +73,9 @@ export class SnapshotWriter {
     }
     if (chunk.done || this.#unsyncedBytes >= BYTES_PER_SYNC) {
       this.#unsyncedBytes = 0;
+      const startUs = this.#space.disk.nowUs();
       yield* this.#space.do("sync", this.#path, (done) => file.sync(done));
+      this.#space.onSync("snapshot", this.#space.disk.nowUs() - startUs);
     }
     if (!chunk.done) return null;
     this.#file = null;

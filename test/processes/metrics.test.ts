@@ -1,0 +1,96 @@
+/** Tests that the series of etcd's alert rules follow what happens to a cluster of real nodes. */
+import { KV, Maintenance } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/protocol/grpc";
+import { beforeAll, expect, test } from "vitest";
+import { startCluster, type Member, type TestCluster } from "./cluster.ts";
+import { eventually } from "./spawn.ts";
+
+const PUT = 'grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Put"';
+const LEADER_CHANGES = "etcd_server_leader_changes_seen_total";
+const FAILED_PROPOSALS = "etcd_server_proposals_failed_total";
+const KEY = new TextEncoder().encode("fruit");
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startCluster(3, {
+    limits: { snapshotEntries: 5 },
+    timing: { requestTimeoutMs: 2000 },
+  });
+  await cluster.leader();
+  // The first scrape starts the measurements.
+  await Promise.all(cluster.members.map((member) => read(member, LEADER_CHANGES)));
+  return () => cluster.close();
+});
+
+/** Returns the value of one series, or NaN if the node does not export it. */
+async function read({ address }: Member, series: string): Promise<number> {
+  const lines = (await (await fetch(`http://${address}/metrics`)).text()).split("\n");
+  return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
+}
+
+const untilAbove = (member: Member, series: string, value: number): Promise<unknown> =>
+  eventually(`${series} above ${value}`, async () => (await read(member, series)) > value);
+
+const put = ({ client }: Member, lease = 0n): Promise<unknown> =>
+  callUnary(client, KV.method.put, { key: KEY, lease }, { deadline: Date.now() + 20_000 });
+
+const runningExcept = (member: Member): Member[] =>
+  cluster.members.filter((other) => other !== member && other.process !== null);
+
+test("a forwarded write counts once, and a write that the store rejects is no failed proposal", async () => {
+  const leader = await cluster.leader();
+  const follower = runningExcept(leader)[0]!;
+  const error = await put(follower, 7n).catch((reason: unknown) => String(reason));
+  expect(await read(follower, `grpc_server_handling_seconds_count{${PUT}}`)).toBe(1);
+  expect(await read(leader, `grpc_server_handling_seconds_count{${PUT}}`)).toBeNaN();
+  // An election on a loaded host can fail the write before the store sees it.
+  const wasRejected = String(error).includes("lease not found");
+  expect(await read(follower, FAILED_PROPOSALS)).toBe(wasRejected ? 0 : 1);
+});
+
+test("fsyncs of the log and of snapshots, and round trips to each peer, are measured", async () => {
+  const leader = await cluster.leader();
+  for (let count = 0; count < 12; count += 1) await eventually("a put", () => put(leader));
+  await untilAbove(leader, "etcd_disk_wal_fsync_duration_seconds_count", 11);
+  await untilAbove(leader, "etcd_disk_wal_fsync_duration_seconds_sum", 0);
+  await untilAbove(leader, "etcd_disk_backend_commit_duration_seconds_sum", 0);
+  for (const { id } of runningExcept(leader)) {
+    await untilAbove(leader, `etcd_network_peer_round_trip_time_seconds_sum{To="${id}"}`, 0);
+  }
+});
+
+test("the quota is the one that Status reports", async () => {
+  const member = cluster.member(1);
+  const quota = await read(member, "etcd_server_quota_backend_bytes");
+  const status = await callUnary(member.client, Maintenance.method.status, {});
+  expect(quota).toBeGreaterThan(Number(status.dbSize));
+  // Other programs use the same disk, so the two readings can differ a little.
+  expect(quota / Number(status.dbSizeQuota)).toBeCloseTo(1, 0);
+});
+
+test("losing the leader counts a leader change and send failures to that node", async () => {
+  const old = await cluster.leader();
+  const witness = runningExcept(old)[0]!;
+  const before = await read(witness, LEADER_CHANGES);
+  expect(before).toBeGreaterThan(0);
+  await cluster.kill(old.id);
+  const leader = await cluster.leader();
+  await untilAbove(witness, LEADER_CHANGES, before);
+  await untilAbove(leader, `etcd_network_peer_sent_failures_total{To="${old.id}"}`, 0);
+  expect(await read(witness, LEADER_CHANGES)).toBeLessThanOrEqual(
+    await read(witness, "raftarium_term"),
+  );
+});
+
+test("without a quorum a write is a failed proposal, and a read is not", async () => {
+  const leader = await cluster.leader();
+  const survivor = runningExcept(leader)[0]!;
+  await cluster.kill(leader.id);
+  const before = await read(survivor, FAILED_PROPOSALS);
+  const range = callUnary(survivor.client, KV.method.range, { key: KEY });
+  await Promise.all([
+    expect(put(survivor)).rejects.toThrow("UNAVAILABLE"),
+    expect(range).rejects.toThrow("UNAVAILABLE"),
+  ]);
+  expect(await read(survivor, FAILED_PROPOSALS)).toBe(before + 1);
+});
