@@ -1,11 +1,13 @@
 /** By HTTP and JSON; test/parity holds the answers to requests of a kind against etcd's own. */
 import { bind, listen } from "@raftarium/protocol/testing/servers";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer, request as send } from "node:http";
 import { connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
 import { Server } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
+import { parseAllDocuments } from "yaml";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
 import { Gateway } from "./gateway.ts";
@@ -172,6 +174,24 @@ test("health, as etcd reports it", async () => {
     "[+]serializable_read ok\nok\n",
   ]);
   expect((await ask("/livez/other"))[0]).toBe(404);
+});
+
+test("the Kubernetes manifest's readiness probe needs a leader, and its bootstrap needs no ready pod", async () => {
+  const file = new URL("../../../../container/kubernetes.yaml", import.meta.url);
+  const objects = parseAllDocuments(readFileSync(file, "utf8"));
+  const set = objects.find((object) => object.get("kind") === "StatefulSet")!;
+  const peerService = objects.find((object) => object.getIn(["spec", "clusterIP"]) === "None")!;
+  const container = ["spec", "template", "spec", "containers", 0];
+  expect(set.getIn(["spec", "podManagementPolicy"])).toBe("Parallel");
+  expect(peerService.getIn(["spec", "publishNotReadyAddresses"])).toBe(true);
+  for (const probe of ["startupProbe", "livenessProbe"]) {
+    expect(set.hasIn([...container, probe, "grpc"])).toBe(true);
+  }
+  const path = String(set.getIn([...container, "readinessProbe", "httpGet", "path"]));
+  const { node, ask } = await serve();
+  expect((await ask(path))[0]).toBe(200);
+  node.leaderId = null;
+  expect((await ask(path))[0]).toBe(503);
 });
 
 test("a path that is no URL has an answer like any other", async () => {
