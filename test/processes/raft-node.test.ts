@@ -183,6 +183,18 @@ describe("a cluster by hand", () => {
     });
   });
 
+  test("etcd's flags get an error, and its variables a warning, that names our equivalent", async () => {
+    const args = ["--check", "--config", cluster.member(1).config];
+    expect(await failing([...args, "--data-dir=x"])).toEqual({
+      code: 64,
+      said: expect.stringContaining("--data-dir: set dataDir") as string,
+    });
+    const env = { ...process.env, ETCD_CLIENT_CERT_AUTH: "true" };
+    const checking = run(process.execPath, [await nodeProgram(), ...args], undefined, env);
+    expect(await checking.ended).toBe(0);
+    expect(checking.output()).toMatch(/ETCD_CLIENT_CERT_AUTH is ignored.*tls\.clientCertAuth/);
+  });
+
   test("mistakes in the configuration are named, and exit with 64", async () => {
     const member = cluster.member(1);
     const config = configOf(member, (text) =>

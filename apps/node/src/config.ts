@@ -7,6 +7,7 @@ import { closestMatch } from "leven";
 import type * as z from "zod";
 import { expandPath, homeOf, type ExpandedPath, type PathContext } from "./config-paths.ts";
 import { limitsOf } from "./auto-compaction.ts";
+import { adviceForEtcdFlag } from "./config-etcd.ts";
 import { contradictions, oddities } from "./config-rules.ts";
 import { configSchema, knownKeys, type NodeConfig } from "./config-schema.ts";
 import { readYaml } from "./config-yaml.ts";
@@ -209,7 +210,8 @@ function suggestion(key: string, path: readonly PropertyKey[]): string {
     const meant = known.find((name) => plain(name) === near);
     if (meant !== undefined) return `. Did you mean ${pathText([...place, meant])}?`;
   }
-  return "";
+  const advice = path.length === 0 ? adviceForEtcdFlag(key) : null;
+  return advice === null ? "" : `. This is a setting of etcd: ${advice}`;
 }
 
 /** `data_dir` and `DataDir` are one name. */

@@ -2,6 +2,7 @@
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { outliveOutput, say } from "@raftarium/launch";
+import { explainEtcdFlags, warningsForEtcdVariables } from "./config-etcd.ts";
 import { describeConfig } from "./config-report.ts";
 import { ConfigError, loadConfig } from "./config.ts";
 import { endOnSignals } from "./leaving.ts";
@@ -73,7 +74,8 @@ async function main(): Promise<number | null> {
   try {
     args = readArgs();
   } catch (error) {
-    complain(`${(error as Error).message}\n\n${HELP}`);
+    const etcdFlags = explainEtcdFlags(process.argv.slice(2), Object.keys(OPTIONS));
+    complain(etcdFlags ?? `${(error as Error).message}\n\n${HELP}`);
     return EXIT_USAGE;
   }
   if (args.help) {
@@ -91,11 +93,12 @@ async function main(): Promise<number | null> {
     };
     const pod = args.kubernetes ? await import("./kubernetes/follow.ts") : null;
     const loaded = checkCertificates(loadConfig(args.config, { ...flags, ...pod?.anyMember() }));
+    const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
-      say(process.stdout, describeConfig(args.config, loaded));
+      say(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
       return 0;
     }
-    const { config, warnings } = loaded;
+    const { config } = loaded;
     const log = createLog(config.log.level, pod === null ? config.id : undefined);
     for (const warning of warnings) log.warn(warning);
     if (args.recover) {
