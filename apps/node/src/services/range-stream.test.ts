@@ -11,16 +11,22 @@ test("the parts of a range are what it would be as a whole, though keys change m
     callUnary(client, KV.method.put, { key: bytesOf(`key ${1000 + index}`), value });
   await Promise.all(Array.from({ length: 200 }, (_, index) => put(index, Buffer.alloc(500, 1))));
   const all = { key: bytesOf("key"), rangeEnd: bytesOf("kez") };
-  for (const limit of [0n, 1n, 150n]) {
-    const whole = await callUnary(client, KV.method.range, { ...all, limit });
+  for (const [limit, revision] of [
+    [0n, 0n],
+    [1n, 0n],
+    [150n, 0n],
+    [0n, -1n],
+  ] as const) {
+    const request = { ...all, limit, revision };
+    const whole = await callUnary(client, KV.method.range, request);
     const kvs: RangeResponse["kvs"] = [];
     let last: RangeResponse | undefined;
     let parts = 0;
-    for await (const part of callServerStream(client, KV.method.rangeStream, { ...all, limit })) {
+    for await (const part of callServerStream(client, KV.method.rangeStream, request)) {
       last = (part as RangeStreamResponse).rangeResponse!;
       kvs.push(...last.kvs);
       parts += 1;
-      await put(199, bytesOf(`after part ${parts}`));
+      await put(199, bytesOf(`after part ${parts} of ${limit} at ${revision}`));
     }
     expect({ ...last, kvs }).toEqual(whole);
     expect(parts > 1).toBe(limit !== 1n);

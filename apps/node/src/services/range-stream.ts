@@ -38,11 +38,11 @@ export function rangeStream(
   };
 }
 
-/** As etcd does, which reads in the order of keys. */
+/** Each part starts after the last key of the part before, so only key order gives a correct result. */
 function refusalOf(request: RangeRequest): StatusError | null {
   const { sortOrder, sortTarget, minModRevision, maxModRevision } = request;
   const isByKey =
-    sortOrder === Order.NONE || (sortOrder === Order.ASCEND && sortTarget === Target.KEY);
+    sortTarget === Target.KEY && (sortOrder === Order.NONE || sortOrder === Order.ASCEND);
   const filters = [
     minModRevision,
     maxModRevision,
@@ -73,7 +73,7 @@ async function send(call: Call, range: MethodHandler<typeof KV.method.range>): P
     if (isLast) return;
     // The rest is of the same revision, which this node has.
     serializable = true;
-    if (revision === 0n) revision = header?.revision ?? 0n;
+    if (revision <= 0n) revision = header?.revision ?? 0n;
     key = Buffer.concat([kvs.at(-1)!.key, Buffer.alloc(1)]);
     const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1);
     keys = Math.min(Math.ceil((kvs.length * PART_BYTES) / bytes), 100 * kvs.length, wanted - sent);
