@@ -3,6 +3,7 @@
  * and words are etcd's (server/auth). A user with the role `root` may do everything.
  */
 import { compareBytes, bytesOf, nameOf, type ByteReader, type ByteWriter } from "@raftarium/bytes";
+import type { LoggedIn } from "./asker.ts";
 import { ERRORS } from "./errors.ts";
 import { NameRanges, endNameOf, isEndless } from "./key-range.ts";
 import type { KvFailure, Permission, UsersRequest } from "./types.ts";
@@ -42,6 +43,22 @@ export class Users {
   readonly #roles = new Map<string, readonly Permission[]>();
   /** By user; what was asked for since the last change. */
   readonly #rights = new Map<string, Rights>();
+  /**
+   * The `since` of the earliest password that this node has seen for each user who has changed it. It is
+   * not in snapshots, so it differs between nodes and must not affect the result of a command.
+   */
+  readonly #firstSince = new Map<string, number>();
+
+  /**
+   * Returns the user who made this login, even if the password has changed since. Returns undefined if
+   * the name may now belong to another user.
+   */
+  ownerOf({ name, since }: LoggedIn): User | undefined {
+    const user = this.#users.get(name);
+    return user !== undefined && since >= (this.#firstSince.get(name) ?? user.since)
+      ? user
+      : undefined;
+  }
 
   get(name: string): User | undefined {
     return this.#users.get(name);
@@ -186,9 +203,11 @@ export class Users {
     switch (action) {
       case "delete-user":
         this.#users.delete(name);
+        this.#firstSince.delete(name);
         this.revision += 1;
         return true;
       case "set-password":
+        if (!this.#firstSince.has(name)) this.#firstSince.set(name, user.since);
         // A user who was made without one gets none.
         return this.#setPassword(user, user.password === "" ? {} : request);
       case "grant-role":

@@ -126,10 +126,10 @@ export class WatchStream<Events extends WatchEvents = WatchEvents> {
     watch.open();
   }
 
-  /** Users or their rights have changed: who may not hear any more does not. */
-  checkRights(): void {
+  /** Cancels each watch for which `denial` returns a reason. Called after users or roles change. */
+  cancelDenied(denial: (range: KeyRange) => string | null): void {
     for (const [watchId, watch] of this.#open) {
-      const cancelReason = this.#sender.refusal?.(watch.request) ?? null;
+      const cancelReason = denial(watch.request);
       if (cancelReason === null) continue;
       watch.close();
       this.#open.delete(watchId);

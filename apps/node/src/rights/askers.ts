@@ -51,7 +51,25 @@ export class Askers {
   /** null: they may. */
   refusal(call: AskingCall, asked: Asked): StatusError | null {
     const asker = this.of(call);
-    if (asker instanceof StatusError) return asker;
+    return asker instanceof StatusError ? asker : this.refusalFor(asker, asked);
+  }
+
+  /**
+   * Returns the principal whose permissions decide whether the call's open watches continue. They
+   * outlive a password change, as in etcd. Returns null if the client has to authenticate again.
+   */
+  ofOpenWatches(call: AskingCall): Asker | null {
+    const users = this.#machine?.users();
+    if (users?.isEnabled !== true) return "nobody";
+    const asker = this.of(call);
+    if (asker instanceof StatusError || asker === "nobody") return null;
+    // A deleted user cannot log in again, so the permission check cancels the watches.
+    if (asker === "cluster" || users.get(asker.name) === undefined) return asker;
+    return users.ownerOf(asker) ?? null;
+  }
+
+  /** Returns null if the principal has the permission. */
+  refusalFor(asker: Asker, asked: Asked): StatusError | null {
     const refused = this.#machine?.refusal(asker, asked) ?? null;
     return refused === null ? null : kvFailure(refused);
   }

@@ -21,6 +21,7 @@ import {
   RenewalService,
   SessionService,
   StateMachineService,
+  TokenService,
 } from "@raftarium/protocol/machine";
 import { ObserverService } from "@raftarium/protocol/observer";
 
@@ -108,6 +109,7 @@ decide(Auth, {
   roleGrantPermission: "root",
   roleRevokePermission: "root",
 });
+decide(TokenService, { listTokenUses: "root" });
 // A write in a session needs what it would need without one.
 decide(SessionService, { openSession: "user", closeSession: "user" });
 decide(MembershipService, { setVoters: "root" });

@@ -9,7 +9,7 @@ import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBothWays, callServerStream, callUnary } from "@raftarium/protocol/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
-import { RenewalService, SessionService } from "@raftarium/protocol/machine";
+import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { failed } from "../services/failure.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
@@ -106,7 +106,9 @@ function answerTo(method: DescMethod, request: object, user: string): Promise<st
 test("each method answers only who may ask", async () => {
   const denied = "etcdserver: permission denied";
   const nameless = "etcdserver: user name is empty";
-  const methods = [...node.services.descriptors, RenewalService].flatMap(({ methods }) => methods);
+  const methods = [...node.services.descriptors, RenewalService, TokenService].flatMap(
+    ({ methods }) => methods,
+  );
   expect(methods.length).toBeGreaterThan(40);
   for (const method of methods) {
     const name = `${method.parent.name}.${method.name}`;

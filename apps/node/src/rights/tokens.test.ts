@@ -23,7 +23,7 @@ function guarded() {
   return { kv, change, clock, nodes: nodes as [Tokens, Tokens] };
 }
 
-test("all nodes know a token, each for five minutes after it saw it last", () => {
+test("without shared uses, a token expires at each node five minutes after its last use there", () => {
   const { kv, clock, nodes } = guarded();
   const [one, other] = nodes;
   const root = kv.users().get("root")!;
@@ -36,6 +36,30 @@ test("all nodes know a token, each for five minutes after it saw it last", () =>
   expect(other.read(token)).toBe(null);
   clock.nowMs = 13 * MINUTE_MS;
   expect(one.read(token)).toBe(null);
+});
+
+test("a shared use keeps a token valid for five minutes, however often it is echoed", () => {
+  const { kv, clock, nodes } = guarded();
+  const [one, other] = nodes;
+  const exchangeUses = (): void => {
+    for (const use of one.uses()) other.recordUse(use);
+    for (const use of other.uses()) one.recordUse(use);
+  };
+  const root = kv.users().get("root")!;
+  const [active, idle] = [1, 2].map((nowMs) => {
+    clock.nowMs = nowMs;
+    return one.sign(root);
+  }) as [string, string];
+  clock.nowMs = 4 * MINUTE_MS;
+  for (const token of [active, idle]) one.read(token);
+  expect(JSON.stringify(one.uses())).not.toContain(active);
+  exchangeUses();
+  clock.nowMs = 8 * MINUTE_MS;
+  expect(other.read(active)).not.toBe(null);
+  exchangeUses();
+  clock.nowMs = 9 * MINUTE_MS;
+  for (const node of nodes) expect(node.read(idle)).toBe(null);
+  expect(one.read(active)).not.toBe(null);
 });
 
 test("a token ends with the password, and nobody else can make one", () => {

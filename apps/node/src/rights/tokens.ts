@@ -1,18 +1,29 @@
 /**
  * What a client shows in place of its password once it has logged in. Tokens are signed with a secret that
- * is replicated with the users, so every node knows them, also after a restart. As in etcd, a node forgets
- * one that it has not seen for five minutes; its client then logs in again.
+ * is replicated with the users, so every node knows them, also after a restart. A token expires when no node
+ * has seen it for five minutes (see `token-sync.ts`); its client then logs in again.
  */
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { Asker, Users } from "@raftarium/kv";
 
 const LIFE_MS = 300_000;
 /** How exactly it is known when a token was used last. */
 const USED_MS = 1000;
+/** Uses this soon after the login are not shared. That excludes the tokens of forwarded requests. */
+const SHARED_AFTER_MS = 10_000;
+/** Keeps the list of uses near 1 MiB, because it shares a stream with Raft messages. */
+const SHARED_USES_MAX = 40_000;
+const DIGEST_BYTES = 16;
+
+export interface TokenUse {
+  readonly digest: string;
+  readonly idleMs: number;
+}
 
 interface Known {
   readonly asker: Asker;
   readonly secret: string;
+  readonly issuedMs: number;
   usedMs: number;
 }
 
@@ -21,6 +32,8 @@ export class Tokens {
   readonly #nowMs: () => number;
   /** The one that was used last comes last. */
   readonly #known = new Map<string, Known>();
+  /** The time of the last use at any node, by the token's digest. */
+  readonly #sharedUseMs = new Map<string, number>();
 
   constructor(users: () => Users, nowMs: () => number = Date.now) {
     this.#users = users;
@@ -41,8 +54,15 @@ export class Tokens {
     const known = this.#known.get(token);
     const isOurs = known?.secret === secret && nowMs - known.usedMs < LIFE_MS;
     const found = isOurs ? known : verified(token, secret);
-    if (found === null || nowMs - found.usedMs >= LIFE_MS) return null;
+    if (found === null) return null;
+    if (nowMs - found.usedMs >= LIFE_MS) {
+      const sharedMs = this.#sharedUseMs.get(digestOf(token));
+      if (sharedMs === undefined || nowMs - sharedMs >= LIFE_MS) return null;
+    }
     if (found !== known || nowMs - found.usedMs >= USED_MS) {
+      if (nowMs - found.issuedMs >= SHARED_AFTER_MS) {
+        this.recordUse({ digest: digestOf(token), idleMs: 0 });
+      }
       this.#known.delete(token);
       this.#known.set(token, { ...found, usedMs: nowMs });
       for (const [other, { usedMs }] of this.#known) {
@@ -55,6 +75,28 @@ export class Tokens {
       typeof asker === "string" || this.#users().get(asker.name)?.since === asker.since;
     return isValid ? asker : null;
   }
+
+  /** Lists the unexpired uses that this node has seen or learned of. */
+  uses(): TokenUse[] {
+    const nowMs = this.#nowMs();
+    const uses: TokenUse[] = [];
+    for (const [digest, usedMs] of this.#sharedUseMs) {
+      if (nowMs - usedMs >= LIFE_MS) this.#sharedUseMs.delete(digest);
+      else uses.push({ digest, idleMs: Math.max(0, Math.ceil(nowMs - usedMs)) });
+    }
+    return uses;
+  }
+
+  recordUse({ digest, idleMs }: TokenUse): void {
+    const usedMs = this.#nowMs() - idleMs;
+    if (usedMs <= (this.#sharedUseMs.get(digest) ?? -Infinity)) return;
+    // The map stays in the order of updates, so the stalest entry is evicted first.
+    this.#sharedUseMs.delete(digest);
+    this.#sharedUseMs.set(digest, usedMs);
+    if (this.#sharedUseMs.size > SHARED_USES_MAX) {
+      this.#sharedUseMs.delete(this.#sharedUseMs.keys().next().value!);
+    }
+  }
 }
 
 function verified(token: string, secret: string): Known | null {
@@ -65,8 +107,12 @@ function verified(token: string, secret: string): Known | null {
     return null;
   }
   const text = Buffer.from(facts, "base64url").toString();
-  const [name, since, usedMs] = JSON.parse(text) as [string, number, number];
-  return { asker: name === "" ? "cluster" : { name, since }, secret, usedMs };
+  const [name, since, issuedMs] = JSON.parse(text) as [string, number, number];
+  return { asker: name === "" ? "cluster" : { name, since }, secret, issuedMs, usedMs: issuedMs };
+}
+
+function digestOf(token: string): string {
+  return createHash("sha256").update(token).digest().toString("base64url", 0, DIGEST_BYTES);
 }
 
 function signatureOf(facts: string, secret: string): string {

@@ -5,7 +5,8 @@ import { Auth, KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { Election } from "@raftarium/protocol/election";
 import type { ServiceHandlers } from "@raftarium/protocol/grpc";
 import { Lock } from "@raftarium/protocol/lock";
-import { RenewalService } from "@raftarium/protocol/machine";
+import { RenewalService, TokenService } from "@raftarium/protocol/machine";
+import { TokenSync } from "../rights/token-sync.ts";
 import { AuthService, withoutUsers } from "./auth-service.ts";
 import { electionService } from "./election-service.ts";
 import { HistoryKeeper } from "./history-keeper.ts";
@@ -48,6 +49,8 @@ export function serveKv(
   });
   host.whileObserved?.(() => standing.look());
   const lines = new Lines(kv, leases.handlers, watching.watches);
+  const tokenSync = new TokenSync(parts.requests.askers.tokens, hosted, host);
+  serve(TokenService, tokenSync.handlers);
   serve(KV, kv);
   serve(Lease, leases.handlers);
   serve(RenewalService, leases.renewals);
@@ -57,6 +60,7 @@ export function serveKv(
   serveHere(Election, electionService(lines));
   return () => {
     stopKeeping();
+    tokenSync.close();
     lines.close();
     watching.close();
     leases.close();

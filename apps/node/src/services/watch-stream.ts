@@ -1,5 +1,6 @@
 /** One client's stream of watches, by gRPC. What it is sent is the key-value machine's to say. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
 import {
   WatchStream,
   type KeyRange,
@@ -17,6 +18,7 @@ import type { StatusError, BidiStreamCall } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import type { WatchAnswer, WatchAnswers } from "@raftarium/protocol/kv-steps";
 import { clientOf } from "./client.ts";
+import { failed } from "./failure.ts";
 import type { Askers } from "../rights/askers.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
 
@@ -28,8 +30,15 @@ interface StreamParts {
   readonly requests: { readonly askers: Askers };
 }
 
+/** After UNAVAILABLE, clients log in again and resume their watches. A cancellation would be final. */
+const LOGIN_REQUIRED = failed(
+  Status.UNAVAILABLE,
+  "raftarium: this watch stream has no valid login; authenticate and open it again",
+);
+
 export class WatchCallStream extends WatchStream<WatchAnswer> {
   readonly #call: WatchCall;
+  readonly #askers: Askers;
 
   constructor(
     call: WatchCall,
@@ -44,11 +53,30 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
     };
     super(watches, sender, clientOf(call));
     this.#call = call;
+    this.#askers = askers;
     call.onRequest(({ requestUnion: { case: kind, value } }) => {
-      if (kind === "createRequest") this.create(creationFromWire(value));
+      if (kind === "createRequest") this.#createFromWire(value);
       else if (kind === "cancelRequest") this.cancel(value.watchId);
       else if (kind === "progressRequest") this.requestProgress();
     });
+  }
+
+  /** Applies a change of users, roles or the auth status to the open watches. */
+  checkRights(): void {
+    const askers = this.#askers;
+    const asker = askers.ofOpenWatches(this.#call);
+    if (asker === null) return this.end(LOGIN_REQUIRED);
+    this.cancelDenied(
+      (range) => askers.refusalFor(asker, { kind: "range", ...range })?.details ?? null,
+    );
+  }
+
+  #createFromWire(request: WatchCreateRequest): void {
+    const unknown = request.filters.find((filter) => !Object.values(Filter).includes(filter));
+    if (unknown === undefined) return this.create(creationFromWire(request));
+    const cancelReason = `raftarium: expected the filter NOPUT or NODELETE, got ${unknown}`;
+    const { revision } = this.watches;
+    this.send({ revision, watchId: -1n, created: true, canceled: true, cancelReason });
   }
 
   end(reason: StatusError): void {

@@ -1,0 +1,46 @@
+/** Tests that nodes share the use of tokens. */
+import { KV } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/protocol/grpc";
+import type { Answering } from "@raftarium/transport";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
+import { refusalOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
+
+const MINUTE_MS = 60_000;
+
+test("a node that starts later accepts an old token in use at a peer, until it is idle", async () => {
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const wait = (minutes: number) => vi.setSystemTime(Date.now() + minutes * MINUTE_MS);
+  await using first = await serveWithAuth();
+  const asRoot = await withToken(first, ROOT_LOGIN);
+  const read = ({ client }: ServedNode) =>
+    callUnary(client, KV.method.range, { key: new Uint8Array(1) }, asRoot);
+  for (let count = 0; count < 3; count += 1) {
+    wait(4);
+    await read(first);
+  }
+
+  let isPolled = false;
+  await using second = await serveScriptedNode(2, {
+    ask(target, request, onAnswer) {
+      if (target !== 1) return false;
+      const add: Answering["add"] = (response) => {
+        onAnswer(response);
+        isPolled = true;
+      };
+      first.services.take(2, { id: 1, ...request }, { add, over: false });
+      return true;
+    },
+  });
+  const restoring = second.machine.restore();
+  for (const piece of first.machine.snapshot()) restoring.write(piece);
+  restoring.end();
+  await expect.poll(() => isPolled, { timeout: 20_000 }).toBe(true);
+  await read(second);
+
+  wait(6);
+  for (const node of [first, second]) {
+    expect(await refusalOf(read(node))).toContain("invalid auth token");
+  }
+});

@@ -1,0 +1,93 @@
+/** Tests what happens to open watches when auth is enabled or a user changes. */
+import { status as Status, type Metadata, type ServiceError } from "@grpc/grpc-js";
+import { bytesOf, encodeCommand, textOf, type UsersRequest } from "@raftarium/kv";
+import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
+import { callBothWays, callUnary } from "@raftarium/protocol/grpc";
+import { expect, test } from "vitest";
+import { ROOT_LOGIN, addRoot, serveWithAuth, withToken } from "../testing/auth.ts";
+import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
+
+const { method } = Auth;
+const key = bytesOf("k");
+const ANN = { name: "ann", password: "ann's" };
+
+/** Opens a watch of `key`. `next` returns the next value, cancel reason or status code. */
+async function openWatch(node: ServedNode, options?: { metadata: Metadata }, startRevision = 0n) {
+  const call = callBothWays(node.client, Watch.method.watch, options);
+  const responses = (call as AsyncIterable<WatchResponse, never>)[Symbol.asyncIterator]();
+  const next = (): Promise<string> =>
+    responses.next().then(
+      ({ value: { cancelReason, events } }) =>
+        cancelReason || events.map(({ kv }) => textOf(kv!.value)).join() || "created",
+      ({ code }: ServiceError) => Status[code],
+    );
+  const create = (): Promise<string> => {
+    call.write({ requestUnion: { case: "createRequest", value: { key, startRevision } } });
+    return next();
+  };
+  return { first: await create(), next, create };
+}
+
+function put(node: ServedNode, value: string, options?: { metadata: Metadata }): Promise<unknown> {
+  return callUnary(node.client, KV.method.put, { key, value: bytesOf(value) }, options);
+}
+
+async function annWatches(node: ServedNode) {
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  await callUnary(node.client, method.userAdd, ANN, asRoot);
+  await callUnary(node.client, method.userGrantRole, { user: "ann", role: "root" }, asRoot);
+  const watch = await openWatch(node, await withToken(node, ANN));
+  expect(watch.first).toBe("created");
+  return { asRoot, watch };
+}
+
+test("enabling auth makes an anonymous watcher reconnect, and it resumes only with a login", async () => {
+  await using node = await serveScriptedNode(1);
+  await addRoot(node);
+  const watch = await openWatch(node);
+  await callUnary(node.client, method.authEnable, {});
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  await put(node, "after", asRoot);
+  expect(await watch.next()).toBe("UNAVAILABLE");
+  expect((await openWatch(node, undefined, 2n)).first).toBe("etcdserver: user name is empty");
+  expect(await (await openWatch(node, asRoot, 2n)).next()).toBe("after");
+});
+
+test("a watch outlives password changes, but the old login creates no new watch", async () => {
+  await using node = await serveWithAuth();
+  const { asRoot, watch } = await annWatches(node);
+  for (const password of ["second", "third"]) {
+    await callUnary(node.client, method.userChangePassword, { name: "ann", password }, asRoot);
+    await put(node, password, asRoot);
+    expect(await watch.next()).toBe(password);
+  }
+  expect(await watch.create()).toBe("etcdserver: revision of auth store is old");
+  await callUnary(node.client, method.userRevokeRole, { name: "ann", role: "root" }, asRoot);
+  expect(await watch.next()).toBe("etcdserver: permission denied");
+});
+
+test("deleting a user cancels the user's watches", async () => {
+  await using node = await serveWithAuth();
+  const { asRoot, watch } = await annWatches(node);
+  await callUnary(node.client, method.userDelete, { name: "ann" }, asRoot);
+  await put(node, "secret", asRoot);
+  expect(await watch.next()).toBe("etcdserver: revision of auth store is old");
+});
+
+test("a new user does not inherit the watches of a deleted user with the same name", async () => {
+  await using node = await serveWithAuth();
+  const { asRoot, watch } = await annWatches(node);
+  const changes: Omit<UsersRequest, "kind">[] = [
+    { action: "set-password", user: "ann", secret: "second" },
+    { action: "delete-user", user: "ann" },
+    { action: "add-user", user: "ann", secret: "third" },
+    { action: "grant-role", user: "ann", role: "root" },
+  ];
+  // The changes are applied in one batch, so the watch service sees only the result.
+  for (const change of changes) {
+    const command = encodeCommand({ kind: "users", ...change });
+    node.machine.apply(node.machine.from("cluster", command), 1);
+  }
+  await put(node, "secret", asRoot);
+  expect(await watch.next()).toBe("UNAVAILABLE");
+});
