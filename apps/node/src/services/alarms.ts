@@ -25,7 +25,10 @@ export function fullDisks(
 /** The alarms that the request is about, as they are now. */
 export function alarmsOf(full: readonly NodeId[], request: AlarmRequest): Alarm[] | StatusError {
   const { action, memberID, alarm } = request;
-  if (!Object.values(Action).includes(action) || !Object.values(AlarmType).includes(alarm)) {
+  if (
+    !Object.values<number>(Action).includes(action) ||
+    !Object.values<number>(AlarmType).includes(alarm)
+  ) {
     const text = `raftarium: expected an alarm action and type of 0 to 2, got ${action} and ${alarm}`;
     return failed(Status.INVALID_ARGUMENT, text);
   }

@@ -72,7 +72,9 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
   }
 
   #createFromWire(request: WatchCreateRequest): void {
-    const unknown = request.filters.find((filter) => !Object.values(Filter).includes(filter));
+    const unknown = request.filters.find(
+      (filter) => !Object.values<number>(Filter).includes(filter),
+    );
     if (unknown === undefined) return this.create(creationFromWire(request));
     const cancelReason = `raftarium: expected the filter NOPUT or NODELETE, got ${unknown}`;
     const { revision } = this.watches;
