@@ -1,5 +1,5 @@
 /** The command line of `raftarium agent`. */
-import { readSmallFile } from "@raftarium/protocol/bounded-files";
+import { readTokenFile } from "@raftarium/protocol/token-file";
 import { Command, InvalidArgumentError } from "commander";
 import { saidErrors } from "@raftarium/launch";
 import { isAddress, isLoopback, splitAddress } from "../../node/src/address.ts";
@@ -75,7 +75,7 @@ export function parseAgentOptions(args: readonly string[]): AgentOptions {
 function read(command: Command, file: string): string {
   let token = "";
   try {
-    token = readSmallFile(file).toString().trim();
+    token = readTokenFile(file, "http");
   } catch (error) {
     command.error(`error: cannot read --token-file: ${(error as Error).message}`);
   }

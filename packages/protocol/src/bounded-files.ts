@@ -3,6 +3,7 @@
  * meant.
  */
 import { closeSync, openSync, readSync } from "node:fs";
+import { encodingOf } from "./file-text.ts";
 
 const PIECE_BYTES = 64 * 1024;
 /** A configuration with a hundred peers and a page of comments takes a tenth of it; keys and tokens less. */
@@ -42,9 +43,14 @@ export function readSmallFile(file: string): Buffer {
   return readFileUpTo(file, SMALL_BYTES_MAX);
 }
 
-/** @throws as `readFileUpTo` does */
+/**
+ * Reads certificates or a key in PEM form. UTF-16 and byte order marks become the plain UTF-8 that OpenSSL reads.
+ *
+ * @throws as `readFileUpTo` does
+ */
 export function readCertificates(file: string): Buffer {
-  return readFileUpTo(file, CERTIFICATES_BYTES_MAX);
+  const bytes = readFileUpTo(file, CERTIFICATES_BYTES_MAX);
+  return Buffer.from(new TextDecoder(encodingOf(bytes)).decode(bytes));
 }
 
 /** @throws TooLongError, once there was more */

@@ -1,7 +1,7 @@
 /** JSON Web Tokens (RFC 7519) with etcd's claims, for those who check or make them elsewhere. */
 import { createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { status as Status } from "@grpc/grpc-js";
-import { readSmallFile } from "@raftarium/protocol/bounded-files";
+import { readCertificates, readSmallFile } from "@raftarium/protocol/bounded-files";
 import jsonwebtoken from "jsonwebtoken";
 import type { NodeConfig } from "../config.ts";
 import { failed } from "../services/failure.ts";
@@ -26,7 +26,9 @@ export function openJsonTokens(config: NonNullable<NodeConfig["jwt"]>): JsonToke
     throw new Error("jwt: expected privKeyFile, or pubKeyFile to only check tokens, got neither");
   }
   const isSecret = algorithm.startsWith("HS");
-  const secret = privKeyFile === undefined ? null : readSmallFile(privKeyFile);
+  // An HMAC secret is binary and is used byte for byte.
+  const read = isSecret ? readSmallFile : readCertificates;
+  const secret = privKeyFile === undefined ? null : read(privKeyFile);
   const key = isSecret ? createSecretKey(secret ?? readSmallFile(file)) : publicKeyIn(file);
   const tokens: JsonTokens = {
     sign(claims) {
@@ -60,7 +62,7 @@ export function openJsonTokens(config: NonNullable<NodeConfig["jwt"]>): JsonToke
 
 function publicKeyIn(file: string): KeyObject {
   try {
-    return createPublicKey(readSmallFile(file));
+    return createPublicKey(readCertificates(file));
   } catch (error) {
     throw new Error(`jwt: expected a key in PEM form in ${file}: ${(error as Error).message}`, {
       cause: error,
