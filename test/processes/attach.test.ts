@@ -1,11 +1,12 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Cluster } from "@raftarium/protocol/etcd";
+import { Metadata } from "@grpc/grpc-js";
+import { Auth, Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/protocol/grpc";
 import { createAuthority, type CertificateOf } from "@raftarium/protocol/testing";
 import { stringify } from "yaml";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
 import { freePorts } from "./ports.ts";
@@ -145,4 +146,28 @@ test("a member that joins later is found, and its agent can stop it, for a page 
   expect(await healthOf(4)).toBe("HEALTH_PAUSED");
   await page.call("ResumeNode", { nodeId: 4 });
   await eventually("node 4 goes on", isRunning);
+});
+
+test("with --user the web UI observes and writes while auth is enabled, and logs in again when its token ends", async () => {
+  const single = await startCluster(1);
+  onTestFinished(() => single.close());
+  const { client, address } = await single.leader();
+  const root = { name: "root", password: "secret" };
+  const { userAdd, userGrantRole, authEnable, authenticate, userChangePassword } = Auth.method;
+  await callUnary(client, userAdd, root);
+  await callUnary(client, userGrantRole, { user: "root", role: "root" });
+  await callUnary(client, authEnable, {});
+
+  const env = { ...process.env, ETCDCTL_PASSWORD: root.password };
+  const args = [attach, address, "--port", "0", "--user", "root"];
+  const asRoot = await playgroundOf(run(process.execPath, args, undefined, env));
+  onTestFinished(() => asRoot.close());
+  await asRoot.leader();
+  await asRoot.put("fruit", "pear");
+
+  // Setting a password ends the user's tokens, even if it is the same password.
+  const metadata = new Metadata();
+  metadata.set("token", (await callUnary(client, authenticate, root)).token);
+  await callUnary(client, userChangePassword, root, { metadata });
+  expect(await asRoot.get("fruit")).toBe("pear");
 });

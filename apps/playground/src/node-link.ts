@@ -3,14 +3,16 @@
  * ends with the process; the next process gets a new one.
  */
 import { createClient, type Interceptor } from "@connectrpc/connect";
-import { Http2SessionManager, createGrpcTransport } from "@connectrpc/connect-node";
-import { sessionOptions } from "@raftarium/client/connect";
+import { createGrpcTransport } from "@connectrpc/connect-node";
+import { NodeConnection } from "@raftarium/client/node-connection";
 import type { Observation } from "@raftarium/observer";
 import { observationFromWire } from "@raftarium/protocol";
 import { NodeControlService } from "@raftarium/protocol/control";
+import { Auth } from "@raftarium/protocol/etcd";
 import { ATTACH_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { ObserverService } from "@raftarium/protocol/observer";
 import type { CertificateFiles } from "@raftarium/protocol/tls";
+import type { UserLogin } from "./attached/user-login.ts";
 import { sleep } from "./clock.ts";
 import { asOperator } from "./operator.ts";
 
@@ -24,6 +26,8 @@ export type NodeLink = ReturnType<typeof openNodeLink>;
 export interface LinkOptions {
   /** The node asks its watchers for it; left out: for none. */
   readonly token?: string | undefined;
+  /** The user of requests while auth is enabled. */
+  readonly login?: UserLogin | undefined;
   /** Left out: without TLS. */
   readonly certificates?: CertificateFiles | undefined;
   /** False: it is not one of ours, and has no stream of observations. */
@@ -43,14 +47,15 @@ export function openNodeLink(
 ) {
   const certificates = options?.certificates ?? null;
   const baseUrl = `${certificates === null ? "http" : "https"}://${address}`;
-  // No pings: if they go unanswered, connect-node may throw where nobody can catch it, and a paused
-  // node answers none. Whether a node is alive is known from its process.
-  const sessionManager = new Http2SessionManager(
-    baseUrl,
-    {},
-    sessionOptions(baseUrl, certificates),
+  // There are no pings, because a paused node answers none. Its process shows whether it is alive.
+  const sessionManager = new NodeConnection(baseUrl, { certificates });
+  const common = [showing(options), passingOn];
+  const auth = createClient(
+    Auth,
+    createGrpcTransport({ baseUrl, sessionManager, interceptors: common }),
   );
-  const interceptors = [options?.interceptor ?? [], showing(options), passingOn].flat();
+  const asUser = options?.login?.interceptor((user, signal) => auth.authenticate(user, { signal }));
+  const interceptors = [options?.interceptor ?? [], asUser ?? [], common].flat();
   const way = { baseUrl, sessionManager, interceptors };
   const transport = createGrpcTransport(way);
   const control = createClient(
@@ -83,7 +88,7 @@ export function openNodeLink(
     transport,
     close() {
       closed.abort();
-      sessionManager.abort();
+      sessionManager.close();
     },
   };
 }

@@ -53,10 +53,10 @@ test("all flags", () => {
   });
 });
 
-test("the line's end after a token is no part of it, as in a Secret that was made by echo", () => {
+test("the line's end after a token is no part of it, as in a Secret that was made by echo", async () => {
   vi.stubEnv("RAFTARIUM_TOKEN", "shown-by-who-may-watch\n");
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(parseAttachOptions(["pi1:7101"]).attach?.token).toBe("shown-by-who-may-watch");
+  expect((await parseAttachOptions(["pi1:7101"])).attach?.token).toBe("shown-by-who-may-watch");
 });
 
 test("localhost by its names is where the page is anyway", () => {
@@ -104,9 +104,9 @@ test("help names every flag, and is no mistake", () => {
   }
 });
 
-test("what was typed can't steer the terminal that says it is wrong", () => {
+test("what was typed can't steer the terminal that says it is wrong", async () => {
   for (const parse of [parseOptions, parseAttachOptions]) {
-    expect(() => parse(["--\u001b[2J"])).toThrow(CommanderError);
+    await expect(async () => parse(["--\u001b[2J"])).rejects.toThrow(CommanderError);
     expect(said).toContain("\\u{1b}[2J");
     expect(said).not.toContain("\u001b[2J");
     said = "";

@@ -11,6 +11,8 @@ export interface AttachOptions {
   readonly addresses: readonly string[];
   /** The nodes ask their watchers for it. */
   readonly token?: string | undefined;
+  /** The user of all requests while auth is enabled. */
+  readonly user?: { readonly name: string; readonly password: string } | undefined;
   /** The agents on their machines ask for it before they end and start nodes. */
   readonly agentToken?: string | undefined;
   /** PEM files: the CA that signed the nodes' certificates, and ours. */

@@ -31,10 +31,13 @@ export function runAttached(args: readonly string[], partsOf: PartsOf): Promise<
   return runWith(() => parseAttachOptions(args), partsOf);
 }
 
-async function runWith(parse: () => PlaygroundOptions, partsOf: PartsOf): Promise<string> {
+async function runWith(
+  parse: () => PlaygroundOptions | Promise<PlaygroundOptions>,
+  partsOf: PartsOf,
+): Promise<string> {
   outliveOutput();
   try {
-    return await start(parse(), partsOf);
+    return await start(await parse(), partsOf);
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode);
     say(process.stderr, ConnectError.from(error).rawMessage);

@@ -1,7 +1,8 @@
 /** Clients that stay, as people let them: they watch a key, or want a lock and keep it by a lease. */
 import type { Interceptor } from "@connectrpc/connect";
-import { Http2SessionManager, createGrpcTransport } from "@connectrpc/connect-node";
+import { createGrpcTransport } from "@connectrpc/connect-node";
 import { createRaftClient, lock, watch, type LockOptions } from "@raftarium/client";
+import { NodeConnection } from "@raftarium/client/node-connection";
 import { validateAction, type StayingClient } from "@raftarium/faults";
 import { bytesOf } from "@raftarium/kv";
 import type { Cluster } from "./cluster.ts";
@@ -62,11 +63,11 @@ export class StayingClients {
       0,
       processes.findIndex((process) => process.nodeId === nodeId),
     );
-    const managers: Http2SessionManager[] = [];
+    const managers: NodeConnection[] = [];
     const endpoints = [...processes.slice(first), ...processes.slice(0, first)].map(
       ({ address }) => {
         const baseUrl = `http://${address}`;
-        const sessionManager = new Http2SessionManager(baseUrl);
+        const sessionManager = new NodeConnection(baseUrl);
         managers.push(sessionManager);
         const interceptors = [asOperator, asItself];
         return {
@@ -80,7 +81,7 @@ export class StayingClients {
     let letGo: (() => Promise<unknown>) | null = null;
     const end = (): void => {
       ending.abort();
-      for (const manager of managers) manager.abort();
+      for (const manager of managers) manager.close();
     };
     if (does === "watch") void watchOn(client, bytesOf(key), signal);
     else void lockOn(client, bytesOf(key), { signal, speed }, (release) => (letGo = release));

@@ -72,6 +72,14 @@ describe("writes", () => {
     expect(asked).toEqual(["a"]);
   });
 
+  test("start at the next node after an unknown outcome", async () => {
+    const { endpoints, asked } = scripted({ a: lost, b: ok });
+    const client = clientOf(endpoints);
+    await client.put({ key: KEY });
+    expect(await client.put({ key: KEY })).toMatchObject({ outcome: "ok" });
+    expect(asked).toEqual(["a", "b"]);
+  });
+
   test("are not sent again when the request itself is refused", async () => {
     const { endpoints, asked } = scripted({ a: refuse(Code.InvalidArgument, "bad key"), b: ok });
     expect(await clientOf(endpoints).put({ key: KEY })).toEqual({

@@ -1,6 +1,6 @@
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { Auth, KV } from "@raftarium/protocol/etcd";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 
 const key = Uint8Array.of(1);
@@ -40,7 +40,7 @@ function guarded() {
       },
     });
   });
-  const clientOf = (password: string) =>
+  const clientOf = (password: string | (() => Promise<string>)) =>
     createRaftClient({ endpoints: [{ name: "a", transport }], user: { name: "ann", password } });
   return { state, clientOf };
 }
@@ -67,6 +67,20 @@ test("it needs no rights until there are some", async () => {
   state.isEnabled = true;
   expect(await client.put({ key })).toMatchObject({ outcome: "ok" });
   expect(state).toMatchObject({ logins: ["secret", "secret"], puts: [null, null, "token 1"] });
+});
+
+test("a write fails definitely if the password function throws, and the next call asks again", async () => {
+  const { state, clientOf } = guarded();
+  const password = vi
+    .fn<() => Promise<string>>()
+    .mockRejectedValueOnce(new Error("vault is sealed"));
+  const client = clientOf(password.mockResolvedValue("secret"));
+  expect(await client.put({ key })).toMatchObject({
+    outcome: "failed",
+    message: "vault is sealed",
+  });
+  expect(await client.put({ key })).toMatchObject({ outcome: "ok" });
+  expect(state.puts).toEqual(["token 1"]);
 });
 
 test("with a wrong password nothing is sent", async () => {

@@ -1,7 +1,8 @@
 /** What a pod asks of the cluster: to be a member, to vote, and not to be one any more. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { explain, type Outcome } from "@raftarium/client";
+import { explain, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
+import { credentialsOf } from "@raftarium/client/credentials";
 import type { Member } from "@raftarium/protocol/etcd";
 import type { NodeConfig } from "../config.ts";
 import { clientFilesOf } from "../tls/node-certificates.ts";
@@ -36,7 +37,7 @@ export function askMembers(
     tls: clientFilesOf(config),
     program: "kubernetes",
     timeoutMs: ANSWER_MS_MAX,
-    user: ownUser(process.env["RAFTARIUM_USER"]),
+    user: ownUser(process.env),
   });
   const list = () => client.memberList({ linearizable: true });
   let said = "";
@@ -102,9 +103,11 @@ function peersOf(members: readonly Member[], own: Member | undefined): NodeConfi
 
 const addressOf = ({ peerURLs }: Member): string => (peerURLs[0] ?? "").replace(/^https?:\/\//, "");
 
-/** `name:password`, for clusters whose users have rights. */
-function ownUser(text: string | undefined) {
-  if (text === undefined) return undefined;
-  const colon = text.indexOf(":");
-  return { name: text.slice(0, colon), password: text.slice(colon + 1) };
+/** Returns the user for a cluster with auth enabled, from RAFTARIUM_USER and RAFTARIUM_PASSWORD. */
+function ownUser({
+  RAFTARIUM_USER,
+  RAFTARIUM_PASSWORD,
+}: NodeJS.ProcessEnv): ClientUser | undefined {
+  const user = credentialsOf({}, { RAFTARIUM_USER, RAFTARIUM_PASSWORD });
+  return user && { name: user.name, password: user.password ?? "" };
 }

@@ -15,6 +15,7 @@ import type { AttachOptions } from "../options.ts";
 import type { ShownNodes } from "../own-nodes.ts";
 import { notNow } from "../refusals.ts";
 import { AttachedProcesses } from "./attached-processes.ts";
+import { UserLogin } from "./user-login.ts";
 import { Watching } from "./watching.ts";
 
 /** Packets that were lost are sent again after 200 ms and more. */
@@ -32,11 +33,15 @@ interface AttachNodesOptions extends AttachOptions {
 export function attachNodes({ addresses, stream, ...options }: AttachNodesOptions): ShownNodes {
   const ending = new AbortController();
   let processes!: AttachedProcesses;
-  const { token, cacert, cert, key } = options;
+  const { token, user, cacert, cert, key } = options;
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key };
   const watching = new Watching({
-    access: { token, certificates: isSecure ? new CertificateFiles(files) : undefined },
+    access: {
+      token,
+      login: user && new UserLogin(user),
+      certificates: isSecure ? new CertificateFiles(files) : undefined,
+    },
     report: options.report,
     stream,
     processes: () => processes,

@@ -3,7 +3,7 @@
  * that took, and what a watch of our own at each of them hears.
  */
 import { ConnectError, type Interceptor, type Transport } from "@connectrpc/connect";
-import { createRaftClient, outcomeOf, watch } from "@raftarium/client";
+import { createRaftClient, outcomeOf, watch, type ClientUser } from "@raftarium/client";
 import { describeRequest, intentOf, type Operation } from "@raftarium/kv";
 import type { ObservationBody } from "@raftarium/observer";
 import type { DeleteRangeRequest, PutRequest, RangeRequest } from "@raftarium/protocol/etcd";
@@ -71,8 +71,9 @@ export async function watchMember(
   transport: Transport,
   emit: Emit,
   signal: AbortSignal,
+  user?: ClientUser,
 ): Promise<void> {
-  const client = createRaftClient({ endpoints: [{ name: "etcd", transport }] });
+  const client = createRaftClient({ endpoints: [{ name: "etcd", transport }], user });
   let count = 0;
   let description = "";
   let timer: NodeJS.Timeout | undefined;

@@ -2,10 +2,14 @@
  * Members of a real etcd cluster, as far as etcd reports it: who leads which term, how far each has come, how much
  * it stores, and alarms. It has no word for messages, votes, timers and entries, so none are shown.
  */
-import type { Client } from "@grpc/grpc-js";
+import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
 import { BLANK_NODE, type NodeView } from "@raftarium/observer";
 import { Cluster, Maintenance, type Member, type StatusResponse } from "@raftarium/protocol/etcd";
-import { callUnary, type CallSettings } from "@raftarium/protocol/grpc";
+
+/** Calls a method of one node with an empty request. */
+export type Query = <I extends DescMessage, O extends DescMessage>(
+  method: DescMethodUnary<I, O>,
+) => Promise<MessageShape<O>>;
 
 /** What one member answered. */
 export interface EtcdSight {
@@ -15,9 +19,9 @@ export interface EtcdSight {
   readonly status: StatusResponse;
 }
 
-export async function lookAtEtcd(client: Client, timed: () => CallSettings): Promise<EtcdSight> {
-  const { header, members } = await callUnary(client, Cluster.method.memberList, {}, timed());
-  const status = await callUnary(client, Maintenance.method.status, {}, timed());
+export async function lookAtEtcd(query: Query): Promise<EtcdSight> {
+  const { header, members } = await query(Cluster.method.memberList);
+  const status = await query(Maintenance.method.status);
   return { kind: "etcd", memberId: header?.memberId ?? 0n, members, status };
 }
 

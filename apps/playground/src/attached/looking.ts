@@ -1,4 +1,5 @@
 /** Looks at one address, again and again: which node is there, whether it answers, and what its clock says. */
+import { create } from "@bufbuild/protobuf";
 import {
   Client,
   Metadata,
@@ -7,13 +8,14 @@ import {
   type ChannelCredentials,
   type ServiceError,
 } from "@grpc/grpc-js";
-import { Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
+import { NO_TOKEN } from "@raftarium/client/login";
+import { Auth, Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/protocol/grpc";
-import { ATTACH_HEADER } from "@raftarium/protocol/headers";
+import { ATTACH_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
 import { nowUs, sleep } from "../clock.ts";
 import { hostIn, identityOf, type CertificateFiles } from "@raftarium/protocol/tls";
-import { lookAtEtcd, type EtcdSight } from "./etcd.ts";
+import { lookAtEtcd, type EtcdSight, type Query } from "./etcd.ts";
 import type { LinkOptions } from "../node-link.ts";
 
 const LOOK_MS = 1_000;
@@ -60,12 +62,10 @@ function trustIn(address: string, certificates?: CertificateFiles): ChannelCrede
 
 export function keepLooking(
   address: string,
-  { token, certificates }: Pick<LinkOptions, "token" | "certificates">,
+  access: Pick<LinkOptions, "token" | "login" | "certificates">,
   onSight: (sight: Sight) => void,
 ): Looking {
-  const metadata = new Metadata();
-  if (token !== undefined) metadata.set(ATTACH_HEADER, token);
-  const dial = (): Client => new Client(address, trustIn(address, certificates), RETRYING);
+  const dial = (): Client => new Client(address, trustIn(address, access.certificates), RETRYING);
   let client = dial();
   const closed = new AbortController();
   const { signal } = closed;
@@ -79,7 +79,7 @@ export function keepLooking(
       const rushed = new Promise<void>((resolve) => {
         hurry = resolve;
       });
-      const sight = await look(client, metadata, address, nodeId);
+      const sight = await look(queryOf(client, access), address, nodeId);
       nodeId = sight.kind === "node" ? sight.nodeId : null;
       if (signal.aborted) return;
       onSight(sight);
@@ -104,16 +104,27 @@ export function keepLooking(
   };
 }
 
-async function look(
-  client: Client,
-  metadata: Metadata,
-  address: string,
-  knownId: number | null,
-): Promise<Sight> {
-  const timed = () => ({ metadata, deadline: Date.now() + ANSWER_MS_MAX });
+function queryOf(client: Client, { token, login }: Pick<LinkOptions, "token" | "login">): Query {
+  const settings = (userToken: string) => {
+    const metadata = new Metadata();
+    if (token !== undefined) metadata.set(ATTACH_HEADER, token);
+    if (userToken !== "") metadata.set(TOKEN_HEADER, userToken);
+    return { metadata, deadline: Date.now() + ANSWER_MS_MAX };
+  };
+  return (method) => {
+    const request = (userToken: string) =>
+      callUnary(client, method, create(method.input), settings(userToken));
+    if (login === undefined) return request("");
+    return login.send(request, (user) =>
+      callUnary(client, Auth.method.authenticate, user, settings("")),
+    );
+  };
+}
+
+async function look(query: Query, address: string, knownId: number | null): Promise<Sight> {
   const askedUs = nowUs();
   try {
-    const process = await callUnary(client, ObserverService.method.getProcess, {}, timed());
+    const process = await query(ObserverService.method.getProcess);
     const nodeId = Number(process.nodeId);
     return { kind: "node", nodeId, process, askedUs, answeredUs: nowUs() };
   } catch (error) {
@@ -121,7 +132,7 @@ async function look(
     if (code !== Status.UNIMPLEMENTED) return blindness(error, address);
     // Nodes of 0.1.0 know the service, and not yet this call.
     if (details.includes("unknown service")) {
-      return lookAtEtcd(client, timed).catch((again: unknown) => blindness(again, address));
+      return lookAtEtcd(query).catch((again: unknown) => blindness(again, address));
     }
     // It lives. To ask more each time would be a client's request, which the page shows.
     if (knownId !== null) {
@@ -129,7 +140,7 @@ async function look(
     }
   }
   try {
-    const { header } = await callUnary(client, EtcdCluster.method.memberList, {}, timed());
+    const { header } = await query(EtcdCluster.method.memberList);
     const nodeId = Number(header?.memberId);
     return { kind: "node", nodeId, process: null, askedUs, answeredUs: nowUs() };
   } catch (error) {
@@ -141,6 +152,9 @@ function blindness(error: unknown, address: string): Sight {
   const { code, details } = error as ServiceError;
   if (details.includes("ECONNREFUSED")) {
     return { kind: "nothing", cause: `nothing listens at ${address}` };
+  }
+  if (details === NO_TOKEN) {
+    return { kind: "silence", cause: "auth is enabled: expected --user NAME, got none" };
   }
   const isLate = code === Status.DEADLINE_EXCEEDED || code === Status.CANCELLED;
   const cause = isLate ? `${address} is paused, cut off from here, or gone` : details;

@@ -1,5 +1,6 @@
 /** The command line of `raftarium attach`. */
-import { readSmallFile } from "@raftarium/protocol/bounded-files";
+import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
+import { parseToken, readTokenFile } from "@raftarium/protocol/token-file";
 import { Command, InvalidArgumentError } from "commander";
 import { saidErrors } from "@raftarium/launch";
 import {
@@ -14,12 +15,18 @@ const EXAMPLES = `
 Examples:
   raftarium attach 127.0.0.1:7101
   raftarium attach pi1:7101,pi2:7101 --token-file token.txt
+  raftarium attach 127.0.0.1:7101 --user root
 
 A node that listens beyond its own machine is watched only with its token: attach.token in its
-configuration file. Here it is read from a file, or from RAFTARIUM_TOKEN.`;
+configuration file. Here it is read from a file, or from RAFTARIUM_TOKEN.
+
+The user and the password may also be in RAFTARIUM_USER and RAFTARIUM_PASSWORD, or in ETCDCTL_USER
+and ETCDCTL_PASSWORD.`;
 
 interface Typed extends Pick<PlaygroundOptions, "port" | "allowOrigin" | "keepRunning" | "dev"> {
   readonly listen: string;
+  readonly user?: string;
+  readonly password?: string;
   readonly tokenFile?: string;
   readonly agentTokenFile?: string;
   readonly cacert?: string;
@@ -38,6 +45,11 @@ export function createAttachCommand(): Command {
     )
     .argument("<addresses...>", "where some members listen: HOST:PORT", addresses)
     .option("--port <port>", "the page's port (0: any)", whole(0, PORT_MAX), 7100)
+    .option(
+      "--user <name[:password]>",
+      "the user, if auth is enabled; prompts for a missing password",
+    )
+    .option("--password <password>", "the password of --user")
     .option("--token-file <file>", "what the nodes ask of those who watch them is in this file")
     .option(
       "--agent-token-file <file>",
@@ -51,13 +63,13 @@ export function createAttachCommand(): Command {
 }
 
 /** @throws CommanderError: what there is to say has been written. */
-export function parseAttachOptions(args: readonly string[]): PlaygroundOptions {
+export async function parseAttachOptions(args: readonly string[]): Promise<PlaygroundOptions> {
   const command = createAttachCommand();
   command.parse([...args], { from: "user" });
-  const { tokenFile, agentTokenFile, cacert, cert, key, listen, ...options } =
+  const { user, password, tokenFile, agentTokenFile, cacert, cert, key, listen, ...options } =
     command.opts<Typed>();
-  const token =
-    tokenFile === undefined ? process.env["RAFTARIUM_TOKEN"]?.trim() : read(command, tokenFile);
+  const token = tokenFile === undefined ? tokenInEnvironment() : read(command, tokenFile, "grpc");
+  const credentials = credentialsOf({ user, password }, process.env);
   return {
     ...options,
     nodes: 0,
@@ -69,7 +81,8 @@ export function parseAttachOptions(args: readonly string[]): PlaygroundOptions {
     attach: {
       addresses: command.processedArgs[0] as readonly string[],
       token,
-      agentToken: agentTokenFile === undefined ? undefined : read(command, agentTokenFile),
+      user: credentials && (await withPassword(credentials, readSecret)),
+      agentToken: agentTokenFile === undefined ? undefined : read(command, agentTokenFile, "http"),
       cacert,
       cert,
       key,
@@ -77,9 +90,14 @@ export function parseAttachOptions(args: readonly string[]): PlaygroundOptions {
   };
 }
 
-function read(command: Command, file: string): string {
+function tokenInEnvironment(): string | undefined {
+  const text = process.env["RAFTARIUM_TOKEN"];
+  return text === undefined ? undefined : parseToken(text, "RAFTARIUM_TOKEN", "grpc");
+}
+
+function read(command: Command, file: string, protocol: "grpc" | "http"): string {
   try {
-    return readSmallFile(file).toString().trim();
+    return readTokenFile(file, protocol);
   } catch (error) {
     return command.error(`error: cannot read the token: ${(error as Error).message}`);
   }

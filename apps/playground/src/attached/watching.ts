@@ -20,7 +20,7 @@ const ABSENCES_MAX = 4;
 const NOTABLE = 1.5;
 
 export interface WatchingOptions {
-  readonly access: Pick<LinkOptions, "token" | "certificates">;
+  readonly access: Pick<LinkOptions, "token" | "login" | "certificates">;
   readonly stream: ObservationStream;
   readonly processes: () => AttachedProcesses;
   readonly cluster: () => Pick<Cluster, "connect" | "renew" | "route">;
@@ -180,13 +180,13 @@ export class Watching {
   }
 
   #watchEtcd(nodeId: number, address: string): void {
-    const { cluster, report } = this.#options;
+    const { access, cluster, report } = this.#options;
     this.#watches.get(nodeId)?.abort();
     const ending = new AbortController();
     this.#watches.set(nodeId, ending);
     const { transport } = cluster().route(nodeId);
-    watchMember(transport, this.#emitOf(nodeId), ending.signal).catch((error: Error) =>
-      report(`Cannot watch the keys at ${address}: ${error.message}`),
+    watchMember(transport, this.#emitOf(nodeId), ending.signal, access.login?.user).catch(
+      (error: Error) => report(`Cannot watch the keys at ${address}: ${error.message}`),
     );
   }
 

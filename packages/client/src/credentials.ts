@@ -1,0 +1,98 @@
+/** User names and passwords as command-line tools take them: from flags, the environment or a prompt. */
+import { createInterface } from "node:readline";
+import { Writable } from "node:stream";
+import { encodingOf } from "@raftarium/protocol/file-text";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** A mistake in the given credentials. The message never contains a secret. */
+export class CredentialsError extends Error {
+  override readonly name = "CredentialsError";
+}
+
+export interface Credentials {
+  readonly name: string;
+  /** Undefined if the tool has to prompt for it. */
+  readonly password: string | undefined;
+}
+
+/** Returns the value of `RAFTARIUM_<suffix>`, or else of `ETCDCTL_<suffix>`. Empty values are ignored. */
+export function variableOf(env: Environment, suffix: string): string | undefined {
+  return env[`RAFTARIUM_${suffix}`] || env[`ETCDCTL_${suffix}`] || undefined;
+}
+
+/**
+ * Combines `--user`, `--password` and their environment variables. Returns undefined if no user is named.
+ *
+ * @throws CredentialsError if `--password` is given without a user.
+ */
+export function credentialsOf(
+  flags: { readonly user?: string | undefined; readonly password?: string | undefined },
+  env: Environment,
+): Credentials | undefined {
+  const user = flags.user ?? variableOf(env, "USER");
+  if (user === undefined) {
+    if (flags.password === undefined) return undefined;
+    throw new CredentialsError("expected a user together with the password, got none");
+  }
+  // As in etcdctl, a separate password allows a colon in the name.
+  if (flags.password !== undefined) return { name: user, password: flags.password };
+  const colon = user.indexOf(":");
+  if (colon >= 0) return { name: user.slice(0, colon), password: user.slice(colon + 1) };
+  return { name: user, password: variableOf(env, "PASSWORD") };
+}
+
+/**
+ * Prompts for the password if there is none yet.
+ *
+ * @param alternative names another way to give the password, for the error message.
+ * @throws CredentialsError if the input ends without a password.
+ */
+export async function withPassword(
+  { name, password }: Credentials,
+  prompt: (question: string) => Promise<string | null>,
+  alternative = "set RAFTARIUM_PASSWORD",
+): Promise<{ readonly name: string; readonly password: string }> {
+  const given = password ?? (await prompt(`Password of ${name}: `));
+  if (given !== null) return { name, password: given };
+  throw new CredentialsError(
+    `expected the password of ${name} on standard input, got none; type it, pipe it in, or ${alternative}`,
+  );
+}
+
+/** Reads one line from standard input without echoing it. Returns null if the input ends first. */
+export async function readSecret(question: string): Promise<string | null> {
+  const { stdin, stderr } = process;
+  if (stdin.readableEnded || stdin.destroyed) return null;
+  if (!stdin.isTTY) return firstLineOf(stdin);
+  const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input: stdin, output: discard, terminal: true });
+  stderr.write(question);
+  const line = await new Promise<string | null>((resolve) => {
+    // Ctrl-C and Ctrl-D close the interface.
+    lines.once("line", resolve).once("close", () => resolve(null));
+  });
+  lines.close();
+  stderr.write("\n");
+  return line;
+}
+
+const LINE_BYTES_MAX = 64 * 1024;
+
+/** Decodes UTF-8 or UTF-16, with or without a byte order mark. Returns null for an empty input. */
+export async function firstLineOf(input: AsyncIterable<Uint8Array>): Promise<string | null> {
+  let bytes = Buffer.alloc(0);
+  let text = "";
+  for await (const chunk of input) {
+    bytes = Buffer.concat([bytes, chunk]);
+    text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+    const end = text.search(/[\r\n]/);
+    if (end >= 0) return text.slice(0, end);
+    if (bytes.length > LINE_BYTES_MAX) {
+      throw new CredentialsError(
+        "expected a password on standard input, got a line of over 64 KiB",
+      );
+    }
+  }
+  return text === "" ? null : text;
+}

@@ -1,0 +1,83 @@
+/** Tests `connectNodes` against nodes that are paused or that close their connections. */
+import { once } from "node:events";
+import { createServer as createHttp2Server, type ServerHttp2Session } from "node:http2";
+import { createServer, type Socket } from "node:net";
+import { listen, servePuts } from "@raftarium/protocol/testing/servers";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { connectNodes, type ConnectOptions } from "./connect.ts";
+
+const key = Uint8Array.of(1);
+
+/** Accepts connections and never responds, as the kernel does for a paused process. */
+async function pausedNode(): Promise<{ address: string; received: () => Buffer }> {
+  const sockets: Socket[] = [];
+  const chunks: Buffer[] = [];
+  const server = createServer((socket) => {
+    sockets.push(
+      socket.on("error", () => undefined).on("data", (chunk: Buffer) => chunks.push(chunk)),
+    );
+  });
+  onTestFinished(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return { address: `127.0.0.1:${await listen(server)}`, received: () => Buffer.concat(chunks) };
+}
+
+function clientOf(addresses: readonly string[], options: ConnectOptions = {}) {
+  const { client, close } = connectNodes(addresses, { timeoutMs: 60_000, ...options });
+  onTestFinished(close);
+  return client;
+}
+
+test("a write skips paused nodes without sending anything to them", async () => {
+  const paused = await pausedNode();
+  const { address } = await servePuts((_call, done) => done(null, {}));
+  // The second endpoint stalls in the TLS handshake. Neither counts as a refused connection.
+  const endpoints = [paused.address, `https://${paused.address}`, address];
+  const value = Buffer.from("the value of the write");
+  const result = await clientOf(endpoints, { connectMs: 1 }).put({ key, value });
+  expect(result).toMatchObject({ outcome: "ok", endpoint: address });
+  expect(paused.received().includes(value)).toBe(false);
+});
+
+test("a write fails definitely if the only node is paused", async () => {
+  const { address } = await pausedNode();
+  expect(await clientOf([address]).put({ key }, { timeoutMs: 100 })).toMatchObject({
+    outcome: "failed",
+    message: expect.stringContaining("does not respond") as string,
+  });
+});
+
+test("a write fails definitely if it is aborted while it waits for a connection", async () => {
+  const { address } = await pausedNode();
+  const aborting = new AbortController();
+  const result = clientOf([address]).put({ key }, { signal: aborting.signal });
+  aborting.abort();
+  expect(await result).toMatchObject({ outcome: "failed", code: "canceled" });
+});
+
+test("a request right after a ping timeout does not cause an unhandled error", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const sessions: ServerHttp2Session[] = [];
+  const server = createHttp2Server().on("session", (session) => sessions.push(session));
+  server.on("stream", (stream) => stream.on("error", () => undefined));
+  onTestFinished(() => {
+    server.close();
+    for (const session of sessions) session.destroy();
+  });
+  const client = clientOf([`127.0.0.1:${await listen(server)}`]);
+  const first = client.put({ key });
+  await once(server, "stream");
+
+  // Both timers fire before the event loop can deliver the ping's acknowledgement.
+  vi.advanceTimersByTime(20_000);
+  const aborting = new AbortController();
+  const second = client.put({ key }, { signal: aborting.signal });
+  expect(await first).toMatchObject({ outcome: "unknown", message: "PING timed out" });
+  await once(server, "stream");
+  aborting.abort();
+  expect(await second).toMatchObject({ outcome: "unknown", code: "canceled" });
+  expect(sessions).toHaveLength(2);
+});
