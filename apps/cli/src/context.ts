@@ -8,17 +8,20 @@ import type {
 import { explain } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
+import type { Credentials } from "@raftarium/client/credentials";
+import { NO_TOKEN } from "@raftarium/client/login";
 import { printed } from "@raftarium/launch";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Io } from "./io.ts";
 
 import { escapedJson, type Timeout } from "./text.ts";
-import { userOf } from "./user.ts";
+import { authenticationOf, type Authentication } from "./user.ts";
 
 export interface GlobalOptions {
   readonly endpoints: readonly string[];
-  /** `name:password`, or the name alone. */
-  readonly user?: string | undefined;
+  readonly user?: Credentials | undefined;
+  /** Takes the place of `user`. */
+  readonly authJwtToken?: string | undefined;
   readonly cacert?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -28,10 +31,8 @@ export interface GlobalOptions {
 }
 
 /** Where nodes are, and as whom they are asked. */
-export interface NodeAccess extends Pick<
-  GlobalOptions,
-  "endpoints" | "user" | "cacert" | "cert" | "key"
-> {
+export interface NodeAccess extends Pick<GlobalOptions, "endpoints" | "cacert" | "cert" | "key"> {
+  readonly authenticate: () => Promise<Authentication>;
   /** null: calls end by themselves only. */
   readonly signal: AbortSignal | null;
 }
@@ -49,12 +50,13 @@ export function createContext(io: Io, options: GlobalOptions) {
   const json = (value: unknown): void => io.write(`${escapedJson(value)}\n`);
   const line = (text: string): void => io.write(`${printed(text, { isTTY: io.terminal })}\n`);
   const asJson = options.output === "json";
+  const authenticate = authenticationOf(options, io);
   // Reading `io.signal` takes over Ctrl-C, so it is read only when a call begins.
-  const limits = () => ({
+  const limits = async () => ({
+    ...(await authenticate()),
     timeoutMs: options.timeout.callMs,
     signal: io.signal,
     tls: tlsOf(options),
-    user: options.user === undefined ? undefined : userOf(options.user, io),
   });
 
   function failure(failed: Failure): ExitCode {
@@ -70,6 +72,7 @@ export function createContext(io: Io, options: GlobalOptions) {
         code === "permission denied" &&
           !message.startsWith("etcdserver") &&
           "A playground that was started with --listen wants the whole address it printed.",
+        message === NO_TOKEN && "Auth is enabled. Name a user with --user.",
         outcome === "unknown" &&
           "It may have taken effect, or may yet. Look at the state before you try again.",
       ];
@@ -96,8 +99,8 @@ export function createContext(io: Io, options: GlobalOptions) {
   /** @param place other nodes than those of the command line, or calls that Ctrl-C doesn't end */
   const withNodes = <Result>(
     act: (client: RaftClient) => Promise<Result>,
-    place: NodeAccess = { ...options, signal: io.signal },
-  ): Promise<Result> => connected(io, options.timeout.callMs, place, act);
+    place: NodeAccess = { ...options, authenticate, signal: io.signal },
+  ): Promise<Result> => connected(options.timeout.callMs, place, act);
 
   return {
     io,
@@ -106,6 +109,7 @@ export function createContext(io: Io, options: GlobalOptions) {
     line,
     failure,
     withNodes,
+    authenticate,
     /** For mistakes that only show when the command runs. */
     usage: (text: string): ExitCode => {
       io.complain(`error: ${text}`);
@@ -125,7 +129,7 @@ export function createContext(io: Io, options: GlobalOptions) {
       toJson: (value: MessageShape<O>) => object = () => ({}),
       kind: CallKind = "write",
     ): Promise<ExitCode> => {
-      const { client } = connectPlayground(options.playground, limits());
+      const { client } = connectPlayground(options.playground, await limits());
       const outcome = await client.call(method, request, kind, { attemptsMax: 1 });
       return report(outcome, toText, toJson);
     },
@@ -139,16 +143,15 @@ function tlsOf({ cacert, cert, key }: Pick<NodeAccess, "cacert" | "cert" | "key"
 }
 
 async function connected<Result>(
-  io: Io,
   timeoutMs: number,
   place: NodeAccess,
   act: (client: RaftClient) => Promise<Result>,
 ): Promise<Result> {
-  const { endpoints, user, signal } = place;
+  const { endpoints, authenticate, signal } = place;
   const connection = connectNodes(endpoints, {
     timeoutMs,
     ...(signal !== null && { signal }),
-    user: user === undefined ? undefined : userOf(user, io),
+    ...(await authenticate()),
     tls: tlsOf(place),
     program: "raft-client",
     connectMs: CONNECT_MS,

@@ -2,6 +2,12 @@
 import { keepCompiled } from "@raftarium/launch";
 
 keepCompiled();
-const [{ processIo }, { main }] = await Promise.all([import("./io.ts"), import("./program.ts")]);
+const [{ processIo }, { main, reportUnexpected }] = await Promise.all([
+  import("./io.ts"),
+  import("./program.ts"),
+]);
 
-process.exitCode = await main(process.argv.slice(2), processIo());
+const io = processIo();
+// Node.js would exit with 1, which tells scripts that nothing was written.
+process.on("uncaughtException", (error) => process.exit(reportUnexpected(error, io)));
+process.exitCode = await main(process.argv.slice(2), io);

@@ -31,10 +31,12 @@ export async function txn(context: Context, options: TxnCommandOptions): Promise
 }
 
 async function transactionOf(
-  { io }: Context,
+  { io, authenticate }: Context,
   { if: conditions, then: steps, else: others, interactive = false }: TxnCommandOptions,
 ): Promise<Transaction> {
   if (conditions === undefined && steps === undefined && others === undefined) {
+    // Reading the transaction closes standard input, so the password prompt comes first.
+    if (io.inputTerminal) await authenticate();
     const asks = interactive || io.inputTerminal;
     return readTransaction(io.readLines(), (heading) => {
       if (asks) io.complain(heading);

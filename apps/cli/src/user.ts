@@ -1,10 +1,33 @@
-/** `--user`, as etcdctl takes it. */
-import type { ClientUser } from "@raftarium/client";
+/** Resolves the credentials of a command, prompting for a password at most once. */
+import type { ClientOptions } from "@raftarium/client";
+import { CredentialsError, withPassword, type Credentials } from "@raftarium/client/credentials";
+import { parseToken } from "@raftarium/protocol/token-file";
 import type { Io } from "./io.ts";
 
-/** @param text a name, and a password after the first colon; without that it is asked for when it is needed */
-export function userOf(text: string, io: Pick<Io, "readSecret">): ClientUser {
-  const colon = text.indexOf(":");
-  if (colon >= 0) return { name: text.slice(0, colon), password: text.slice(colon + 1) };
-  return { name: text, password: () => io.readSecret(`Password of ${text}: `) };
+export type Authentication = Pick<ClientOptions, "user" | "token">;
+
+/** The returned function rejects with a CredentialsError before anything is sent. */
+export function authenticationOf(
+  {
+    user,
+    authJwtToken,
+  }: { readonly user?: Credentials | undefined; readonly authJwtToken?: string | undefined },
+  io: Pick<Io, "readSecret">,
+  alternative?: string,
+): () => Promise<Authentication> {
+  const resolve = async (): Promise<Authentication> => {
+    if (authJwtToken !== undefined) return { token: checkedToken(authJwtToken) };
+    if (user === undefined) return {};
+    return { user: await withPassword(user, (question) => io.readSecret(question), alternative) };
+  };
+  let resolved: Promise<Authentication> | undefined;
+  return () => (resolved ??= resolve());
+}
+
+function checkedToken(text: string): string {
+  try {
+    return parseToken(text, "--auth-jwt-token", "grpc");
+  } catch (error) {
+    throw new CredentialsError((error as Error).message);
+  }
 }

@@ -1,4 +1,5 @@
 /** Options that every command has, and what the environment says in their place. */
+import { credentialsOf, variableOf } from "@raftarium/client/credentials";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from "../connection.ts";
 import type { Io } from "../io.ts";
@@ -22,6 +23,8 @@ const CERTIFICATES = {
 const SHARED: readonly string[] = [
   "endpoints",
   "user",
+  "password",
+  "authJwtToken",
   ...Object.keys(CERTIFICATES),
   "playground",
   "output",
@@ -42,6 +45,11 @@ export function addGlobalOptions(program: Command): void {
       "--user <name[:password]>",
       "who asks, where users have rights; without a password it is asked for",
     )
+    .option(
+      "--password <password>",
+      `the password of --user; default: ${variablesFor("password").join(", else ")}`,
+    )
+    .option("--auth-jwt-token <token>", "a JSON Web Token, in place of --user")
     .option("--cacert <file>", CERTIFICATES.cacert)
     .option("--cert <file>", CERTIFICATES.cert)
     .option("--key <file>", CERTIFICATES.key)
@@ -63,7 +71,9 @@ export function sharedOptions({ parent }: Command): Option[] {
 
 /** What was typed, or is in the environment; warns of what can be taken in two ways. */
 export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain">): GlobalOptions {
-  const options = program.opts<GlobalOptions>();
+  const options = program.opts<
+    Omit<GlobalOptions, "user"> & { user?: string; password?: string }
+  >();
   const { bare } = options.timeout;
   if (bare !== undefined) {
     io.complain(
@@ -82,8 +92,12 @@ export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain
     const variable = isGuess && named === undefined ? undefined : fromEnvironment(option);
     return [option, file ?? io.env[variable ?? ""]] as const;
   });
-  const user = options.user ?? io.env[fromEnvironment("user") ?? ""];
-  const complete = { ...options, user, ...Object.fromEntries(files) };
+  const user = credentialsOf(options, io.env);
+  // A flag wins over the environment.
+  const authJwtToken =
+    options.authJwtToken ??
+    (options.user === undefined ? variableOf(io.env, "AUTH_JWT_TOKEN") : undefined);
+  const complete = { ...options, user, authJwtToken, ...Object.fromEntries(files) };
   if (!isGuess || named === undefined) return complete;
   try {
     return { ...complete, endpoints: parseEndpoints(io.env[named] ?? "") };

@@ -264,7 +264,12 @@ async function elect(
 ): Promise<ExitCode> {
   const { signal } = io;
   return withNodes(async (client) => {
-    if (proposal === undefined) return observe(client, bytesOf(name), line, signal);
+    if (proposal === undefined) {
+      return observe(client, bytesOf(name), line, signal).catch((error: Error) => {
+        io.complain(error.message);
+        return EXIT.failed;
+      });
+    }
     const options = { ttlSeconds, timeoutMs: WAIT_MS, signal };
     const elected = await campaign(client, bytesOf(name), bytesOf(proposal), options);
     if (elected.outcome !== "ok") return signal.aborted ? EXIT.failed : failure(elected);
@@ -295,10 +300,8 @@ async function observe(
   };
   // From the beginning of the watch on nothing is missed.
   const changes = watch(client, { ...range, signal });
-  const first = changes.next();
-  await printLeader();
-  for (let change = await first; change.done !== true; change = await changes.next())
-    await printLeader();
+  const [first] = await Promise.all([changes.next(), printLeader()]);
+  for (let change = first; change.done !== true; change = await changes.next()) await printLeader();
   return EXIT.ok;
 }
 

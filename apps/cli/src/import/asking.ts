@@ -4,7 +4,14 @@ import { setTimeout } from "node:timers/promises";
 
 const AGAIN_MS = 500;
 /** Whatever a node that is started, or has no leader yet, answers. */
-const PASSING = new Set(["unavailable", "deadline exceeded", "canceled", "unknown", "internal"]);
+const PASSING = new Set([
+  "unavailable",
+  "deadline exceeded",
+  "canceled",
+  "aborted",
+  "unknown",
+  "internal",
+]);
 
 /** It will not go away by itself. */
 export class ImportError extends Error {

@@ -17,6 +17,7 @@ const WRITERS = 8;
 /** While so many changes wait, no more are read. */
 const WAITING_MAX = 10_000;
 const POLL_MS = 50;
+const LEASE_EXPIRED = "a lease ended here alone, with its keys";
 
 export interface ImportListener {
   /** All keys are compared at this revision; `count`: so many there are. */
@@ -52,13 +53,30 @@ export class Importer {
 
   /** Goes on until `ending` says so and all is there that the source had by then. */
   async run(ending: AbortSignal): Promise<Imported> {
+    const stopRenewing = this.#leases.keepAlive();
+    try {
+      return await this.#synchronize(ending);
+    } finally {
+      await stopRenewing();
+    }
+  }
+
+  async #synchronize(ending: AbortSignal): Promise<Imported> {
     for (;;) {
       try {
+        this.#leases.hasExpired = false;
         const revision = await this.#compare();
         const imported = await this.#follow(revision, ending);
         if (imported !== null) return imported;
-        this.#listener.again("a lease ended here alone, with its keys");
+        this.#listener.again(LEASE_EXPIRED);
       } catch (error) {
+        if (error instanceof ImportError && error.code === "not found") {
+          // A put named a lease that has expired at the target. Renewing all of them finds it.
+          await this.#leases.renewAll();
+          if (!this.#leases.hasExpired) throw error;
+          this.#listener.again(LEASE_EXPIRED);
+          continue;
+        }
         const isCompacted =
           error instanceof CompactedError ||
           (error instanceof ImportError && error.code === "out of range");
@@ -108,6 +126,7 @@ export class Importer {
     let revision = from;
     let goal: bigint | null = null;
     try {
+      if (this.#leases.hasExpired) return null;
       this.#listener.follows(revision);
       for (;;) {
         const changes = news.take();
@@ -116,7 +135,8 @@ export class Importer {
           revision = changes.at(-1)!.revision;
           this.#listener.follows(revision);
         }
-        if (!(await this.#leases.follow())) return null;
+        await this.#leases.follow();
+        if (this.#leases.hasExpired) return null;
         if (ending.aborted) goal ??= (await this.#source.size()).revision;
         if (goal !== null && revision >= goal) break;
         if (changes.length === 0) await setTimeout(POLL_MS);
@@ -124,8 +144,9 @@ export class Importer {
     } finally {
       news.close();
     }
-    if (!(await this.#leases.renewAll())) return null;
     const [theirs, ours] = [await this.#source.size(), await this.#target.size()];
+    await this.#leases.renewAll();
+    if (this.#leases.hasExpired) return null;
     const goesOn = theirs.revision !== revision;
     if (!goesOn && theirs.count !== ours.count) return null;
     return { keyCount: ours.count, leaseCount: this.#leases.size, revision, goesOn };
@@ -157,7 +178,10 @@ export class Importer {
       }
     };
     // Each key is in one of them only.
-    await Promise.all(Array.from({ length: WRITERS }, writeNext));
+    const writers = Array.from({ length: WRITERS }, writeNext);
+    // After a failure, no write may still be in flight when the next comparison begins.
+    await Promise.allSettled(writers);
+    await Promise.all(writers);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Leases under their own ids: whoever holds one at the source goes on renewing it at the target. */
+import { setTimeout } from "node:timers/promises";
 import type { Side } from "./side.ts";
 
 interface Copied {
@@ -8,8 +9,15 @@ interface Copied {
 
 /** How often the source is asked which leases there are, milliseconds. */
 const LOOK_MS = 1000;
+/** The pause between rounds of renewals. It is well below the shortest TTL. */
+const RENEW_MS = 250;
 
 export class LeaseCopies {
+  /**
+   * True if a lease has expired at the target alone, which deleted its keys there. The importer resets it
+   * when it begins a comparison.
+   */
+  hasExpired = false;
   readonly #source: Side;
   readonly #target: Side;
   readonly #copied = new Map<bigint, Copied>();
@@ -34,39 +42,67 @@ export class LeaseCopies {
     return true;
   }
 
-  /**
-   * Now and then: grants those that the source has, ends the others, and renews those that are due. False:
-   * one has ended at the target alone, with its keys.
-   */
-  async follow(): Promise<boolean> {
-    if (performance.now() - this.#lookedMs < LOOK_MS) return true;
+  /** Grants the leases that the source has and revokes the others, at most once every `LOOK_MS`. */
+  async follow(): Promise<void> {
+    if (performance.now() - this.#lookedMs < LOOK_MS) return;
     this.#lookedMs = performance.now();
     const there = new Set(await this.#source.leases());
     for (const id of there) await this.copy(id);
     for (const id of this.#copied.keys()) {
-      if (there.has(id)) continue;
-      await this.#target.revoke(id);
+      // The list may come from a member that lags after a restart. The TTL comes from the leader.
+      if (there.has(id) || (await this.#source.ttlOf(id)) !== null) continue;
       this.#copied.delete(id);
+      await this.#target.revoke(id);
     }
-    const nowMs = performance.now();
-    const isDue = ([, { ttlMs, renewedMs }]: [bigint, Copied]): boolean =>
-      nowMs - renewedMs > ttlMs / 4;
-    return this.#renew([...this.#copied].filter(isDue).map(([id]) => id));
   }
 
-  /** All live for their whole time from now on. */
-  async renewAll(): Promise<boolean> {
-    return this.#renew([...this.#copied.keys()]);
+  /**
+   * Renews the leases at the target in the background, so that they outlive an outage of the source.
+   * Returns a function that stops it.
+   */
+  keepAlive(): () => Promise<void> {
+    const stopping = new AbortController();
+    const renewing = (async () => {
+      while (!stopping.signal.aborted) {
+        const nowMs = performance.now();
+        const due = [...this.#copied].filter(
+          ([, { ttlMs, renewedMs }]) => nowMs - renewedMs > ttlMs / 4,
+        );
+        await this.#renew(new Map(due));
+        await setTimeout(RENEW_MS);
+      }
+    })();
+    return () => {
+      stopping.abort();
+      return renewing;
+    };
   }
 
-  async #renew(ids: readonly bigint[]): Promise<boolean> {
-    const nowMs = performance.now();
-    const renewed = await this.#target.renew(ids);
-    for (const [id, ttl] of renewed) {
-      const copied = this.#copied.get(id);
-      if (ttl > 0n && copied !== undefined) copied.renewedMs = nowMs;
-      else this.#copied.delete(id);
+  /** Resolves once every lease has its full TTL again or is known to have expired. */
+  async renewAll(): Promise<void> {
+    const pending = new Map(this.#copied);
+    for (;;) {
+      await this.#renew(pending);
+      if (pending.size === 0) return;
+      // This call waits for the target, and throws if it rejects the user for good.
+      await this.#target.size();
+      await setTimeout(RENEW_MS);
     }
-    return [...renewed.values()].every((ttl) => ttl > 0n);
+  }
+
+  /** Removes each lease for which the target responds from `pending`. */
+  async #renew(pending: Map<bigint, Copied>): Promise<void> {
+    const nowMs = performance.now();
+    for (const [id, ttl] of await this.#target.renew([...pending.keys()])) {
+      const copied = pending.get(id);
+      pending.delete(id);
+      // The lease may have been revoked or granted again while the request was in flight.
+      if (copied === undefined || copied !== this.#copied.get(id)) continue;
+      if (ttl > 0n) copied.renewedMs = nowMs;
+      else {
+        this.#copied.delete(id);
+        this.hasExpired = true;
+      }
+    }
   }
 }

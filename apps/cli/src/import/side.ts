@@ -25,6 +25,8 @@ export interface Page {
 export class Side {
   readonly name: string;
   readonly client: RaftClient;
+  /** True once a key or a lease may have been changed here. */
+  wasWritten = false;
   readonly #say: (text: string) => void;
   /** Which endpoint's turn it is to renew leases. */
   #turn = 0;
@@ -62,6 +64,7 @@ export class Side {
 
   /** At one revision. To be carried out twice must do no harm. */
   async write(success: readonly Operation[]): Promise<void> {
+    this.wasWritten = true;
     const txn = { success: [...success] };
     await this.#insist(() => this.client.call(KV.method.txn, txn, "repeatable"));
   }
@@ -84,6 +87,7 @@ export class Side {
 
   /** One of an earlier attempt, or of an earlier import, is as good. */
   async grant(ID: bigint, TTL: bigint): Promise<void> {
+    this.wasWritten = true;
     const { leaseGrant } = Lease.method;
     await this.#insist<unknown>(async () => {
       const granted = await this.client.call(leaseGrant, { ID, TTL }, "repeatable");

@@ -15,7 +15,7 @@ function refuse(_call: unknown, done: (error: Error) => void): void {
   done(new StatusError(Status.UNIMPLEMENTED, "not in this test"));
 }
 
-function refusing<S extends DescService>({ methods }: S): ServiceImplementation<S> {
+export function refusing<S extends DescService>({ methods }: S): ServiceImplementation<S> {
   const all = methods.map(({ localName }) => [localName, refuse]);
   return Object.fromEntries(all) as ServiceImplementation<S>;
 }

@@ -1,0 +1,125 @@
+/** Tests an import whose source or target is unavailable for longer than a lease's TTL. */
+import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
+import { createRaftClient } from "@raftarium/client";
+import { KV, Lease, Watch } from "@raftarium/protocol/etcd";
+import { once } from "node:events";
+import { expect, test, vi } from "vitest";
+import { Importer } from "./importer.ts";
+import { Side } from "./side.ts";
+
+const LEASE = 7n;
+
+/** An in-memory store without history. Its leases expire only when a test says so. */
+class FakeStore {
+  readonly leases = new Set<bigint>();
+  /** The lease of each key. A key is a single byte. */
+  readonly keys = new Map<number, bigint>();
+  renewalCount = 0;
+  /** Runs before each page after the first is read. */
+  beforeLaterPage = async (): Promise<void> => {};
+  listLeases = (): bigint[] => [...this.leases];
+
+  expire(): void {
+    this.leases.delete(LEASE);
+    for (const [key, lease] of this.keys) if (lease === LEASE) this.keys.delete(key);
+  }
+
+  side(): Side {
+    const transport = createRouterTransport(({ service }) => {
+      service(KV, {
+        range: async ({ key, rangeEnd, limit, countOnly }) => {
+          if (key.length > 1) await this.beforeLaterPage();
+          const kvs = [...this.keys]
+            .map(([byte, lease]) => ({ key: Uint8Array.of(byte), lease }))
+            .filter((kv) => Buffer.compare(kv.key, key) >= 0)
+            .filter((kv) => rangeEnd.length === 1 || Buffer.compare(kv.key, rangeEnd) < 0)
+            .toSorted((a, b) => Buffer.compare(a.key, b.key));
+          const page = countOnly ? [] : kvs.slice(0, Number(limit));
+          const count = BigInt(kvs.length);
+          return { header: { revision: 2n }, kvs: page, more: page.length < kvs.length, count };
+        },
+        txn: ({ success }) => {
+          for (const { request } of success) {
+            if (request.case !== "requestPut") throw new Error("expected only puts");
+            const { key, lease } = request.value;
+            if (lease !== 0n && !this.leases.has(lease)) {
+              throw new ConnectError("etcdserver: requested lease not found", Code.NotFound);
+            }
+            this.keys.set(key[0]!, lease);
+          }
+          return {};
+        },
+      });
+      const renew = (ID: bigint) => {
+        this.renewalCount += 1;
+        return { ID, TTL: this.leases.has(ID) ? 2n : 0n };
+      };
+      service(Lease, {
+        leaseGrant: ({ ID }) => (this.leases.add(ID), {}),
+        leaseRevoke: () => (this.expire(), {}),
+        leaseLeases: () => ({ leases: this.listLeases().map((ID) => ({ ID })) }),
+        leaseTimeToLive: ({ ID }) => ({ TTL: this.leases.has(ID) ? 2n : -1n, grantedTTL: 2n }),
+        async *leaseKeepAlive(requests) {
+          for await (const { ID } of requests) yield renew(ID);
+        },
+      });
+      service(Watch, {
+        async *watch(_requests, { signal }) {
+          yield { created: true };
+          if (!signal.aborted) await once(signal, "abort");
+        },
+      });
+    });
+    return new Side(
+      "fake",
+      createRaftClient({ endpoints: [{ name: "fake", transport }] }),
+      () => {},
+    );
+  }
+}
+
+/** The source has two pages of keys with one lease. */
+function setUp() {
+  const [source, target] = [new FakeStore(), new FakeStore()];
+  source.leases.add(LEASE);
+  for (let key = 1; key <= 150; key += 1) source.keys.set(key, LEASE);
+  const again = vi.fn();
+  const listener = { comparing() {}, compared() {}, follows() {}, again };
+  const run = (ending = AbortSignal.abort()) =>
+    new Importer(source.side(), target.side(), listener).run(ending);
+  return { source, target, again, run };
+}
+
+test("leases at the target are renewed while the source does not respond", async () => {
+  const { source, target, run } = setUp();
+  let renewalsDuringOutage = 0;
+  source.beforeLaterPage = async () => {
+    const before = target.renewalCount;
+    await vi.waitUntil(() => target.renewalCount > before, 30_000);
+    renewalsDuringOutage = target.renewalCount - before;
+  };
+  expect(await run()).toMatchObject({ keyCount: 150, leaseCount: 1 });
+  expect(renewalsDuringOutage).toBeGreaterThan(0);
+});
+
+test("a lease that expires at the target is granted again, and its keys are copied again", async () => {
+  const { source, target, again, run } = setUp();
+  source.beforeLaterPage = vi
+    .fn(async () => {})
+    .mockImplementationOnce(async () => target.expire());
+  await run();
+  expect(target.keys).toEqual(source.keys);
+  expect(again).toHaveBeenCalled();
+});
+
+test("a lease is not revoked because a lagging member of the source does not list it", async () => {
+  const { source, target, again, run } = setUp();
+  const ending = new AbortController();
+  source.listLeases = () => {
+    if (target.keys.size > 0) ending.abort();
+    return [];
+  };
+  await run(ending.signal);
+  expect(target.keys).toEqual(source.keys);
+  expect(again).not.toHaveBeenCalled();
+});

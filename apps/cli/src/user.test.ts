@@ -1,0 +1,77 @@
+/** Tests how raft-client finds its credentials, and its exit code when something unexpected happens. */
+import { Server, status as Status } from "@grpc/grpc-js";
+import { Auth, KV } from "@raftarium/protocol/etcd";
+import { StatusError, addService } from "@raftarium/protocol/grpc";
+import { bind } from "@raftarium/protocol/testing/servers";
+import { expect, onTestFinished, test } from "vitest";
+import { EXIT } from "./exit-code.ts";
+import { run, type World } from "./testing/run.ts";
+import { refusing } from "./testing/serve.ts";
+
+/** Serves a node whose token is `name/password`, and records the token of each put. */
+async function serve() {
+  const tokens: string[] = [];
+  const server = new Server();
+  addService(server, Auth, {
+    ...refusing(Auth),
+    authenticate: ({ request }, done) =>
+      done(null, { token: `${request.name}/${request.password}` }),
+  });
+  addService(server, KV, {
+    ...refusing(KV),
+    put({ metadata }, done) {
+      const [token] = metadata.get("token");
+      if (token === undefined) {
+        throw new StatusError(Status.INVALID_ARGUMENT, "etcdserver: user name is empty");
+      }
+      tokens.push(String(token));
+      done(null, {});
+    },
+  });
+  onTestFinished(() => server.forceShutdown());
+  return { tokens, endpoints: ["--endpoints", await bind(server)] };
+}
+
+test.each<[string, World, string]>([
+  ["--user ann", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/env"],
+  ["", { env: { ETCDCTL_USER: "ann", ETCDCTL_PASSWORD: "a", RAFTARIUM_PASSWORD: "b" } }, "ann/b"],
+  ["--user ann:inline", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/inline"],
+  ["--user a:nn --password flag", { env: { ETCDCTL_PASSWORD: "env" } }, "a:nn/flag"],
+  ["--user ann", { input: "piped" }, "ann/piped"],
+  ["--user ann", { input: "\uFEFFpiped\r\nmore" }, "ann/piped"],
+  ["--user ann", { input: Buffer.from("\uFEFFpiped\r\n", "utf16le") }, "ann/piped"],
+  ["", { env: { ETCDCTL_AUTH_JWT_TOKEN: "a.b.c" } }, "a.b.c"],
+  ["--user ann:inline", { env: { ETCDCTL_AUTH_JWT_TOKEN: "a.b.c" } }, "ann/inline"],
+])("the flags '%s' with %j authenticate as %s", async (flags, world, token) => {
+  const { tokens, endpoints } = await serve();
+  const argv = [...endpoints, ...flags.split(" ").filter(Boolean), "put", "a", "1"];
+  expect(await run(argv, world)).toMatchObject({ exitCode: EXIT.ok });
+  expect(tokens).toEqual([token]);
+});
+
+test.each([
+  ["--user ann put a 1", EXIT.usage, "expected the password of ann on standard input, got none"],
+  ["--user ann snapshot save never.db", EXIT.usage, "expected the password of ann"],
+  ["--password secret put a 1", EXIT.usage, "expected a user together with the password"],
+  ["--auth-jwt-token secret\u20AC put a 1", EXIT.usage, "another character at position 7"],
+  ["put a 1", EXIT.failed, "Name a user with --user"],
+  ["elect leader", EXIT.failed, "unimplemented"],
+])("'%s' exits with %i and names the cause", async (typed, exitCode, cause) => {
+  const { tokens, endpoints } = await serve();
+  const result = await run([...endpoints, ...typed.split(" ")]);
+  expect(result).toMatchObject({ exitCode, complaints: expect.stringContaining(cause) as string });
+  expect(result.complaints).not.toContain("secret");
+  expect(tokens).toEqual([]);
+});
+
+test("an unexpected error after a write exits as unknown", async () => {
+  const { tokens, endpoints } = await serve();
+  const outputError = new Error("no space left on device");
+  expect(
+    await run([...endpoints, "--user", "ann:a", "put", "a", "1"], { outputError }),
+  ).toMatchObject({
+    exitCode: EXIT.unknown,
+    complaints: expect.stringContaining(outputError.message) as string,
+  });
+  expect(tokens).toHaveLength(1);
+});
