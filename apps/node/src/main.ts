@@ -8,6 +8,7 @@ import { ConfigError, loadConfig } from "./config.ts";
 import { endOnSignals } from "./leaving.ts";
 import { createLog } from "./log.ts";
 import { startProcess } from "./process.ts";
+import { RESTORE_FLAGS, revisionBumpOf } from "./restore-flags.ts";
 import { checkCertificates } from "./tls/node-certificates.ts";
 
 const HELP = `raft-node --config FILE: one Raft node
@@ -20,6 +21,9 @@ const HELP = `raft-node --config FILE: one Raft node
                   mean to go on with it alone (docs/recovery.md); with --accept-data-loss do it
   --restore FILE  begin a new cluster from a snapshot that raft-client or etcdctl saved; once for each
                   of its nodes, before they start (docs/backup.md)
+  --bump-revision N --mark-compacted
+                  with --restore: add N to the snapshot's revision and compact all earlier ones, so
+                  that watchers of the old cluster notice the restore
   --auto-compaction-mode, --auto-compaction-retention
                   as in etcd; in place of what the file says (docs/configuration.md)
   --kubernetes    it is a pod of a StatefulSet, and a member for as long as that wants it: then its file
@@ -50,6 +54,7 @@ const OPTIONS = {
   recover: { type: "boolean", default: false },
   "accept-data-loss": { type: "boolean", default: false },
   restore: { type: "string" },
+  ...RESTORE_FLAGS,
   "auto-compaction-mode": { type: "string" },
   "auto-compaction-retention": { type: "string" },
   kubernetes: { type: "boolean", default: false },
@@ -65,6 +70,7 @@ function readArgs(): ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>["
   if (values["accept-data-loss"] && !values.recover) {
     throw new Error("expected --accept-data-loss together with --recover, got it alone");
   }
+  revisionBumpOf(values);
   return values;
 }
 
@@ -108,7 +114,8 @@ async function main(): Promise<number | null> {
     }
     if (args.restore !== undefined) {
       const { restore } = await import("./restore.ts");
-      process.stdout.write(`${await restore(config, args.config, args.restore, log)}\n`);
+      const report = await restore(config, args.config, args.restore, log, revisionBumpOf(args));
+      process.stdout.write(`${report}\n`);
       return 0;
     }
     const { config: configFile, playground, starts } = args;

@@ -9,6 +9,7 @@ import { parseConfig } from "./config.ts";
 import { createLog } from "./log.ts";
 import { machineOf } from "./machine-loader.ts";
 import { openData } from "./open-data.ts";
+import { revisionBumpOf } from "./restore-flags.ts";
 import { restore } from "./restore.ts";
 
 const log = createLog("silent", 1);
@@ -71,3 +72,78 @@ test("each node of the new cluster begins with the same state, in a directory of
   expect(found[0]).toEqual(found[1]);
   expect(found[0]?.configuration.voters).toEqual([1, 2]);
 });
+
+/** Restores a backup of `source` with a revision bump, and loads the result as a starting node does. */
+async function restoreBumped(source: ReturnType<typeof createKv>, revisionBump: number) {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-restore-"));
+  const file = join(directory, "backup.db");
+  const { revision } = source.stats();
+  const facts = { cluster: "old", stateMachine: "kv", revision, takenAt: "today" } as const;
+  const pieces = [...backupOf(facts, source.snapshot())].map(({ bytes }) => bytes);
+  writeFileSync(file, Buffer.concat(pieces));
+  const listen = "127.0.0.1:1";
+  const peers = [{ id: 1, address: listen }];
+  const text = { cluster: "new", id: 1, listen, dataDir: join(directory, "data"), peers };
+  const { config } = parseConfig(JSON.stringify(text), file);
+  const report = await restore(config, file, file, log, revisionBump);
+  const data = await openData(config, log, null);
+  const { index, configuration } = data.storage.recovered.snapshot!;
+  const bytes = await new Promise<Uint8Array | null>((resolve) => {
+    data.storage.readSnapshotChunk(index, 0, 2 ** 30, resolve);
+  });
+  await data.close();
+  const { hosted, replicated } = await machineOf(config, file);
+  const restoring = replicated.restore();
+  restoring.write(bytes!);
+  restoring.end();
+  const machine = hosted.machine as typeof source;
+  return { report, machine, clusterId: configuration.identities?.clusterId };
+}
+
+test("a bumped restore keeps the keys, compacts earlier revisions and continues from the new one", async () => {
+  const source = createKv();
+  const key = bytesOf("key");
+  const all = { kind: "range", key: new Uint8Array(1), rangeEnd: new Uint8Array(1) } as const;
+  source.apply(encodePut(key, bytesOf("old")), 1);
+  source.apply(encodePut(key, bytesOf("new")), 2);
+  // A large value is stored in another form than a small one.
+  source.apply(encodePut(bytesOf("large"), new Uint8Array(20_000)), 3);
+  const bump = 2 ** 40;
+  const revision = 4 + bump;
+
+  const { report, machine, clusterId } = await restoreBumped(source, bump);
+  expect(report).toContain(`revision  ${revision}, bumped from 4`);
+  expect(machine.stats()).toMatchObject({
+    revision,
+    compactedRevision: revision - 1,
+    versionCount: 2,
+  });
+  const before = source.range(all);
+  expect(machine.range({ ...all, revision })).toEqual({
+    ok: true,
+    response: { ...(before.ok && before.response), revision },
+  });
+  expect(JSON.stringify(machine.range({ ...all, revision: revision - 2 }))).toContain("compacted");
+
+  machine.apply(encodePut(key, bytesOf("next")), 4);
+  machine.apply(encodePut(bytesOf("large"), new Uint8Array(20_000)), 5);
+  expect(machine.range({ kind: "range", key })).toMatchObject({
+    response: { kvs: [{ createRevision: 2, modRevision: revision + 1, version: 3 }] },
+  });
+  expect((await restoreBumped(source, bump + 1)).clusterId).not.toBe(clusterId);
+  await expect(restoreBumped(source, 2 ** 52)).rejects.toThrow("cannot bump revision 4");
+});
+
+test.each([
+  ["5", false, "file", "--mark-compacted together"],
+  ["0", true, "file", "--mark-compacted together"],
+  ["-1", true, "file", "a whole number"],
+  ["1e9", true, "file", "a whole number"],
+  ["5", true, undefined, "together with --restore"],
+])(
+  "--bump-revision %s with --mark-compacted=%s and --restore %s is rejected",
+  (amount, compacted, file, message) => {
+    const flags = { restore: file, "bump-revision": amount, "mark-compacted": compacted };
+    expect(() => revisionBumpOf(flags)).toThrow(message);
+  },
+);

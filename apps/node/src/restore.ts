@@ -1,6 +1,7 @@
 /** `--restore`: a new cluster from a backup. Each of its nodes begins with the same one. */
 import { createHash } from "node:crypto";
 import { resolve } from "node:path";
+import { restoreWithBumpedRevision } from "@raftarium/kv";
 import type { Configuration, SnapshotMetadata, StateMachine, Storage } from "@raftarium/node";
 import { openBackup, type Backup } from "./backup-file.ts";
 import type { NodeConfig } from "./config.ts";
@@ -18,18 +19,25 @@ const INDEX = 1;
  */
 const TERM = 1000;
 
-/** @returns what to print. Rejects, with a message for people, if it can't be done: then nothing was. */
+/**
+ * @param revisionBump is added to the snapshot's revision; above 0, the history is compacted.
+ * @returns what to print. Rejects, with a message for people, if it can't be done: then nothing was.
+ */
 export async function restore(
   config: NodeConfig,
   configFile: string,
   path: string,
   log: Log,
+  revisionBump = 0,
 ): Promise<string> {
   const dataDir = resolve(config.dataDir);
   const cannot = (expected: string, found: string): Error =>
     new Error(`cannot restore ${path}: expected ${expected}, found ${found}`);
   if (config.join) {
     throw cannot("a node of a new cluster", "join: true; who joins gets the data from the others");
+  }
+  if (revisionBump > 0 && config.stateMachine !== "kv") {
+    throw cannot("stateMachine: kv with --bump-revision", "a state machine without revisions");
   }
   if (hasStartedBefore(dataDir)) {
     throw cannot(
@@ -48,17 +56,22 @@ export async function restore(
       );
     }
     const { hosted, replicated } = await machineOf(config, configFile);
-    await load(hosted.machine, backup);
+    const restoring =
+      hosted.kind === "kv" && revisionBump > 0
+        ? restoreWithBumpedRevision(hosted.machine, revisionBump)
+        : hosted.machine.restore();
+    for await (const piece of backup.pieces) restoring.write(piece);
+    restoring.end();
     const data = await openData(config, log, null);
     try {
       identifyProcess(config, data.storage.recovered);
-      const configuration = membersOf(config, hash);
+      const configuration = membersOf(config, hash, revisionBump);
       const snapshot = { index: INDEX, term: TERM, configuration, configurationIndex: INDEX };
       await write(data.storage, snapshot, replicated);
     } finally {
       await data.close();
     }
-    return done(config, facts, dataDir);
+    return done(config, facts, dataDir, revisionBump);
   } finally {
     await backup.close();
   }
@@ -68,36 +81,36 @@ function done(
   { id, cluster, peers }: NodeConfig,
   { cluster: source, revision, takenAt }: Backup["facts"],
   dataDir: string,
+  revisionBump: number,
 ): string {
   const others = peers.filter((peer) => peer.id !== id).map((peer) => peer.id);
+  const bumped = revisionBump === 0 ? "" : `, bumped from ${revision} and marked as compacted`;
   const state = [
     `node ${id} of cluster ${cluster}, in ${dataDir}`,
     `  from      a snapshot of cluster ${source}, taken ${takenAt}`,
-    ...(revision === undefined ? [] : [`  revision  ${revision}`]),
+    ...(revision === undefined ? [] : [`  revision  ${revision + revisionBump}${bumped}`]),
   ].join("\n");
   if (others.length === 0) return `${state}\n\nStart it as usual.`;
   const nodes = others.length === 1 ? `node ${others[0]}` : `nodes ${others.join(", ")}`;
-  return `${state}\n\nRestore ${nodes} from the same file, too. Then start them all as usual.`;
+  const flags = revisionBump === 0 ? "" : " and with the same --bump-revision";
+  return `${state}\n\nRestore ${nodes} from the same file${flags}, too. Then start them all as usual.`;
 }
 
 /**
  * The members that the file has, in a cluster with an id of its own: the nodes of the one that the backup is
  * from stay outside. All who restore it get the same.
  */
-function membersOf(config: NodeConfig, hash: Buffer): Configuration {
+function membersOf(config: NodeConfig, hash: Buffer, revisionBump: number): Configuration {
   const members = configuredMembers(config);
-  const name = JSON.stringify([config.cluster, members.voters.toSorted((a, b) => a - b)]);
+  const voters = members.voters.toSorted((a, b) => a - b);
+  // Nodes that were bumped by different amounts have different states and must not form one cluster.
+  const name = JSON.stringify([
+    config.cluster,
+    voters,
+    ...(revisionBump > 0 ? [revisionBump] : []),
+  ]);
   const clusterId = createHash("sha256").update(hash).update(name).digest().readUIntBE(0, 6) || 1;
   return { ...members, identities: { clusterId, directories: {} } };
-}
-
-async function load(
-  machine: Pick<StateMachine<unknown>, "restore">,
-  backup: Backup,
-): Promise<void> {
-  const restoring = machine.restore();
-  for await (const piece of backup.pieces) restoring.write(piece);
-  restoring.end();
 }
 
 async function write(
