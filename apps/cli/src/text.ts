@@ -72,9 +72,18 @@ export function parseWhole(min: number): (text: string) => number {
   };
 }
 
+/** Parses a signed 64-bit lease id in hexadecimal, as etcdctl prints it. Returns null if it is invalid. */
+export function leaseIdOf(text: string): bigint | null {
+  const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/i.exec(text) ?? [];
+  if (digits === undefined) return null;
+  const id = sign === "-" ? -BigInt(`0x${digits}`) : BigInt(`0x${digits}`);
+  return BigInt.asIntN(64, id) === id ? id : null;
+}
+
 /** As etcdctl writes them. */
 export function parseLease(text: string): bigint {
-  if (/^[0-9a-f]{1,16}$/i.test(text)) return BigInt(`0x${text}`);
+  const id = leaseIdOf(text);
+  if (id !== null) return id;
   throw new InvalidArgumentError(`expected a lease's id such as 32695410dcc0ca06, got ${text}`);
 }
 

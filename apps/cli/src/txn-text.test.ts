@@ -29,6 +29,7 @@ describe("conditions", () => {
     ['ver("k") != "2"', ["k", "!", "version", 2n]],
     ['val("k") = "v"', ["k", "=", "value", "v"]],
     ['lease("k") = "1f"', ["k", "=", "lease", 31n]],
+    ['lease("k") = "-00000000000001f"', ["k", "=", "lease", -31n]],
     // As they are typed.
     ["value(size) == 5", ["size", "=", "value", "5"]],
     ["create(lock)=0", ["lock", "=", "create", 0n]],
@@ -117,6 +118,7 @@ describe("operations", () => {
     ['put a "b', 'expected a " that closes "b'],
     ["put a 'it's'", "expected a blank after 'it', got s"],
     ["put a b --lease=mine", "expected a lease's id"],
+    ["put a b --lease=8000000000000000", "expected a lease's id"],
     ["get a --limit x", "expected a whole number from 1 up, got x"],
     ["pet a", "unknown command 'pet'"],
     ["", "expected put, get or del"],

@@ -4,7 +4,7 @@ import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protoco
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
 import { Command, CommanderError } from "commander";
 import * as kv from "./kv-options.ts";
-import { bytesOf } from "./text.ts";
+import { bytesOf, leaseIdOf } from "./text.ts";
 import { TxnTextError, readQuoted, valueOf, wordsOf } from "./txn-words.ts";
 
 type Compare = MessageInitShape<typeof CompareSchema>;
@@ -81,7 +81,8 @@ function resultOf(sign: string): Compare_CompareResult {
 }
 
 function numberOf(text: string, isHex: boolean): bigint {
-  if (isHex && /^[\da-f]{1,16}$/i.test(text)) return BigInt(`0x${text}`);
+  const leaseId = isHex ? leaseIdOf(text) : null;
+  if (leaseId !== null) return leaseId;
   if (!isHex && /^-?\d{1,18}$/.test(text)) return BigInt(text);
   throw new TxnTextError(`expected a whole number${isHex ? " in hex" : ""}, got '${text}'`);
 }

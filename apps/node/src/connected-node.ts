@@ -85,6 +85,8 @@ export async function connectNode(options: ConnectedNodeOptions): Promise<Connec
     losesSilentRequests: !options.playground,
     onRequest: options.onRequest,
     hadLeases: () => hadLeasesOrUsers(machine),
+    hadNegativeLeaseId: () =>
+      machine.hosted.kind === "kv" && machine.hosted.machine.leases().hadNegativeId,
     senderTo: (target) => started.senderTo(target),
     started: identity.started,
     onEnvelope(envelope) {

@@ -179,20 +179,20 @@ async function amongOthers(config: NodeConfig, node: NodeApi<never>, transport: 
     certifiedName: config.tls?.trustedCaFile === undefined ? undefined : certifiedName,
     historyMsMin: config.limits.historyMsMin,
     unsentLimits: config.limits,
-    withoutLeases: () => membersWithoutLeases(node.configuration(), config.id, transport),
+    withoutLeases: () =>
+      otherMembers(node.configuration(), config.id).filter((id) => !transport.knowsLeases(id)),
+    withoutNegativeLeaseIds: () =>
+      otherMembers(node.configuration(), config.id).filter(
+        (id) => !transport.knowsNegativeLeaseIds(id),
+      ),
     clientUrlsOf: transport.clientUrlsOf.bind(transport),
     ask: transport.ask.bind(transport),
     credentialsOf: transport.credentialsOf.bind(transport),
   };
 }
 
-function membersWithoutLeases(
-  { voters, learners }: Configuration,
-  ownId: NodeId,
-  transport: PeerTransport,
-): NodeId[] {
-  const others = [...voters, ...learners].filter((nodeId) => nodeId !== ownId);
-  return others.filter((nodeId) => !transport.knowsLeases(nodeId));
+function otherMembers({ voters, learners }: Configuration, ownId: NodeId): NodeId[] {
+  return [...voters, ...learners].filter((nodeId) => nodeId !== ownId);
 }
 
 /** To people, and to whoever started this process. */

@@ -15,6 +15,8 @@ export class Leases {
    * have leases, which those can't read.
    */
   wereUsed = false;
+  /** True once a lease with a negative id was granted. Older versions reject such a grant when they apply it. */
+  hadNegativeId = false;
   /** The one that was granted last, even if it has ended. */
   newest: Lease | null = null;
 
@@ -34,6 +36,7 @@ export class Leases {
   /** It must not be there yet. */
   grant(id: bigint, ttl: number): void {
     this.wereUsed = true;
+    if (id < 0n) this.hadNegativeId = true;
     this.newest = { id, ttl, keys: new Set() };
     this.#byId.set(id, this.newest);
   }

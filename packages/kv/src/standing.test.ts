@@ -132,3 +132,12 @@ test("of many leases those who have a lock or wait for it are reported first", (
   expect(sent.leases.slice(0, 2).map(({ leaseId }) => leaseId)).toEqual(["28", "1"]);
   expect([sent.leases.length, sent.otherCount]).toEqual([32, 8]);
 });
+
+test("a lease with a negative id is reported, and so is its expiry", () => {
+  const { apply, after } = started();
+  apply(encodeCommand({ kind: "lease-grant", id: -0xabcn, ttl: 10 }));
+  expect(after(100)).toMatchObject([{ leases: [{ leaseId: "-abc" }] }]);
+  after(11_000);
+  apply(encodeCommand({ kind: "lease-revoke", id: -0xabcn }));
+  expect(after(100)).toMatchObject([{ leases: [], expired: ["-abc"] }]);
+});

@@ -115,7 +115,7 @@ export class Standing {
     this.#leases = text;
     this.#looks = 0;
     this.#known = now.leases.flatMap(
-      ({ leaseId }) => machine.leases().get(BigInt(`0x${leaseId}`)) ?? [],
+      ({ leaseId }) => machine.leases().get(parseLeaseId(leaseId)) ?? [],
     );
   }
 }
@@ -144,4 +144,9 @@ function watchersOf(streams: Iterable<Stream>) {
     }
   }
   return { watchers: [...byAddress.values()], otherCount };
+}
+
+/** Parses the result of `id.toString(16)`. `BigInt` accepts no sign in a hexadecimal number. */
+function parseLeaseId(hex: string): bigint {
+  return hex.startsWith("-") ? -BigInt(`0x${hex.slice(1)}`) : BigInt(`0x${hex}`);
 }

@@ -28,7 +28,7 @@ export function validate(
   if (request.kind === "compact" || request.kind === "lease-revoke") return null;
   if (request.kind === "users") return null;
   if (request.kind === "lease-grant") {
-    if (request.id <= 0n) return ERRORS.leaseNotFound;
+    if (request.id === 0n) return ERRORS.leaseNotFound;
     return request.ttl > LEASE_TTL_MAX ? ERRORS.leaseTooLong : null;
   }
   const refused = validateOperation(request, limits.txnOperationsMax);

@@ -22,6 +22,8 @@ export interface Hello {
   readonly takesRequests?: boolean;
   /** Its key-value machine has leases. Left out by early versions: it doesn't. */
   readonly knowsLeases?: boolean;
+  /** True if the source grants leases with negative ids. Older versions omit the field. */
+  readonly knowsNegativeLeaseIds?: boolean;
   /** Where clients reach it. Left out: where its peers do. */
   readonly clientUrls?: { readonly urls: readonly string[] };
   /** The identity of the source's state machine. Older versions omit it. */

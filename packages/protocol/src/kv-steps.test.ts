@@ -1,5 +1,5 @@
 /** Answers in pieces say what the generated code says of them. */
-import { create, fromBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
 import { expect, test } from "vitest";
@@ -28,6 +28,7 @@ const keyValue: Arbitrary<KeyValue> = fc.record({
   createRevision: integer,
   modRevision: integer,
   version: integer,
+  lease: fc.oneof(fc.constant(0n), fc.constant(-5n), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n)),
 });
 const kvs = fc.array(keyValue, { maxLength: 5 });
 const range: Arbitrary<RangeResponse> = fc.record({
@@ -92,4 +93,17 @@ test("the answer to a range, key by key", () => {
       expect(fromBinary(RangeResponseSchema, pieces.join())).toEqual(expected);
     }),
   );
+});
+
+// The generated decoder tolerates a length prefix that is too short, but the decoders of other clients do not.
+test("a key with a negative lease id is encoded with the correct length prefix", () => {
+  const key = Uint8Array.of(1);
+  const kv = { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: -5n };
+  const response = { kind: "range", revision: 2, kvs: [kv], more: false, count: 1 } as const;
+  const answer = new RangeAnswer();
+  answer.take(kv);
+  const expected = create(RangeResponseSchema, rangeToWire(response, ANSWERER));
+  const written = Buffer.from(answer.finish(response, ANSWERER).join());
+  const field = toBinary(RangeResponseSchema, create(RangeResponseSchema, { kvs: expected.kvs }));
+  expect(written.toString("hex")).toContain(Buffer.from(field).toString("hex"));
 });

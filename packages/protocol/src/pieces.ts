@@ -162,7 +162,7 @@ const DELETED = { value: new Uint8Array(0), createRevision: 0, version: 0 } as c
 function sizeOf(kv: KeyValue): number {
   const { key, value, createRevision, modRevision, version, lease = 0n } = kv;
   return (
-    (lease === 0n ? 0 : 1 + Math.ceil(lease.toString(2).length / 7)) +
+    (lease === 0n ? 0 : 1 + Math.ceil(BigInt.asUintN(64, lease).toString(2).length / 7)) +
     lengthSize(key.length) +
     lengthSize(value.length) +
     numberSize(createRevision) +

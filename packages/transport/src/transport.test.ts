@@ -153,6 +153,17 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     await expect.poll(() => one.transport.knowsLeases(8)).toBe(true);
   });
 
+  test("a version without negative lease ids, once the cluster has granted one", async () => {
+    let hadNegativeLeaseId = false;
+    const [one] = await startPair({ hadNegativeLeaseId: () => hadNegativeLeaseId });
+    expect(one.transport.knowsNegativeLeaseIds(2)).toBe(true);
+    const older = greet(one, { knowsLeases: true });
+    await expect.poll(() => older.frames).toHaveLength(1);
+    expect(one.transport.knowsNegativeLeaseIds(7)).toBe(false);
+    hadNegativeLeaseId = true;
+    expect((await greet(one, { knowsLeases: true }).error).details).toMatch(/negative id/);
+  });
+
   test("a peer with a different state machine is refused, and the error names both", async () => {
     const one = await startPeer(1, { stateMachine: "custom:counter" });
     for (const stateMachine of ["kv", "custom:count", "custom:counter2"]) {

@@ -49,6 +49,8 @@ export interface ServiceHost extends RequestHost {
   readonly certifiedName?: ((call: AskingCall) => string | undefined) | undefined;
   /** Members that are not known to understand leases and users. */
   readonly withoutLeases: () => readonly NodeId[];
+  /** Returns the members that are not known to support negative lease ids. */
+  readonly withoutNegativeLeaseIds: () => readonly NodeId[];
   /** How often viewers were sent a full view. Left out: nobody ever is. */
   readonly viewsSent?: () => number;
   /** As ObservationHub has them. Left out: nobody observes. */

@@ -98,3 +98,30 @@ test("no lease gets into the log before all members know what that is", async ()
   missing = [3];
   await put(node, "a", ID);
 });
+
+test("a lease with a negative id can be granted, attached, renewed and revoked", async () => {
+  await using nodes = await servePair();
+  const { follower, leader } = nodes;
+  expect(await grant(follower, -5n)).toMatchObject({ ID: -5n, TTL: 10n });
+  await put(follower, "a", -5n);
+  const { kvs } = await callUnary(leader.client, KV.method.range, ALL);
+  expect(kvs.map(({ lease }) => lease)).toEqual([-5n]);
+  const { call, answers } = keepingAlive(follower);
+  call.write({ ID: -5n });
+  await expect.poll(() => answers).toMatchObject([{ ID: -5n, TTL: 10n }]);
+  call.cancel();
+  await callUnary(follower.client, Lease.method.leaseRevoke, { ID: -5n });
+  expect((await callUnary(leader.client, KV.method.range, ALL)).kvs).toEqual([]);
+});
+
+test("the first negative lease id is rejected until every member supports it", async () => {
+  let unsupported = [3];
+  await using node = await serveScriptedNode(1, { withoutNegativeLeaseIds: () => unsupported });
+  await grant(node, 5n);
+  expect(await refusalOf(grant(node, -5n))).toMatch(/^UNAVAILABLE, failed: .*negative.*node 3/);
+  unsupported = [];
+  await grant(node, -5n);
+  // From here on the handshake rejects older versions, so a member that is down blocks nothing.
+  unsupported = [3];
+  await grant(node, -6n);
+});

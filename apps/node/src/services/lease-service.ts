@@ -76,7 +76,10 @@ export class LeaseService {
           this.lessor.heldBy(id, clientOf(call));
           return { header, ID: id, TTL: BigInt(ttl) };
         });
-        writes.write(kind, encodeCommand(command), call, done);
+        const refusal = (): StatusError | null =>
+          refusalWithoutLeases(parts.hosted, parts.host) ??
+          (id < 0n ? refusalOfNegativeId(parts.hosted, parts.host) : null);
+        writes.write({ ...kind, refusal }, encodeCommand(command), call, done);
       },
       leaseRevoke: (call, done) => {
         const command = { kind: "lease-revoke", id: call.request.ID } as const;
@@ -177,7 +180,7 @@ export class LeaseService {
     };
   }
 
-  #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest, MessageInitShape<never>>): void {
+  #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest>): void {
     let openCount = 0;
     let isOver = false;
     const endIfDone = (): void => {
@@ -218,6 +221,18 @@ export function refusalWithoutLeases(
   const text =
     "raftarium: the first lease, user or txn that puts what it deletes needs all members in this " +
     `version, and ${nodes} may have another: start what is missing, or remove it from the cluster`;
+  return failed(Status.UNAVAILABLE, text);
+}
+
+/** Older versions reject a negative id when they apply the grant, so their state would diverge. */
+function refusalOfNegativeId({ machine }: HostedKv, host: ServiceHost): StatusError | null {
+  if (machine.leases().hadNegativeId) return null;
+  const unsupported = host.withoutNegativeLeaseIds();
+  if (unsupported.length === 0) return null;
+  const nodes = unsupported.map((nodeId) => `node ${nodeId}`).join(", ");
+  const text =
+    "raftarium: the first lease with a negative id needs the support of every member, which is " +
+    `not confirmed for ${nodes}: start or upgrade each of these members, or use a positive id`;
   return failed(Status.UNAVAILABLE, text);
 }
 

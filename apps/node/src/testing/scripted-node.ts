@@ -237,6 +237,7 @@ export async function serveScriptedNode(
         return () => clearInterval(timer);
       },
       withoutLeases: () => [],
+      withoutNegativeLeaseIds: () => [],
       observing: () => true,
       showsRequest: () => true,
       diskBytes: () => 12_345,

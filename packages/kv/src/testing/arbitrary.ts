@@ -45,7 +45,7 @@ export const rangeArbitrary: fc.Arbitrary<RangeRequest> = fc.record({
 });
 
 /** Some have no other number next to them that is safe. */
-const leaseArbitrary = fc.constantFrom(5n, 2n ** 60n + 1n, 2n ** 63n - 1n);
+const leaseArbitrary = fc.constantFrom(5n, 2n ** 60n + 1n, 2n ** 63n - 1n, -5n, -(2n ** 63n));
 
 const putArbitrary: fc.Arbitrary<Operation> = fc
   .record({
