@@ -12,9 +12,18 @@ const TOO_DEEP = /(?:[[{]\s*|- ){100}/;
 
 export function readYaml(source: string): ReadYaml {
   const deep = TOO_DEEP.exec(source);
-  if (deep === null) return readDocument(source);
+  if (deep === null) return withoutToken(readDocument(source), source);
   const line = source.slice(0, deep.index).split("\n").length;
   return { value: null, mistakes: [`line ${line}: lists or mappings are nested too deeply`] };
+}
+
+/** The parser quotes a token that begins with a YAML indicator such as `*` or `|`. */
+function withoutToken({ value, mistakes }: ReadYaml, source: string): ReadYaml {
+  const token = /\btoken:\s*[*|>!&]([^\s,}]{4,})/.exec(source)?.[1];
+  const advice = "attach.token: expected text, got YAML syntax; put the token in single quotes";
+  const redact = (text: string): string =>
+    token !== undefined && text.includes(token) ? advice : text;
+  return { value, mistakes: mistakes.map(redact) };
 }
 
 function readDocument(source: string): ReadYaml {

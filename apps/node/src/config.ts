@@ -176,10 +176,20 @@ function mistakesOf(issue: z.core.$ZodIssue, value: unknown): string[] {
     value,
   );
   const isEmpty = found === null && issue.path.length === 0;
-  const shown = found === undefined ? "nothing" : cut(JSON.stringify(found));
+  const shown = found === undefined ? "nothing" : describeValue(found, issue.path);
   return [
     `${pathText(issue.path)}: expected ${issue.message}, got ${shown}${isEmpty ? ": it is empty" : ""}`,
   ];
+}
+
+/** Quotes a value unless it may be a secret: the token, or a token or key file given as the configuration. */
+function describeValue(value: unknown, path: readonly PropertyKey[]): string {
+  const text = JSON.stringify(value);
+  const mayBeSecret =
+    path[0] === "attach" ? path[1] !== "control" : path.length === 0 && typeof value === "string";
+  if (!mayBeSecret) return cut(text);
+  if (typeof value === "string") return `a text of ${value.length} characters`;
+  return Array.isArray(value) ? "a list" : `a value of type ${typeof value}`;
 }
 
 const FOUND_MAX = 200;

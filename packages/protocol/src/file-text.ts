@@ -34,10 +34,9 @@ export function textOfFile(bytes: Uint8Array): string {
     if (encoding !== "utf-8") throw new EncodingError(1, `expected ${encoding}, got a part of it`);
     const { line, content } = firstBadLine(bytes);
     const guess = new TextDecoder("windows-1252").decode(content).trim().slice(0, SHOWN_MAX);
-    throw new EncodingError(
-      line,
-      `expected UTF-8, got other bytes; save the file as UTF-8 (in Windows-1252 it says ${guess})`,
-    );
+    // The line of a configuration file that holds the token must not be quoted.
+    const hint = /\btoken\b/.test(guess) ? "" : ` (in Windows-1252 it says ${guess})`;
+    throw new EncodingError(line, `expected UTF-8, got other bytes; save the file as UTF-8${hint}`);
   }
 }
 
