@@ -6,6 +6,7 @@ import { bytesOf, encodePut } from "@raftarium/kv";
 import { loggedCommand, openSession, type Envelope } from "@raftarium/node";
 import { envelope } from "@raftarium/node/testing";
 import { describe, expect, test, vi } from "vitest";
+import { backupOf } from "./backup-file.ts";
 import { parseConfig } from "./config.ts";
 import { configuredMembers } from "./configured-members.ts";
 import { createLog } from "./log.ts";
@@ -13,6 +14,7 @@ import { formatCheckFor } from "./machine-format.ts";
 import { machineOf } from "./machine-loader.ts";
 import { checkMachineRecord } from "./machine-record.ts";
 import { openData } from "./open-data.ts";
+import { restore } from "./restore.ts";
 import { createSnapshotFilter } from "./snapshot-filter.ts";
 
 const log = createLog("silent", 1);
@@ -167,6 +169,19 @@ test("a module that cannot restore a snapshot gets an error that names the setti
   const restoring = (await load(UNNAMED)).replicated.restore();
   restoring.write(await snapshotOf("kv"));
   expect(() => restoring.end()).toThrow("if another state machine wrote the snapshot");
+});
+
+test("--restore refuses a backup of another module, and records the right one", async () => {
+  const file = join(temporary(), "backup.db");
+  const facts = { cluster: "c", stateMachine: "custom", stateMachineName: "counter" } as const;
+  const state = (await load(COUNTER)).hosted.machine.snapshot();
+  const chunks = [...backupOf({ ...facts, takenAt: "today" }, state)];
+  writeFileSync(file, Buffer.concat(chunks.map(({ bytes }) => bytes)));
+  const dataDir = temporary();
+  const run = (machine: string) => restore(configOf(machine, dataDir), "node.json", file, log);
+  await expect(run(ORDERS)).rejects.toThrow("found one of custom:counter");
+  await run(MOVED_COUNTER);
+  expect(recordIn(dataDir)).toBe("custom:counter");
 });
 
 test.each([

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { resolve } from "node:path";
 import { restoreWithBumpedRevision } from "@raftarium/kv";
+import { canShareState, machineIdentity } from "@raftarium/node";
 import type { Configuration, SnapshotMetadata, StateMachine, Storage } from "@raftarium/node";
 import { openBackup, type Backup } from "./backup-file.ts";
 import type { NodeConfig } from "./config.ts";
@@ -9,6 +10,7 @@ import { configuredMembers } from "./configured-members.ts";
 import { hasStartedBefore } from "./incarnation.ts";
 import type { Log } from "./log.ts";
 import { machineOf } from "./machine-loader.ts";
+import { writeMachineRecord } from "./machine-record.ts";
 import { openData } from "./open-data.ts";
 import { identifyProcess } from "./process-identity.ts";
 
@@ -55,7 +57,14 @@ export async function restore(
         `one of ${facts.stateMachine}`,
       );
     }
-    const { hosted, replicated } = await machineOf(config, configFile);
+    const { hosted, replicated, identity } = await machineOf(config, configFile);
+    const saved = machineIdentity(facts.stateMachine, facts.stateMachineName);
+    if (!canShareState(saved, identity)) {
+      throw cannot(
+        `a snapshot of the state machine ${identity} (stateMachine: ${config.stateMachine})`,
+        `one of ${saved}; set stateMachine to the module that the saved cluster ran`,
+      );
+    }
     const restoring =
       hosted.kind === "kv" && revisionBump > 0
         ? restoreWithBumpedRevision(hosted.machine, revisionBump)
@@ -65,6 +74,7 @@ export async function restore(
     const data = await openData(config, log, null);
     try {
       identifyProcess(config, data.storage.recovered);
+      writeMachineRecord(dataDir, identity);
       const configuration = membersOf(config, hash, revisionBump);
       const snapshot = { index: INDEX, term: TERM, configuration, configurationIndex: INDEX };
       await write(data.storage, snapshot, replicated);
