@@ -14,6 +14,7 @@ import type {
 import type { Server } from "@grpc/grpc-js";
 import type { Pieces } from "../pieces.ts";
 import { connectionOf } from "./connection.ts";
+import { WITHOUT_NODE_RESET_LIMITS, limitResets } from "./reset-limit.ts";
 import type { StatusError } from "./status-error.ts";
 
 /** Before each message: one byte that says whether it is compressed, four of its length. */
@@ -30,17 +31,6 @@ const TRAILERS = { "grpc-status": "0" } as const;
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false } as const;
 const NO_MESSAGE = { endStream: true, sendDate: false } as const;
 
-/**
- * Clients may cancel as many calls at once as they like. By default node:http2 then ends the connection,
- * with all that others have on it; etcd does not.
- */
-const MAY_CANCEL = {
-  streamResetBurst: 2 ** 31 - 1,
-  streamResetRate: 2 ** 31 - 1,
-  // Those that it still counts as open when others take their places.
-  maxSessionRejectedStreams: 2 ** 32 - 1,
-} satisfies ServerOptions;
-
 /** How often to look whether an early answer has left, milliseconds. */
 const CLOSE_AGAIN_MS = 10;
 
@@ -50,25 +40,32 @@ type StreamHandler = (
   headers: IncomingHttpHeaders,
 ) => void;
 
+type Take = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => boolean;
+
+/** The functions that each server offers its streams to, latest first. */
+const takersByServer = new WeakMap<Server, Take[]>();
+
 /**
  * From now on the server (without channelz) offers each call to `take` first; false: grpc-js has it.
  * To be called before the server is bound. What is asked of it here is grpc-js's own: its version is
  * pinned, and a test fails if it changes.
  */
-export function takeStreams(
-  server: Server,
-  take: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => boolean,
-): void {
+export function takeStreams(server: Server, take: Take): void {
+  const installed = takersByServer.get(server);
+  if (installed !== undefined) return void installed.unshift(take);
+  const takers = [take];
+  takersByServer.set(server, takers);
   const internals = server as unknown as {
     _streamHandler: StreamHandler;
     readonly commonServerOptions: ServerOptions;
   };
-  Object.assign(internals.commonServerOptions, MAY_CANCEL);
+  Object.assign(internals.commonServerOptions, WITHOUT_NODE_RESET_LIMITS);
   const others = internals._streamHandler;
   internals._streamHandler = function handle(interceptors, stream, headers) {
+    limitResets(stream);
     const { "grpc-encoding": encoding = "identity", "content-type": type = "" } = headers;
     const isPlain = encoding === "identity" && type.startsWith("application/grpc");
-    if (isPlain && take(stream, headers)) return;
+    if (isPlain) for (const taker of takers) if (taker(stream, headers)) return;
     headers[SERVER_NAME_HEADER] = connectionOf(stream.session).certificate?.serverName;
     others.call(this, interceptors, stream, headers);
   };
