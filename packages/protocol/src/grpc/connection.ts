@@ -9,16 +9,16 @@ export type Connection = Pick<Caller, "peer" | "certificate">;
 const CLOSED: Connection = { peer: "unknown", certificate: undefined };
 
 /** Parsing a certificate takes longer than serving a request, so it is done once per connection. */
-const connections = new WeakMap<Http2Session | Socket, Connection>();
+const connections = new WeakMap<Http2Session, Connection>();
 
-/** @param source undefined if the connection has closed */
-export function connectionOf(source: Http2Session | Socket | undefined): Connection {
-  if (source === undefined) return CLOSED;
-  let connection = connections.get(source);
+/** @param session undefined if the connection has closed */
+export function connectionOf(session: Http2Session | undefined): Connection {
+  if (session === undefined) return CLOSED;
+  let connection = connections.get(session);
   if (connection === undefined) {
-    if (source.destroyed) return CLOSED;
-    connection = describe("socket" in source ? source.socket : source);
-    connections.set(source, connection);
+    if (session.destroyed) return CLOSED;
+    connection = describe(session.socket);
+    connections.set(session, connection);
   }
   return connection;
 }

@@ -40,21 +40,37 @@ type StreamHandler = (
   headers: IncomingHttpHeaders,
 ) => void;
 
-type Take = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => boolean;
+type Take<Result> = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => Result;
 
-/** The functions that each server offers its streams to, latest first. */
-const takersByServer = new WeakMap<Server, Take[]>();
+interface Routes {
+  readonly grpc: Take<boolean>[];
+  nonGrpc: Take<void> | null;
+}
+
+const routesByServer = new WeakMap<Server, Routes>();
 
 /**
- * From now on the server (without channelz) offers each call to `take` first; false: grpc-js has it.
- * To be called before the server is bound. What is asked of it here is grpc-js's own: its version is
- * pinned, and a test fails if it changes.
+ * Offers each uncompressed gRPC call to `take` first, and leaves it to grpc-js if `take` returns false.
+ * The server must have channelz disabled, and must not be bound yet.
  */
-export function takeStreams(server: Server, take: Take): void {
-  const installed = takersByServer.get(server);
-  if (installed !== undefined) return void installed.unshift(take);
-  const takers = [take];
-  takersByServer.set(server, takers);
+export function takeStreams(server: Server, take: Take<boolean>): void {
+  routesOf(server).grpc.unshift(take);
+}
+
+/** Passes every request that is not a gRPC call to `take`. The conditions of `takeStreams` apply. */
+export function takeNonGrpcStreams(server: Server, take: Take<void>): void {
+  routesOf(server).nonGrpc = take;
+}
+
+/**
+ * Installs the routing on first use. This is the only function that touches private members of grpc-js:
+ * its version is pinned, and a test fails if they change.
+ */
+function routesOf(server: Server): Routes {
+  const installed = routesByServer.get(server);
+  if (installed !== undefined) return installed;
+  const routes: Routes = { grpc: [], nonGrpc: null };
+  routesByServer.set(server, routes);
   const internals = server as unknown as {
     _streamHandler: StreamHandler;
     readonly commonServerOptions: ServerOptions;
@@ -63,25 +79,15 @@ export function takeStreams(server: Server, take: Take): void {
   const others = internals._streamHandler;
   internals._streamHandler = function handle(interceptors, stream, headers) {
     limitResets(stream);
-    const { "grpc-encoding": encoding = "identity", "content-type": type = "" } = headers;
-    const isPlain = encoding === "identity" && type.startsWith("application/grpc");
-    if (isPlain) for (const taker of takers) if (taker(stream, headers)) return;
+    if (!isGrpcRequest(headers)) {
+      if (routes.nonGrpc !== null) return routes.nonGrpc(stream, headers);
+    } else if ((headers["grpc-encoding"] ?? "identity") === "identity") {
+      for (const take of routes.grpc) if (take(stream, headers)) return;
+    }
     headers[SERVER_NAME_HEADER] = connectionOf(stream.session).certificate?.serverName;
     others.call(this, interceptors, stream, headers);
   };
-}
-
-/** Passes every request that is not a gRPC call to `take`. The conditions of `takeStreams` apply. */
-export function takeNonGrpcStreams(
-  server: Server,
-  take: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void,
-): void {
-  const internals = server as unknown as { _streamHandler: StreamHandler };
-  const others = internals._streamHandler;
-  internals._streamHandler = function handle(interceptors, stream, headers) {
-    if (isGrpcRequest(headers)) others.call(this, interceptors, stream, headers);
-    else take(stream, headers);
-  };
+  return routes;
 }
 
 export function isGrpcRequest(headers: IncomingHttpHeaders): boolean {

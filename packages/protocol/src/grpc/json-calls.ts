@@ -15,7 +15,6 @@ import { http } from "../gen/google/api/annotations_pb.ts";
 import { OUTCOME_HEADER, REASON_HEADER } from "../refusal.ts";
 import { CloseListeners, handlerOf } from "./call.ts";
 import type { AnyHandler, BidiStreamCall, Caller, ServiceHandlers } from "./call.ts";
-import { connectionOf } from "./connection.ts";
 import { deadlineIn } from "./deadline.ts";
 import { readMessages } from "./json-reader.ts";
 import { writeJson } from "./json-writer.ts";
@@ -225,8 +224,10 @@ function callerOf({ headers, socket }: IncomingMessage): Caller {
   }
   // What etcd's clients by gRPC call `token`.
   if (headers.authorization !== undefined) given["token"] ??= headers.authorization;
+  const { remoteAddress = "unknown", remotePort = 0 } = socket;
   return {
-    ...connectionOf(socket),
+    peer: `${remoteAddress}:${remotePort}`,
+    // As in etcd, a certificate is no login here: a browser or a proxy presents its own with any request.
     certificate: undefined,
     header: (name) => given[name]?.toString(),
   };
