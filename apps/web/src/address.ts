@@ -1,4 +1,7 @@
-/** Comes first: whoever reads the address finds it as its server does. */
+/**
+ * Decodes HTML entities in the query string, as the server does. This module is imported first, so
+ * all other code reads the normalized URL.
+ */
 import { withoutEntities } from "@raftarium/protocol/shown-source";
 
 const { search, pathname, hash } = location;

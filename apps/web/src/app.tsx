@@ -1,4 +1,4 @@
-/** The shell: one grid in which nothing overlaps. */
+/** The root component: a grid that holds the top bar, the stage and the panels. */
 import { NetworkButton } from "./panels/network/network-button.tsx";
 import { LogPanel } from "./panels/log/log.tsx";
 import { SidePanels } from "./panels/side.tsx";

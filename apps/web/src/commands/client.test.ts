@@ -1,3 +1,4 @@
+/** Tests for key-value requests to a live cluster, with and without a client session. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
@@ -10,7 +11,7 @@ beforeEach(() => {
   return () => vi.unstubAllGlobals();
 });
 
-/** A playground that answers puts so, one after the other; then all is well. */
+/** Creates a fake playground that fails puts with the given errors in order, then succeeds. */
 function playground(answers: (ConnectError | null)[]) {
   const sent: string[] = [];
   let sessions = 40n;
@@ -38,7 +39,7 @@ function playground(answers: (ConnectError | null)[]) {
 
 const LOST = () => new ConnectError("lost", Code.Unavailable);
 
-test("a write is sent once; in a session, until it is answered", async () => {
+test("a plain write is sent once, and a write in a session is retried until it gets a response", async () => {
   const { put, sent } = playground([LOST(), LOST()]);
   expect(await put(false)).toMatchObject({ outcome: "unknown", message: "lost", once: null });
   expect(await put(true)).toMatchObject({
@@ -50,7 +51,7 @@ test("a write is sent once; in a session, until it is answered", async () => {
   expect(sent).toEqual(["null:null", "41:1", "41:1"]);
 });
 
-test("a session that is gone is opened anew", async () => {
+test("the next write opens a new session after the server rejects the old one", async () => {
   const { put, sent } = playground([new ConnectError("gone", Code.FailedPrecondition)]);
   expect(await put(true)).toMatchObject({ outcome: "failed", message: "gone" });
   expect(await put(true)).toMatchObject({ outcome: "ok", once: { session: 42 } });

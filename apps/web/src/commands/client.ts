@@ -1,4 +1,4 @@
-/** A client's requests to the live cluster, through the playground. */
+/** Sends key-value requests to the live cluster through the playground. */
 import { ConnectError, type Transport } from "@connectrpc/connect";
 import {
   createRaftClient,
@@ -21,7 +21,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function createAsking(transport: Transport): Commands["ask"] {
-  /** By request. */
+  /** Maps a request id to the id of the node that responded. */
   const answeredBy = new Map<string, number>();
   const unary: Transport["unary"] = async (method, signal, _timeoutMs, header, input) => {
     const note = (answered: Headers): void => {
@@ -29,7 +29,7 @@ export function createAsking(transport: Transport): Commands["ask"] {
       if (nodeId > 0) answeredBy.set(new Headers(header).get(REQUEST_ID_HEADER) ?? "", nodeId);
     };
     try {
-      // However long it takes: whoever waits gives up by the signal.
+      // No deadline is set: the caller cancels through the abort signal.
       const call = () => transport.unary(method, signal, undefined, header, input);
       const answer = await inTurn(call, signal);
       note(answer.header);
@@ -40,7 +40,7 @@ export function createAsking(transport: Transport): Commands["ask"] {
       throw new ConnectError(refusalWords(error), code, metadata, undefined, cause);
     }
   };
-  // One interface, declared per module system.
+  // The cast is needed because `Transport` is declared separately for ESM and CommonJS.
   const playground = { ...transport, unary } as unknown as Endpoint["transport"];
   const client = createRaftClient({
     endpoints: [{ name: "the playground", transport: playground }],
@@ -48,7 +48,7 @@ export function createAsking(transport: Transport): Commands["ask"] {
     retryMs: RETRY_MS,
   });
 
-  /** This page's session, opened when it is first needed. */
+  /** This tab's client session, opened on first use. */
   let opening: Promise<Outcome<WriteSession>> | null = null;
 
   return async (request, wanted) => {
@@ -69,11 +69,12 @@ export function createAsking(transport: Transport): Commands["ask"] {
       const opened = await (opening ??= openSession(client, { signal }));
       if (opened.outcome !== "ok") {
         opening = null;
-        // Without a session nothing was written, whatever became of the session.
+        // The write was never sent, so it has definitely failed even if the outcome of opening the
+        // session is unknown.
         return { ...opened, outcome: "failed" as const };
       }
       const done = await write(opened.value, options);
-      // Closed, or gone for others: the next write opens another.
+      // The session was closed or evicted, so the next write opens a new one.
       if (done.outcome !== "ok" && done.code === "failed precondition") opening = null;
       return { ...done, session: Number(opened.value.id) };
     };

@@ -1,11 +1,11 @@
-/** What was done by hand, with its times: a list that can be done again. */
+/** Records the user's actions with their cluster times, so that they can be replayed. */
 import type { ClusterAction, TimedAction } from "@raftarium/faults";
 import type { Commands } from "./types.ts";
 import { createStore } from "../state/store.ts";
 
 type Diary = ReturnType<typeof createDiary>;
 
-/** The most actions that are kept. */
+/** Older actions are dropped beyond this limit. */
 const ACTIONS_MAX = 5000;
 
 export function createDiary() {
@@ -19,14 +19,14 @@ export function createDiary() {
   };
   return {
     actions,
-    /** From now on so many cluster seconds pass in a second; 0: frozen. */
+    /** Sets the rate of cluster time relative to wall-clock time. Zero means frozen. */
     pace(next: number, nowMs: number): void {
       pass(nowMs);
       speed = next;
     },
     note(action: ClusterAction, nowMs: number): void {
       pass(nowMs);
-      // The list begins with its first action.
+      // Timestamps are relative to the first recorded action.
       if (actions.get().length === 0) clusterUs = 0;
       const timed = { atUs: Math.round(clusterUs), action };
       actions.set([...actions.get(), timed].slice(-ACTIONS_MAX));
@@ -34,7 +34,7 @@ export function createDiary() {
   };
 }
 
-/** The same commands; what they did is noted. */
+/** Wraps `commands` so that client requests and successful actions are recorded. */
 export function noting(commands: Commands, diary: Diary): Commands {
   return {
     ...commands,
@@ -51,5 +51,5 @@ export function noting(commands: Commands, diary: Diary): Commands {
   };
 }
 
-/** Of the page's own cluster. */
+/** The action recorder for the live cluster. */
 export const diary = createDiary();

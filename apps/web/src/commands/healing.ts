@@ -1,4 +1,4 @@
-/** What is wrong with a cluster by hand, and the actions that undo it, each by itself or all. */
+/** Derives the actions that undo injected faults, for one category or for all of them. */
 import {
   DEFAULT_TIMING,
   NO_CLOCK_FAULT,
@@ -23,7 +23,7 @@ export function hasDiskFault({ disk }: ClusterNode): boolean {
   return disk.delayMs > 0 || disk.fail || disk.full;
 }
 
-/** None: there is nothing to undo. */
+/** Returns the actions that reset one category, or an empty list if it has no faults. */
 export function undoing(part: Part, view: ClusterView): readonly ClusterAction[] {
   switch (part) {
     case "network":
@@ -45,7 +45,7 @@ export function undoing(part: Part, view: ClusterView): readonly ClusterAction[]
   }
 }
 
-/** What lets a node's process run; null: it does. */
+/** Returns the action that resumes or restarts a node, or null if the node needs neither. */
 export function reviving({ nodeId, health }: ClusterNode): ClusterAction | null {
   if (health === "paused") return { kind: "resume", nodeId };
   return health === "crashed" || health === "stopped" ? { kind: "restart", nodeId } : null;

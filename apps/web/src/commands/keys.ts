@@ -1,4 +1,4 @@
-/** Looks into the store of one node of the live cluster, through the playground. */
+/** Reads a key range from the local store of one live node, through the playground. */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { KEYS_MAX, foundKey, keyRangeOf } from "@raftarium/faults";
 import { KV } from "@raftarium/protocol/etcd";
@@ -7,7 +7,7 @@ import type { Commands } from "./types.ts";
 import { nextRequestId } from "./request-id.ts";
 import { inTurn } from "./turns.ts";
 
-/** A paused node does not answer. */
+/** A timeout is required because a paused node never responds. */
 const PATIENCE_MS = 4000;
 
 export function createLooking(transport: Transport): Commands["keys"] {

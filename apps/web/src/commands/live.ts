@@ -1,6 +1,6 @@
 /**
- * The commands of a live cluster: by gRPC-Web to the page's own origin. A refused request is an
- * answer, not an error on the console.
+ * Implements `Commands` for a live cluster over same-origin gRPC-Web. A rejected call is returned
+ * as a result instead of being thrown.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { actionWords, type ActionKind, type CalledAction } from "@raftarium/faults";
@@ -15,10 +15,15 @@ import { refusalWords } from "./refusal-words.ts";
 import { inTurn } from "./turns.ts";
 
 const TIMED = { timeoutMs: 15_000 };
-/** A request that is made for its effect: whoever made it does not wait for the answer. */
+/**
+ * Timeout for a client request sent as an action, where the caller does not wait for the response.
+ */
 const REQUEST_MS_MAX = 600_000;
 
-/** @param what it does, as in "crash node 3" */
+/**
+ * Runs an RPC and converts a failure to a `CommandResult`.
+ * @param what describes the operation in error messages, for example "crash node 3".
+ */
 async function command(what: string, call: () => Promise<unknown>): Promise<CommandResult> {
   try {
     await call();
@@ -28,7 +33,10 @@ async function command(what: string, call: () => Promise<unknown>): Promise<Comm
   }
 }
 
-/** Members go at the cluster's own pace; the playground says when it gives up. */
+/**
+ * Membership changes have no client deadline: their duration depends on the cluster's speed, and
+ * the playground reports when it gives up.
+ */
 const PATIENT = new Set<ActionKind>(["add-node", "remove-node", "set-voters", "wipe"]);
 
 export function createLiveCommands(transport: Transport): Commands {

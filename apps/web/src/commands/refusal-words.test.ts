@@ -1,30 +1,31 @@
+/** Tests for the formatting of RPC errors. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { refusalWords } from "./refusal-words.ts";
 
 test.each([
-  // As the playground's answers are read: with their headers.
+  // Errors that come from the playground carry its response headers.
   [
-    "its own refusal says it all",
+    "an error from the playground is shown unchanged",
     new ConnectError("node 3 is paused", Code.FailedPrecondition, {
       "grpc-message": "node%203%20is%20paused",
     }),
     "node 3 is paused",
   ],
   [
-    "what a node says in etcd's words",
+    "an etcd error loses its prefix and is labelled with the operation",
     new ConnectError("etcdserver: member not found", Code.NotFound, {
       "grpc-message": "etcdserver",
     }),
     "cannot crash node 3: member not found",
   ],
   [
-    "no answer in time",
+    "a client timeout is labelled with the operation",
     new ConnectError("the operation timed out", Code.DeadlineExceeded),
     "cannot crash node 3: the operation timed out",
   ],
   [
-    "no connection",
+    "a network error is reported as a broken connection to the playground",
     new ConnectError("NetworkError", Code.Unknown, {}, [], new TypeError("NetworkError")),
     "cannot crash node 3: the connection to the playground broke",
   ],

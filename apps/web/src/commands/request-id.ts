@@ -1,6 +1,6 @@
-/** Names for what this page asks of the cluster. */
+/** Generates ids for the requests that this tab sends to the cluster. */
 
-/** Keeps this page's requests apart from those of another tab. */
+/** Random id that distinguishes this tab's requests from those of other tabs. */
 const pageName = crypto.getRandomValues(new Uint32Array(1))[0]?.toString(16).padStart(8, "0");
 let count = 0;
 

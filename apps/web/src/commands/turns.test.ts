@@ -1,15 +1,16 @@
+/** Tests for the concurrency limit on blocking calls. */
 import { ConnectError } from "@connectrpc/connect";
 import { outcomeOf } from "@raftarium/client";
 import { expect, test } from "vitest";
 import { inTurn } from "./turns.ts";
 
-test("three calls wait for the cluster at once, the next has its turn when one ends", async () => {
+test("at most three calls run concurrently, and a queued call starts when one finishes", async () => {
   const ends: (() => void)[] = [];
   const call = () => new Promise<void>((resolve) => void ends.push(resolve));
   const calls = Array.from({ length: 5 }, () => inTurn(call));
   await expect.poll(() => ends).toHaveLength(3);
 
-  // Who gives up before its turn has sent nothing.
+  // A call that is aborted while queued is never sent.
   const impatient = inTurn(call, AbortSignal.timeout(10)).catch((error: unknown) => error);
   const refusal = ConnectError.from(await impatient);
   expect(refusal.rawMessage).toContain("it was not sent");
@@ -25,7 +26,7 @@ test("three calls wait for the cluster at once, the next has its turn when one e
   await Promise.all(calls);
 });
 
-test("a call that fails gives its turn to the next", async () => {
+test("a failed call releases its concurrency slot", async () => {
   const failing = () => Promise.reject(new Error("no"));
   for (let count = 0; count < 4; count += 1) {
     await expect(inTurn(failing)).rejects.toThrow("no");

@@ -1,7 +1,7 @@
 /**
- * Turns for calls that may wait for the cluster, such as a put while nobody leads. A browser has
- * six HTTP/1.1 connections for all tabs of the page: these calls take three of them at most, so
- * that what mends the cluster always gets through.
+ * Limits the concurrency of calls that can block on the cluster, such as a put while there is no
+ * leader. A browser shares six HTTP/1.1 connections per origin among all tabs. Blocking calls use
+ * at most three, so that commands that repair the cluster always get a connection.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 
@@ -9,17 +9,17 @@ const WAITING_MAX = 3;
 const NEVER = new AbortController().signal;
 
 /**
- * Calls once it is this call's turn among those of all tabs. If `signal` aborts before, rejects
- * with an error that says that nothing was sent.
+ * Runs `call` once one of the slots shared by all tabs is free. If `signal` aborts first, rejects
+ * with an error stating that the request was not sent.
  */
 export function inTurn<T>(call: () => Promise<T>, signal: AbortSignal = NEVER): Promise<T> {
-  // There are no locks where the page does not come from this machine, nor by TLS.
+  // The Web Locks API exists only in secure contexts (localhost or HTTPS).
   if (!("locks" in navigator)) return call();
   const begun = new AbortController();
   const waiting = AbortSignal.any([begun.signal, signal]);
   return new Promise((resolve, reject) => {
     const begin = async () => {
-      // Another lock was granted first.
+      // The call has already acquired another slot, or was aborted.
       if (waiting.aborted) return;
       begun.abort();
       await call().then(resolve, reject);
@@ -35,7 +35,10 @@ export function inTurn<T>(call: () => Promise<T>, signal: AbortSignal = NEVER): 
   });
 }
 
-/** Aborts when the browser puts this tab to sleep: it would keep its turn and its connection. */
+/**
+ * Returns a signal that aborts when the browser freezes this tab, which would otherwise keep
+ * holding its slot and its connection.
+ */
 export function untilAsleep(): AbortSignal {
   const asleep = new AbortController();
   const reason = new ConnectError("the browser put this tab to sleep", Code.Canceled);

@@ -1,6 +1,6 @@
 /**
- * Leads through one lesson on the cluster that is shown: sets it up, watches what happens, does things
- * for whoever asks. It knows no React.
+ * Runs one lesson on the displayed cluster: sets it up, detects completed steps, and performs steps
+ * on the user's behalf. This module does not depend on React.
  */
 import {
   back,
@@ -22,11 +22,11 @@ import { lessonsPlace } from "../state/lessons-place.ts";
 import { prepare } from "./preparing.ts";
 
 export interface LessonState {
-  /** null: it is being set up. */
+  /** The lesson's progress, or null while the cluster is being set up. */
   readonly progress: Progress | null;
-  /** Something is being done for the person. */
+  /** True while the controller performs actions on the user's behalf. */
   readonly isDoing: boolean;
-  /** Why it can't go on here; empty: it can. */
+  /** Explains why the lesson cannot continue. Empty if there is no error. */
   readonly problem: string;
 }
 
@@ -57,17 +57,18 @@ export class Conductor {
     });
   }
 
-  /** Another cluster is shown. */
+  /** Stops the controller. Called when another cluster is displayed. */
   end(): void {
     this.#stop.abort();
     this.#endWatching();
   }
 
-  /** To the next step; what has not happened is done first. */
+  /** Advances to the next step. If the current step is incomplete, performs it instead. */
   next(): void {
     const { progress, isDoing } = this.state.get();
     if (progress === null) return;
-    // What has happened can be read before all is done: whoever goes on then need not ask twice.
+    // A step can be complete while its actions are still running. Queue the click on Next so that
+    // the user need not repeat it.
     if (isDoing) return void (this.#isNextWanted = hasHappened(progress));
     if (!hasHappened(progress)) return this.doIt();
     const next = forward(progress);
@@ -92,7 +93,7 @@ export class Conductor {
     });
   }
 
-  /** The question once more, from where it is tried. */
+  /** Restarts the lesson's final question from its starting state. */
   again(): void {
     const { progress } = this.state.get();
     if (progress !== null) this.#ask(progress);
@@ -111,7 +112,7 @@ export class Conductor {
     lessonsPlace.change({ happened: lessonsPlace.get().happened + 1 });
   }
 
-  /** One thing at a time: what is begun later ends what was under way. */
+  /** Runs one task at a time. Starting a task aborts the previous one. */
   async #do(work: (cluster: LessonCluster) => Promise<void>): Promise<void> {
     const { timeline, source, simulation } = this.#services;
     this.#stop.abort();
@@ -147,13 +148,16 @@ export class Conductor {
     const { progress } = this.state.get();
     if (simulation === null || progress === null) {
       throw new Error(
-        "From here it can't happen any more: reload the page to begin the lesson anew.",
+        "This step can no longer be completed. Reload the page to restart the lesson.",
       );
     }
     timeline.seek(progress.start.timeUs);
   }
 
-  /** Goes to where the question is tried: back in time, or, with real processes, the same way again. */
+  /**
+   * Restores the starting state of the question: seeks back in a simulation, or replays the steps
+   * on real processes.
+   */
   #ask(progress: Progress): void {
     const { timeline, simulation } = this.#services;
     const from = questionFrom(progress);
@@ -178,7 +182,7 @@ export class Conductor {
       progress = forward(look(progress, viewOf(cluster)));
     }
     if (progress === null) return;
-    // What was seen stays, but other nodes may have the names now.
+    // Keep the completed steps, but update the names, which may now refer to other nodes.
     const names = { ...asked.names, ...progress.names };
     this.state.change({ progress: tryQuestion({ ...asked, names }, viewOf(cluster)) });
   }

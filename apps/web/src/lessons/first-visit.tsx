@@ -1,4 +1,4 @@
-/** Whoever is here for the first time is offered the first lesson, in one line. */
+/** A one-line banner that offers the first lesson to first-time visitors. */
 import { useState } from "react";
 import { recall, remember } from "../state/memory.ts";
 import { useCommands } from "../state/use.ts";
@@ -6,7 +6,7 @@ import { LessonLink } from "./lesson-link.tsx";
 
 const KEY = "raftarium.visited";
 
-/** Nobody is asked again and again; and a page in slides is no visit. */
+/** Offer the lesson only once, only if that can be stored, and never inside an iframe. */
 const first = recall(KEY) === null && remember(KEY, "yes") && window.parent === window;
 
 export function FirstVisit() {

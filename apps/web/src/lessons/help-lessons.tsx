@@ -1,4 +1,4 @@
-/** The lessons, as the help names them. */
+/** The list of lessons in the help dialog. */
 import { LESSONS } from "@raftarium/lessons";
 import { LessonLink } from "./lesson-link.tsx";
 

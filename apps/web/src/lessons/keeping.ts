@@ -1,4 +1,4 @@
-/** What a reload would lose of a lesson: how far somebody is. */
+/** Saves lesson progress in session storage, so that it survives a reload. */
 import type { Lesson, Progress } from "@raftarium/lessons";
 import { isReload } from "../sources/keeping.ts";
 import { arrived, type Simulation } from "../sources/simulation.ts";
@@ -8,7 +8,9 @@ import type { LessonCluster } from "./making.ts";
 
 const KEY = "raftarium.lesson";
 
-/** Views are found again by their moments. */
+/**
+ * Serialized lesson progress. Cluster views are stored as timestamps and rebuilt from the timeline.
+ */
 interface Kept extends Pick<Progress, "at" | "names"> {
   readonly address: string;
   readonly begunUs: number;
@@ -18,7 +20,7 @@ interface Kept extends Pick<Progress, "at" | "names"> {
   })[];
 }
 
-/** Only the first lesson after a reload goes on. */
+/** Progress saved before the reload. Only the first lesson opened afterwards resumes from it. */
 let left = isReload() ? recallHere(KEY) : null;
 
 export function keepProgress({ at, names, begun, start, seen }: Progress): void {
@@ -33,7 +35,7 @@ export function keepProgress({ at, names, begun, start, seen }: Progress): void 
   rememberHere(KEY, JSON.stringify(kept));
 }
 
-/** null: there is nothing to go on with. */
+/** Restores the saved progress, or returns null if none was saved for the current URL. */
 export async function keptProgress(
   lesson: Lesson,
   { timeline }: Pick<LessonCluster, "timeline">,

@@ -1,4 +1,7 @@
-/** To a lesson: at once, or, with the keys and buttons for it, in a window of its own. */
+/**
+ * A link that opens a lesson without a page load. Modified clicks keep the browser's default
+ * behaviour.
+ */
 import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";
 import { useServices } from "../state/use.ts";

@@ -1,4 +1,4 @@
-/** The lessons in the right column: their list, or the one that is taken. */
+/** The lessons panel in the right column, which shows the list or the active lesson. */
 import { LESSONS, type Lesson } from "@raftarium/lessons";
 import { useMemo } from "react";
 import "../styles/lessons.css";
@@ -8,7 +8,10 @@ import { LessonList } from "./list.tsx";
 import { LessonPage } from "./page.tsx";
 import { lessonsPlace } from "../state/lessons-place.ts";
 
-/** Whoever comes back finds the lesson as it was left; another cluster begins it anew. */
+/**
+ * The controller outlives the panel, so reopening a lesson resumes it. Switching to another cluster
+ * restarts it.
+ */
 let current: { readonly source: Services["source"]; readonly conductor: Conductor } | null = null;
 
 function conductorFor(lesson: Lesson, services: Services): Conductor {
@@ -29,7 +32,7 @@ export default function Lessons() {
   const { shown, name } = useStore(lessonsPlace);
   const { unavailable } = useServices().source.commands;
   const lesson = LESSONS.find((each) => each.name === name);
-  // A recording may have been opened since.
+  // Commands are unavailable if the user has since opened a recording.
   if (shown === "list" || lesson === undefined || unavailable !== null) return <LessonList />;
   return <Taken lesson={lesson} />;
 }

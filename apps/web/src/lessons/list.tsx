@@ -1,4 +1,4 @@
-/** All lessons, in order, each with a link of its own. */
+/** The ordered list of all lessons, with a link to each. */
 import { LESSONS } from "@raftarium/lessons";
 import { useEffect, useRef } from "react";
 import { TextButton } from "../ui/button.tsx";
@@ -10,7 +10,7 @@ import { lessonsPlace } from "../state/lessons-place.ts";
 export function LessonList() {
   const { name } = useStore(lessonsPlace);
   const panel = useRef<HTMLElement>(null);
-  // Whoever opened it goes on from here.
+  // Move keyboard focus to the panel when it opens.
   useEffect(() => panel.current?.focus(), []);
   return (
     <Panel

@@ -1,4 +1,4 @@
-/** Makes the moves of a lesson on the cluster that is shown, at a pace that eyes can follow. */
+/** Executes a lesson's moves on the displayed cluster, slowly enough for the user to follow. */
 import type { ClusterAction } from "@raftarium/faults";
 import type { Move } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
@@ -7,16 +7,21 @@ import { askByHand } from "../state/client-hand.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
 
-/** After a move something is heard; if not, it had no effect that can be seen. */
+/**
+ * How long to wait for an observation after a move before assuming that it had no visible effect.
+ */
 const HEARD_MS_MAX = 400;
-/** In slow motion (1/20) the first steps are so far apart; whoever watches for long is in a hurry. */
+/**
+ * The pause between steps at speed 1/20. It shrinks after `FULL_PAUSE_STEPS` steps, so that long
+ * sequences finish sooner.
+ */
 const STEP_MS = 130;
 const HURRY_STEPS = 40;
 const SPEED_USUAL = 1 / 20;
-/** Shorter pauses are not noticed. */
+/** Pauses shorter than this are imperceptible and are skipped. */
 const PAUSE_MS_MIN = 10;
 
-/** Actions that take the cluster a while: the next move does not wait for them. */
+/** Long-running actions. The next move does not wait for them to finish. */
 const LASTING: readonly ClusterAction["kind"][] = [
   "request",
   "add-node",
@@ -28,11 +33,11 @@ const LASTING: readonly ClusterAction["kind"][] = [
 
 export interface LessonCluster {
   readonly timeline: Timeline;
-  /** What can be asked of the moment that is shown. */
+  /** Returns the commands for the displayed moment. */
   readonly commands: () => Commands;
-  /** An action's effects are in the view as soon as it is done, as in a simulation. */
+  /** True if an action's effects are in the view as soon as it resolves, as in a simulation. */
   readonly isPrompt: boolean;
-  /** To the moment at which the step began; throws where there is no way back. */
+  /** Seeks to the start of the current step. Throws if the cluster cannot go back in time. */
   readonly back: () => void;
   readonly signal: AbortSignal;
   readonly refused: (message: string) => void;
@@ -52,7 +57,7 @@ async function act(cluster: LessonCluster, action: ClusterAction): Promise<void>
   if (action.kind === "request" && askByHand(action.request)) return;
   const acted = cluster.commands().act(action);
   void acted.then(({ ok, message }) => {
-    // What comes of a request is part of what is to be seen.
+    // A failed client request is part of the lesson and is not reported as an error.
     if (!ok && action.kind !== "request") cluster.refused(message);
   });
   if (!LASTING.includes(action.kind)) await acted;
@@ -72,8 +77,8 @@ async function make(cluster: LessonCluster, move: Move): Promise<void> {
 }
 
 /**
- * Makes all moves. null: it was given up.
- * @param isQuick nobody watches
+ * Executes all moves and returns the generator's result, or null if aborted.
+ * @param isQuick skips the pauses between moves, for use during setup.
  */
 export async function makeMoves<Result>(
   cluster: LessonCluster,

@@ -1,4 +1,4 @@
-/** Makes of the cluster that is there one with which a lesson can begin. */
+/** Brings the cluster into the state in which a lesson starts. */
 import { begin, setUp, type Lesson, type Progress } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
 import { ANY_REQUEST } from "../commands/types.ts";
@@ -9,7 +9,10 @@ import { makeMoves, viewOf, type LessonCluster } from "./making.ts";
 
 const POLL_MS = 50;
 
-/** null: it was given up. Throws with a sentence if this cluster can't do it. */
+/**
+ * Sets up a lesson and returns its initial progress, or null if aborted. Throws an error with a
+ * user-facing message if the cluster cannot run the lesson.
+ */
 export async function prepare(
   cluster: LessonCluster,
   lesson: Lesson,
@@ -27,7 +30,9 @@ export async function prepare(
   return makeMoves(cluster, setUp(lesson, viewOf(cluster)), true);
 }
 
-/** Real processes: whatever was done to them before is undone. */
+/**
+ * Resets a cluster of real processes: clears faults, revives nodes and deletes the lesson's keys.
+ */
 async function repair(cluster: LessonCluster, lesson: Lesson): Promise<void> {
   if (lesson.onlySimulated !== undefined) {
     throw new Error(
@@ -52,13 +57,16 @@ async function repair(cluster: LessonCluster, lesson: Lesson): Promise<void> {
   }
 }
 
-/** What it writes: an earlier run may have left it there. */
+/** Returns the keys that a lesson writes, which may remain from an earlier run. */
 function keysOf({ steps, question }: Lesson): ReadonlySet<string> {
   const actions = [...steps, question].flatMap(({ doIt = [] }) => doIt);
   return new Set(actions.flatMap((action) => (action.kind === "put" ? [action.key] : [])));
 }
 
-/** With the past: a write from before the page was opened would seem new if it came later. */
+/**
+ * Waits for the first view and for the cluster's history. If the history arrived later, the lesson
+ * would mistake earlier writes for new ones.
+ */
 async function firstView(cluster: LessonCluster): Promise<ClusterView> {
   const isComing = (): boolean =>
     viewOf(cluster).nodes.length === 0 || cluster.timeline.getState().pastIsComing;

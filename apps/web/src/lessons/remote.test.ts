@@ -1,3 +1,4 @@
+/** Tests for the key mapping of presentation remotes. */
 import { describe, expect, test } from "vitest";
 import { turnOf } from "./remote.ts";
 
@@ -14,8 +15,8 @@ const REMOTES = [
   "ArrowLeft",
 ];
 
-describe("a presenter's remote", () => {
-  test("turns the pages, and no key of it does anything else", () => {
+describe("presentation remote", () => {
+  test("every key of a remote either navigates the lesson or is ignored", () => {
     expect(REMOTES.map((key) => turnOf(key, NOWHERE))).toEqual([
       "next",
       "back",
@@ -29,12 +30,12 @@ describe("a presenter's remote", () => {
     ]);
   });
 
-  test("turns them from a field, too, in which all else is typed", () => {
+  test("only PageUp and PageDown navigate the lesson while a text field has the focus", () => {
     const field = { isTaken: true, isChosen: true };
     expect(REMOTES.filter((key) => turnOf(key, field) !== null)).toEqual(["PageDown", "PageUp"]);
   });
 
-  test("who has gone to a button by Tab presses it by Enter or Space", () => {
+  test("Enter and Space activate a button that was focused with Tab", () => {
     const button = { isTaken: false, isChosen: true };
     expect(["Enter", " ", "Escape"].map((key) => turnOf(key, button))).toEqual([
       null,

@@ -1,16 +1,16 @@
-/** The keys of presenters' remotes: they turn the pages of a lecture, and nothing else. Pure. */
+/** Maps the keys of a presentation remote to lesson navigation in lecture mode. */
 
 export type Turn = "next" | "back" | "stay";
 
 const TURNS: Readonly<Record<string, Turn>> = {
   PageDown: "next",
   PageUp: "back",
-  // Remotes begin and end shows of slides with these, and make the screen black.
+  // Remotes send these keys to start or end a slide show and to blank the screen. Ignore them.
   F5: "stay",
   Escape: "stay",
   ".": "stay",
 };
-/** These press what has the focus, if somebody has gone there by Tab. */
+/** Keys that activate the focused element if the user reached it with Tab. */
 const PRESSING = new Set(["Enter", " "]);
 const ARROWS: Readonly<Record<string, Turn>> = {
   ArrowRight: "next",
@@ -20,13 +20,13 @@ const ARROWS: Readonly<Record<string, Turn>> = {
 };
 
 export interface Focus {
-  /** In a field, or in what lies over the page: keys are for that. */
+  /** True if the focus is in a text field, menu or dialog, which handles keys itself. */
   readonly isTaken: boolean;
-  /** Somebody has gone there by keyboard. */
+  /** True if the user moved the focus with the keyboard. */
   readonly isChosen: boolean;
 }
 
-/** What a key does in a lecture; null: what it does elsewhere. */
+/** Returns a key's action in lecture mode, or null if the key keeps its normal behaviour. */
 export function turnOf(key: string, { isTaken, isChosen }: Focus): Turn | null {
   const turn = TURNS[key];
   if (turn === "next" || turn === "back") return turn;

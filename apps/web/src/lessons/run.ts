@@ -1,7 +1,10 @@
-/** The simulated cluster that a lesson begins with. */
+/** Builds the initial simulation run for a lesson. */
 import type { SharedRun } from "../sources/simulation-address.ts";
 
-/** Rejects with a sentence if there is no such lesson. */
+/**
+ * Returns the initial run of the named lesson. Rejects with a user-facing message if the name is
+ * unknown.
+ */
 export async function runOf(name: string): Promise<SharedRun> {
   const { LESSONS } = await import("@raftarium/lessons");
   const lesson = LESSONS.find((each) => each.name === name);

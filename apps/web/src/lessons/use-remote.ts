@@ -1,4 +1,7 @@
-/** In a lecture, a presenter's remote turns the pages, wherever the focus is. */
+/**
+ * A hook that lets a presentation remote navigate a lesson in lecture mode, regardless of the
+ * focus.
+ */
 import { useEffect } from "react";
 import { hasModifier, isTyping } from "../ui/keys.ts";
 import type { Conductor } from "./conductor.ts";
@@ -13,7 +16,7 @@ function isTaken({ target }: KeyboardEvent): boolean {
 export function useRemote(isLecture: boolean, conductor: Conductor): void {
   useEffect(() => {
     if (!isLecture) return undefined;
-    /** A click leaves the focus on what was clicked: nobody chose it for keys. */
+    /** True after Tab and false after a click, which moves the focus only as a side effect. */
     let isChosen = false;
     const onKey = (event: KeyboardEvent): void => {
       if (hasModifier(event)) return;
@@ -28,7 +31,7 @@ export function useRemote(isLecture: boolean, conductor: Conductor): void {
     const onPointer = (): void => {
       isChosen = false;
     };
-    // Before what has the focus gets it.
+    // Listen in the capture phase, before the focused element receives the event.
     document.addEventListener("keydown", onKey, true);
     document.addEventListener("pointerdown", onPointer, true);
     return () => {

@@ -1,3 +1,4 @@
+/** A timestamped list item, shared by the event feed and the request list. */
 import type { ReactNode } from "react";
 import { showMoment } from "../state/show-moment.ts";
 import { useServices } from "../state/use.ts";
@@ -6,18 +7,18 @@ import { clockWords } from "../ui/format.ts";
 interface MomentLineProps {
   readonly atUs: number;
   readonly className: string;
-  /** -1: the list's arrow keys lead from one to the next. */
+  /** Set to -1 if the list moves the focus between items with the arrow keys. */
   readonly tabIndex?: -1;
   readonly children: ReactNode;
 }
 
-/** A line of what happened: it leads to its moment. */
+/** Renders an event that seeks the timeline to its timestamp when clicked. */
 export function MomentLine({ atUs, className, tabIndex, children }: MomentLineProps) {
   const { timeline } = useServices();
   return (
     <li className={`line ${className}`}>
       <time>
-        {/* As large as its line: panels.css. */}
+        {/* panels.css stretches this button over the whole line. */}
         <button
           type="button"
           tabIndex={tabIndex}

@@ -1,4 +1,4 @@
-/** On a phone: what opens over the stage. */
+/** The bar of buttons that open bottom sheets over the stage on narrow screens. */
 import { Button } from "../ui/button.tsx";
 import { useStore } from "../state/use.ts";
 import { LOG_TABS, sheets } from "./sheets.ts";

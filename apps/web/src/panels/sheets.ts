@@ -1,4 +1,4 @@
-/** What is open: on a phone the log and the tape are sheets; some panels take the place of others. */
+/** Tracks which panels are open. On narrow screens, the log and the tape open as bottom sheets. */
 import { createStore } from "../state/store.ts";
 
 export const LOG_TABS = [
@@ -8,15 +8,15 @@ export const LOG_TABS = [
 ] as const;
 
 interface SheetState {
-  /** On a phone: whether the log (or store) is up. */
+  /** True if the sheet with the log, store and time tabs is open on a narrow screen. */
   readonly logOpen: boolean;
   readonly tapeOpen: boolean;
-  /** Whether 'Network and time' takes the place of the other panels. */
+  /** True if 'Network and time' replaces the client panel and the inspector. */
   readonly networkOpen: boolean;
-  /** Whether 'Connect your program' takes the inspector's place. */
+  /** True if 'Connect your program' replaces the inspector. */
   readonly connectOpen: boolean;
   readonly tab: (typeof LOG_TABS)[number][0];
-  /** Whether the list of requests takes the place of 'What happened'. */
+  /** True if the request list replaces the event feed. */
   readonly requestsOpen: boolean;
 }
 
@@ -29,7 +29,8 @@ export const sheets = createStore<SheetState>({
   requestsOpen: false,
 });
 
-// The grid areas of the page are the shell's; a mark on the root names them, and costs nothing.
+// Expose the state as attributes of the root element, so that CSS can change the grid without a
+// React render.
 sheets.subscribe(() => {
   const { logOpen, tapeOpen } = sheets.get();
   document.documentElement.toggleAttribute("data-log-open", logOpen);

@@ -1,4 +1,7 @@
-/** The right column: client, what is due, inspector, what happened; or the network and time. */
+/**
+ * The right column, which holds the lessons, client, pending events, inspector, event feed and
+ * network panels.
+ */
 import { FirstVisit } from "../lessons/first-visit.tsx";
 import { lessonsPlace } from "../state/lessons-place.ts";
 import { lazily } from "../ui/lazily.tsx";
@@ -22,7 +25,7 @@ export function SidePanels() {
   return (
     <>
       {shown === "nothing" ? <FirstVisit /> : <Lessons />}
-      {/* What the step of the lesson needs comes first. */}
+      {/* The panel that the current lesson step needs comes first. */}
       {shown === "lesson" && !isAsking && !networkOpen ? [due, client] : [client, due]}
       {networkOpen ? null : connectOpen ? (
         <ConnectPanel />

@@ -1,4 +1,4 @@
-/** What a panel says of a cluster of which nothing is known: neither that it is empty nor full. */
+/** The placeholder that a panel shows before any cluster state has been received. */
 export function Unknown() {
   return <p className="empty">Nothing is known of the cluster yet.</p>;
 }

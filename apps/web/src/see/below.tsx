@@ -1,4 +1,7 @@
-/** Below the stage: the logs, if the source has any, and who sent what to whom when. */
+/**
+ * The tabs below the stage in `raftarium see`: the time diagram, and the logs if the output reports
+ * them.
+ */
 import { useState } from "react";
 import { LogGrid } from "../panels/log/log-table.tsx";
 import { lazily } from "../ui/lazily.tsx";

@@ -1,13 +1,16 @@
-/** Which of the program's own lines stand beside which event. Both are in order. */
+/** Matches the lines that a program printed to events by time. The lines must be sorted by time. */
 import type { PrintedLine } from "@raftarium/any-raft";
 import { bisector } from "d3";
 
-/** Lines this far from an event may be about it. */
+/** Lines within this distance of an event are considered related to it. */
 const NEAR_US = 5000;
 const BEFORE_US = 100_000;
 const NEAR_MAX = 3;
 
-/** What was printed about an event: the nearest lines of its node, or of none. */
+/**
+ * Returns the lines printed closest to an event, preferring its node's lines over unattributed
+ * ones.
+ */
 export function linesNear(
   lines: readonly PrintedLine[],
   atUs: number,
@@ -19,7 +22,8 @@ export function linesNear(
   const near = lines.slice(from, to);
   const own = near.filter((line) => line.nodeId === nodeId);
   if (own.length === 0) {
-    // What is printed right before an event has the time of the one before that.
+    // A line printed just before an event carries the timestamp of the previous event, so look
+    // further back.
     const before = lines.slice(firstFrom(lines, atUs - BEFORE_US), from);
     own.push(...before.filter((line) => line.nodeId === nodeId).slice(-1));
   }
@@ -29,7 +33,10 @@ export function linesNear(
     .toSorted((a, b) => a.line - b.line);
 }
 
-/** What was printed from one event to the next: the first of them, and of this node if any names it. */
+/**
+ * Returns the first lines printed between two events, preferring the given node's lines over
+ * unattributed ones.
+ */
 export function linesBetween(
   lines: readonly PrintedLine[],
   fromUs: number,
@@ -43,6 +50,6 @@ export function linesBetween(
 
 const byTime = bisector(({ atUs }: PrintedLine) => atUs);
 
-/** The place of the first line at that moment or later. */
+/** Returns the index of the first line at or after `atUs`. */
 export const firstFrom = (lines: readonly PrintedLine[], atUs: number): number =>
   byTime.left(lines, atUs);

@@ -1,4 +1,7 @@
-/** Nothing was printed yet: what to do. */
+/**
+ * The empty state of `raftarium see`, which explains how to instrument a program and load its
+ * output.
+ */
 import { useState } from "react";
 import { Button } from "../ui/button.tsx";
 import { noticeFailure } from "../state/ui.ts";
@@ -18,7 +21,7 @@ export function How() {
   };
   return (
     <div className="how scrolls">
-      <h2>Which promise of Raft broke, when, and why?</h2>
+      <h2>Which Raft invariant broke, when, and why?</h2>
       <p>
         Let your program print what its nodes do, and this page draws it. A few lines to paste do
         that, for Go, Python, Rust, Java, C++ and TypeScript:

@@ -1,9 +1,10 @@
+/** Tests for the inference of message losses. */
 import { createReader } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { withLosses } from "./lost.ts";
 
-/** Two messages that take 100 µs, one that never comes, and one that was sent as the run ended. */
+/** Two messages arrive after 100 µs, one never arrives, and one is sent as the run ends. */
 const TEXT = `{"raft":"state","node":1,"role":"Leader","term":1,"vote":1,"commit":0,"us":1}
 {"raft":"send","node":1,"to":2,"message":{"Term":1,"Entries":[],"PrevLogIndex":1},"us":1000}
 {"raft":"got","node":2,"from":1,"message":{"Term":1,"Entries":[],"PrevLogIndex":1},"us":1100}
@@ -13,7 +14,7 @@ const TEXT = `{"raft":"state","node":1,"role":"Leader","term":1,"vote":1,"commit
 {"raft":"send","node":1,"to":2,"message":{"Term":1,"Entries":[],"PrevLogIndex":4},"us":900000}
 `;
 
-test("a message that never came was lost, unless the run ended first", () => {
+test("a message that never arrived is marked as lost, unless it was sent as the run ended", () => {
   const printed: Observation[] = [];
   const reader = createReader({ onObservation: (observation) => printed.push(observation) });
   reader.read(TEXT);

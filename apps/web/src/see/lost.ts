@@ -1,9 +1,15 @@
-/** Nobody prints that a message was lost. Of a run that is over it is known: it never came. */
+/**
+ * Infers message losses, which programs do not print. In a finished run, a message that never
+ * arrived was lost.
+ */
 import { messageKey, type Observation, type ObservationBody } from "@raftarium/observer";
 
 type Sent = Observation & { readonly body: Extract<ObservationBody, { kind: "message-sent" }> };
 
-/** A message that was sent so much earlier than the run ended may have been under way. */
+/**
+ * A message sent within this time of the run's end may still have been in flight and is not counted
+ * as lost.
+ */
 const UNDER_WAY_US = 500_000;
 const FLIGHT_US = 1000;
 
@@ -11,7 +17,7 @@ function isSent(observation: Observation): observation is Sent {
   return observation.body.kind === "message-sent";
 }
 
-/** How long half of them took at most. */
+/** Returns the median message latency. */
 function usualFlight(observations: readonly Observation[]): number {
   const took = observations
     .flatMap(({ timeUs, body }) =>
@@ -21,7 +27,10 @@ function usualFlight(observations: readonly Observation[]): number {
   return took[took.length >> 1] ?? FLIGHT_US;
 }
 
-/** The same, in order, and with each message's loss at the moment at which it should have come. */
+/**
+ * Returns the observations in time order, with a drop inserted at the expected arrival time of each
+ * lost message.
+ */
 export function withLosses(observations: readonly Observation[]): readonly Observation[] {
   const arrived = new Set(
     observations.flatMap(({ body }) =>
@@ -42,6 +51,6 @@ export function withLosses(observations: readonly Observation[]): readonly Obser
       const stamp = { nodeId: target, incarnation: 0, sequence: 0, timeUs: timeUs + flightUs };
       return { ...stamp, body: { kind: "message-dropped", ...lost } };
     });
-  // Both are in order; of the same moment what was printed comes first.
+  // The sort is stable, so printed observations precede inferred losses with the same timestamp.
   return [...observations, ...losses].toSorted((a, b) => a.timeUs - b.timeUs);
 }

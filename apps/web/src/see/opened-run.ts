@@ -1,4 +1,4 @@
-/** All that is read of the one run that is open. */
+/** Collects the events, printed lines and messages of the run that is open. */
 import type { PrintedLine, Run } from "@raftarium/any-raft";
 import {
   messageKey,
@@ -17,14 +17,14 @@ export interface Letter {
 
 export interface Opened {
   readonly run: Run;
-  /** Oldest first. */
+  /** The run's notable events, oldest first. */
   readonly story: readonly FeedLine[];
   readonly hasClients: boolean;
-  /** The program's own lines. */
+  /** The ordinary lines that the program printed during the run. */
   readonly printed: readonly PrintedLine[];
-  /** There are more of them. */
+  /** True if printed lines beyond `PRINTED_MAX` were dropped. */
   readonly isCut: boolean;
-  /** By `messageKey`: those that the findings name. */
+  /** The messages that the findings refer to, indexed by `messageKey`. */
   readonly messages: ReadonlyMap<string, Letter>;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The runs in what a program printed, and the one that is open. The text is read once for what all runs
- * are, and again for all of the one that is opened: so it may be long. It knows no React.
+ * Loads the runs in a program's output and tracks which one is open. To support long outputs, the
+ * text is read once to summarize all runs, and again for the details of the open run. This module
+ * does not depend on React.
  */
 import { createReader, mainFinding, type Reader, type Run } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
@@ -18,21 +19,21 @@ import type { Story } from "./story.ts";
 
 export interface OutputState {
   readonly runs: readonly Run[];
-  /** More may come. */
+  /** True while more output may arrive. */
   readonly isReading: boolean;
-  /** Of the run that is chosen, or null: none yet. */
+  /** The id of the selected run, or null if none is selected yet. */
   readonly runId: number | null;
-  /** null: it is being read. */
+  /** The details of the selected run, or null while they are loading. */
   readonly opened: Opened | null;
   readonly problem: string | null;
-  /** How fast it is played; 1: as it went. */
+  /** The playback rate, where 1 is the original speed. */
   readonly pace: number;
 }
 
-/** Where to begin: as an address says it. */
+/** The run and moment to show first, as given in the URL. */
 export interface Wish {
   readonly runId: number | null;
-  /** Seconds from the first moment of the run; null: where a promise broke. */
+  /** Seconds since the start of the run, or null for the time of the main finding. */
   readonly atSeconds: number | null;
 }
 
@@ -40,16 +41,22 @@ const SLICE_MS = 30;
 const FLIGHT_SEEN_US = 250_000;
 const PLAYED_US_MAX = 300_000_000;
 const PUBLISH_MS = 200;
-/** After that, a run that goes on is shown as it comes. */
+/** After this delay, a run that is still in progress is displayed as it streams in. */
 const PATIENCE_MS = 1500;
-/** Of a longer run lost messages are not looked for: it would have to be in memory as a whole. */
+/**
+ * Message losses are inferred only for runs up to this many observations, because the whole run
+ * must be held in memory.
+ */
 const LOSSES_MAX = 400_000;
 
 export function isBroken(run: Run): boolean {
   return mainFinding(run)?.kind === "promise";
 }
 
-/** The run that a person wants to see first. */
+/**
+ * Returns the most relevant run: one with a violation, then any finding, then a failed test, then
+ * the first.
+ */
 function firstOf(runs: readonly Run[]): Run | undefined {
   return (
     runs.find(isBroken) ??
@@ -59,18 +66,24 @@ function firstOf(runs: readonly Run[]): Run | undefined {
   );
 }
 
-/** Where it broke; else where something went wrong; else where it was at its height. */
+/**
+ * Returns the moment to show first: the requested one, then the main finding, then the last
+ * election or commit.
+ */
 function momentOf(run: Run, wish: number | null, story: Story): number {
   if (wish !== null) return run.firstUs + Math.round(wish * 1_000_000);
   return mainFinding(run)?.atUs ?? story.heightUs ?? run.lastUs;
 }
 
-/** So that a message is seen to fly, but all of the run takes some minutes at most. */
+/**
+ * Returns a playback rate that is slow enough to show messages in flight, yet plays the whole run
+ * within a few minutes.
+ */
 function paceOf({ firstUs, lastUs }: Run, flightUs: number): number {
   return Math.min(1, Math.max(flightUs / FLIGHT_SEEN_US, (lastUs - firstUs) / PLAYED_US_MAX));
 }
 
-/** Lets frames have their turn. */
+/** Returns a function that yields to the event loop once the current time slice is used up. */
 function createNap(): () => Promise<void> {
   let endMs = performance.now() + SLICE_MS;
   return async () => {
@@ -95,7 +108,7 @@ export class Output {
   readonly #timeline: Timeline;
   readonly #ending = new AbortController();
   #reading = new AbortController();
-  /** A person has chosen, or a link did. */
+  /** True once the user or a link has selected a run, which disables automatic selection. */
   #isChosen = false;
 
   constructor(printed: Printed, wish: Wish, timeline: Timeline) {
@@ -112,7 +125,7 @@ export class Output {
     callNodes(null);
   }
 
-  /** A person's choice. */
+  /** Opens the run that the user selected. */
   choose(runId: number): void {
     this.#isChosen = true;
     this.#open(runId, null);
@@ -126,7 +139,7 @@ export class Output {
   async #readAll(): Promise<void> {
     const reader = createReader({ sources: this.#printed.parts.length });
     const startedMs = performance.now();
-    // A file has an end, and is soon read.
+    // Only output from a URL can keep growing. A file is read to its end quickly.
     const goesOn = this.#printed.addresses.length > 0;
     const nap = createNap();
     let publishedMs = 0;
@@ -142,7 +155,7 @@ export class Output {
     publish(false);
   }
 
-  /** Until somebody chooses, the first that broke is open. */
+  /** Selects a run automatically, preferring the first with a violation. */
   #openFirst(isLate: boolean): void {
     const { runs, isReading, runId } = this.state.get();
     const isDone = (run: Run): boolean => run.isOver || !isReading;
@@ -152,7 +165,7 @@ export class Output {
       this.#open(wished.id, this.#wish.atSeconds);
       return;
     }
-    // A link's run comes further on.
+    // The linked run has not been read completely yet.
     if (this.#wish.runId !== null && isReading) return;
     const shown = runs[(runId ?? 0) - 1];
     const first = firstOf(runs);
@@ -197,7 +210,7 @@ export class Output {
     };
     const nap = createNap();
     let publishedMs = performance.now();
-    // Until the text comes to it, this reader doesn't know the run.
+    // The reader knows the run only once the text reaches it.
     const isOver = (): boolean => reader.runs()[run.id - 1]?.isOver === true;
     await this.#untilOver(reader, signal, isOver, async () => {
       if (!isWhole) await take();
@@ -210,11 +223,11 @@ export class Output {
     await take();
     for (const finding of now().findings) opened.story.find(finding);
     this.#show(now(), opened, recording, momentOf(now(), atSeconds, opened.story));
-    // Now that it is over, it is known which messages were lost.
+    // Reread the finished run, because message losses can now be inferred.
     if (goesOn) await this.#read({ ...now(), isOver: true }, atSeconds, signal);
   }
 
-  /** Reads no more of the text than it must. */
+  /** Reads the output only until the run is over. */
   async #untilOver(
     reader: Reader,
     signal: AbortSignal,
@@ -233,7 +246,10 @@ export class Output {
     }
   }
 
-  /** The newest moment, until a promise breaks; whoever looks at an earlier one stays there. */
+  /**
+   * Follows a run in progress until an invariant is violated. If the user has moved to an earlier
+   * moment, it stays displayed.
+   */
   #follow(run: Run, opened: OpenedRun, recording: PageRecording): void {
     const { soughtUs, nowUs } = this.#timeline.getState();
     const { opened: before } = this.state.get();

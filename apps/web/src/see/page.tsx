@@ -1,4 +1,7 @@
-/** The page for what a program printed: its runs, and the one that is open, at the moment at which it broke. */
+/**
+ * The root component of `raftarium see`, which lists a program's runs and shows the selected one at
+ * its violation.
+ */
 import { useEffect } from "react";
 import { TapePanel } from "../panels/tape/tape.tsx";
 import { Boundary } from "../ui/boundary.tsx";

@@ -1,4 +1,7 @@
-/** All of the program's own lines, around the moment shown; or those that somebody looks for. */
+/**
+ * Lists the lines that the program printed, either around the displayed moment or filtered by a
+ * search.
+ */
 import { useMemo, useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { nodeName } from "../state/node-names.ts";
@@ -15,7 +18,7 @@ export function PrintedPanel({ opened }: { readonly opened: Opened }) {
   const selected = usePart(ui, ({ selectedNodeId }) => selectedNodeId);
   const shownUs = useTimeline(({ soughtUs, nowUs }) => soughtUs ?? nowUs);
   const [typed, setTyped] = useState("");
-  /** By how many lines a person has gone on from the moment shown. */
+  /** The number of lines that the user has paged away from the default position. */
   const [shift, setShift] = useState(0);
   const found = useMemo(() => {
     const wanted = typed.toLowerCase();

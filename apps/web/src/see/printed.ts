@@ -1,14 +1,19 @@
-/** What a program printed: a file, a text, or addresses that go on sending. It can be read again and again. */
+/**
+ * Provides a program's output from a file, pasted text or streaming URLs. The output can be read
+ * repeatedly.
+ */
 import type { Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 import { unpacked } from "@raftarium/recording/gzip";
 
 export interface Printed {
-  /** How people call it: "run.log". */
+  /** The display name, such as "run.log". */
   readonly name: string;
-  /** Where others find it; none: it is a file. */
+  /** The URLs of the output. Empty for a local file. */
   readonly addresses: readonly string[];
-  /** Mostly one, or one a node; each call begins at its beginning. */
+  /**
+   * One opener per stream, usually a single one or one per node. Each call reads from the start.
+   */
   readonly parts: readonly ((signal: AbortSignal) => Promise<ReadableStream<Uint8Array>>)[];
 }
 
@@ -30,7 +35,9 @@ export function printedAt(addresses: readonly string[]): Printed {
   return { name: "", addresses, parts };
 }
 
-/** A text, a piece after the other; null: it is over. */
+/**
+ * Returns a function that reads the next chunk of decoded text, or null at the end of the stream.
+ */
 function piecesOf(open: Printed["parts"][number], signal: AbortSignal) {
   let decoder: TextDecoder | null = null;
   let reading: ReadableStreamDefaultReader<Uint8Array> | null = null;
@@ -45,9 +52,9 @@ function piecesOf(open: Printed["parts"][number], signal: AbortSignal) {
 }
 
 /**
- * Gives it to a reader, each text as far as it is needed.
+ * Feeds the output to a reader, taking each chunk from the stream that the reader requests.
  *
- * @param taken called after each piece; the next one comes once that is done.
+ * @param onChunk called and awaited after each chunk.
  */
 export async function readPrinted(
   printed: Printed,

@@ -1,11 +1,14 @@
-/** All runs of the text: what each said of itself, and what broke in it. Two facts, kept apart. */
+/**
+ * Lists all runs in the output. Each run's own test result is shown separately from the checker's
+ * findings.
+ */
 import { mainFinding, type Run } from "@raftarium/any-raft";
 import { useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { useOutput } from "./shown.ts";
 import { countsOf, momentWords } from "./words.ts";
 
-/** More runs than this: those with nothing to show come on request. */
+/** With more runs than this, those without a finding or failure are hidden until requested. */
 const ALL_MAX = 40;
 const SHOWN_MAX = 1000;
 const OUTCOMES = { passed: "pass", failed: "fail" } as const;
@@ -58,7 +61,7 @@ export function RunsPanel() {
       <p className="muted">{outcomes.join(", ")}</p>
       {broken === 0 ? null : (
         <p className="broken">
-          {broken === 1 ? "1 breaks a promise" : `${broken} break a promise`}
+          {broken === 1 ? "1 violates an invariant" : `${broken} violate an invariant`}
         </p>
       )}
       {isReading ? <p className="muted">more is being read…</p> : null}

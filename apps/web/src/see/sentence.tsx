@@ -1,4 +1,7 @@
-/** What is to be said of the run that is open, in one or two sentences. Red is the fact; the guess is ink. */
+/**
+ * The headline for the open run. A violation is shown in red, and its suspected cause in the normal
+ * text colour.
+ */
 import { mainFinding } from "@raftarium/any-raft";
 import { wordsText } from "@raftarium/words";
 import { WordsLine } from "../ui/words.tsx";
@@ -32,5 +35,5 @@ function sentenceWithout(runCount: number, isReading: boolean, name: string): st
     return isReading ? "Reading what was printed…" : "See your own Raft, in any language.";
   }
   const where = name === "" ? "" : ` in ${name}`;
-  return `No promise of Raft broke${where}${isReading ? " so far" : ""}.`;
+  return `No Raft invariant was violated${where}${isReading ? " so far" : ""}.`;
 }

@@ -1,4 +1,6 @@
-/** What the parts of the page share: its state, and the letters of the messages that are explained. */
+/**
+ * The React context of `raftarium see`, and the letters that label the messages in an explanation.
+ */
 import type { Step } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { createContext, use } from "react";
@@ -13,7 +15,10 @@ export function useOutput(): readonly [OutputState, Output] {
   return [useStore(output.state), output];
 }
 
-/** `a` for the first message that the steps name, and so on. */
+/**
+ * Assigns the letters a, b, c and so on to the messages in the order in which the steps mention
+ * them.
+ */
 export function lettersOf(steps: readonly Step[]): ReadonlyMap<string, string> {
   const keys = steps.flatMap(({ messageId }) =>
     messageId === undefined ? [] : [messageKey(messageId)],

@@ -1,4 +1,4 @@
-/** What any Raft printed, as one more source of the page. */
+/** The `Source` for the output of a third-party Raft implementation. */
 import { recordedCommands } from "../commands/types.ts";
 import type { Source } from "../sources/source.ts";
 import { Output, type Wish } from "./output.ts";
@@ -31,7 +31,10 @@ function numberIn(parameters: URLSearchParams, name: string): number | null {
   return text === null || !Number.isFinite(Number(text)) ? null : Number(text);
 }
 
-/** `?output=ADDRESS&run=3&at=1.1433`: as `raftarium see` opens it. */
+/**
+ * Creates the source from a URL that `raftarium see` opens, such as
+ * `?output=ADDRESS&run=3&at=1.1433`.
+ */
 export function sourceAt(parameters: URLSearchParams): Source {
   return createOutputSource(
     printedAt(parameters.getAll("output").filter((address) => address !== "")),

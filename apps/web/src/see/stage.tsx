@@ -1,4 +1,7 @@
-/** The nodes at the moment shown, and the messages that the text speaks of. Nothing can be done to them. */
+/**
+ * The read-only stage of `raftarium see`, which shows the nodes and the messages that the
+ * explanation refers to.
+ */
 import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
 import { nodeWord } from "@raftarium/words";
@@ -15,7 +18,10 @@ import { usePart, useStore, useTimeline } from "../state/use.ts";
 import { useOutput } from "./shown.ts";
 import { messageWords } from "./words.ts";
 
-/** An arrow for each message with a letter; of several on one way, the last. */
+/**
+ * Draws an arrow for each lettered message. Of several messages on one lane, only the last is
+ * drawn.
+ */
 function Letters({ layout }: { readonly layout: Layout }) {
   const [{ opened }] = useOutput();
   const letters = useStore(marked)?.letters;
@@ -29,7 +35,8 @@ function Letters({ layout }: { readonly layout: Layout }) {
     const isFlat = Math.abs(to.y - from.y) < Math.abs(to.x - from.x) / 4;
     const at = pointAt(lane, isFlat ? 0.15 : 0.2);
     const isDown = to.y > from.y;
-    // Beside a steep way, above or below a flat one: where the other direction has no lane.
+    // Put the label beside a steep lane, or above or below a flat one, away from the opposite
+    // direction's lane.
     const [x, y] = isFlat
       ? [0, to.x < from.x ? 15 : -8]
       : [isDown ? 9 : -9, to.x > from.x ? -6 : 14];

@@ -1,4 +1,7 @@
-/** What happened, and beside it what the program printed then. Each line leads to its moment. */
+/**
+ * The trace panel, which lists a run's events next to the lines printed at the time. Clicking an
+ * event seeks to it.
+ */
 import { mainFinding, type Finding, type PrintedLine, type Step } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { useEffect, useState, type ReactNode } from "react";
@@ -19,7 +22,7 @@ interface EventProps {
   readonly words: ReactNode;
   readonly letter?: string | undefined;
   readonly isBroken?: boolean;
-  /** Beside it; null: they are switched off. */
+  /** The printed lines to show next to the event, or null if they are hidden. */
   readonly lines: readonly PrintedLine[] | null;
 }
 
@@ -38,7 +41,10 @@ function Event({ atUs, words, letter, isBroken = false, lines }: EventProps) {
   );
 }
 
-/** Where the paper says it, how to ask one's own program, and the lesson that shows it. */
+/**
+ * Explains a finding with the invariant, its section in the Raft paper, the suspected cause and a
+ * related lesson.
+ */
 function Why({ finding }: { readonly finding: Finding }) {
   const { promise, section, cause, lessonId } = finding;
   return (
@@ -68,7 +74,7 @@ function Steps({ opened, finding, isBeside }: ViewProps & { readonly finding: Fi
       <ol className="story">
         {steps.map((step, at) => (
           <Event
-            // oxlint-disable-next-line react/no-array-index-key -- the steps of a finding stay
+            // oxlint-disable-next-line react/no-array-index-key -- the steps of a finding never change
             key={at}
             atUs={step.atUs}
             letter={step.messageId && letters.get(messageKey(step.messageId))}
@@ -148,7 +154,10 @@ function All({ opened, isBeside }: ViewProps) {
 const VIEWS = { why: "How it came to this", all: "All that happened", printed: "Printed" } as const;
 type ViewName = keyof typeof VIEWS;
 
-/** As long as the last messages took, such as an election's: what led there may be long before. */
+/**
+ * Returns a time span that covers the last burst of messages before a finding, such as an election.
+ * Earlier steps may be much older.
+ */
 function spanOf(steps: readonly Step[], atUs: number): number {
   const ago = steps.flatMap((step) => (step.messageId === undefined ? [] : [atUs - step.atUs]));
   const last = Math.min(...ago);
@@ -156,10 +165,10 @@ function spanOf(steps: readonly Step[], atUs: number): number {
 }
 const SPAN_US_MIN = 2000;
 
-/** Of a run of which nothing is explained: some heartbeats. */
+/** The time span for a run without a finding, which covers a few heartbeats. */
 const CALM_SPAN_US = 300_000;
 
-/** What the stage and the diagram of time mark as the text does. */
+/** Publishes the finding's message letters to the stage and the time diagram. */
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
     const { steps, atUs } = finding ?? { steps: [], atUs: 0 };

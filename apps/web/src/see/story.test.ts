@@ -1,4 +1,4 @@
-/** The list of what happened in a run that was printed. */
+/** Tests for the trace of a third-party run. */
 import type { Finding } from "@raftarium/any-raft";
 import { expect, test } from "vitest";
 import { Story } from "./story.ts";
@@ -8,7 +8,7 @@ function finding(atUs: number): Finding {
   return { kind: "trouble", name: "split votes", atUs, line: 1, nodeIds: [1], steps: [], ...words };
 }
 
-test("no two lines have the same id, in whatever order findings come", () => {
+test("trace lines are ordered by time and have unique ids when findings arrive out of order", () => {
   const story = new Story();
   story.find(finding(20));
   story.find(finding(10));

@@ -1,6 +1,6 @@
 /**
- * What happened in a run, in a few words each, with the program's own names: who asked for votes, led,
- * committed, or deleted entries.
+ * Builds a readable trace of a run (elections, commits, truncations and restarts), using the
+ * program's own node names.
  */
 import type { Finding } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
@@ -19,11 +19,14 @@ function indexes(from: number, to: number): string {
 }
 
 export class Story {
-  /** Oldest first. */
+  /** The trace's lines, oldest first. */
   readonly lines: FeedLine[] = [];
-  /** When somebody led or committed last: at the end of a test all nodes are stopped. */
+  /**
+   * The time of the last election or commit. It is a better default view than the end of a test,
+   * when all nodes are stopped.
+   */
   heightUs: number | null = null;
-  /** Whether it has what clients asked for. */
+  /** True if the run contains client requests. */
   hasClients = false;
   readonly #nodes = new Map<number, Known>();
 

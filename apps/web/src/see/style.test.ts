@@ -1,8 +1,9 @@
+/** Checks that the styles of `raftarium see` are scoped to it. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-test("what this page brings of styles concerns no other: they stay when a lesson is opened", () => {
+test("every selector in output.css is scoped, because the stylesheet stays loaded when a lesson opens", () => {
   const css = readFileSync(join(import.meta.dirname, "output.css"), "utf8");
   const selectors = [...css.replaceAll(/\/\*.*?\*\//gs, "").matchAll(/[^{}]+(?=\{)/g)]
     .flatMap(([list]) => list.split(/,(?![^(]*\))/))

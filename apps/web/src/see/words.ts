@@ -1,10 +1,10 @@
-/** Moments, counts and findings of runs, in words. */
+/** Formats times, counts, findings and messages for `raftarium see`. */
 import type { Finding, Run } from "@raftarium/any-raft";
 import { capitalised } from "@raftarium/words";
 import type { Letter } from "./opened-run.ts";
 import { isBroken } from "./output.ts";
 
-/** "1.143 s": since the beginning of its run. */
+/** Formats a time since the start of the run, such as "1.143 s". */
 export function momentWords(us: number): string {
   return `${(Math.max(0, us) / 1_000_000).toFixed(3)} s`;
 }
@@ -22,7 +22,7 @@ export function countsOf(runs: readonly Run[]) {
   };
 }
 
-/** What a message says, in a word or two, beside its arrow. */
+/** Returns the short label of a message's arrow. */
 export function messageWords({ message }: Letter): string {
   const { kind, reply, success, entryCount, prevLogIndex } = message;
   if (reply) return success ? "yes" : "no";

@@ -1,8 +1,9 @@
+/** Clipboard access, with a fallback for browsers that deny it. */
 import { notice } from "../state/ui.ts";
 
-/** Into the clipboard. @returns whether it is there. */
+/** Writes text to the clipboard and returns true on success. */
 export async function write(text: Promise<string>): Promise<boolean> {
-  // What refuses the text may never look at it.
+  // Avoid an unhandled rejection if the clipboard fails without awaiting the text.
   text.catch(() => {});
   try {
     await navigator.clipboard.write([new ClipboardItem({ "text/plain": text })]);
@@ -12,7 +13,9 @@ export async function write(text: Promise<string>): Promise<boolean> {
   }
 }
 
-/** Puts a text where it can be pasted from; where the browser lets no page do that, it is selected. */
+/**
+ * Copies text to the clipboard. If the browser denies that, selects the text for manual copying.
+ */
 export async function copyText(text: string, shownIn: Element | null): Promise<void> {
   if (await write(Promise.resolve(text))) return notice("Copied.");
   if (shownIn !== null) getSelection()?.selectAllChildren(shownIn);

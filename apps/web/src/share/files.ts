@@ -1,4 +1,4 @@
-/** Files to and from the page: recordings and pictures. */
+/** Saves recordings and pictures to files, and opens the file picker. */
 import { sceneOf, toSvg, type Scene } from "@raftarium/scene";
 import { RECORDING_NAME, recordingFile } from "@raftarium/recording/file";
 import { paletteNow } from "../stage/drawn.tsx";
@@ -14,12 +14,12 @@ export async function saveRecording(timeline: Timeline): Promise<void> {
   save(parts, "application/gzip", RECORDING_NAME);
 }
 
-/** Lets a person choose a file; undefined: nobody did. */
+/** Opens the file picker. Returns undefined if the user cancels. */
 export async function chooseFile(): Promise<File | undefined> {
   const input = document.createElement("input");
   input.type = "file";
   input.hidden = true;
-  // Safari may forget one that is not in the page before it reports what was chosen.
+  // Safari may discard a detached input before it reports the selection.
   document.body.append(input);
   const chosen = new Promise<File | undefined>((resolve) => {
     input.addEventListener("change", () => resolve(input.files?.[0]));
@@ -31,12 +31,12 @@ export async function chooseFile(): Promise<File | undefined> {
   return file;
 }
 
-/** As wide as a slide. */
+/** The size of exported pictures, which matches a 16:9 slide. */
 export const SLIDE = { width: 1280, height: 720 };
-/** A picture of points is drawn so many times as large: slides are shown on walls. */
+/** PNG exports use this scale factor, so that they stay sharp on a projector. */
 const PIXEL_RATIO = 2;
 
-/** What is shown at that moment, as a slide. */
+/** Returns the scene of a frame, laid out at slide size. */
 export function slideOf({ view, timeUs, flightUs }: Frame): Scene {
   const scene = sceneOf(view, timeUs, SLIDE, { expectedFlightUs: flightUs, marksMax: MARKS_MAX });
   return { ...scene, stage: withNames(scene.stage) };

@@ -1,4 +1,4 @@
-/** A film of a stretch of the tape, as it went: it takes as long as it lasts. */
+/** Exports up to ten seconds of the recording as a video. Encoding runs in real time. */
 import { drawMotion, toSvg, type Scene } from "@raftarium/scene";
 import { drawClientMotion } from "@raftarium/scene/clients";
 import { contextOf, createCanvasPen } from "../stage/canvas-pen.ts";
@@ -11,18 +11,18 @@ import { fontStyle } from "./fonts.ts";
 import { save } from "./save.ts";
 
 const LENGTH_US = 10_000_000;
-/** 1080 lines: more would cost frames. */
+/** Scales the slide to 1080p. A higher resolution would drop frames. */
 const PIXEL_RATIO = 1.5;
 const FRAME_MS = 33;
 const PART_MS = 500;
-/** A film without any picture is smaller than this. */
+/** A video without any frame is smaller than this many bytes. */
 const HEADER_BYTES = 1000;
 const PATIENCE_US = 30_000_000;
-/** What browsers can write, the best first. */
+/** Candidate video formats, in order of preference. */
 const TYPES = ["video/webm;codecs=vp9", "video/webm", "video/mp4"];
 const BITS_PER_SECOND = 8_000_000;
 
-/** What stands still of a scene. */
+/** Returns the static part of a scene. */
 function standing({ stage, clients, timeUs }: Scene): Scene {
   const motion = { timers: [], messages: [], pulses: [] };
   return {
@@ -34,14 +34,17 @@ function standing({ stage, clients, timeUs }: Scene): Scene {
   };
 }
 
-/** From the moment shown on; or what has just happened. */
+/**
+ * Returns the range to export: from the displayed moment onwards, or the last ten seconds when
+ * live.
+ */
 function stretchOf(timeline: Timeline): { readonly fromUs: number; readonly toUs: number } {
   const { soughtUs, nowUs } = timeline.getState();
   const fromUs = soughtUs ?? Math.max(timeline.recording().startUs(), nowUs - LENGTH_US);
   return { fromUs, toUs: Math.min(nowUs, fromUs + LENGTH_US) };
 }
 
-/** Paints moments of the past on a canvas of its own. */
+/** Creates a renderer that paints past moments on an off-screen canvas. */
 async function createProjection(timeline: Timeline) {
   const palette = paletteNow();
   const style = await fontStyle();
@@ -56,7 +59,10 @@ async function createProjection(timeline: Timeline) {
   let drawn: { readonly svg: string; readonly image: HTMLImageElement } | null = null;
   return {
     canvas,
-    /** False: it is being unpacked, and the last picture stays. */
+    /**
+     * Paints one moment. Returns false and keeps the previous frame if the moment is still being
+     * decompressed.
+     */
     async paint(timeUs: number): Promise<boolean> {
       const view = playback.at(timeUs);
       if (view === null) return false;
@@ -92,7 +98,8 @@ export async function saveFilm(timeline: Timeline): Promise<void> {
   notice(`Filming ${Math.ceil((toUs - fromUs) / 1_000_000)} seconds, as they went…`);
   recorder.start(PART_MS);
   const begunMs = performance.now();
-  // A busy machine may take longer to begin than there is to film: then the end stands still.
+  // On a busy host, the encoder may take longer to start than the clip lasts. Repeat the last frame
+  // until it produces output.
   const isFilmed = () => parts.some(({ size }) => size > HEADER_BYTES);
   for (let timeUs = fromUs; timeUs < toUs + (isFilmed() ? 0 : PATIENCE_US);) {
     await wait(FRAME_MS);

@@ -1,4 +1,4 @@
-/** The drawing's typefaces, for pictures that leave the page: in them, so that they look the same. */
+/** Embeds the fonts in exported pictures, so that they look the same everywhere. */
 import inter from "@fontsource-variable/inter/files/inter-latin-wght-normal.woff2?url";
 import mono from "@fontsource-variable/jetbrains-mono/files/jetbrains-mono-latin-wght-normal.woff2?url";
 import newsreader from "@fontsource-variable/newsreader/files/newsreader-latin-wght-normal.woff2?url";
@@ -11,7 +11,7 @@ async function asData(url: string): Promise<string> {
   return `data:font/woff2;base64,${btoa(binary)}`;
 }
 
-/** A style sheet with the fonts themselves. */
+/** Returns a stylesheet with the fonts inlined as data URLs. */
 export async function fontStyle(): Promise<string> {
   const rules = Object.entries(FONTS).map(async ([family, url]) => {
     const data = await asData(url);

@@ -1,9 +1,9 @@
-/** Files that people give to the page. */
+/** Opens a file that the user picked, dropped or pasted. */
 import { unpacked } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
 import type { Source } from "../sources/source.ts";
 
-/** As the first line of a recording begins. */
+/** Matches the start of a recording's first line. */
 const RECORDED = /^\s*\{"(raftarium|view|nodeId|chunks)"/;
 
 async function isRecording(file: File): Promise<boolean> {
@@ -13,14 +13,14 @@ async function isRecording(file: File): Promise<boolean> {
     await reader.cancel();
     return RECORDED.test(new TextDecoder().decode(value));
   } catch {
-    // Whoever reads it as a recording says what is wrong with it.
+    // Treat an unreadable file as a recording, so that the recording reader reports the error.
     return true;
   }
 }
 
 /**
- * A recording, or what any Raft printed: by its content, whatever its name. Rejects with a sentence if it is
- * neither; then nothing has changed.
+ * Opens a recording or third-party Raft output, detected by content. For any other file, rejects
+ * with a user-facing message and leaves the UI unchanged.
  */
 export async function openFile(file: File, open: (source: Source) => void): Promise<void> {
   if (!(await isRecording(file))) {

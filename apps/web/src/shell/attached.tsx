@@ -1,8 +1,14 @@
-/** Of nodes that were found running: each machine has a clock of its own, so how sure is an order? */
+/**
+ * Labels the source of a live cluster. For attached nodes, whose hosts have separate clocks, it
+ * shows the uncertainty of event ordering.
+ */
 import type { ClusterView } from "@raftarium/observer";
 import { useTimeline } from "../state/use.ts";
 
-/** Things on different nodes that are so far apart are in the right order; null: one clock stamped all. */
+/**
+ * Returns the minimum time between events on different nodes at which their order is certain, or
+ * null if all nodes share one clock.
+ */
 function orderErrorUs({ nodes }: ClusterView): number | null {
   const errors = nodes.flatMap(({ clockErrorUs }) => clockErrorUs ?? []);
   if (errors.length === 0) return null;
@@ -10,14 +16,17 @@ function orderErrorUs({ nodes }: ClusterView): number | null {
   return first + second;
 }
 
-/** Two digits, so that it stands still while it hardly changes. */
+/**
+ * Formats a duration with at most two significant digits, so that small changes do not make it
+ * flicker.
+ */
 function timeWords(us: number): string {
   return `${Number((us / 1000).toPrecision(us < 1000 ? 1 : 2))} ms`;
 }
 
 const ETCD_REPORTS =
   "etcd reports who leads which term, how far each member has come, how much it stores, and its alarms; a " +
-  "watch at each member hears of changed keys. It reports no messages, votes, timers or entries, so none are shown.";
+  "watch at each member receives changed keys. It reports no messages, votes, timers or entries, so none are shown.";
 
 export function WhichProcesses() {
   const program = useTimeline(({ view }) => view.nodes.find((node) => node.program)?.program);

@@ -1,4 +1,4 @@
-/** The deeds that everybody wants first, one click each, and the way back. */
+/** One-click buttons for the most common faults, and for healing them. */
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { all } from "../commands/types.ts";
 import { undoingAll } from "../commands/healing.ts";
@@ -10,11 +10,14 @@ import { CrashLeader } from "./crash-leader.tsx";
 import { useKeys } from "../ui/keys.ts";
 import { report } from "../ui/notices.tsx";
 
-/** The leader comes to the smaller side, where it can commit nothing: the other side elects its own. */
+/**
+ * Splits the nodes into two groups with the leader in the minority, so that it cannot commit and
+ * the majority elects a new leader.
+ */
 export function halvesOf(view: ClusterView): readonly (readonly number[])[] {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
-  // Neighbours on the stage, so that one line parts them.
+  // Group nodes that are adjacent on the stage, so that a single line separates the groups.
   const fromLeader = [...nodeIds.slice(first), ...nodeIds.slice(0, first)];
   const half = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
   return [fromLeader.slice(0, half), fromLeader.slice(half)];
@@ -56,7 +59,7 @@ function Hammer() {
   );
 }
 
-/** It joins the others once there is something to heal. */
+/** The 'Heal all' button, which appears only while there is a fault to heal. */
 function HealAll() {
   const commands = useCommands();
   const { timeline } = useServices();

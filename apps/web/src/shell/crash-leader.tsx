@@ -1,4 +1,4 @@
-/** What everybody wants to see first. */
+/** The 'Crash the leader' button. */
 import { leaderOf } from "@raftarium/observer";
 import { useCommands, useTimeline } from "../state/use.ts";
 import { Action } from "../ui/action.tsx";
@@ -11,7 +11,7 @@ export function CrashLeader({ label = "Crash the leader" }: { readonly label?: s
     <Action
       label={label}
       title={`Kills the process of node ${leaderId}; the others choose another leader`}
-      reason={commands.unavailable ?? (leaderId === null ? "Nobody leads." : null)}
+      reason={commands.unavailable ?? (leaderId === null ? "There is no leader." : null)}
       onClick={() => leaderId !== null && report(commands.act({ kind: "crash", nodeId: leaderId }))}
     />
   );

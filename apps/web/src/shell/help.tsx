@@ -1,4 +1,4 @@
-/** What am I looking at? */
+/** The help dialog, which explains the stage's symbols and the controls. */
 import { useEffect, useRef } from "react";
 import { ui } from "../state/ui.ts";
 import { usePart, useServices } from "../state/use.ts";
@@ -21,7 +21,7 @@ const SHAPES: readonly GlyphMeaning[] = [
 
 const ROLES = {
   "full, rays": "the leader",
-  ring: "a follower; the arc is what is left of its patience",
+  ring: "a follower; the arc is its election timer",
   "smaller ring": "a learner: it gets the log, and votes once it has caught up",
   dashed: "asks for votes; the dots inside are the others, full once they agree",
   "dotted, ×": "no process: killed, or ended",
@@ -43,7 +43,7 @@ const ACTIONS = {
   "click a message": "what it says; while time is frozen: deliver it, or drop it",
   N: "while time is frozen: the next thing happens",
   "Ask, Read": "below Put, Get and Delete: whom to ask, and what the answer must be worth",
-  "until done": "a write in a session, sent until it is answered, carried out exactly once",
+  "until done": "a write in a session, retried until there is a response, applied exactly once",
   "?": "this page",
 };
 
@@ -76,7 +76,7 @@ export function Help() {
   useEffect(() => {
     if (!open) return dialog.current?.close();
     dialog.current?.showModal();
-    // The focus is on the last thing in it; people read from the top.
+    // Opening the dialog scrolls to its focused element near the end, so scroll back to the top.
     dialog.current?.scrollTo(0, 0);
   }, [open]);
   return (

@@ -1,4 +1,4 @@
-/** Paper is light, whatever the screen is, and nothing scrolls there. */
+/** Switches the UI to the light theme and a non-scrolling layout while printing. */
 import { flushSync } from "react-dom";
 import type { Loop } from "../state/loop.ts";
 import { showTheme, ui } from "../state/ui.ts";
@@ -15,7 +15,8 @@ export function printLight(loop: Loop): void {
     });
     loop.draw();
   };
-  // Before the browser measures what is to be printed: it shrinks all to what is widest.
+  // Switch before the browser measures the page, because it scales everything to fit the widest
+  // element.
   addEventListener("beforeprint", () => print(true));
   addEventListener("afterprint", () => print(false));
   matchMedia("print").addEventListener("change", ({ matches }) => print(matches));

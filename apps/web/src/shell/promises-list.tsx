@@ -1,4 +1,4 @@
-/** What Raft promises, who watches it, and how a promise was broken. */
+/** The popover that lists the checked invariants, or their violations. */
 import { PROMISES } from "@raftarium/checker";
 import type { ViolationView } from "@raftarium/observer";
 import { capitalised } from "@raftarium/words";
@@ -7,7 +7,7 @@ import { Button } from "../ui/button.tsx";
 import { showMoment } from "../state/show-moment.ts";
 import { useServices, useTimeline } from "../state/use.ts";
 
-/** Those of the paper (figure 3). */
+/** The safety properties from Figure 3 of the Raft paper. */
 const RAFTS = [
   "election safety",
   "leader append-only",

@@ -1,4 +1,4 @@
-/** Whether what Raft promises holds: a quiet word, until it doesn't. */
+/** The status indicator for the invariant checks, which turns red on a violation. */
 import { useState } from "react";
 import { useTimeline } from "../state/use.ts";
 import { lazily } from "../ui/lazily.tsx";
@@ -7,7 +7,7 @@ const PromisesList = lazily(() => import("./promises-list.tsx"));
 
 export function Promises() {
   const broken = useTimeline(({ view }) => view.violations[0]?.invariant ?? null);
-  // Of another program too little is known to judge it.
+  // Hide the indicator for other programs, such as etcd, which report too little to be checked.
   const isSeen = useTimeline(({ view }) => view.nodes.some((node) => node.known && !node.program));
   const [opened, setOpened] = useState(false);
   const words = broken === null ? "promises hold" : `broken: ${broken}`;

@@ -1,7 +1,9 @@
-/** Built without a playground behind it: there are no real processes to go to. */
+/** The link from a simulation or recording to a cluster of real processes. */
+
+/** True in the static build, which has no playground and therefore no real processes. */
 export const ALONE = import.meta.env.MODE === "static";
 
-/** From a simulation or a recording. */
+/** Renders a link to the live cluster or, in the static build, instructions for starting one. */
 export function WayToRealOnes() {
   if (!ALONE) return <a href=".">See real processes</a>;
   return (

@@ -1,10 +1,16 @@
-/** How the cluster is, in two lines at most; what does not fit is there for a pointer, a tap or Tab. */
+/**
+ * The headline that summarizes the cluster in at most two lines. Truncated text expands on hover,
+ * tap or focus.
+ */
 import { headlineOf, sentenceOf, wordsText } from "@raftarium/words";
 import { useRef, useState } from "react";
 import { useCalmView, useServices, useTimeline } from "../state/use.ts";
 import { WordsLine } from "../ui/words.tsx";
 
-/** The numbers in it may be calm; that somebody else leads is news. */
+/**
+ * Renders the headline. Its numbers are throttled, but a change such as a new leader appears
+ * immediately.
+ */
 export function Sentence() {
   const { timeline } = useServices();
   const lost = useTimeline((state) =>
@@ -16,13 +22,13 @@ export function Sentence() {
   const words = sentenceOf(
     wordsText(headlineOf(view)) === headline ? view : timeline.getState().view,
   );
-  // When it was stands on the tape; here it would cut the rest.
+  // The past is marked without a timestamp, which is on the tape and would truncate the headline.
   const isPast = useTimeline(
     ({ soughtUs, connection }) => soughtUs !== null && connection.state !== "recorded",
   );
   const line = useRef<HTMLParagraphElement>(null);
   const [whole, setWhole] = useState(false);
-  /** Only what is cut has more to show. */
+  /** Expands the headline if it is truncated. */
   const open = () => {
     const { scrollWidth = 0, clientWidth = 0 } = line.current ?? {};
     const { scrollHeight = 0, clientHeight = 0 } = line.current ?? {};
@@ -35,7 +41,7 @@ export function Sentence() {
         ref={line}
         className={broken ? "sentence broken" : "sentence"}
         data-whole={whole ? "" : undefined}
-        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- with Tab, all of it shows
+        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- focusing it reveals the full text
         tabIndex={0}
         onFocus={open}
         onBlur={close}

@@ -1,6 +1,6 @@
 /**
- * What is seen here: real processes, a recording, or a simulation; and the way to the others. One
- * quiet line, always in the same place.
+ * The status line above the stage. It names the data source (real processes, a recording or a
+ * simulation) and links to the others.
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
@@ -44,12 +44,12 @@ function Simulated({ simulation }: { readonly simulation: Simulation }) {
   );
 }
 
-/** "12:03:04", by the clock on the wall. */
+/** Formats a wall-clock time, such as "12:03:04". */
 function clockTime(atMs: number): string {
   return new Date(atMs).toLocaleTimeString("en-GB");
 }
 
-/** A copy of the live cluster looks the same, so this line always says that it is a copy. */
+/** Labels a simulated copy of the live cluster, which otherwise looks identical to it. */
 function Copied({ origin }: { readonly origin: Origin }) {
   const { open } = useServices();
   return (
@@ -66,7 +66,7 @@ function Copied({ origin }: { readonly origin: Origin }) {
   );
 }
 
-/** The same cluster again, to try things with; offered while that stands still. */
+/** The 'What if…' button, which copies the frozen live cluster into a simulation. */
 function WhatIf() {
   const { source, timeline, open } = useServices();
   const copying = usePart(ui, (state) => state.copying);
@@ -91,7 +91,7 @@ function WhatIf() {
   );
 }
 
-/** Another seed is another cluster: its own timeouts, delays and elections. */
+/** A form that starts a new simulation. The seed determines its timeouts, delays and elections. */
 function Another({ seed, nodeCount }: Pick<SimulationState, "seed" | "nodeCount">) {
   const fields = [
     ["Seed", "simulate", seed + 1, undefined],
@@ -125,7 +125,7 @@ function Another({ seed, nodeCount }: Pick<SimulationState, "seed" | "nodeCount"
   );
 }
 
-/** Words that are left out where the line is narrow. */
+/** Text that is hidden on narrow screens. */
 function Wide({ children }: { readonly children: string }) {
   return <span className="wide">{children}</span>;
 }
@@ -147,7 +147,7 @@ const life = lifeOf(new URLSearchParams(location.search));
 
 function addingReason(view: ClusterView): string | null {
   if (view.frozen) return "Time is frozen: no node can join.";
-  if (leaderOf(view) === undefined) return "Nobody leads: no node can join.";
+  if (leaderOf(view) === undefined) return "There is no leader: no node can join.";
   return view.nodes.length < NODES_MAX ? null : `There is room for ${NODES_MAX} nodes.`;
 }
 

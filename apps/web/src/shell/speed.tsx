@@ -1,4 +1,4 @@
-/** How fast the cluster lives: from 1/1000 to real time. */
+/** The dropdown for the cluster's speed, from 1/1000 to real time. */
 import { speedText } from "@raftarium/words";
 import { useState } from "react";
 import { useCommands, useTimeline } from "../state/use.ts";
@@ -11,14 +11,14 @@ export function Speed() {
   const speed = useTimeline((state) => state.view.speed);
   const [asked, setAsked] = useState<number | null>(null);
   const [speedThen, setSpeedThen] = useState(speed);
-  // Whatever the cluster says next is the truth again.
+  // Drop the optimistic value as soon as the cluster reports a new speed.
   if (speedThen !== speed) {
     setSpeedThen(speed);
     setAsked(null);
   }
   const shown = asked ?? speed;
   const usual = DIVISORS.map((divisor) => 1 / divisor);
-  // Somebody may have chosen another one, in a terminal.
+  // The speed may have been set to another value from the command line.
   const speeds = usual.includes(shown) ? usual : [...usual, shown].toSorted((a, b) => b - a);
 
   const choose = (next: number) => {

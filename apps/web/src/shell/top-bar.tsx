@@ -1,4 +1,4 @@
-/** The bar: what this is, how the cluster is in one sentence, and what concerns all of it. */
+/** The top bar, with the logo, the headline and the cluster-wide controls. */
 import { lessonsPlace, toggleLessons } from "../state/lessons-place.ts";
 import { chooseTheme, ui } from "../state/ui.ts";
 import { useCommands, usePart, useStore, useTimeline } from "../state/use.ts";

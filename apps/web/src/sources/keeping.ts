@@ -1,4 +1,7 @@
-/** What a reload would lose: a simulated cluster, with its futures, and the moment that is shown. */
+/**
+ * Saves a simulation, its branches and the displayed moment in session storage, so that they
+ * survive a reload.
+ */
 import type { KeptSession } from "@raftarium/simulator/cluster";
 import { recallHere, rememberHere } from "../state/memory.ts";
 import type { Timeline } from "../state/timeline.ts";
@@ -8,29 +11,29 @@ const KEY = "raftarium.simulated";
 const EVERY_MS = 1000;
 
 interface Kept {
-  /** Another address is another cluster. */
+  /** The URL at which the run was saved. A different URL refers to a different cluster. */
   readonly address: string;
   readonly session: KeptSession;
-  /** The moment of the past that was shown; null: now. */
+  /** The displayed past moment, or null for the present. */
   readonly soughtUs: number | null;
 }
 
-/** Whether this page is here again, and not anew. */
+/** Returns true if the page was reloaded or restored from the browser history. */
 export function isReload(): boolean {
   const [entry] = performance.getEntriesByType("navigation");
   return entry instanceof PerformanceNavigationTiming && entry.type !== "navigate";
 }
 
-/** null: there is nothing to go on with. */
+/** Returns the run saved for the current URL before a reload, or null if there is none. */
 export function keptRun(): Kept | null {
   const text = isReload() ? recallHere(KEY) : null;
   const kept = text === null ? null : (JSON.parse(text) as Kept);
   return kept?.address === location.href ? kept : null;
 }
 
-/** @returns how to stop. */
+/** Saves the simulation periodically, and returns a function that stops saving. */
 export function keepRun(simulation: Simulation, timeline: Timeline): () => void {
-  // What went on from a real cluster is too much to keep: the real one is still there.
+  // A copy of a live cluster is too large to save, and the live cluster is still available.
   if (simulation.origin !== null) return () => {};
   const timer = setInterval(() => {
     if (simulation.state.get().isComing) return;

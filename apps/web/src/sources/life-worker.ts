@@ -1,9 +1,9 @@
-/** Runs one of the lives that `pnpm simulate` tries, with all that can be seen of it. */
+/** The worker that replays one seeded run of `pnpm simulate` and posts its observations. */
 import type { Observation } from "@raftarium/observer";
 import { watchLife } from "@raftarium/simulator";
 import type { FromLife, Life } from "./life.ts";
 
-/** So that no message is huge. */
+/** Maximum number of observations per posted message. */
 const BATCH_MAX = 4000;
 
 const post = (message: FromLife): void => postMessage(message);

@@ -1,6 +1,6 @@
 /**
- * `?life=42&nodes=5&seconds=20`: one of the lives that `pnpm simulate` tries, run again here, and
- * shown at the moment where it ended: where a promise broke, if one did.
+ * The source for `?life=42&nodes=5&seconds=20`. It replays a seeded run of `pnpm simulate` and
+ * shows its last moment, which is the invariant violation if there was one.
  */
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
@@ -17,7 +17,7 @@ export type FromLife =
   | { readonly observations: readonly Observation[] }
   | { readonly simulatedUs: number };
 
-/** null: this address asks for none. */
+/** Parses the run's parameters from the URL, or returns null if the URL specifies no seeded run. */
 export function lifeOf(parameters: URLSearchParams): Life | null {
   const seed = parameters.get("life");
   if (seed === null) return null;

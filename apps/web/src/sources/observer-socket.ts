@@ -1,6 +1,6 @@
 /**
- * The cluster's stream by WebSocket: a browser has six HTTP/1.1 connections for all tabs of a
- * page, and hundreds of sockets.
+ * Reads the observation stream over a WebSocket. A browser allows only six HTTP/1.1 connections per
+ * origin across all tabs, but hundreds of WebSockets.
  */
 import { fromBinary } from "@bufbuild/protobuf";
 import {
@@ -12,10 +12,10 @@ import {
 const PATH = `/${ObserverService.typeName}/${ObserverService.method.observe.name}`;
 
 /**
- * Hands on what the stream sends, until it ends or `signal` aborts.
+ * Passes each response of the stream to `onResponse`, until the stream ends or `signal` aborts.
  *
- * @returns whether it was ever open. If not, nobody answers there, or something between here and
- * there passes no sockets on.
+ * @returns true if the socket ever opened. False means that the server is down or that a proxy does
+ *   not forward WebSockets.
  */
 export function readSocket(
   origin: string,

@@ -1,32 +1,32 @@
 /**
- * The past of a live cluster: what the playground recorded before the page was opened, joined to
- * what the page has seen since. It is read in small slices, so that no frame waits for it.
+ * Loads what the playground recorded before this tab connected, and joins it to the live stream.
+ * The work is split into short time slices, so that no frame is delayed.
  */
 import type { Observation } from "@raftarium/observer";
 import { createPageRecording, type PageRecording } from "../state/recording.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
 
-/** Where a stream began, as the stream itself says. */
+/** The position in the playground's recording at which the stream started. */
 export interface Beginning {
   readonly recordedCount: bigint;
   readonly begunUs: bigint;
 }
 
-/** How long the page may take for its first picture before the past is read. */
+/** Delay before loading the history, so that the first render finishes first. */
 const FIRST_PICTURE_MS = 300;
-/** The work of one slice; then frames have their turn. */
+/** Length of one time slice, after which the loader yields to the event loop. */
 const SLICE_MS = 4;
-/** The least number of observations in a slice: on a busy machine the time may be over at once. */
+/** Minimum number of observations per slice, which guarantees progress on a busy host. */
 const AT_ONCE = 64;
-/** A page that nobody sees has no frames to wait for, and its timers go slowly. */
+/** Slice length in a hidden tab, which draws no frames and has throttled timers. */
 const SLICE_HIDDEN_MS = 250;
-/** So many chunks are replayed to a recording at most, about a second's work. */
+/** Maximum number of chunks replayed into a recording, which takes about one second. */
 export const REPLAYED_CHUNKS = 25;
-/** So few new observations are taken at once, without another slice. */
+/** A backlog of up to this many observations is joined synchronously. */
 const FEW = 200;
 
-/** Takes what comes, a slice at a time. */
+/** Returns a function that appends observations to a recording in time slices. */
 export function createReader(
   recording: PageRecording,
   signal: AbortSignal,
@@ -42,7 +42,7 @@ export function createReader(
         await wait(0);
         signal.throwIfAborted();
         const nowMs = performance.now();
-        // Where frames are slow anyway, a slice may take a fifth of the time.
+        // If frames are slow anyway, lengthen the slice to a fifth of the total time.
         const fairMs = Math.max(sliceMs, (nowMs - waitedFromMs) / 4);
         sliceEndMs = nowMs + (document.hidden ? SLICE_HIDDEN_MS : fairMs);
       }
@@ -52,8 +52,8 @@ export function createReader(
 }
 
 /**
- * How many of the last chunks are replayed to the recording, which puts them into words. Pages that are
- * opened at about the same time begin at the same chunk, and so read the same.
+ * Returns how many of the last chunks to replay, which generates their feed lines. The start is
+ * aligned, so that tabs opened at about the same time show the same feed.
  */
 function replayedCount(chunkCount: number): number {
   return chunkCount - Math.floor((chunkCount - 1) / REPLAYED_CHUNKS) * REPLAYED_CHUNKS;
@@ -69,7 +69,8 @@ async function readPast(timeline: Timeline, from: Beginning, signal: AbortSignal
   const past = createPageRecording(Number(begunUs), saved);
   const take = createReader(past, signal);
   await take(saved.observations);
-  // The limit doubles each time: on a busy machine the stream may be as fast as this loop.
+  // Double the limit on each pass, because on a busy host the stream may grow as fast as this loop
+  // consumes it.
   for (let count = 0, few = FEW; ; few *= 2) {
     signal.throwIfAborted();
     const since = timeline.since(count);
@@ -81,8 +82,8 @@ async function readPast(timeline: Timeline, from: Beginning, signal: AbortSignal
 }
 
 /**
- * Fetches the past and joins it to the timeline, unless the stream ends before (`signal`). What
- * fails here changes nothing: then the recording begins with the stream. Never rejects.
+ * Fetches the history and joins it to the timeline, unless `signal` aborts first. Never rejects: on
+ * failure, the recording starts with the stream.
  */
 export async function recall(
   timeline: Timeline,
@@ -92,7 +93,7 @@ export async function recall(
   try {
     if (from.recordedCount > 0n) await readPast(timeline, from, signal);
   } catch {
-    // The stream has ended, or the playground did: the next stream begins anew.
+    // The stream or the playground has ended. The next stream loads the history again.
   }
   if (!signal.aborted) timeline.forgoPast();
 }

@@ -1,3 +1,4 @@
+/** Tests for encoding simulated runs as URLs. */
 import { deflateRawSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { addressOf, readAddress } from "./simulation-address.ts";
@@ -5,14 +6,14 @@ import { addressOf, readAddress } from "./simulation-address.ts";
 const read = (search: string) => readAddress(new URLSearchParams(search));
 const packed = (text: string): string => deflateRawSync(text).toString("base64url");
 
-test("a run comes back from its address as it was", async () => {
+test("a simulated run survives a round trip through its URL", async () => {
   const actions = [{ atUs: 1_500_000, action: { kind: "crash", nodeId: 1 } }] as const;
   const shared = { run: { seed: 7, nodeCount: 3, actions }, atUs: 2_000_000, traceHash: "ab" };
   const address = (await addressOf(shared, "http://localhost/")) ?? "";
   expect(await read(new URL(address).search)).toEqual(shared);
 });
 
-test("what would never end, or take all memory, is refused at once", async () => {
+test("a link that would take too much time or memory is rejected immediately", async () => {
   const late = packed('[{"atUs":1e15,"action":{"kind":"heal"}}]');
   const many = packed(`[${" ".repeat(2 * 1024 * 1024)}]`);
   await expect(read("simulate&at=1000000000")).rejects.toThrow(

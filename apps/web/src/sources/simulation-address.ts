@@ -1,6 +1,6 @@
 /**
- * A simulated run as an address: `?simulate=42&nodes=5&at=3.25&actions=…&trace=…`. The seed, the
- * nodes, what was done and when decide everything, so the address is the run.
+ * Encodes a simulated run as a URL: `?simulate=42&nodes=5&at=3.25&actions=…&trace=…`. The
+ * simulation is deterministic, so the seed, node count and timed actions reproduce the run.
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { messageOf } from "../commands/types.ts";
@@ -8,23 +8,29 @@ import type { SimulatedRun } from "@raftarium/simulator/cluster";
 
 export interface SharedRun {
   readonly run: SimulatedRun;
-  /** The virtual moment that is shown, microseconds; null: when somebody leads first. */
+  /**
+   * The virtual time to display in microseconds, or null for the moment when the first leader is
+   * elected.
+   */
   readonly atUs: number | null;
-  /** Of the run up to there, where it was shared; null: nobody said. */
+  /** The trace hash of the run up to `atUs` when it was shared, or null if the link has none. */
   readonly traceHash: string | null;
 }
 
 export const NODES_DEFAULT = 5;
 export const SEED_DEFAULT = 42;
-/** Mail programs and chats cut longer ones. */
+/** Email and chat clients truncate longer URLs. */
 const ADDRESS_LENGTH_MAX = 8000;
 
-/** All of a run is simulated again on the way to its moment: six hours take about a minute. */
+/**
+ * The latest moment that a link may refer to. Opening a link reruns the simulation, and six hours
+ * take about a minute.
+ */
 const MOMENT_US_MAX = 6 * 3600 * 1_000_000;
-/** What was done, unpacked: far more than an address of that length holds. */
+/** Limit on the decompressed actions, far above what a legitimate URL contains. */
 const ACTIONS_BYTES_MAX = 1024 * 1024;
 
-/** null: too much was done for an address, or for too long. */
+/** Returns the URL of a run, or null if the run is too long or has too many actions. */
 export async function addressOf(
   { run, atUs, traceHash }: SharedRun,
   page: string,
@@ -43,7 +49,7 @@ export async function addressOf(
   return address.href.length > ADDRESS_LENGTH_MAX ? null : address.href;
 }
 
-/** Rejects with a sentence if it makes no sense. */
+/** Parses a run from URL parameters. Rejects with a user-facing message if they are invalid. */
 export async function readAddress(parameters: URLSearchParams): Promise<SharedRun> {
   const seed = numberOf(parameters, "simulate", SEED_DEFAULT, Number.MAX_SAFE_INTEGER);
   const nodeCount = numberOf(parameters, "nodes", NODES_DEFAULT, NODES_MAX);
@@ -79,7 +85,7 @@ function numberOf(
 
 async function actionsOf(text: string): Promise<SimulatedRun["actions"]> {
   try {
-    // Most links have none.
+    // Load the parser lazily, because most links contain no actions.
     const { readActions } = await import("@raftarium/faults/read-actions");
     return readActions(JSON.parse(await unpacked(text)));
   } catch (error) {

@@ -1,17 +1,20 @@
-/** Where observations come from: a live cluster, a recording or a simulation. */
+/** The interface of an observation source: a live cluster, a recording or a simulation. */
 import type { ComponentType } from "react";
 import type { Commands } from "../commands/types.ts";
 import type { Timeline } from "../state/timeline.ts";
 
 export interface Source {
-  /** Begins to feed the timeline. @returns how to end it. */
+  /** Starts feeding the timeline, and returns a function that stops the source. */
   start(timeline: Timeline): () => void;
-  /** What can be asked of this cluster. */
+  /** The commands that this cluster accepts. */
   readonly commands: Commands;
-  /** Of a recording: where it lies, for links to it. Left out: nowhere. */
+  /** The URL of a recording, used to build links to it. Omitted for other sources. */
   readonly address?: string;
-  /** A link to what is open now, so many seconds from its beginning; null: there is none. */
+  /**
+   * Returns the query parameters of a link to the open run at `atSeconds`, or null if it cannot be
+   * linked.
+   */
   readonly linkAt?: (atSeconds: string) => URLSearchParams | null;
-  /** What shows it in place of the usual page. */
+  /** A root component that replaces the default `App`. */
   readonly Page?: ComponentType;
 }

@@ -1,4 +1,7 @@
-/** Clients beside the ring. The client panel and the feed say the same to those who can't see them. */
+/**
+ * Draws the clients next to the ring. Screen readers get the same information from the client panel
+ * and the feed.
+ */
 import type { Layout, Palette } from "@raftarium/scene";
 import {
   clientsOf,

@@ -1,4 +1,4 @@
-/** The standing part of the stage: links, walls, nodes, and the stroke that cuts. */
+/** The static SVG layer of the stage: links, partition walls, nodes and the cutting stroke. */
 import {
   drawLink,
   drawLinkLabels,
@@ -26,7 +26,7 @@ interface LinkProps {
   readonly onOpen: (mark: LinkMark, element: SVGElement) => void;
 }
 
-/** Something to click, too, or to reach by keyboard. */
+/** Renders a link with a hit area for pointer and keyboard. */
 function Link({ mark, palette, onOpen }: LinkProps) {
   const { a, b, from, to } = mark;
   return (
@@ -57,7 +57,7 @@ interface DrawingProps {
   readonly marks: Stage;
   readonly palette: Palette;
   readonly selectedNodeId: number | null;
-  /** An SVG path; empty: nobody is cutting. */
+  /** The cutting stroke as an SVG path, or an empty string if there is none. */
   readonly stroke: string;
   readonly onOpenLink: LinkProps["onOpen"];
 }

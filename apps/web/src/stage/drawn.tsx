@@ -1,11 +1,11 @@
-/** What the scene draws, as elements of the page: their looks may be transitions (stage.css). */
+/** Renders scene marks as SVG elements, so that stage.css can animate their style changes. */
 import { DARK, LIGHT, createElementPen, type Palette, type Pen } from "@raftarium/scene";
 import { createElement, memo, type ReactElement, type ReactNode } from "react";
 import { contrastQuery, ui } from "../state/ui.ts";
 import { isSame, usePart } from "../state/use.ts";
 
 const USUAL = { dark: DARK, light: LIGHT };
-/** For the system's contrast themes: lines that are easily seen. */
+/** Palettes with stronger lines, for system high-contrast themes. */
 const STRONG = {
   dark: { ...DARK, hairline: "#6f7a8a", lane: DARK.text, muted: DARK.text },
   light: { ...LIGHT, hairline: "#85807a", lane: LIGHT.text, muted: LIGHT.text },
@@ -19,7 +19,10 @@ export function usePalette(): Palette {
   return usePart(ui, paletteNow);
 }
 
-/** Parts are known by their place: a part that changes its look stays the same element. */
+/**
+ * Runs a draw function and returns its SVG elements. They are keyed by position, so that a restyled
+ * part keeps its DOM node.
+ */
 export function drawn(draw: (pen: Pen) => void): readonly ReactElement[] {
   const elements: ReactElement[] = [];
   const pen = createElementPen((name, attributes, text) => {
@@ -39,7 +42,7 @@ function DrawnMark<Mark>({ mark, palette, by }: DrawnProps<Mark>): ReactNode {
   return drawn((pen) => by(pen, mark, palette));
 }
 
-/** A mark of the scene, drawn again only when it says something else. */
+/** Renders a scene mark, and re-renders only when its content or the palette changes. */
 export const Drawn = memo(
   DrawnMark,
   (before, after) => before.palette === after.palette && isSame(before.mark, after.mark),

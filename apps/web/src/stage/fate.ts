@@ -1,3 +1,4 @@
+/** Formats the delivery status of a Raft message. */
 import type { MessageFlight } from "@raftarium/observer";
 import { latencyWords } from "@raftarium/scene";
 
@@ -9,7 +10,7 @@ const DROPPED: Record<NonNullable<MessageFlight["dropReason"]>, string> = {
   restart: "lost when its receiver was started again",
 };
 
-/** What became of a message, or where it is now. */
+/** Describes whether a message was delivered or dropped, or is still in flight. */
 export function fateWords(flight: MessageFlight): string {
   const { end, endedAtUs, sentAtUs, dueAtUs, dropReason, held, leftUs } = flight;
   const took = latencyWords((endedAtUs ?? dueAtUs ?? sentAtUs) - sentAtUs);

@@ -1,4 +1,4 @@
-/** The shapes of messages, small and without a term: for the legend and the help. */
+/** Small, uncoloured icons of the message shapes, for the legend and the help dialog. */
 import { drawShape, shapeOf } from "@raftarium/scene";
 import { BLANK_SUMMARY, type MessageKind } from "@raftarium/observer";
 import { drawn, usePalette } from "./drawn.tsx";
@@ -9,7 +9,7 @@ interface GlyphProps {
   readonly entries?: number;
 }
 
-/** A little larger than on the stage, as it stands alone. */
+/** Icons are drawn slightly larger than the shapes on the stage. */
 const PLACE = { x: 0, y: 0, scale: 1.13 };
 
 function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {

@@ -1,15 +1,16 @@
+/** Tests for fitting the legend on the stage. */
 import { stageOf, type Size } from "@raftarium/scene";
 import { expect, test } from "vitest";
 import { clusterOf, entries } from "@raftarium/observer/testing";
 import { legendRoom } from "./legend-room.ts";
 
-/** The stage of the page at common sizes. */
+/** Stage sizes at common window sizes. */
 const SIZES: readonly Size[] = [
   { width: 946, height: 430 },
   { width: 1066, height: 570 },
   { width: 1420, height: 745 },
 ];
-/** What the legend covers: from the lower left corner. */
+/** The area that each legend variant covers, measured from the bottom-left corner. */
 const COVERS = {
   all: { width: 24 + 214, height: 208 },
   shapes: { width: 24 + 160, height: 132 },
@@ -22,7 +23,7 @@ function stageWith(count: number, size: Size) {
 }
 
 for (let count = 1; count <= 9; count += 1) {
-  test(`with ${count} nodes the legend touches no node and no strip`, () => {
+  test(`with ${count} nodes, the legend overlaps no node and no log strip`, () => {
     for (const size of SIZES) {
       const { layout, strips } = stageWith(count, size);
       const room = legendRoom(layout, 90);
@@ -39,7 +40,7 @@ for (let count = 1; count <= 9; count += 1) {
   });
 }
 
-test("there is room for all of it beside five nodes, for the shapes beside nine", () => {
+test("the full legend fits next to five nodes, the compact one next to nine, and none on a phone", () => {
   const size = { width: 1066, height: 570 };
   expect(legendRoom(stageWith(5, size).layout, 90)).toBe("all");
   expect(legendRoom(stageWith(9, size).layout, 90)).toBe("shapes");

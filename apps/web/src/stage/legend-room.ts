@@ -1,14 +1,16 @@
-/** How much of the legend there is room for. Pure. */
+/** Determines how much of the legend fits on the stage without covering anything. */
 import { STRIP_CELLS, type Layout, type Place, type Size } from "@raftarium/scene";
 
 export type LegendRoom = "all" | "shapes" | "none";
 
-/** Its own size with a little air, pixels. */
+/** The sizes of the full and the compact legend, including margins, in pixels. */
 const ALL: Size = { width: 238, height: 232 };
 const SHAPES: Size = { width: 196, height: 150 };
-/** Below this a stage is too narrow for it. */
+/** The legend is hidden on stages narrower than this. */
 const STAGE_WIDTH_MIN = 700;
-/** A node's name, word and strip: below it, or beside it. */
+/**
+ * The extent of a node's label (name, status and log strip) when placed below or beside the node.
+ */
 const LABEL_BELOW = 62;
 const LABEL_BESIDE = 24;
 const CELL = 10;
@@ -18,7 +20,7 @@ interface Reach {
   readonly bottom: number;
 }
 
-/** What a node reaches to, to the left and down: itself, and its name with the strip. */
+/** Returns how far a node and its label extend to the left and downwards. */
 function reachesOf({ x, y, labelSide }: Place, { timerRadius, scale }: Layout): readonly Reach[] {
   const beside = labelSide === "left" || labelSide === "right";
   const strip = STRIP_CELLS * CELL * Math.max(scale, 0.85);
@@ -28,10 +30,14 @@ function reachesOf({ x, y, labelSide }: Place, { timerRadius, scale }: Layout): 
   return [disc, { left, bottom: y + LABEL_BESIDE }];
 }
 
-/** Half of a client's row, and air. */
+/** Half the height of a client row, plus a margin. */
 const CLIENT = 34;
 
-/** @param lastClientY where the last client's row is, in the column above it; 0: there is none. */
+/**
+ * Returns the largest legend variant that fits.
+ * @param lastClientY the y coordinate of the last client row above the legend, or 0 if there is
+ *   none.
+ */
 export function legendRoom(layout: Layout, lastClientY: number): LegendRoom {
   const { size, places, hasColumn } = layout;
   if (size.width < STAGE_WIDTH_MIN) return "none";

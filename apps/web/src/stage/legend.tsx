@@ -1,4 +1,4 @@
-/** What the colours and shapes say, always in sight where there is room. */
+/** The legend of colours and message shapes, shown on the stage when it fits. */
 import { latencyWords, type Layout } from "@raftarium/scene";
 import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
@@ -12,7 +12,7 @@ const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "heartbeat", reply: true }, "hollow: a reply"],
 ];
 
-/** A number that is about the same stays: it need not flicker. */
+/** Treats latencies within 50% as equal, so that the displayed number does not flicker. */
 function isAbout(shown: number, now: number): boolean {
   return Math.abs(now - shown) <= shown / 2;
 }
@@ -27,7 +27,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
     <div className="legend">
       {room === "all" ? <p>Colour is the term, shape the message.</p> : null}
       <Glyphs of={SHAPES} />
-      {/* What a newcomer can't guess. */}
+      {/* These gestures are not discoverable, so the legend mentions them. */}
       {room === "all" && unavailable === null ? (
         <p>Click a node to break it, drag across links to cut them.</p>
       ) : null}

@@ -1,4 +1,4 @@
-/** What is wrong with a link, each direction by itself, and how to change it. */
+/** The popover that shows and edits a link's faults in each direction. */
 import { NO_LINK_FAULT } from "@raftarium/faults";
 import { linkKey, type LinkFault } from "@raftarium/observer";
 import { useEffect, useRef } from "react";
@@ -29,7 +29,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
   const name = `${source} to ${target}`;
   return (
     <fieldset aria-label={name}>
-      {/* No legend: WebKit gives it a line of its own, whatever the styles say. */}
+      {/* This is not a `legend`, because WebKit puts that element on its own line regardless of styles. */}
       <strong>
         {source} → {target}
       </strong>

@@ -1,8 +1,11 @@
-/** Sizes and places within an element, as its own pixels count them: in a lecture it is drawn larger. */
+/**
+ * Measures sizes and pointer positions in an element's own coordinates, compensating for the CSS
+ * zoom of lecture mode.
+ */
 import type { Point, Size } from "@raftarium/scene";
 import { useLayoutEffect, useState, type RefObject } from "react";
 
-/** How much larger than its own pixels say. */
+/** Returns the ratio of an element's rendered size to its layout size. */
 export function scaleOf(element: HTMLElement): number {
   const { width } = element.getBoundingClientRect();
   return width === 0 ? 1 : width / element.offsetWidth;

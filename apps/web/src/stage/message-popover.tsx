@@ -1,4 +1,4 @@
-/** What one message says. */
+/** The popover that shows the fields of one Raft message. */
 import { nodeById, type MessageFlight, type MessageSummary } from "@raftarium/observer";
 import { capitalised } from "@raftarium/words";
 import { useEffect, useRef } from "react";
@@ -25,7 +25,7 @@ const TITLES: Record<MessageSummary["kind"], string> = {
   "read-index": "ReadIndex",
 };
 
-/** Only the fields that this kind has. */
+/** Returns the fields that apply to the message's type, named as in the Raft paper. */
 function fieldsOf(message: MessageSummary): readonly (readonly [string, string | number])[] {
   const fields: [string, string | number][] = [["term", message.term]];
   const appends = message.kind === "append" || message.kind === "heartbeat";
@@ -52,9 +52,9 @@ function fieldsOf(message: MessageSummary): readonly (readonly [string, string |
   return fields;
 }
 
-/** What can be done to a message that waits. */
+/** Returns the step actions available for a held message. */
 export function stepsFor({ id: messageId, leftUs }: MessageFlight) {
-  // What is on hold has no moment at which it would arrive.
+  // A message that is already on hold has no arrival time and cannot be held again.
   const hold = leftUs === undefined ? [] : (["hold"] as const);
   return (["deliver", "drop", "duplicate", ...hold] as const).map((what) => ({ what, messageId }));
 }
@@ -89,7 +89,7 @@ function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClos
 }
 
 export function MessagePopover({ flight, anchor, onClose }: MessagePopoverProps) {
-  // Its end may come while it is being read.
+  // Track the current state, because the message may arrive while the popover is open.
   const now = useTimeline((state) => state.view.messages.get(flight.key)) ?? flight;
   const stale = useTimeline((state) => {
     const target = nodeById(state.view, flight.target);

@@ -1,3 +1,4 @@
+/** Tests for the actions in a node's menu. */
 import type { ClusterAction } from "@raftarium/faults";
 import { nodeById, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, configured, cut, health, link, links } from "@raftarium/observer/testing";
@@ -10,7 +11,7 @@ const THREE = [{ role: "leader", leaderId: 1, term: 2 } as const, { term: 2 }, {
 const view = (...faults: readonly LinkView[]): ClusterView =>
   clusterOf(THREE, [[0, links(...faults)]]);
 
-/** Commands of which only those that a test asks do anything. */
+/** Returns commands that all fail, except for the given overrides. */
 function commands(some: Partial<Commands>): Commands {
   return { ...recordedCommands, unavailable: null, ...some };
 }
@@ -23,7 +24,7 @@ function action(shown: ClusterView, nodeId: number, name: string, given: Partial
   return found;
 }
 
-test("to isolate a node leaves cut what is cut between the others", async () => {
+test("isolating a node preserves the cuts between other nodes", async () => {
   const asked: ClusterAction[] = [];
   const act: Commands["act"] = (done) => {
     asked.push(done);
@@ -34,10 +35,10 @@ test("to isolate a node leaves cut what is cut between the others", async () => 
   expect(asked).toEqual([{ kind: "links", links }]);
 });
 
-describe("to join again", () => {
+describe("Join again", () => {
   const alone = [cut(3, 1), cut(1, 3), link(3, 2, { cut: true, delayMs: 40 }), cut(2, 3)];
 
-  test("heals its own links, and nothing but the cut", async () => {
+  test("'Join again' reconnects only the node's own links and keeps their delays", async () => {
     const asked: string[] = [];
     const act: Commands["act"] = (done) => {
       if (done.kind !== "link") throw new Error(`expected a link, got ${done.kind}`);
@@ -56,21 +57,21 @@ describe("to join again", () => {
     ]);
   });
 
-  test("says what was refused", async () => {
+  test("'Join again' reports a rejected command", async () => {
     const act = () => Promise.resolve({ ok: false, message: "no" });
     expect(await action(view(...alone), 3, "Join again", { act }).run()).toMatchObject({
       ok: false,
     });
   });
 
-  test("there must be something to heal", () => {
+  test("'Join again' is disabled without a cut link, and 'Isolate' for an isolated node", () => {
     expect(action(view(), 3, "Join again").reason).toBe("none of its links is cut");
     expect(action(view(cut(1, 2)), 3, "Join again").reason).toBe("none of its links is cut");
     expect(action(view(...alone), 3, "Isolate").reason).toBe("it is cut off");
   });
 });
 
-test("to stop is to leave in good order: only who runs can, and who leads hands over first", () => {
+test("'Stop' requires a running node, and a leader transfers leadership first", () => {
   expect(action(view(), 1, "Stop")).toMatchObject({
     reason: null,
     hint: "SIGTERM: it hands over first",
@@ -80,7 +81,7 @@ test("to stop is to leave in good order: only who runs can, and who leads hands 
   expect(action(paused, 1, "Stop").reason).toBe("it is paused");
 });
 
-test("a vote is taken, or given to who learns; the last one stays", async () => {
+test("a voter can be demoted and a learner promoted, but the last voter cannot be demoted", async () => {
   const shown = clusterOf(THREE, [[1, configured([1, 2], { learners: [3] }, 1, true)]]);
   const asked: ClusterAction[] = [];
   const act: Commands["act"] = (done) => {
@@ -98,15 +99,15 @@ test("a vote is taken, or given to who learns; the last one stays", async () => 
   expect(action(last, 2, "Let it vote").reason).toBeNull();
 });
 
-describe("to time out now", () => {
-  test("is refused by those that hear a leader, and it is said beforehand and afterwards", () => {
+describe("Time out now", () => {
+  test("'Time out now' warns that voters in contact with the leader will reject the pre-vote", () => {
     const { hint, afterwards, reason } = action(view(), 2, "Time out now");
     expect(reason).toBeNull();
     expect(hint).toBe("the others hear a leader");
     expect(afterwards).toMatch(/^Node 2 asks .* node 1, the leader, will refuse/);
   });
 
-  test("is nothing to explain where nobody leads, or nobody hears it", () => {
+  test("'Time out now' shows no warning without a leader or for an isolated node", () => {
     const leaderless = clusterOf([{ term: 2 }, { term: 2 }]);
     expect(action(leaderless, 2, "Time out now").afterwards).toBe("");
     const paused = clusterOf(THREE.slice(0, 2), [[1, health("paused")]]);

@@ -1,4 +1,4 @@
-/** What can be done to a node. */
+/** The context menu of a node on the stage. */
 import { nodeById } from "@raftarium/observer";
 import { report } from "../ui/notices.tsx";
 import { notice } from "../state/ui.ts";

@@ -1,15 +1,21 @@
-/** Beside a node: what keeps it from getting on. Only where something is in the way, and lasts. */
+/**
+ * The note next to a node that explains why it makes no progress. Only persistent problems are
+ * shown.
+ */
 import { weightOf, whyOfNode, type Why } from "@raftarium/observer";
 import { whyNote, whyText, type WhyNote } from "@raftarium/words";
 import { noteHalfWidth, type Layout, type NodeMark, type Stage } from "@raftarium/scene";
 import { useEffect, useState, type CSSProperties } from "react";
 import { useTimeline } from "../state/use.ts";
 
-/** What is over sooner needs no word: a message was on its way. */
+/**
+ * A problem must last this long to be shown. Shorter ones usually mean that a message was in
+ * flight.
+ */
 const LASTING_MS = 600;
 
 interface Reason {
-  /** Equal for as long as it is the same thing that is in the way. */
+  /** Identifies the kind of problem, and stays the same while that problem persists. */
   readonly key: string;
   readonly note: WhyNote;
   readonly text: string;
@@ -22,7 +28,7 @@ function reasonOf(why: Why | null, timeUs: number): Reason {
   return { key: why.kind, note: whyNote(why, timeUs), text: whyText(why, timeUs) };
 }
 
-/** The same once it has lasted; at once where time stands. */
+/** Returns the reason once it has persisted for `DEBOUNCE_MS`, or immediately for a past moment. */
 function useLasting(reason: Reason): Reason {
   const { key } = reason;
   const isStill = useTimeline((state) => state.soughtUs !== null);
@@ -46,13 +52,13 @@ function useReason(nodeId: number): Reason {
   return useLasting(reason);
 }
 
-/** Between the stage and what stands over it there is room for this much. */
+/** A note may extend this many pixels above the top of the stage. */
 const ABOVE = 5;
 
-/** Beyond the name: above it, below it, or under it where the name stands beside the node. */
+/** Positions the note next to the node's name, on the side away from the node. */
 function placeOf({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): CSSProperties {
   const { size, hasColumn, clients } = layout;
-  // On paper the stage has another size.
+  // Use percentages, because the stage has a different size when printed.
   const along = (x: number) => `${(100 * x) / size.width}%`;
   const down = (pixels: number) => `${(100 * pixels) / size.height}%`;
   if (textAnchor === "start") return { left: along(wordAt.x), top: down(wordAt.y + 20) };
@@ -60,9 +66,9 @@ function placeOf({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): C
     return { right: along(size.width - wordAt.x), top: down(wordAt.y + 20) };
   }
   const top = nameAt.y < y ? Math.max(-ABOVE, nameAt.y - 28) : wordAt.y + 13;
-  // It ends before the stage does.
+  // Keep the note inside the stage.
   const half = noteHalfWidth(size);
-  // Nor does it reach into the clients' column.
+  // Keep the note out of the client column.
   const left = hasColumn ? clients.x + 10 : 0;
   const middle = Math.max(left + half, Math.min(size.width - half, wordAt.x));
   return { left: along(middle), top: down(top) };

@@ -1,12 +1,15 @@
-/** Notes about the picture: which tool is active, and what could not be drawn. */
+/** Notes on the stage about the active tool and about events that were not drawn. */
 import { useEffect, useState, type ReactNode } from "react";
 import { ui } from "../state/ui.ts";
 import { usePart, useServices, useTimeline } from "../state/use.ts";
 
-/** How long a count that has stopped growing is still worth a word, milliseconds. */
+/** How long a note stays after its counter stops growing, in milliseconds. */
 const RECENT_MS = 5000;
 
-/** Whether a count has grown lately. What the past is found to have counted is no growth. */
+/**
+ * Returns true if a counter grew recently. Increases caused by loading the history or seeking are
+ * ignored.
+ */
 function useGrowing(count: number): boolean {
   const recording = useServices().timeline.recording();
   const live = useTimeline((state) => state.live);
@@ -23,12 +26,15 @@ function useGrowing(count: number): boolean {
   return grown.recent;
 }
 
-/** Said while a count grows, and a little longer. */
+/** Renders its children while a counter grows, and briefly afterwards. */
 function Growing({ count, children }: { readonly count: number; readonly children: ReactNode }) {
   return useGrowing(count) ? <p>{children}</p> : null;
 }
 
-/** "1 message was", "12,345 messages were": in groups of three, whatever the browser's language. */
+/**
+ * Formats a count such as "1 message was" or "12,345 messages were", independent of the browser's
+ * locale.
+ */
 function counted(count: number, noun: string): string {
   const number = String(count).replaceAll(/(?<=\d)(?=(?:\d{3})+$)/g, ",");
   return count === 1 ? `1 ${noun} was` : `${number} ${noun}s were`;

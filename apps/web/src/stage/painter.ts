@@ -1,4 +1,6 @@
-/** What moves, painted on a canvas frame by frame, with the scene's own marks. */
+/**
+ * Paints the animated parts of the scene (messages, timers, pulses) on a canvas, once per frame.
+ */
 import type { MessageFlight } from "@raftarium/observer";
 import {
   drawMarkedMessage,
@@ -23,14 +25,17 @@ import type { StageFor } from "./use-stage.ts";
 
 export type Painter = ReturnType<typeof createPainter>;
 
-/** Beyond the ring's own breadth, pixels: half a log strip, and a mark's tail. */
+/** Canvas margin around the ring, in pixels. It fits half a log strip and a message's tail. */
 const BESIDE_RING = 90;
-/** More than this at once are drawn as lights on their lanes. */
+/**
+ * Above this number of in-flight messages, they are drawn as lights on their lanes instead of as
+ * individual marks.
+ */
 export const MARKS_MAX = 240;
 const HIT = 15;
 const NO_CLIENTS: ClientMotion = { asked: [], news: [] };
 
-/** Whether something is elsewhere, or paler, than in the frame before. */
+/** Returns true if any mark has moved or faded since the previous frame. */
 function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean {
   if (pulses.length > 0 || before.pulses.length > 0) return true;
   if (messages.length !== before.messages.length || timers.length !== before.timers.length) {
@@ -57,20 +62,20 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
   let drawn: readonly unknown[] = [];
 
   /**
-   * The canvas is as wide as the ring with what may stand beside it and the clients, and as high as the
-   * stage: each frame costs what it has of pixels.
+   * Sizes the canvas to the stage's height, but only to the width of the ring, its margin and the
+   * clients. The cost of a frame is proportional to the pixel count.
    */
   function fitTo(layout: Layout): void {
     const half = layout.ringX + layout.timerRadius + BESIDE_RING;
     const { hasColumn, clients, centre } = layout;
     const beside = Math.min(hasColumn ? clients.x - 10 : Infinity, centre.x - half);
     const left = Math.max(0, Math.floor(beside));
-    // Without a column they are a number in the corner.
+    // Without a client column, the clients are shown as a count in the corner.
     const right = hasColumn ? Math.ceil(centre.x + half) : Infinity;
     const width = Math.min(size.width, right) - left;
     fit(canvas, width, size.height, ratio);
     canvas.style.left = `${left}px`;
-    // On paper the stage has another size: print.css.
+    // print.css uses these percentages, because the stage has a different size when printed.
     canvas.style.setProperty("--left", `${(100 * left) / size.width}%`);
     canvas.style.setProperty("--width", `${(100 * width) / size.width}%`);
     pen.fit(ratio, left);
@@ -83,14 +88,15 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       fitted = null;
     },
     /**
-     * @param still for those who want no motion.
-     * @param marked the message that a person points at, here or elsewhere.
-     * @returns whether anything moved.
+     * Draws one frame.
+     * @param still true if the user prefers reduced motion.
+     * @param marked the message highlighted on the stage or in the time diagram.
+     * @returns true if anything moved.
      */
     draw(frame: Frame, palette: Palette, still: boolean, marked: MessageFlight | null): boolean {
       const { view, timeUs, flightUs } = frame;
       if (size.width === 0 || size.height === 0) return false;
-      // While a moment of the past stands still, nothing moves.
+      // Skip the frame if no input has changed, as when playback is paused.
       const fonts = document.fonts.status;
       const now = [view, timeUs, size, ratio, palette, still, fonts, marked];
       if (now.every((value, at) => value === drawn[at])) return false;
@@ -117,7 +123,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       if (marked !== null) drawMarkedMessage(pen, marked, { stage, motion }, palette);
       return moves;
     },
-    /** The message drawn nearest to a point, if one is near. */
+    /** Returns the message drawn nearest to a point, or null if none is within the hit radius. */
     messageAt(x: number, y: number): MessageFlight | null {
       const away = (mark: MessageMark) => Math.hypot(mark.x - x, mark.y - y);
       const nearest = least(motion?.messages ?? [], away);

@@ -1,6 +1,6 @@
 /**
- * The stage: React decides what exists (nodes, links, walls), the painter writes where the moving
- * things are, frame by frame, on a canvas between the drawing and the buttons.
+ * The stage, which shows the ring of nodes. React renders the nodes, links and partition walls. The
+ * painter draws the animation on a canvas between the SVG and the buttons.
  */
 import { nodeById } from "@raftarium/observer";
 import { nodeLabel } from "@raftarium/words";
@@ -37,7 +37,7 @@ import { createPainter, type Painter } from "./painter.ts";
 import { useCutting } from "./use-cutting.ts";
 import { createStageFor, useStage, type StageFor } from "./use-stage.ts";
 
-/** A menu or the like, and of which node it is. */
+/** The open menu or popover, and the node that it belongs to, if any. */
 interface Open {
   readonly nodeId: number | null;
   readonly menu: ReactNode;
@@ -118,7 +118,7 @@ function lookOf({ size, hasColumn }: Layout, hammer: boolean, stale: boolean) {
   const { width, height } = size;
   const words = [hammer ? "hammer" : "", stale ? "stale" : "", hasColumn ? "has-column" : ""];
   const className = ["stage", ...words].join(" ");
-  // On paper it keeps its shape: print.css.
+  // print.css uses `--shape` to preserve the aspect ratio.
   const style = { "--shape": height === 0 ? 1 : width / height } as CSSProperties;
   return { className, style };
 }
@@ -169,7 +169,10 @@ export function Stage() {
     setOpen({ nodeId: null, menu: <LinkPopover a={a} b={b} anchor={anchor} onClose={close} /> });
   };
 
-  /** A message lies over whatever else is there; a stroke is no click. */
+  /**
+   * Ignores the click that ends a cutting stroke, and gives a message priority over the elements
+   * beneath it.
+   */
   const onClickCapture = (event: MouseEvent) => {
     if (event.target instanceof HTMLButtonElement) return;
     if (cutting.wasStroke()) return event.stopPropagation();
@@ -189,7 +192,7 @@ export function Stage() {
   return (
     <>
       <div ref={element} {...look} onClickCapture={onClickCapture} {...cutting.handlers}>
-        {/* Before the links: nobody should have to tab through all of them to a node. */}
+        {/* Nodes precede links in the tab order, because there are many more links. */}
         {marks.nodes.map((mark) => (
           <NodeButton
             key={mark.nodeId}

@@ -1,10 +1,10 @@
-/** A stroke across the stage cuts the links that it crosses. */
+/** A hook for the drag gesture that cuts every link that the pointer crosses. */
 import type { LinkMark, Point } from "@raftarium/scene";
 import { pairs, sum } from "d3";
 import { pointIn } from "./local.ts";
 import { useRef, useState, type PointerEvent, type RefObject } from "react";
 
-/** A shorter one is a click. */
+/** Minimum stroke length in pixels. A shorter stroke counts as a click. */
 const STROKE_MIN = 8;
 
 function side(a: Point, b: Point, point: Point): number {
@@ -31,14 +31,14 @@ export function useCutting(
     setStroke("");
   };
   return {
-    /** The stroke under way, as an SVG path; empty: none. */
+    /** The stroke in progress as an SVG path, or an empty string if there is none. */
     stroke,
-    /** Whether the click that follows belongs to a stroke, and is to be ignored. */
+    /** Returns true if the next click event ends a stroke and should be ignored. */
     wasStroke: () => finished.current,
     handlers: {
       onPointerDown(event: PointerEvent) {
         finished.current = false;
-        // A finger scrolls; it cuts by the link's own menu.
+        // Touch drags scroll the page. Touch users cut a link through its popover.
         if (event.button !== 0 || event.pointerType === "touch") return;
         if (event.target instanceof HTMLButtonElement) return;
         points.current = [pointOf(event)];

@@ -1,16 +1,16 @@
-/** The standing part of the scene: made once for a view, for React and for the canvas. */
+/** Computes the static part of the scene once per view, for both React and the canvas. */
 import type { ClusterView } from "@raftarium/observer";
 import { stageOf, type Size, type Stage } from "@raftarium/scene";
 import { isSame, useTimeline } from "../state/use.ts";
 
 export type StageFor = (view: ClusterView, size: Size) => Stage;
 
-/** Remembers the last one: whoever asks in the same frame gets the same. */
+/** Returns a function that memoizes the last stage, so that all callers in a frame share it. */
 export function createStageFor(): StageFor {
   let last: { readonly view: ClusterView; readonly size: Size; readonly stage: Stage } | null =
     null;
   return (view, size) => {
-    // Messages come and go without it.
+    // The stage does not depend on the messages in flight.
     const same =
       last !== null &&
       last.size === size &&
@@ -21,7 +21,7 @@ export function createStageFor(): StageFor {
   };
 }
 
-/** For React: what stands there stays the same object while it says the same. */
+/** Returns the current stage. The object's identity is stable while its content is unchanged. */
 export function useStage(stageFor: StageFor, size: Size): Stage {
   return useTimeline(
     ({ view }) => stageFor(view, size),

@@ -1,6 +1,6 @@
 /**
- * Lets others ask through the client panel, as if they typed there: so people see where it is done, and
- * the answer stands in its place.
+ * Lets lessons submit requests through the client panel, so that the user sees the form filled in
+ * and the response in its usual position.
  */
 import type { ClientRequest } from "@raftarium/faults";
 import { useEffect, useEffectEvent, type RefObject } from "react";
@@ -9,13 +9,16 @@ type Ask = (request: ClientRequest) => void;
 
 let hand: Ask | null = null;
 
-/** False: there is no such panel now. */
+/** Submits a request through the client panel. Returns false if the panel is not mounted. */
 export function askByHand(request: ClientRequest): boolean {
   hand?.(request);
   return hand !== null;
 }
 
-/** @param form whose fields show what is asked */
+/**
+ * Registers the client panel as the handler for `submitViaClientForm`.
+ * @param form the form whose fields are filled in with the request.
+ */
 export function useHand(form: RefObject<HTMLFormElement | null>, ask: Ask): void {
   const onAsk = useEffectEvent((request: ClientRequest) => {
     for (const name of ["key", "value"] as const) {

@@ -1,16 +1,21 @@
-/** The best estimate of this long ago is forgotten: after a laptop's sleep the clocks differ. */
+/** Estimates the cluster's clock from the timestamps of observations. */
+
+/**
+ * Offset estimates expire after two windows of this length, because the clocks diverge when a
+ * laptop sleeps.
+ */
 const WINDOW_MS = 5000;
 
 /**
- * The cluster's clock, as well as a page can know it: every observation says when it happened, so
- * the newest of them bounds from below how late it is there now.
+ * Creates an estimator of the cluster's current time. Each observation's timestamp is a lower bound
+ * on that time, so the largest recent offset is the best estimate.
  */
 export function createClusterClock() {
   let best = -Infinity;
   let bestBefore = -Infinity;
   let windowFromMs = 0;
   return {
-    /** An observation stamped `timeUs` arrived when the page's own clock said `atMs`. */
+    /** Records that an observation with timestamp `timeUs` arrived at local time `atMs`. */
     heard(timeUs: number, atMs: number): void {
       if (atMs - windowFromMs > WINDOW_MS) {
         bestBefore = best;
@@ -19,7 +24,7 @@ export function createClusterClock() {
       }
       best = Math.max(best, timeUs - atMs * 1000);
     },
-    /** What time it is there; 0 before anything was heard. */
+    /** Returns the estimated cluster time, or 0 before the first observation. */
     nowUs(atMs: number): number {
       const offset = Math.max(best, bestBefore);
       return offset === -Infinity ? 0 : atMs * 1000 + offset;

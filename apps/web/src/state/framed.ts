@@ -1,14 +1,16 @@
-/** Another page, such as slides, frames this one. */
+/** Detects whether the web UI is embedded in an iframe, and whether to use the slide layout. */
+
+/** True if the web UI is embedded in another page, such as a slide deck. */
 export const FRAMED = window.parent !== window;
 
-/** A frame that is smaller has room for a slide: what there is to see, and no more. */
+/** Matches frames that are too small for the full UI and get the reduced slide layout. */
 const small = matchMedia("(max-width: 860px), (max-height: 599px)");
 
 export function isSlide(): boolean {
   return FRAMED && small.matches;
 }
 
-// styles/slides.css says what is shown there.
+// styles/slides.css selects the slide layout by this attribute.
 const mark = (): void => {
   document.documentElement.toggleAttribute("data-slide", isSlide());
 };

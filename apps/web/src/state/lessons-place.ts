@@ -1,16 +1,18 @@
-/** Where somebody is with the lessons. Small: what is large comes when a lesson is opened. */
+/**
+ * Navigation state of the lessons. It is kept apart from the lesson content, which loads lazily.
+ */
 import { isSlide } from "./framed.ts";
 import { createStore } from "./store.ts";
 
 export interface LessonsPlace {
   readonly shown: "nothing" | "list" | "lesson";
-  /** Of the address: `?lesson=a-write`. null: none. */
+  /** The lesson named in the URL, as in `?lesson=a-write`, or null if there is none. */
   readonly name: string | null;
-  /** For a room full of people: stage, sentence, lesson and log alone. */
+  /** True in lecture mode, which shows only the stage, the headline, the lesson and the log. */
   readonly isLecture: boolean;
-  /** The step is about asking the cluster for something: the client panel is needed. */
+  /** True if the current step sends a client request and therefore needs the client panel. */
   readonly isAsking: boolean;
-  /** How many steps have happened by now: whoever walks towards one stops there. */
+  /** Counts completed lesson steps. Automatic stepping stops when this value changes. */
   readonly happened: number;
 }
 
@@ -26,12 +28,12 @@ export const lessonsPlace = createStore<LessonsPlace>({
 });
 
 export interface LessonWay {
-  /** On real processes; else on a simulated cluster. */
+  /** Runs the lesson on real processes instead of a simulated cluster. */
   readonly isReal?: boolean;
   readonly isLecture?: boolean;
 }
 
-/** The address of a lesson. */
+/** Returns the relative URL of a lesson. */
 export function lessonAddress(lesson: string, { isReal, isLecture }: LessonWay = {}): string {
   return `?lesson=${lesson}${isReal === true ? "&real" : ""}${isLecture === true ? "&lecture" : ""}`;
 }
@@ -42,16 +44,16 @@ export function toggleLessons(): void {
   else lessonsPlace.change({ shown: place.name === null ? "list" : "lesson" });
 }
 
-/** Another lesson is taken, without loading the page again. */
+/** Switches to another lesson without reloading the page. */
 export function takeLesson(taken: string): void {
   history.pushState(null, "", lessonAddress(taken, { isLecture: lessonsPlace.get().isLecture }));
   lessonsPlace.change({ shown: "lesson", name: taken });
 }
 
-// Back in the browser's history there is another cluster.
+// Each browser history entry refers to a different cluster, so reload on back and forward.
 addEventListener("popstate", () => location.reload());
 
-// The grid of the page is the shell's; a mark on the root says so.
+// Expose the state as attributes of the root element, which CSS uses to change the grid.
 const mark = (): void => {
   const { isLecture, isAsking, shown } = lessonsPlace.get();
   document.documentElement.toggleAttribute("data-asking", isAsking);

@@ -1,9 +1,10 @@
+/** Tests for when the animation loop draws frames and when it idles. */
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createLoop } from "./loop.ts";
 import type { Timeline } from "./timeline.ts";
 
-// Without a window D3's timer falls back on setTimeout, which the test owns.
+// Without a window, D3's timer falls back to setTimeout, which the fake timers control.
 beforeAll(() => {
   vi.useFakeTimers({
     toFake: ["setTimeout", "clearTimeout", "setInterval", "Date", "performance"],
@@ -14,7 +15,7 @@ afterAll(() => {
   vi.unstubAllGlobals();
 });
 
-/** A loop that runs, on a timeline that only says what is shown. */
+/** Starts an animation loop on a stub timeline. */
 function begin() {
   const deeds = new Map<string, () => void>();
   vi.stubGlobal("addEventListener", (name: string, act: () => void) => deeds.set(name, act));
@@ -39,7 +40,7 @@ function begin() {
     hear: () => hear(),
     show: () => (view = { ...EMPTY_VIEW }),
     move: (does: boolean) => (moves = does),
-    /** How many frames are drawn in so much time. */
+    /** Advances the fake timers by `ms` and returns the number of frames drawn. */
     framesIn(ms: number): number {
       frames = 0;
       vi.advanceTimersByTime(ms);
@@ -48,7 +49,7 @@ function begin() {
   };
 }
 
-test("no frame is drawn while nothing moves", () => {
+test("the animation loop draws no frames while nothing moves", () => {
   const page = begin();
   expect(page.framesIn(5000)).toBeGreaterThan(100);
   page.move(false);
@@ -56,7 +57,7 @@ test("no frame is drawn while nothing moves", () => {
   expect(page.framesIn(60_000)).toBe(0);
 });
 
-test("what is heard draws one frame, and more only if something moves then", () => {
+test("an observation triggers one frame, and more only if something moves", () => {
   const page = begin();
   page.move(false);
   page.framesIn(5000);
@@ -67,7 +68,7 @@ test("what is heard draws one frame, and more only if something moves then", () 
   expect(page.framesIn(5000)).toBeGreaterThan(100);
 });
 
-test("whatever a person does is seen at once", () => {
+test("user input wakes the animation loop immediately", () => {
   const page = begin();
   page.move(false);
   page.framesIn(5000);
@@ -75,7 +76,7 @@ test("whatever a person does is seen at once", () => {
   expect(page.framesIn(100)).toBeGreaterThan(3);
 });
 
-test("a moment that was unpacked meanwhile is drawn", () => {
+test("the idle loop draws one frame when a past view finishes decompressing", () => {
   const page = begin();
   page.move(false);
   page.framesIn(5000);

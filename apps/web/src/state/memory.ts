@@ -1,4 +1,4 @@
-/** What the browser keeps. Storage may be forbidden, or full: then nothing is kept. */
+/** Wrappers for local and session storage that tolerate blocked or full storage. */
 
 function read(storage: () => Storage, key: string): string | null {
   try {
@@ -20,10 +20,10 @@ function write(storage: () => Storage, key: string, value: string): boolean {
 const forGood = () => localStorage;
 const forThisTab = () => sessionStorage;
 
-/** For the next visit. */
+/** Reads a value from local storage, which persists across visits. */
 export const recall = (key: string) => read(forGood, key);
-/** @returns whether it will be there the next time. */
+/** Writes a value to local storage and returns true on success. */
 export const remember = (key: string, value: string) => write(forGood, key, value);
-/** For a reload of this tab. */
+/** Reads a value from session storage, which survives a reload of this tab. */
 export const recallHere = (key: string) => read(forThisTab, key);
 export const rememberHere = (key: string, value: string) => write(forThisTab, key, value);

@@ -1,4 +1,4 @@
-/** What the nodes shown are called: by their ids, or as a program of somebody's own calls them. */
+/** Display names of nodes: their ids, or the names that a third-party Raft implementation uses. */
 import type { Stage } from "@raftarium/scene";
 
 let names: ReadonlyMap<number, string> | null = null;
@@ -7,19 +7,21 @@ export function nodeName(nodeId: number): string {
   return names?.get(nodeId) ?? String(nodeId);
 }
 
-/** The same with the nodes' own names. */
+/** Returns the stage with custom node names applied, if there are any. */
 export function withNames(stage: Stage): Stage {
   if (names === null) return stage;
   const nodes = stage.nodes.map((mark) => ({ ...mark, name: `Node ${nodeName(mark.nodeId)}` }));
   return { ...stage, nodes };
 }
 
-/** Whether they are somebody's own program, which reports no disks. */
+/**
+ * Returns true if the nodes belong to a third-party implementation, which reports no disk state.
+ */
 export function isOwnProgram(): boolean {
   return names !== null;
 }
 
-/** @param nodes null: they are ours. */
+/** Sets custom node names. Pass null for Raftarium's own nodes. */
 export function callNodes(
   nodes: readonly { readonly nodeId: number; readonly name: string }[] | null,
 ): void {

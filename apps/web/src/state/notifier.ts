@@ -1,39 +1,48 @@
-/** Sends subscribers how things stand: often enough to be smooth, seldom enough to be cheap. */
+/** Publishes the timeline state to subscribers, throttled to keep rendering smooth and cheap. */
 import { EMPTY_VIEW, committedIndex, type ClusterView } from "@raftarium/observer";
 
 export interface Connection {
-  /** `recorded`: there is no cluster, this is a recording. */
+  /**
+   * The state `recorded` means that the source is a recording and there is no cluster to connect
+   * to.
+   */
   readonly state: "connecting" | "open" | "lost" | "recorded";
-  /** What a person should know about it; empty when all is well. */
+  /** A user-facing explanation of the connection state. Empty if there is no problem. */
   readonly detail: string;
 }
 
 export interface TimelineState {
-  /** The cluster at the moment shown. Never changes once handed out. */
+  /** An immutable view of the cluster at the displayed moment. */
   readonly view: ClusterView;
-  /** False: the past is shown. */
+  /** True if the present is displayed, and false for a past moment. */
   readonly live: boolean;
-  /** The moment of the past that is shown, microseconds; null: live. */
+  /** The displayed past moment in microseconds, or null when live. */
   readonly soughtUs: number | null;
-  /** Time goes on from a moment of the past, as it went. */
+  /** True while the past is being played back. */
   readonly playing: boolean;
-  /** What time it is in the cluster, microseconds; it goes on while nothing happens. 0: unknown. */
+  /**
+   * The current cluster time in microseconds, or 0 if unknown. It advances even without
+   * observations.
+   */
   readonly nowUs: number;
   readonly connection: Connection;
-  /** What the page knows begins with its stream, and what was before is on its way. */
+  /** True while the history from before the start of the stream is still loading. */
   readonly pastIsComing: boolean;
-  /** How long messages take now between sending and delivery, microseconds; 0: unknown. */
+  /** The current message latency in microseconds, or 0 if unknown. */
   readonly flightUs: number;
-  /** What of the past can still be shown, microseconds. */
+  /** The earliest moment that can still be displayed, in microseconds. */
   readonly firstUs: number;
-  /** So much happens that single changes need no emphasis. */
+  /** True if the cluster is under load, in which case individual changes are not highlighted. */
   readonly busy: boolean;
 }
 
 const NOTIFY_MS = 100;
-/** How often the time is updated while nothing happens. */
+/** Interval at which the time is published while nothing else changes. */
 const TICK_US = 500_000;
-/** More new entries than this in such a time are load; a few are, if they come one time after the other. */
+/**
+ * The cluster counts as busy if it commits more than `BURST_ENTRIES` entries in one
+ * `LOAD_WINDOW_MS`, or more than `STEADY_ENTRIES` in each of two consecutive windows.
+ */
 const ENTRIES_CALM = 25;
 const ENTRIES_FEW = 2;
 const LOAD_MS = 500;
@@ -53,7 +62,10 @@ const BEGINNING: TimelineState = {
 
 type Look = Omit<TimelineState, "connection" | "busy">;
 
-/** @param look how things stand now. */
+/**
+ * Creates the timeline's notifier.
+ * @param look returns the current state of the timeline.
+ */
 export function createNotifier(look: () => Look) {
   const listeners = new Set<() => void>();
   const stirred = new Set<() => void>();
@@ -61,10 +73,13 @@ export function createNotifier(look: () => Look) {
   let notifiedAtMs = -Infinity;
   let counted = { committed: 0, fromMs: -Infinity, before: 0 };
 
-  /** Busy nodes report their commits a few times a second: between those, a cluster is not calm. */
+  /**
+   * Detects load. Busy nodes report commits only a few times per second, so the flag is held until
+   * the window ends.
+   */
   function isBusy({ view, live }: Look): boolean {
     const committed = committedIndex(view);
-    // A jump in time is no load.
+    // Entries that appear because of a seek or the initial state do not count as load.
     const leapt = !live || !state.live || state.view.nodes.length === 0;
     const count = leapt ? 0 : committed - counted.committed;
     const isLoad = count > ENTRIES_CALM || Math.min(count, counted.before) > ENTRIES_FEW;
@@ -89,18 +104,19 @@ export function createNotifier(look: () => Look) {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    /** This one is called whenever more has changed than the time. */
+    /** Registers a listener that is called when anything other than the time changes. */
     onInput: (listener: () => void) => void stirred.add(listener),
     stir,
-    /** Notifies all listeners at once of the present state, with this change. */
+    /** Applies `change` and notifies all listeners immediately. */
     notify(change?: Partial<TimelineState>): void {
       update(change);
       stir();
     },
-    /** Notifies those who watch the state, if it is time to. */
+    /** Notifies subscribers if the state has changed and the throttle interval has passed. */
     refresh(atMs: number): void {
       const { view, soughtUs, nowUs } = look();
-      // After load there is one notice more, for those who leave some out.
+      // Notify once more after load ends, for subscribers that skip updates while the cluster is
+      // busy.
       const changed = view !== state.view || soughtUs !== state.soughtUs || state.busy;
       if (!changed && nowUs - state.nowUs < TICK_US) return;
       if (atMs - notifiedAtMs < NOTIFY_MS) return;

@@ -1,4 +1,4 @@
-/** The other end of `packing.ts`. */
+/** The worker that compresses recording chunks for `compression.ts`. */
 import { EMPTY_VIEW, createFold, type ClusterView, type Observation } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
 import type { ToPacker } from "./packing.ts";
@@ -6,7 +6,7 @@ import type { ToPacker } from "./packing.ts";
 let keyframe: ClusterView = EMPTY_VIEW;
 let observations: Observation[] = [];
 
-/** What the chunk at hand leads to. */
+/** Returns the cluster view at the end of the current chunk. */
 function viewAfter(): ClusterView {
   const folding = createFold(keyframe);
   for (const observation of observations) folding.apply(observation);

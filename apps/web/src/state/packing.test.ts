@@ -1,12 +1,15 @@
+/** Tests for chunk compression in a worker. */
 import { createChunker, type Chunk } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { ToPacker } from "./packing.ts";
 
-/** The views that were copied, of all that was handed over. */
+/**
+ * The version of each keyframe posted to the worker, or undefined where the keyframe was omitted.
+ */
 let copied: (number | undefined)[] = [];
 
-/** The real thread's code, in this one. */
+/** A fake `Worker` that runs the real worker module on the test's thread. */
 class Packer extends EventTarget {
   constructor() {
     super();
@@ -34,7 +37,7 @@ afterAll(() => {
   vi.unstubAllGlobals();
 });
 
-/** Three chunks of a recording, one after the other. */
+/** Returns three consecutive chunks of a recording. */
 function chunksFrom(fromUs: number): readonly Chunk[] {
   const chunks: Chunk[] = [];
   const chunker = createChunker({
@@ -53,7 +56,7 @@ function chunksFrom(fromUs: number): readonly Chunk[] {
   return chunks;
 }
 
-test("the thread that packs is sent a view once, and has each chunk as it is", async () => {
+test("the compression worker receives one keyframe for consecutive chunks and compresses each correctly", async () => {
   const { createPacker } = await import("./packing.ts");
   const [one, other] = [createPacker(), createPacker()];
   const [ours, theirs] = [chunksFrom(1000), chunksFrom(5000)];
@@ -61,6 +64,6 @@ test("the thread that packs is sent a view once, and has each chunk as it is", a
   const [x, y] = theirs as [Chunk, Chunk];
   const packed = await Promise.all([one(a), one(b), other(x), other(y), one(c)]);
   expect(packed).toEqual(await Promise.all([a, b, x, y, c].map((chunk) => packChunk(chunk))));
-  // Another recording came between: then it is sent again.
+  // The keyframe is sent again after a chunk of another recording.
   expect(copied).toEqual([0, undefined, 0, undefined, 1000]);
 });

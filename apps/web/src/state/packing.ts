@@ -1,30 +1,31 @@
 /**
- * Packs what is long ago in a thread of its own. It is handed over in small pieces, so that no frame
- * waits for it.
+ * Compresses old recording chunks in a worker. Observations are posted in small batches, so that
+ * copying them does not delay a frame.
  */
 import type { Chunk, ClusterView, Observation } from "@raftarium/observer";
 import { packChunk, type PackedChunk } from "@raftarium/recording";
 import { wait } from "./wait.ts";
 
 /**
- * In this order: the view, observations again and again, and that this was all. A view of null is the
- * one that the chunk before led to: to copy it would hold up a frame.
+ * Messages to the worker, in this order: the keyframe, batches of observations, then "all". A null
+ * keyframe means the view at the end of the previous chunk, which avoids a copy that would delay a
+ * frame.
  */
 export type ToPacker =
   | { readonly keyframe: ClusterView | null }
   | { readonly observations: readonly Observation[] }
   | "all";
 
-/** So many observations are copied within a millisecond or two. */
+/** Number of observations per message. Copying this many takes one or two milliseconds. */
 const PIECE = 200;
-/** About a frame: each has one piece at most. */
+/** The pause between batches is about one frame, so each frame copies at most one batch. */
 const PAUSE_MS = 16;
 
 let worker: Worker | null = null;
 
 /**
- * Lets others have their turn: for a frame, or, in a hurry or on a hidden page, whose timers are
- * slow, only until what waits has been done.
+ * Yields to the event loop for one frame. If there is a backlog, or the tab is hidden and its
+ * timers are throttled, yields for a single task instead.
  */
 function pause(inHurry: boolean): Promise<void> {
   if (!inHurry && document.visibilityState === "visible") return wait(PAUSE_MS);
@@ -39,13 +40,13 @@ function pause(inHurry: boolean): Promise<void> {
   });
 }
 
-/** The thread has one chunk in hand, and more than one recording may have some to pack. */
+/** Serializes jobs: the worker handles one chunk at a time, and several recordings may share it. */
 let last: Promise<unknown> = Promise.resolve();
-/** Whose chunk the thread had last, and the version of the view that it led to. */
+/** The recording whose chunk the worker processed last, and the version of the resulting view. */
 let handed: { readonly owner: object; readonly version: number } | null = null;
 let endedMs = -Infinity;
 
-/** Packs the chunks of one recording. */
+/** Returns a function that compresses the chunks of one recording. */
 export function createPacker(): (chunk: Chunk) => Promise<PackedChunk> {
   const owner = {};
   return (chunk) => {
@@ -59,12 +60,13 @@ async function pack(chunk: Chunk, owner: object): Promise<PackedChunk> {
   if (typeof Worker === "undefined") return packChunk(chunk);
   const packer = (worker ??= new Worker(new URL("./packing-worker.ts", import.meta.url), {
     type: "module",
-    name: "packs the past",
+    name: "recording compression",
   }));
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
   const post = (message: ToPacker): void => packer.postMessage(message);
   const { keyframe, observations } = chunk;
-  // It has waited for the one before: they come faster than pieces are handed over one a frame.
+  // If this chunk had to wait for the previous one, chunks arrive faster than one batch per frame
+  // can handle.
   const inHurry = performance.now() - endedMs < PAUSE_MS;
   const goesOn = handed?.owner === owner && handed.version === keyframe.version;
   handed = null;

@@ -1,8 +1,9 @@
+/** Tests for seeking and playback in a recording. */
 import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import { beforeEach, expect, test } from "vitest";
 import { createProjector, type Projector } from "./projector.ts";
 
-/** A view for each moment; of what is long ago only once it was asked for `unpackedAfter` times. */
+/** Simulates decompression: the stub playback returns null for this many polls of a moment. */
 let unpackedAfter = 0;
 let projector: Projector;
 beforeEach(() => {
@@ -23,7 +24,7 @@ const shown = () => {
   return now === null ? null : [now.timeUs, now.view.timeUs];
 };
 
-test("a moment at hand is shown at once, and stands still", () => {
+test("seeking to an available moment shows it immediately and stays paused", () => {
   expect(shown()).toBeNull();
   projector.seek(500);
   expect(shown()).toEqual([500, 500]);
@@ -34,12 +35,12 @@ test("a moment at hand is shown at once, and stands still", () => {
   expect(shown()).toBeNull();
 });
 
-test("until a moment is unpacked the last picture stays; who drags sees something on the way", () => {
+test("the previous view stays until a chunk is decompressed, and scrubbing shows intermediate views", () => {
   projector.seek(100);
   unpackedAfter = 2;
   projector.seek(200);
   expect(shown()).toEqual([200, 100]);
-  // Meanwhile somewhere else is asked for: what was begun is shown first.
+  // Further seeks arrive while one is pending. The pending one is shown first.
   projector.seek(300);
   projector.seek(400);
   expect(shown()).toEqual([400, 200]);
@@ -47,7 +48,7 @@ test("until a moment is unpacked the last picture stays; who drags sees somethin
   expect(shown()).toEqual([400, 400]);
 });
 
-test("time goes on from a moment as it went, until it is paused or there is no more", () => {
+test("playback runs at the original speed until it is paused or reaches the end", () => {
   projector.seek(10_000);
   projector.play();
   projector.advance(700, 90_000);
@@ -64,7 +65,7 @@ test("time goes on from a moment as it went, until it is paused or there is no m
   expect(projector.isPlaying()).toBe(false);
 });
 
-test("it goes on more slowly where it is to be seen", () => {
+test("playback runs more slowly at a reduced rate", () => {
   projector.load({ at: (timeUs) => ({ ...EMPTY_VIEW, timeUs }) }, 0.1);
   projector.seek(10_000);
   projector.play();

@@ -1,6 +1,6 @@
 /**
- * Shows the past: a moment that stands still, or time that goes on from there as it went. What is
- * long ago has to be unpacked first; until then the last picture stays.
+ * Plays back the past, either paused at one moment or running. Old chunks must be decompressed
+ * first, and the previous view stays on screen until then.
  */
 import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import type { Playback } from "@raftarium/recording";
@@ -15,9 +15,9 @@ export type Projector = ReturnType<typeof createProjector>;
 export function createProjector(first: Playback) {
   let playback = first;
   let shown: Shown | null = null;
-  /** The moment that is being unpacked; null: none is. */
+  /** The moment whose chunk is being decompressed, or null if there is none. */
   let soughtUs: number | null = null;
-  /** How fast time goes on; 1: as it went. */
+  /** The playback rate, where 1 is the original speed. */
   let pace = 1;
   let playing: { readonly fromUs: number; readonly sinceMs: number | null } | null = null;
 
@@ -25,7 +25,8 @@ export function createProjector(first: Playback) {
     if (shown === null || soughtUs === null) return;
     const view = playback.at(soughtUs);
     if (view === null) return;
-    // While a person drags along the tape, moments on the way are shown, too.
+    // Finish each pending seek before starting the latest one, so that scrubbing shows intermediate
+    // views.
     soughtUs = soughtUs === shown.timeUs ? null : shown.timeUs;
     shown = { ...shown, view };
   }
@@ -37,10 +38,13 @@ export function createProjector(first: Playback) {
   }
 
   return {
-    /** null: the present is shown. */
+    /** Returns the displayed past moment, or null when live. */
     shown: () => shown,
     isPlaying: () => playing !== null,
-    /** Another run, or more of this one: the same moment is looked for there. */
+    /**
+     * Switches to another playback, such as a different or longer run, and looks up the same moment
+     * in it.
+     */
     load(next: Playback, nextPace = 1): void {
       playback = next;
       pace = nextPace;
@@ -52,20 +56,20 @@ export function createProjector(first: Playback) {
       playing = null;
       show(timeUs);
     },
-    /** Lets time go on from the moment shown. */
+    /** Starts playback from the displayed moment. */
     play(): void {
       if (shown !== null) playing = { fromUs: shown.timeUs, sinceMs: null };
     },
     pause(): void {
       playing = null;
     },
-    /** Leaves the past. */
+    /** Stops playback and returns to the present. */
     leave(): void {
       playing = null;
       shown = null;
       soughtUs = null;
     },
-    /** Moves to what is due, at most to the end. */
+    /** Advances playback to wall-clock time `atMs`, stopping at `endUs`. */
     advance(atMs: number, endUs: number): void {
       if (playing === null) return look();
       const { fromUs, sinceMs } = playing;

@@ -1,9 +1,10 @@
+/** Tests for the message latency estimate of a recording. */
 import type { ObservationBody } from "@raftarium/observer";
 import { message, observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { createPageRecording } from "./recording.ts";
 
-test("a message takes as long as the network lets it, however long time stands still", () => {
+test("the latency estimate ignores time spent frozen and scales with the speed", () => {
   const recording = createPageRecording();
   const emit = observer();
   const push = (timeMs: number, body: ObservationBody): void =>
@@ -17,7 +18,7 @@ test("a message takes as long as the network lets it, however long time stands s
   push(1000, { kind: "speed-changed", speed: 1 / 20, frozen: false });
   receive(1000, 1300);
   push(1400, { kind: "speed-changed", speed: 1 / 20, frozen: true });
-  // Stepped by hand.
+  // These messages are delivered manually while the cluster is frozen.
   receive(1350, 9000);
   receive(5000, 9000);
   push(10_000, { kind: "speed-changed", speed: 1 / 20, frozen: false });

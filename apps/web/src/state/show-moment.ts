@@ -1,4 +1,4 @@
-/** To other moments, wherever on the page a person points at them. */
+/** Helpers for seeking the timeline to a given moment or event. */
 import type { ClusterView } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/words";
 import type { Timeline } from "./timeline.ts";
@@ -6,7 +6,10 @@ import { wait } from "./wait.ts";
 
 const POLL_MS = 50;
 
-/** What has yet to come is now. Time goes on from there if it did. */
+/**
+ * Seeks to a moment, and continues playback if it was running. A moment in the future returns to
+ * the live view.
+ */
 export function showMoment(timeline: Timeline, us: number): void {
   const { nowUs, firstUs, playing, connection } = timeline.getState();
   if (us >= nowUs && connection.state !== "recorded") return timeline.goLive();
@@ -15,9 +18,9 @@ export function showMoment(timeline: Timeline, us: number): void {
 }
 
 /**
- * The event before or after the moment shown; null: there is none.
+ * Returns the event before or after the displayed moment, or null if there is none.
  *
- * @param lines newest first.
+ * @param lines the lines of the event feed, newest first.
  */
 export function nextEvent(
   timeline: Timeline,
@@ -32,10 +35,10 @@ export function nextEvent(
   return found ?? null;
 }
 
-/** How the cluster was at a moment, once all of its past is here. */
+/** Returns the cluster view at a given time, after waiting for the history to load. */
 export async function viewAt(timeline: Timeline, timeUs: number): Promise<ClusterView> {
   while (timeline.getState().pastIsComing) await wait(POLL_MS);
-  // What is being unpacked comes to the playback that was asked.
+  // Poll a single playback object, because only that object receives the decompressed chunk.
   const playback = timeline.recording().playback();
   for (;;) {
     const view = playback.at(timeUs);

@@ -1,10 +1,10 @@
-/** A value that can be watched. It knows no React; `use.ts` does. */
+/** A minimal observable store. The React bindings are in `hooks.ts`. */
 export interface Store<T> {
   readonly get: () => T;
   readonly set: (value: T) => void;
-  /** Sets some parts, and leaves the others as they are. */
+  /** Merges the given fields into the current value. */
   readonly change: (parts: Partial<T>) => void;
-  /** @returns how to stop. */
+  /** Registers a listener and returns a function that unsubscribes it. */
   readonly subscribe: (listener: () => void) => () => void;
 }
 

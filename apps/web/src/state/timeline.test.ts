@@ -1,10 +1,11 @@
+/** Tests for the timeline and the cluster clock estimate. */
 import { nodeById, type Observation } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createClusterClock } from "./clock.ts";
 import { createPageRecording } from "./recording.ts";
 import { createTimeline } from "./timeline.ts";
 
-/** Node 1 commits `commitIndex` at this moment of the cluster's clock. */
+/** Returns an observation in which node 1 commits `commitIndex` at cluster time `timeMs`. */
 function commit(commitIndex: number, timeMs: number): Observation {
   return {
     nodeId: 1,
@@ -19,8 +20,8 @@ function shown(timeline: ReturnType<typeof createTimeline>, atMs: number): numbe
   return nodeById(timeline.frame(atMs).view, 1)?.commitIndex ?? 0;
 }
 
-describe("the timeline", () => {
-  test("what is heard takes effect at once; what moves is drawn as of a little before", () => {
+describe("timeline", () => {
+  test("an observation is applied immediately, while the animation time lags slightly", () => {
     const timeline = createTimeline();
     timeline.push([commit(1, 5000), commit(2, 5050)], 1000);
     expect(shown(timeline, 1000)).toBe(2);
@@ -28,7 +29,7 @@ describe("the timeline", () => {
     expect(timeline.frame(1100).timeUs).toBe(5_130_000);
   });
 
-  test("nobody is notified more than about ten times a second", () => {
+  test("timeline subscribers are notified at most about ten times per second", () => {
     const timeline = createTimeline();
     let notices = 0;
     timeline.subscribe(() => {
@@ -42,7 +43,7 @@ describe("the timeline", () => {
     expect(notices).toBeLessThanOrEqual(11);
   });
 
-  test("load is reported as such, and its end, too", () => {
+  test("the timeline reports busy under load and clears the flag when the load ends", () => {
     const timeline = createTimeline();
     const notices: boolean[] = [];
     timeline.subscribe(() => void notices.push(timeline.getState().busy));
@@ -50,14 +51,14 @@ describe("the timeline", () => {
       timeline.push([commit(ms / 5 + 1, 5000 + ms)], ms);
       timeline.frame(ms);
     }
-    // What is there at first came at once.
+    // The initial state does not count as load.
     expect(notices[0]).toBe(false);
     expect(notices.slice(2)).not.toContain(false);
     for (let ms = 1100; ms < 2500; ms += 100) timeline.frame(ms);
     expect(notices.at(-1)).toBe(false);
   });
 
-  test("ten writes a second are load, once they have gone on for a while; several at once are not", () => {
+  test("a sustained ten writes per second count as load, but a single small burst does not", () => {
     const timeline = createTimeline();
     const busyAfter = (commits: readonly (readonly [ms: number, commitIndex: number])[]) =>
       commits.map(([ms, commitIndex]) => {
@@ -78,7 +79,7 @@ describe("the timeline", () => {
     expect(busyAfter([[9700, 34]])).toEqual([false]);
   });
 
-  test("while time is frozen the clock stands, once what happened last has faded", () => {
+  test("the timeline clock stops after the fade-out while the cluster is frozen", () => {
     const timeline = createTimeline();
     const frozen = { kind: "speed-changed", speed: 1, frozen: true } as const;
     timeline.push([{ ...commit(1, 5000), nodeId: 0, body: frozen }], 1000);
@@ -90,7 +91,7 @@ describe("the timeline", () => {
     expect(timeline.frame(62_000).timeUs).toBe(65_980_000);
   });
 
-  test("what is heard draws no frame while the past is shown, nor does the tape that grows", () => {
+  test("new observations trigger no redraw while a past moment is displayed", () => {
     const timeline = createTimeline();
     let inputs = 0;
     timeline.push([commit(1, 5000)], 1000);
@@ -106,7 +107,7 @@ describe("the timeline", () => {
     expect(inputs).toBe(3);
   });
 
-  test("the past can be shown, and stands still; the present goes on meanwhile", () => {
+  test("a past moment stays paused while the timeline keeps recording the present", () => {
     const timeline = createTimeline();
     timeline.push([commit(1, 5000), commit(2, 6000)], 2000);
     timeline.frame(3000);
@@ -120,7 +121,7 @@ describe("the timeline", () => {
     expect(shown(timeline, 4200)).toBe(3);
   });
 
-  test("time goes on while nothing happens, until the stream ends", () => {
+  test("the timeline clock advances without observations until the stream ends", () => {
     const timeline = createTimeline();
     timeline.push([commit(1, 5000)], 1000);
     timeline.frame(1100);
@@ -130,11 +131,11 @@ describe("the timeline", () => {
       notices += 1;
     });
     for (let atMs = 1116; atMs <= 8100; atMs += 16) timeline.frame(atMs);
-    // A little late, and reported twice a second.
+    // The time lags slightly and is published twice per second.
     expect(nowMs()).toBeGreaterThan(11_400);
     expect(nowMs()).toBeLessThanOrEqual(12_100);
     expect(notices).toBeLessThan(15);
-    // A moment in which nothing happened is one, too.
+    // Seeking works for a moment without observations, too.
     timeline.seek(9_000_000);
     expect(timeline.getState().soughtUs).toBe(9_000_000);
     timeline.goLive();
@@ -149,7 +150,7 @@ describe("the timeline", () => {
     expect(nowMs()).toBeGreaterThan(24_000);
   });
 
-  test("a new stream takes the place of what was known", () => {
+  test("a new stream replaces the previous recording", () => {
     const timeline = createTimeline();
     timeline.push([commit(7, 5000)], 1000);
     expect(shown(timeline, 2000)).toBe(7);
@@ -158,7 +159,7 @@ describe("the timeline", () => {
     expect(timeline.since(0)).toBeNull();
   });
 
-  /** A page that shows 3.5 s of a run that began at 1 s, whose stream breaks off and begins again. */
+  /** Returns a timeline that displays 3.5 s of a run that started at 1 s, and then reconnects. */
   function brokenOff(begunUs: number) {
     const timeline = createTimeline();
     timeline.begin([commit(1, 3000)], 1000, 1_000_000);
@@ -170,11 +171,11 @@ describe("the timeline", () => {
     return timeline;
   }
 
-  test("whoever looks at the past stays there when the stream breaks off", () => {
+  test("a displayed past moment stays on screen when the stream reconnects", () => {
     const timeline = brokenOff(1_000_000);
     expect(shown(timeline, 7100)).toBe(1);
     const past = createPageRecording(1_000_000);
-    for (const notices of [commit(1, 3000), commit(2, 4000), commit(5, 9000)]) past.append(notices);
+    for (const entry of [commit(1, 3000), commit(2, 4000), commit(5, 9000)]) past.append(entry);
     timeline.join(past, 0);
     timeline.forgoPast();
     expect(timeline.getState().soughtUs).toBe(3_500_000);
@@ -183,7 +184,7 @@ describe("the timeline", () => {
     expect(shown(timeline, 7300)).toBe(2);
   });
 
-  test("unless there is no such past any more, or it was another run's", () => {
+  test("the timeline goes live after a reconnect if the history is unavailable or the run has changed", () => {
     const forgotten = brokenOff(1_000_000);
     forgotten.forgoPast();
     const another = brokenOff(8_000_000);
@@ -193,16 +194,16 @@ describe("the timeline", () => {
     }
   });
 
-  test("the past is joined without a gap and without a double, and can be shown", () => {
+  test("the history is joined to the stream without gaps or duplicates and can be displayed", () => {
     const timeline = createTimeline();
-    // The present state, which the past leads to, and what came after it.
+    // The stream delivers the current state, where the history ends, and then later observations.
     timeline.begin([commit(3, 5000)], 1000, 1_000_000);
     timeline.push([commit(4, 5100), commit(5, 5200)], 1200);
     timeline.frame(2000);
     expect(timeline.since(0)?.map(({ sequence }) => sequence)).toEqual([4, 5]);
 
     const past = createPageRecording(1_000_000);
-    for (const notices of [commit(1, 2000), commit(2, 3000), commit(3, 4000)]) past.append(notices);
+    for (const entry of [commit(1, 2000), commit(2, 3000), commit(3, 4000)]) past.append(entry);
     past.append(commit(4, 5100));
     timeline.push([commit(6, 5300)], 2000);
     timeline.frame(3000);
@@ -220,7 +221,7 @@ describe("the timeline", () => {
     expect(shown(timeline, 3100)).toBe(2);
   });
 
-  test("a past that comes too late is not waited for", () => {
+  test("the timeline stops waiting for the history when too many observations are buffered", () => {
     const timeline = createTimeline();
     timeline.begin([], 0, 1);
     const many = Array.from({ length: 60_000 }, (_, at) => commit(at + 1, 5000));
@@ -230,24 +231,24 @@ describe("the timeline", () => {
   });
 });
 
-describe("the cluster's clock", () => {
-  test("goes by the observation that travelled fastest", () => {
+describe("cluster clock", () => {
+  test("the cluster clock follows the observation with the lowest latency", () => {
     const clock = createClusterClock();
     clock.heard(10_000_000, 500);
     clock.heard(10_100_000, 650);
     expect(clock.nowUs(700)).toBe(10_200_000);
   });
 
-  test("forgets what it believed before a long sleep", () => {
+  test("the cluster clock discards its offset after a long system sleep", () => {
     const clock = createClusterClock();
     clock.heard(10_000_000, 0);
-    // The page's clock went on through the sleep, the cluster's did not.
+    // The local clock advanced during the sleep, but the cluster's clock did not.
     for (let ms = 60_000; ms < 80_000; ms += 1000)
       clock.heard(11_000_000 + (ms - 60_000) * 1000, ms);
     expect(clock.nowUs(80_000)).toBe(31_000_000);
   });
 
-  test("knows nothing before it heard anything", () => {
+  test("the cluster clock returns 0 before the first observation", () => {
     expect(createClusterClock().nowUs(1000)).toBe(0);
   });
 });

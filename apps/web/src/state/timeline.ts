@@ -1,9 +1,9 @@
 /**
- * The timeline: observations in, the view at the moment shown out. It knows no React and no DOM;
- * whoever owns a clock calls `frame`.
+ * The timeline consumes observations and produces the cluster view for the displayed moment. It
+ * depends on neither React nor the DOM; the animation loop drives it by calling `frame`.
  *
- * The stream is in order already: whoever merged it has waited for what came late. So what is
- * heard takes effect at once, and only what moves is drawn a little later (`BATCH_US`).
+ * The source delivers observations in order, so each one is applied immediately. Only the animation
+ * lags behind, by `BATCH_US`.
  */
 import { keepsLatest } from "@raftarium/bytes";
 import { atOneMoment, type ClusterView, type Observation } from "@raftarium/observer";
@@ -17,25 +17,34 @@ export type { Connection, TimelineState } from "./notifier.ts";
 export interface Frame {
   readonly view: ClusterView;
   readonly timeUs: number;
-  /** How long a message may be expected to take. */
+  /** The expected message latency in microseconds. */
   readonly flightUs: number;
 }
 
 export type Timeline = ReturnType<typeof createTimeline>;
 
-/** Observations come in batches this far apart: a message is drawn from where it began. */
+/**
+ * Observations arrive in batches at this interval. The animation lags by as much, so that a message
+ * is drawn from its origin.
+ */
 const BATCH_US = 20_000;
-/** Until anything was measured: what a message may take. */
+/** The message latency assumed until one has been measured. */
 const FLIGHT_US = 200_000;
-/** While time is frozen, what happened last still fades; then nothing moves, nor does the clock. */
+/**
+ * After the cluster freezes, the displayed clock runs this much longer so that animations can fade
+ * out.
+ */
 const FADE_US = 2_000_000;
-/** If more than this many observations come before the past is loaded, it is given up. */
+/** Loading the history is abandoned if more than this many observations arrive in the meantime. */
 const SINCE_MAX = 50_000;
 
-/** The stream, as far as it has come, and what time it is where it comes from. */
+/** The observations received so far, and the estimated clock of their source. */
 class IncomingStream {
   recording = createPageRecording();
-  /** What came after the beginning; null: no past will be joined to it. */
+  /**
+   * Observations received after the initial state, buffered until the history is joined. Null if no
+   * history is expected.
+   */
   since: Observation[] | null = null;
   ended = false;
   onPush = (): void => {};
@@ -70,14 +79,14 @@ class IncomingStream {
     this.recording = recording;
   }
 
-  /** All of a recording: no stream follows. */
+  /** Loads a complete recording, after which no stream follows. */
   open(recorded: PageRecording): void {
     this.replace(recorded);
     this.ended = true;
     this.#shownUs = 0;
   }
 
-  /** Moves to the moment that is due. */
+  /** Advances the animation time to match local time `atMs`, and returns it. */
   advance(atMs: number): number {
     const untilUs = this.recording.view().frozen ? this.recording.lastUs() + FADE_US : Infinity;
     const dueUs = Math.min(this.#clock.nowUs(atMs) - BATCH_US, untilUs);
@@ -86,7 +95,7 @@ class IncomingStream {
   }
 }
 
-/** How things stand. */
+/** Returns the current state of the timeline for the notifier. */
 function lookAt(
   { recording, nowUs, since }: IncomingStream,
   past: Projector,
@@ -108,15 +117,18 @@ function lookAt(
 export function createTimeline() {
   const incoming = new IncomingStream();
   const past = createProjector(incoming.recording.playback());
-  /** A moment is shown as it was remembered before the stream broke off, until the past is here again. */
+  /**
+   * True while a past moment is displayed from the recording that preceded a reconnect, until the
+   * history has been reloaded.
+   */
   let isHeld = false;
-  /** All nodes at one moment; the same object for the same view. */
+  /** Memoized `atOneMoment`, which aligns all nodes of a view to the same moment. */
   const viewed = keepsLatest(atOneMoment);
   const notifier = createNotifier(() => lookAt(incoming, past, viewed));
   incoming.onPush = () => {
     if (past.shown() === null) notifier.stir();
   };
-  /** Does something, and notifies listeners at once. */
+  /** Wraps a function so that listeners are notified immediately after it runs. */
   const notifying =
     <Arguments extends readonly unknown[]>(act: (...given: Arguments) => void) =>
     (...given: Arguments): void => {
@@ -126,12 +138,12 @@ export function createTimeline() {
 
   return {
     /**
-     * A stream begins; what was known is forgotten. Only whoever looks at the past of the same run
-     * stays there.
+     * Starts a new stream and discards the previous recording. A displayed past moment stays on
+     * screen only if the stream belongs to the same run.
      *
-     * @param present what it sends first: the present state.
-     * @param atMs what the page's monotonic clock said when that arrived.
-     * @param begunUs when the recording began of which the past may be joined; null: there is none.
+     * @param present the stream's first batch, which describes the current state.
+     * @param atMs the local monotonic time at which that batch arrived.
+     * @param begunUs the start time of the history that can be joined, or null if there is none.
      */
     begin: notifying((present: readonly Observation[], atMs: number, begunUs: number | null) => {
       const isSameRun = begunUs !== null && begunUs === incoming.recording.startUs();
@@ -140,31 +152,37 @@ export function createTimeline() {
       incoming.begin(present, atMs, begunUs);
       if (!isHeld) past.load(incoming.recording.playback());
     }),
-    /** The stream goes on. */
+    /** Appends observations from the stream. */
     push: (observations: readonly Observation[], atMs: number) => incoming.push(observations, atMs),
-    /** The stream has ended: until it goes on, time stands still at what was heard last. */
+    /** Marks the stream as ended. Time stops at the last observation until more arrive. */
     end(): void {
       incoming.ended = true;
     },
-    /** Shows a recording, all of which is there, at this moment. `pace`: how fast it plays; 1: as it went. */
+    /**
+     * Displays a complete recording at `timeUs`. `rate` is the playback rate, where 1 is the
+     * original speed.
+     */
     open: notifying((recorded: PageRecording, timeUs: number, pace?: number) => {
       incoming.open(recorded);
       past.load(recorded.playback(), pace);
       past.seek(timeUs);
     }),
     /**
-     * What was heard after the present state that the stream began with, from the `from`-th on;
-     * null: no past can be joined, or not any more.
+     * Returns the observations received after the initial state, starting at index `from`. Returns
+     * null if no history can be joined.
      */
     since: (from: number): readonly Observation[] | null => incoming.since?.slice(from) ?? null,
-    /** Takes `joined` for the recording: all before the stream, and the first `count` of `since`. */
+    /**
+     * Replaces the recording with `joined`, which must contain the history and the first `count`
+     * observations of `since`.
+     */
     join: notifying((joined: PageRecording, count: number) => {
       for (const observation of incoming.since?.slice(count) ?? []) joined.append(observation);
       incoming.replace(joined);
       isHeld = false;
       past.load(joined.playback());
     }),
-    /** No past will come: the recording begins with the stream. */
+    /** Stops waiting for the history, so that the recording starts with the stream. */
     forgoPast(): void {
       if (incoming.since === null && !isHeld) return;
       incoming.since = null;
@@ -173,10 +191,10 @@ export function createTimeline() {
       past.load(incoming.recording.playback());
       notifier.notify();
     },
-    /** All that is remembered now. */
+    /** Returns the current recording. */
     recording: () => incoming.recording,
     setConnection: (connection: Connection) => notifier.notify({ connection }),
-    /** Moves to the moment that is due, and says what is to be drawn. */
+    /** Advances to local time `atMs` and returns the frame to draw. */
     frame(atMs: number): Frame {
       const timeUs = incoming.advance(atMs);
       past.advance(atMs, incoming.nowUs);
@@ -185,14 +203,19 @@ export function createTimeline() {
       const shown = past.shown() ?? { view: incoming.recording.view(), timeUs };
       return { ...shown, view: viewed(shown.view), flightUs };
     },
-    /** After moves in time, and after observations that are shown, the next frame may differ. */
+    /**
+     * Registers a listener for seeks and visible observations, after which the next frame may
+     * differ.
+     */
     onInput: notifier.onInput,
     getState: notifier.getState,
-    /** The listener is called at most about ten times a second, from within `frame`. */
+    /**
+     * Subscribes to state changes. `frame` calls the listener at most about ten times per second.
+     */
     subscribe: (listener: () => void) => notifier.subscribe(listener),
-    /** Shows a moment of the past, which stands still. */
+    /** Displays a past moment, with playback paused. */
     seek: notifying((timeUs: number) => past.seek(Math.min(timeUs, incoming.nowUs))),
-    /** Lets time go on from the moment of the past that is shown, as it went. */
+    /** Starts playback from the displayed past moment. */
     play: notifying(() => past.play()),
     pause: notifying(() => past.pause()),
     goLive: notifying(() => past.leave()),

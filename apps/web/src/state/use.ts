@@ -1,4 +1,4 @@
-/** The hooks: the only place where the stores meet React. */
+/** React hooks for the stores, the timeline and the animation loop. */
 import {
   createContext,
   startTransition,
@@ -20,16 +20,19 @@ import type { Frame, Timeline, TimelineState } from "./timeline.ts";
 import { ui } from "./ui.ts";
 
 export interface Services {
-  /** To seek, and to look at what is remembered. */
+  /** The timeline, for seeking and for reading the recording. */
   readonly timeline: Timeline;
-  /** The animation loop, for what moves. */
+  /** The animation loop. */
   readonly loop: Loop;
   readonly source: Source;
-  /** null: the cluster is a real one, or a recording. */
+  /** The simulation, or null for a live cluster or a recording. */
   readonly simulation: Simulation | null;
-  /** Shows something else in its place. */
+  /** Replaces the displayed source. */
   readonly open: (source: Source, simulation?: Simulation) => void;
-  /** Opens a file, whatever it holds; rejects with a sentence if that can't be shown. */
+  /**
+   * Opens a file of any supported format. Rejects with a user-facing message if it cannot be
+   * displayed.
+   */
   readonly read: (file: File) => Promise<void>;
 }
 
@@ -42,8 +45,8 @@ export function useServices(): Services {
 }
 
 /**
- * What can be asked now: nothing of a recording, of a real cluster's past, or of what does not
- * answer. What is asked of a simulated cluster's past begins another future.
+ * Returns the commands for the displayed moment. They all fail for a recording, for a live
+ * cluster's past, and while disconnected. A command in a simulation's past starts a new branch.
  */
 export function useCommands(): Commands {
   const { source, simulation } = useServices();
@@ -61,7 +64,7 @@ export function useCommands(): Commands {
   return lost ? lostCommands : commands;
 }
 
-/** Whether two things say the same. */
+/** Compares two values by their JSON serialization. */
 export function isSame(a: unknown, b: unknown): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
@@ -70,8 +73,8 @@ type Watched<T> = Pick<Store<T>, "get" | "subscribe">;
 type Same<T> = (a: T, b: T) => boolean;
 
 /**
- * A part of what a store has. Rendered again only when the part differs: `select` may build a new
- * object if `same` says that it means the same.
+ * Selects part of a store and re-renders only when that part changes. `select` may return a new
+ * object each time if `same` compares by value.
  */
 export function usePart<T, Part>(
   { get, subscribe }: Watched<T>,
@@ -87,12 +90,12 @@ export function usePart<T, Part>(
   return useSyncExternalStore(subscribe, read, read);
 }
 
-/** All that a store has; rendered again whenever that changes. */
+/** Returns a store's whole value and re-renders whenever it changes. */
 export function useStore<T>({ get, subscribe }: Watched<T>): T {
   return useSyncExternalStore(subscribe, get, get);
 }
 
-/** A part of how things stand at the moment shown, as `usePart` has it. */
+/** Selects part of the timeline state, in the same way as `useSelector`. */
 export function useTimeline<Part>(select: (state: TimelineState) => Part, same?: Same<Part>): Part {
   const { getState, subscribe } = useServices().timeline;
   return usePart({ get: getState, subscribe }, select, same);
@@ -100,19 +103,24 @@ export function useTimeline<Part>(select: (state: TimelineState) => Part, same?:
 
 export interface CalmView extends Pick<TimelineState, "view" | "live" | "busy"> {}
 
-/** Under load nobody can read a table ten times a second, and all of it changes: that costs. */
+/** Update interval for panels under load, when faster updates would be unreadable and expensive. */
 const BUSY_MS = 1000;
-/** What may wait for a calm moment waits no longer than this: there may be none. */
+/**
+ * Longest time that a low-priority render may be deferred. Under load, React may never become idle.
+ */
 const PATIENCE_MS = 1000;
 const PLACES = 4;
 let panelCount = 0;
 
-/** The view for a panel: under load rarer, and not in the same frame as for the others. */
+/**
+ * Returns the cluster view for a panel. Under load, updates are throttled, and staggered so that
+ * panels render in different frames.
+ */
 export function useCalmView(): CalmView {
   const { timeline } = useServices();
   const [shown, setShown] = useState<CalmView>(timeline.getState);
   const waitingSince = useRef(Infinity);
-  // Whatever waited has been rendered.
+  // Any deferred update has now been rendered.
   useEffect(() => {
     waitingSince.current = Infinity;
   });
@@ -128,7 +136,8 @@ export function useCalmView(): CalmView {
       period = now;
       const isSame = (before: CalmView) => before.view === state.view && before.live === state.live;
       const show = () => setShown((before) => (isSame(before) ? before : state));
-      // What moves does not wait for a table; but none stays empty while others are not.
+      // Render in a transition so that tables do not block the animation. The first non-empty view
+      // and overdue updates render immediately.
       const nowMs = performance.now();
       if (isEmpty || nowMs - waitingSince.current > PATIENCE_MS) show();
       else {
@@ -143,16 +152,18 @@ export function useCalmView(): CalmView {
   return shown;
 }
 
-/** Calls `draw` for every frame, outside React, as long as one of those who draw says that it moves. */
+/**
+ * Calls `draw` on every frame, outside React, for as long as any frame callback reports movement.
+ */
 export function useFrame(draw: (frame: Frame, atMs: number) => boolean): void {
   const { loop } = useServices();
   const onFrame = useEffectEvent(draw);
   useEffect(() => loop.onFrame((frame, atMs) => onFrame(frame, atMs)), [loop]);
-  // What is rendered anew may be drawn otherwise.
+  // A React render may change what `draw` paints, so request a frame.
   useEffect(() => loop.stir());
 }
 
-/** Whether a media query holds now. */
+/** Returns true while the media query matches. */
 export function useMedia(query: string): boolean {
   const list = useMemo(() => matchMedia(query), [query]);
   const subscribe = useCallback(

@@ -1,11 +1,11 @@
-/** Styles that one engine drops without a word, and the way to say the same to all of them. */
+/** Checks the stylesheets for declarations that Safari silently ignores. */
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
 
 const FILES = globSync(join(import.meta.dirname, "../**/*.css"));
 
-/** Every declaration of a property, as "file: value". */
+/** Returns every declaration of a property, formatted as "file: value". */
 function valuesOf(property: string): readonly string[] {
   const pattern = new RegExp(`(?<=[\\s;{])${property}:\\s*([^;}]+)`, "g");
   return FILES.flatMap((file) =>
@@ -16,11 +16,11 @@ function valuesOf(property: string): readonly string[] {
   );
 }
 
-test("an underline's colour and style stand by themselves: Safari drops both with the line", () => {
+test("text-decoration is never used as a multi-value shorthand, which Safari ignores", () => {
   expect(valuesOf("text-decoration").length).toBeGreaterThan(0);
   expect(valuesOf("text-decoration").filter((value) => /: \S+ /.test(value))).toEqual([]);
 });
 
-test("what can't be selected says so to Safari, too", () => {
+test("every user-select declaration has a -webkit- counterpart for Safari", () => {
   expect(valuesOf("-webkit-user-select")).toEqual(valuesOf("user-select"));
 });

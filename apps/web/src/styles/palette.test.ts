@@ -1,10 +1,11 @@
+/** Tests that the CSS colours match the scene's palette and are accessible. */
 import { readFileSync } from "node:fs";
 import { DARK, LIGHT, type Palette } from "@raftarium/scene";
 import { expect, test } from "vitest";
 
 const css = readFileSync(new URL("tokens.css", import.meta.url), "utf8");
 
-/** The variables of one theme; of a term's hue `term-1` and `term-1-ink`. */
+/** Returns one theme's colour variables. Term colours are named like `term-1` and `term-1-ink`. */
 function block(theme: "dark" | "light"): Map<string, string> {
   const terms = css.replaceAll(
     /\[data-hue="(\d)"\] \{([^}]*)\}/g,
@@ -25,7 +26,7 @@ function weighted(rows: readonly Triple[], [x, y, z]: Triple): Triple {
   return rows.map(([a, b, c]) => a * x + b * y + c * z) as unknown as Triple;
 }
 
-/** Red, green and blue as light, 0 to 1. */
+/** Converts an sRGB hex colour to linear RGB in the range 0 to 1. */
 function light(colour: string): Triple {
   return [1, 3, 5].map((at) => {
     const value = Number.parseInt(colour.slice(at, at + 2), 16) / 255;
@@ -33,15 +34,18 @@ function light(colour: string): Triple {
   }) as unknown as Triple;
 }
 
-/** WCAG 2.2: relative luminance, and the ratio of two. */
+/** Returns the relative luminance as defined by WCAG 2.2. */
 function luminance(colour: string): number {
   const [red, green, blue] = light(colour);
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
 }
 
-/** What reaches those who lack one kind of cone (Machado, Oliveira and Fernandes 2009, severity 1). */
+/**
+ * Matrices that simulate colour vision deficiencies (Machado, Oliveira and Fernandes 2009, severity
+ * 1).
+ */
 const SIGHTS: Readonly<Record<string, readonly Triple[]>> = {
-  "all cones": [
+  "normal vision": [
     [1, 0, 0],
     [0, 1, 0],
     [0, 0, 1],
@@ -63,7 +67,9 @@ const SIGHTS: Readonly<Record<string, readonly Triple[]>> = {
   ],
 };
 
-/** Oklab: a space in which equal distances look about equally far. */
+/**
+ * Converts a colour, as perceived with the given vision, to the perceptually uniform Oklab space.
+ */
 function seen(colour: string, sight: readonly Triple[]): Triple {
   const clamped = weighted(sight, light(colour)).map((value) => Math.min(1, Math.max(0, value)));
   const cones = weighted(
@@ -84,7 +90,10 @@ function seen(colour: string, sight: readonly Triple[]): Triple {
   );
 }
 
-/** In hundredths of the way from black to white. Two colours side by side differ from about 2 on. */
+/**
+ * Returns the Oklab distance, where black to white is 100. Adjacent colours are distinguishable
+ * from about 2.
+ */
 function distance(a: string, b: string, sight: readonly Triple[]): number {
   const [one, other] = [seen(a, sight), seen(b, sight)];
   return 100 * Math.hypot(...one.map((value, at) => value - (other[at] ?? 0)));
@@ -101,7 +110,7 @@ const themes: readonly (readonly ["dark" | "light", Palette])[] = [
 ];
 
 for (const [theme, palette] of themes) {
-  test(`${theme}: the page wears the scene's colours`, () => {
+  test(`${theme} theme: the CSS variables match the scene's palette`, () => {
     const variables = block(theme);
     for (const name of ["ground", "raised", "hairline", "text", "muted", "broken"] as const) {
       expect(variables.get(name), name).toBe(palette[name]);
@@ -112,7 +121,7 @@ for (const [theme, palette] of themes) {
     });
   });
 
-  test(`${theme}: what is written can be read (WCAG AA), on the ground and on what is raised`, () => {
+  test(`${theme} theme: text colours meet WCAG AA contrast on both backgrounds`, () => {
     const variables = block(theme);
     const inks = ["text", "muted", "broken", ...palette.terms.map((_, at) => `term-${at + 1}-ink`)];
     for (const ink of inks) {
@@ -123,7 +132,7 @@ for (const [theme, palette] of themes) {
   });
 
   for (const [kind, sight] of Object.entries(SIGHTS)) {
-    test(`${theme}: any two terms can be told apart, and from a broken promise: ${kind}`, () => {
+    test(`${theme} theme: term colours differ from each other and from the violation colour with ${kind}`, () => {
       for (const [at, term] of palette.terms.entries()) {
         for (const other of palette.terms.slice(at + 1)) {
           expect(distance(term, other, sight), `${term} ${other}`).toBeGreaterThan(9);

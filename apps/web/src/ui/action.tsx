@@ -1,15 +1,16 @@
+/** A button that explains why it is disabled. */
 import { notice } from "../state/ui.ts";
 import { Button } from "./button.tsx";
 
 interface ActionProps {
   readonly label: string;
   readonly title: string;
-  /** Why it would do nothing now; null: it would. */
+  /** The reason why the action is disabled, or null if it is enabled. */
   readonly reason: string | null;
   readonly onClick: () => void;
 }
 
-/** What cannot act stays focusable and says why. */
+/** Renders an action button. When disabled, it stays focusable and shows the reason on click. */
 export function Action({ label, title, reason, onClick }: ActionProps) {
   return (
     <Button

@@ -1,4 +1,4 @@
-/** What fails in one part of the page leaves the others as they are. */
+/** A React error boundary that confines a failure to one part of the UI. */
 import { Component, type ReactNode } from "react";
 import { Button } from "./button.tsx";
 
@@ -7,7 +7,7 @@ interface FailedProps {
   readonly onAgain: () => void;
 }
 
-/** In place of a part that could not be shown. */
+/** The fallback for a component that failed to load or render. */
 export function Failed({ children, onAgain }: FailedProps) {
   return (
     <div className="failed" role="alert">

@@ -1,4 +1,4 @@
-/** What can be pressed: framed, or as a word among others. */
+/** Outlined buttons and inline text buttons. */
 import { useEffect, useRef, type ComponentProps } from "react";
 
 type ButtonProps = Omit<ComponentProps<"button">, "type">;
@@ -11,7 +11,7 @@ export function TextButton({ className = "", ...rest }: ButtonProps) {
   return <button type="button" className={`text-button ${className}`} {...rest} />;
 }
 
-/** Closes a panel. Whoever has opened that goes on from here. */
+/** A panel's close button. It takes the keyboard focus when the panel opens. */
 export function CloseButton({ onClick }: Pick<ButtonProps, "onClick">) {
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => button.current?.focus(), []);

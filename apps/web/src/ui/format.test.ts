@@ -1,3 +1,4 @@
+/** Tests for the display formats of times, sizes and ranges. */
 import { expect, test } from "vitest";
 import {
   agoWords,
@@ -8,7 +9,7 @@ import {
   syncWords,
 } from "./format.ts";
 
-test("a clock counts minutes, seconds and tenths, and never backwards from zero", () => {
+test("elapsed time is formatted as minutes, seconds and tenths, and is never negative", () => {
   expect(clockWords(0)).toBe("00:00.0");
   expect(clockWords(84_850_000)).toBe("01:24.8");
   expect(clockWords(59_999_999)).toBe("00:59.9");
@@ -16,7 +17,7 @@ test("a clock counts minutes, seconds and tenths, and never backwards from zero"
   expect(clockWords(-5_000_000)).toBe("00:00.0");
 });
 
-test("durations have as many digits as they are worth", () => {
+test("the precision of a formatted duration depends on its magnitude", () => {
   expect([0.42, 41.3, 410, 9_999, 12_345].map(durationWords)).toEqual([
     "0.4 ms",
     "41 ms",
@@ -26,7 +27,7 @@ test("durations have as many digits as they are worth", () => {
   ]);
 });
 
-test("long ago is written roughly", () => {
+test("an age is rounded to seconds, minutes or hours", () => {
   expect([0, 14_200_000, 99_000_000, 180_000_000, 7_200_000_000].map(agoWords)).toEqual([
     "0 s",
     "14 s",
@@ -36,7 +37,7 @@ test("long ago is written roughly", () => {
   ]);
 });
 
-test("bytes count in thousands", () => {
+test("byte sizes are formatted in decimal units", () => {
   expect([0, 999, 1_200, 41_000, 34_603_008, 5e12].map(bytesWords)).toEqual([
     "0 B",
     "999 B",
@@ -47,11 +48,11 @@ test("bytes count in thousands", () => {
   ]);
 });
 
-test("a sync that never was has no cost", () => {
+test("an fsync latency is formatted in milliseconds, or as 'none yet' before the first fsync", () => {
   expect([0, 442, 11_164].map(syncWords)).toEqual(["none yet", "0.4 ms", "11 ms"]);
 });
 
-test("a stretch of a log", () => {
+test("a log index range is formatted as empty, a single index, or first to last", () => {
   expect(stretchWords(1, 0)).toBe("empty");
   expect(stretchWords(4, 4)).toBe("4");
   expect(stretchWords(1, 9)).toBe("1 to 9");

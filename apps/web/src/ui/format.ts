@@ -1,6 +1,9 @@
-/** Numbers as people read them. */
+/** Formats times, durations, sizes and ranges for display. */
 
-/** "01:24.8": minutes, seconds and tenths since the start; never negative. */
+/**
+ * Formats elapsed time as minutes, seconds and tenths, such as "01:24.8". Negative values are shown
+ * as zero.
+ */
 export function clockWords(us: number): string {
   const tenths = Math.max(0, Math.floor(us / 100_000));
   const minutes = Math.floor(tenths / 600);
@@ -8,7 +11,7 @@ export function clockWords(us: number): string {
   return `${String(minutes).padStart(2, "0")}:${seconds}`;
 }
 
-/** "0.41 s", "3 ms", "12.3 s" */
+/** Formats a duration, such as "3.0 ms", "0.41 s" or "12.3 s". */
 export function durationWords(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 100) return `${Math.round(ms)} ms`;
@@ -16,7 +19,7 @@ export function durationWords(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-/** "14 s", "3 min", "2 h": how long ago. */
+/** Formats an approximate age, such as "14 s", "3 min" or "2 h". */
 export function agoWords(us: number): string {
   const seconds = Math.max(0, us / 1_000_000);
   if (seconds < 100) return `${Math.round(seconds)} s`;
@@ -24,7 +27,7 @@ export function agoWords(us: number): string {
   return `${Math.round(seconds / 3600)} h`;
 }
 
-/** "41 kB", "1.2 MB": powers of ten, as disks are sold. */
+/** Formats a size in decimal units, such as "41 kB" or "1.2 MB". */
 export function bytesWords(bytes: number): string {
   const units = ["B", "kB", "MB", "GB", "TB"];
   let value = bytes;
@@ -37,13 +40,13 @@ export function bytesWords(bytes: number): string {
   return `${shown} ${units[unit]}`;
 }
 
-/** The cost of a sync: "0.6 ms", "12 ms". */
+/** Formats an fsync latency, such as "0.6 ms" or "12 ms". */
 export function syncWords(us: number): string {
   if (us <= 0) return "none yet";
   return us < 10_000 ? `${(us / 1000).toFixed(1)} ms` : `${Math.round(us / 1000)} ms`;
 }
 
-/** "15 of 15" is dull: a stretch of the log, or that there is none. */
+/** Formats a range of log indexes as "1 to 9", a single index, or "empty". */
 export function stretchWords(first: number, last: number): string {
   if (last < first) return "empty";
   return first === last ? String(last) : `${first} to ${last}`;

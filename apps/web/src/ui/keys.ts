@@ -1,4 +1,4 @@
-/** Keys that are commands, wherever the focus is; but not in a field, where they are typed. */
+/** Global keyboard shortcuts, which are ignored while the user types in a form field. */
 import { useEffect, useEffectEvent } from "react";
 
 export function isTyping(target: EventTarget | null): boolean {
@@ -8,12 +8,15 @@ export function isTyping(target: EventTarget | null): boolean {
   );
 }
 
-/** With these a key is the browser's. */
+/** Returns true if Ctrl, Meta or Alt is held. Such key combinations are left to the browser. */
 export function hasModifier(event: Pick<KeyboardEvent, "ctrlKey" | "metaKey" | "altKey">): boolean {
   return event.ctrlKey || event.metaKey || event.altKey;
 }
 
-/** @param onKey whether the key meant something. */
+/**
+ * Registers a global shortcut handler.
+ * @param onKey returns true if it handled the key.
+ */
 export function useKeys(onKey: (event: KeyboardEvent) => boolean): void {
   const press = useEffectEvent((event: KeyboardEvent) => {
     if (hasModifier(event) || isTyping(event.target) || !onKey(event)) return;

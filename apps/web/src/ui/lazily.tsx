@@ -1,9 +1,10 @@
+/** Lazy loading of components, with a retry on failure. */
 import { useEffect, useState, type ComponentType } from "react";
 import { Failed } from "./boundary.tsx";
 
 /**
- * A part of the page that is fetched when it is first shown. Without Suspense: what that reveals waits
- * for a calm moment, and under load there is none.
+ * Returns a component that loads its code when first rendered. It avoids Suspense, which reveals
+ * content at low priority and can be starved while the cluster is under load.
  */
 export function lazily(load: () => Promise<{ readonly default: ComponentType }>) {
   let loaded: ComponentType | null = null;
@@ -33,7 +34,7 @@ export function lazily(load: () => Promise<{ readonly default: ComponentType }>)
     };
     return (
       <Failed onAgain={again}>
-        This part could not be loaded: nobody answers, or the page has a newer version.
+        This part could not be loaded: the server does not respond, or it has a newer version.
       </Failed>
     );
   };

@@ -1,31 +1,31 @@
-/** A menu beside what was clicked: first what is possible, then what needs a second thought. */
+/** A context menu that groups its items as common, rare, irreversible and disabled. */
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
 import { Floating, type Anchor } from "./floating.tsx";
 
 export interface MenuItem {
   readonly name: string;
-  /** Seen beside the name. */
+  /** A short description shown next to the name. */
   readonly hint: string;
-  /** Why it would do nothing now; left out or null: it would do something. */
+  /** The reason why the item is disabled. Null or omitted if it is enabled. */
   readonly reason?: string | null;
-  /** Not among the usual ones: below them. */
+  /** True for a rarely used item, which is listed below the common ones. */
   readonly rare?: boolean;
-  /** It can't be undone: set apart from the others. */
+  /** True for an irreversible item, which is set apart from the others. */
   readonly final?: boolean;
 }
 
 interface MenuProps<Item extends MenuItem> {
   readonly anchor: Anchor;
   readonly label: string;
-  /** What is to be said of all items; null: nothing. */
+  /** An optional heading above the items. */
   readonly title?: string | null;
   readonly items: readonly Item[];
-  /** Also for an item that would do nothing: whoever chose it reads why. */
+  /** Called for disabled items too, so that the caller can show the reason. */
   readonly onChoose: (item: Item) => void;
   readonly onClose: () => void;
 }
 
-/** Moves the focus among the items of an open menu. */
+/** Moves the focus between menu items in response to the arrow keys, Home and End. */
 export function moveFocus(event: KeyboardEvent<HTMLElement>): void {
   const items = [...event.currentTarget.querySelectorAll<HTMLElement>("[role=menuitem]")];
   const at = items.indexOf(document.activeElement as HTMLElement);
@@ -51,7 +51,8 @@ function groupOf({ reason = null, rare = false, final = false }: MenuItem) {
 export function Menu<Item extends MenuItem>(props: MenuProps<Item>) {
   const { anchor, label, title = null, items, onChoose, onClose } = props;
   const list = useRef<HTMLDivElement>(null);
-  // What becomes possible while somebody points at an item must not move the items.
+  // Fix the grouping when the menu opens, so that items do not move under the pointer when they
+  // become enabled.
   const [groups] = useState(() => new Map(items.map((item) => [item.name, groupOf(item)])));
   useEffect(() => list.current?.querySelector("button")?.focus(), []);
   return (

@@ -1,13 +1,14 @@
+/** Transient notices, mainly for rejected commands. */
 import type { CommandResult } from "../commands/types.ts";
 import { dismiss, notice, ui } from "../state/ui.ts";
 import { usePart } from "../state/use.ts";
 
 /**
- * Says what was refused, and why. What was done shows itself.
- * @param afterwards what should be known of it once it is done, if it doesn't.
+ * Shows a notice if a command fails. Success is normally visible on the stage and needs none.
+ * @param afterwards an optional notice to show on success.
  */
 export function report(asked: Promise<CommandResult>, afterwards = ""): void {
-  // Commands answer in every case; there is nothing to catch.
+  // Commands never reject, so no catch handler is needed.
   void asked.then((result) => {
     if (!result.ok) notice(result.message);
     else if (afterwards !== "") notice(afterwards);

@@ -1,15 +1,17 @@
+/** A labelled dropdown for numeric settings. */
+
 interface NumberSelectProps {
   readonly label: string;
-  /** Said to screen readers in place of the label. */
+  /** The accessible name, if it differs from the label. */
   readonly name?: string;
   readonly values: readonly number[];
-  /** null: not the same everywhere. */
+  /** The current value, or null if the targets have mixed values. */
   readonly value: number | null;
   readonly words: (value: number) => string;
   readonly onChange: (value: number) => void;
 }
 
-/** A choice among some numbers, and what is set now even if it is none of them. */
+/** Renders a dropdown of preset values, adding the current value if it is not among them. */
 export function NumberSelect({ label, name, values, value, words, onChange }: NumberSelectProps) {
   const isUsual = value === null || values.includes(value);
   const choices = isUsual ? values : [...values, value].toSorted((a, b) => a - b);

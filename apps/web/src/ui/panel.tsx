@@ -1,13 +1,14 @@
+/** The common frame of the panels in the right column. */
 import type { ComponentProps, ReactNode } from "react";
 
 interface PanelProps extends Omit<ComponentProps<"section">, "title"> {
   readonly name: string;
   readonly title: ReactNode;
-  /** At the other end of the title's line. */
+  /** Content shown at the far end of the title row. */
   readonly beside?: ReactNode;
 }
 
-/** A part of the right column, under its title. */
+/** Renders a section with a title row. */
 export function Panel({ name, title, beside, className = name, children, ...rest }: PanelProps) {
   const titleId = `${name}-title`;
   return (

@@ -1,4 +1,4 @@
-/** One of several panels, and the tabs that choose it. */
+/** A tab list and its active tab panel. */
 import type { KeyboardEvent, ReactNode } from "react";
 
 interface TabsProps<Name extends string> {

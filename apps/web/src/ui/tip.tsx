@@ -1,15 +1,18 @@
-/** A few lines beside what a person points at. */
+/** A multi-line tooltip. */
 import { useLayoutEffect, useRef } from "react";
 import { createPortal } from "react-dom";
 
 interface TipProps {
   readonly id?: string;
   readonly lines: readonly string[];
-  /** Where its corner belongs, pixels of the window, if it is so large; null: nowhere. */
+  /**
+   * Returns the tooltip's top-left corner in window pixels for a given size, or null to leave it
+   * unpositioned.
+   */
   readonly placeFor: (size: DOMRect) => { readonly left: number; readonly top: number } | null;
 }
 
-/** Between a tip and the edge of the window at least. */
+/** Minimum distance between a tooltip and the edge of the window, in pixels. */
 const MARGIN = 8;
 
 export function Tip({ id, lines, placeFor }: TipProps) {
@@ -22,7 +25,7 @@ export function Tip({ id, lines, placeFor }: TipProps) {
     box.current.style.left = `${Math.max(MARGIN, left)}px`;
     box.current.style.top = `${Math.max(MARGIN, place.top)}px`;
   });
-  // Outside of its panel, which would cut off what is larger than itself.
+  // Render in a portal, because the parent panel would clip the tooltip.
   return createPortal(
     <div ref={box} className="tip" id={id} role="tooltip">
       {lines.map((line) => (

@@ -1,7 +1,8 @@
+/** Renders text in which Raft terms are shown in their colours. */
 import { termHue } from "@raftarium/scene";
 import type { Words } from "@raftarium/words";
 
-/** The value of `data-hue` for a term: what the element wears, see tokens.css. */
+/** Returns the `data-hue` value that gives an element a term's colour. See tokens.css. */
 export function hueOf(term: number): number | undefined {
   const hue = termHue(term);
   return hue < 0 ? undefined : hue + 1;
@@ -12,13 +13,13 @@ interface Piece extends Words {
   readonly code?: boolean;
 }
 
-/** A sentence of which the terms wear their colours. */
+/** Renders a sequence of text spans, colouring those that refer to a term. */
 export function WordsLine({ words }: { readonly words: readonly Piece[] }) {
   return words.map(({ text, term, strong, code }, at) => {
     const Name = strong === true ? "b" : code === true ? "code" : "span";
     const worn = term === null ? {} : { className: "term-ink", "data-hue": hueOf(term) };
     return (
-      // oxlint-disable-next-line react/no-array-index-key -- pieces have no identity but their place
+      // oxlint-disable-next-line react/no-array-index-key -- spans are identified only by their position
       <Name key={at} {...worn}>
         {text}
       </Name>

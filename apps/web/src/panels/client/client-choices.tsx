@@ -1,21 +1,21 @@
-/** Whom the client asks, and how: one line of words, each of which is a list to choose from. */
+/** Inline dropdowns for the client's target node, read consistency and retry mode. */
 import { leaderOf } from "@raftarium/observer";
 import { useTimeline } from "../../state/use.ts";
 import type { Choice } from "./use-requests.ts";
 
-/** On the line stands the word, in the list what it means. */
+/** A dropdown option. The short label is shown inline and the description in the open list. */
 type Option = readonly [value: string, word: string, meaning: string];
 
 interface PickProps {
   readonly verb: string;
-  /** Its name for screen readers. */
+  /** The accessible name of the dropdown. */
   readonly name: string;
   readonly options: readonly Option[];
   readonly value: string;
   readonly onPick: (value: string) => void;
 }
 
-/** The real list lies unseen over the word. */
+/** An inline dropdown: a transparent native `select` covers the visible label. */
 function Pick({ verb, name, options, value, onPick }: PickProps) {
   const [, word, meaning] = options.find(([each]) => each === value) ?? [];
   return (
@@ -38,11 +38,11 @@ const READS: readonly Option[] = [
 ];
 
 const WRITES: readonly Option[] = [
-  ["sent once", "once", "once: without an answer, nobody knows whether it took effect"],
+  ["sent once", "once", "once: without a response, it is unknown whether it took effect"],
   [
     "exactly once",
     "until done",
-    "until done: sent again until it is answered, carried out exactly once (in a session)",
+    "until done: retried until there is a response, applied exactly once (in a session)",
   ],
 ];
 

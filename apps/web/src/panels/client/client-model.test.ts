@@ -1,3 +1,4 @@
+/** Tests for the client panel's validation, concurrency limit and result text. */
 import { describe, expect, test } from "vitest";
 import type { ObservationBody } from "@raftarium/observer";
 import type { Answer } from "../../commands/types.ts";
@@ -53,13 +54,13 @@ const proposed = (index: number, term: number): ObservationBody => ({
   term,
 });
 
-test("a moment knows nothing of what was asked later, or in another future", () => {
+test("a request is hidden before the moment it was sent and in other simulation branches", () => {
   const empty = { view: clusterOf([{}]), soughtUs: null, futureId: 1 };
   expect(isAskedBy(asked, empty)).toBe(true);
   expect(isAskedBy(asked, { ...empty, soughtUs: 5 })).toBe(true);
   expect(isAskedBy(asked, { ...empty, soughtUs: 4 })).toBe(false);
   expect(isAskedBy(asked, { ...empty, futureId: 2 })).toBe(false);
-  // The other future parted from this one after it was asked.
+  // The other branch diverged after the request was sent, so it contains the request.
   const view = clusterOf([{}], [[1, started]]);
   const past = { view, soughtUs: 6, futureId: 2 };
   expect(isAskedBy(asked, past)).toBe(true);
@@ -67,7 +68,7 @@ test("a moment knows nothing of what was asked later, or in another future", () 
   expect(isAnsweredLater({ ...asked, answer }, { ...past, soughtUs: null })).toBe(false);
 });
 
-test("a stale answer to a serializable read says so, and stays so", () => {
+test("a stale serializable read is reported with the value that was committed at the time", () => {
   const stored = (appliedIndex: number, value: string): ObservationBody => {
     return { kind: "applied", appliedIndex, rows: [{ key: "fruit", value }] };
   };
@@ -86,14 +87,14 @@ test("a stale answer to a serializable read says so, and stays so", () => {
   expect(viewAfter([1, stored(8, "plum")], [2, stored(7, "pear")])).toContain("plum is committed");
 });
 
-describe("what cannot be asked", () => {
-  test("nothing without a key", () => {
+describe("request validation", () => {
+  test("a request without a key is invalid, but an empty value is allowed", () => {
     expect(problemOf("get", "", "")).toBe("To get, name a key.");
     expect(problemOf("put", "", "pear")).toBe("To put, name a key.");
     expect(problemOf("put", "fruit", "")).toBe(null);
   });
 
-  test("nothing beyond the limit, counted in bytes", () => {
+  test("a request above the size limit is invalid, measured in UTF-8 bytes", () => {
     const room = REQUEST_BYTES_MAX - 2 - 1;
     expect(problemOf("put", "k", "v".repeat(room))).toBe(null);
     expect(problemOf("put", "k", "v".repeat(room + 1))).toContain("1.5 MiB");
@@ -102,17 +103,17 @@ describe("what cannot be asked", () => {
   });
 });
 
-describe("room for another request", () => {
+describe("request admission", () => {
   const get = (key: string): Asked => ({ ...asked, operation: "get", key });
   const put = (key: string): Asked => ({ ...asked, key });
 
-  test("there is some, and answered requests take none", () => {
+  test("a request is admitted below the limit, and completed requests do not count", () => {
     expect(roomFor(put("d"), [put("a"), get("b")])).toEqual({ kind: "free" });
     const answered = [put("a"), put("b"), put("c")].map((request) => ({ ...request, answer }));
     expect(roomFor(put("d"), answered)).toEqual({ kind: "free" });
   });
 
-  test("the same read under way will do; the same write is another write", () => {
+  test("an identical pending read is reused, but an identical write is sent again", () => {
     const open = get("a");
     expect(roomFor(get("a"), [put("b"), open])).toEqual({ kind: "again", asked: open });
     expect(roomFor({ ...get("a"), nodeId: 2 }, [open])).toEqual({ kind: "free" });
@@ -120,20 +121,20 @@ describe("room for another request", () => {
     expect(roomFor(put("a"), [put("a")])).toEqual({ kind: "free" });
   });
 
-  test("the oldest read makes room; writes do not", () => {
+  test("at the limit, the oldest read is cancelled, and a request is rejected if only writes are pending", () => {
     const [newer, older] = [get("a"), get("b")];
     expect(roomFor(put("d"), [newer, put("c"), older])).toEqual({ kind: "giveUp", asked: older });
     expect(roomFor(get("d"), [put("a"), put("b"), put("c")])).toMatchObject({ kind: "refused" });
   });
 });
 
-test("the wait is as long as slow motion needs, within reason", () => {
+test("the request timeout grows as the cluster slows down, within fixed bounds", () => {
   expect(waitMs(1)).toBe(8000);
   expect(waitMs(0.05)).toBe(100_000);
   expect(waitMs(0.001)).toBe(120_000);
 });
 
-test("what was asked, and what came of it, in words", () => {
+test("requests, values and missing keys are formatted for the client panel", () => {
   expect(askedWords(asked)).toBe("put fruit = pear");
   expect(askedWords({ ...asked, operation: "get" })).toBe("get fruit");
   const get: Asked = { ...asked, operation: "get" };
@@ -147,13 +148,13 @@ test("what was asked, and what came of it, in words", () => {
   expect(remark(del, { ...answer, count: 1 })).toBe("deleted");
 });
 
-test("of a long text the beginning is shown, and how long it is", () => {
+test("a long value is truncated and shown with its full length", () => {
   const words = askedWords({ ...asked, value: "v".repeat(5000) });
   expect(words.length).toBeLessThan(250);
   expect(words).toMatch(/v… \(5000 characters\)$/);
 });
 
-test("the particulars: revision, disks, who answered and was asked, how long it took", () => {
+test("response details list the revision, durable copies, request path, session and duration", () => {
   const view = clusterOf(
     [
       { entries: entries(1, 3), commitIndex: 3 },
@@ -180,7 +181,7 @@ test("the particulars: revision, disks, who answered and was asked, how long it 
   );
 });
 
-describe("what became of a write of which nobody knew", () => {
+describe("write with an unknown outcome", () => {
   const fate = (commitIndex: number, term: number) => {
     const view = clusterOf(
       [{ role: "leader", entries: entries(1, 5, term), commitIndex }],
@@ -192,21 +193,21 @@ describe("what became of a write of which nobody knew", () => {
     return fateWords(view.requests.get("r1"), view);
   };
 
-  test("it stands in a log", () => {
+  test("a write with an unknown outcome is reported as uncommitted while it is only in a log", () => {
     expect(fate(4, 1)).toBe("It is in a log at index 5, not committed yet.");
   });
 
-  test("it was committed after all", () => {
+  test("a write with an unknown outcome is reported as effective once it is committed", () => {
     expect(fate(5, 1)).toBe("Seen since: it did take effect, index 5 is committed.");
   });
 
-  test("another entry was committed in its place", () => {
+  test("a write with an unknown outcome is reported as lost if another entry commits at its index", () => {
     expect(fate(5, 2)).toBe(
       "Seen since: it did not take effect, another entry was committed at index 5.",
     );
   });
 
-  test("it was never seen in a log", () => {
+  test("nothing is reported about a write with an unknown outcome that is in no log", () => {
     const view = clusterOf([{}], [[1, started]]);
     expect(fateWords(view.requests.get("r1"), view)).toBe("");
     expect(fateWords(undefined, view)).toBe("");

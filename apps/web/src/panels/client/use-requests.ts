@@ -1,4 +1,4 @@
-/** The requests that this page makes of the cluster, and their answers. */
+/** A hook that sends the client panel's requests and tracks their responses. */
 import { createPatience } from "@raftarium/client/patience";
 import type { ClientRequest } from "@raftarium/faults";
 import { useRef, useState } from "react";
@@ -9,17 +9,20 @@ import { waitMs, type Asked } from "./client-model.ts";
 
 const REMEMBERED_MAX = 6;
 
-/** Whom to ask, and how. */
+/** The user's choice of target node, read consistency and retry mode. */
 export type Choice = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
 
 type Wanted = Choice & Pick<ClientRequest, "operation" | "key" | "value">;
 
-/** The requests of this page, newest first, and how to make one. */
+/** Returns this tab's requests, newest first, and functions to send and cancel them. */
 export function useRequests() {
   const commands = useCommands();
   const { timeline, simulation } = useServices();
   const view = () => timeline.getState().view;
-  /** What is asked at a moment of the past is asked in the future that begins there. */
+  /**
+   * Returns the time and branch of a new request. A request sent in the past belongs to the new
+   * branch that it starts.
+   */
   const place = (): Pick<Asked, "askedAtUs" | "futureId"> => {
     const { soughtUs, nowUs } = timeline.getState();
     const { hereId = 0, futures = [] } = simulation?.state.get() ?? {};
@@ -56,7 +59,7 @@ export function useRequests() {
     requests,
     ask,
     stop: (requestId: string) => stops.current.get(requestId)?.abort(),
-    /** Shows it as the newest. */
+    /** Moves a request to the top of the list. */
     raise: (asked: Asked) =>
       setRequests((before) => [asked, ...before.filter((other) => other !== asked)]),
   };

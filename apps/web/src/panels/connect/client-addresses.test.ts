@@ -1,7 +1,8 @@
+/** Tests for the client addresses shown in code snippets. */
 import { expect, test } from "vitest";
 import { clientAddresses } from "./client-addresses.ts";
 
-test("programs are sent where a member wants its clients, else where it was found", () => {
+test("a node's advertised client URL is preferred over the address that the playground uses", () => {
   const nodes = [
     { nodeId: 1, address: "10.0.0.1:7101" },
     { nodeId: 2, address: "10.0.0.2:7101" },

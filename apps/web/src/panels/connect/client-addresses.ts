@@ -1,9 +1,9 @@
-/** Where programs reach the nodes. */
+/** Determines the addresses at which client programs can reach the nodes. */
 import type { ClusterNode } from "@raftarium/observer";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { nextRequestId } from "../../commands/request-id.ts";
 
-/** Of a list of members, as it is in JSON. */
+/** A member in the JSON response of `MemberList`. */
 export interface Member {
   readonly ID?: string;
   readonly clientURLs?: readonly string[];
@@ -11,9 +11,12 @@ export interface Member {
 
 const MEMBERS = "/etcdserverpb.Cluster/MemberList";
 
-/** Asks any node, by way of the playground; there is no notice if nobody can be asked now. */
+/**
+ * Fetches the member list from any node through the playground. Returns an empty list on an error
+ * response.
+ */
 export async function askMembers(signal: AbortSignal): Promise<readonly Member[]> {
-  // It is shown as the page's own question.
+  // The request id marks this call as coming from the web UI.
   const headers = { "content-type": "application/json", [REQUEST_ID_HEADER]: nextRequestId() };
   const answer = await fetch(MEMBERS, { method: "POST", headers, body: "{}", signal });
   if (!answer.ok) return [];
@@ -21,7 +24,10 @@ export async function askMembers(signal: AbortSignal): Promise<readonly Member[]
   return members;
 }
 
-/** What a member says of itself (`advertiseClientUrls`), else where the playground found it. */
+/**
+ * Returns each node's advertised client address (`advertiseClientUrls`), falling back to the
+ * address that the playground uses.
+ */
 export function clientAddresses(
   nodes: readonly Pick<ClusterNode, "nodeId" | "address">[],
   members: readonly Member[],

@@ -1,4 +1,4 @@
-/** 'Connect your program': what to paste, with the addresses of these nodes. */
+/** The 'Connect your program' panel, which shows code snippets with this cluster's addresses. */
 import { speedText } from "@raftarium/words";
 import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
@@ -21,7 +21,7 @@ interface ChoicesProps {
   readonly onChoose: (offer: Offer) => void;
 }
 
-/** Radio buttons, so that the arrow keys go from one to the next. */
+/** A row of snippet choices. Radio buttons provide arrow-key navigation. */
 function Choices({ title, offers, chosen, onChoose }: ChoicesProps) {
   return (
     <p className="offers">
@@ -41,7 +41,9 @@ function Choices({ title, offers, chosen, onChoose }: ChoicesProps) {
   );
 }
 
-/** In slow motion a lease outlives its holder for minutes. */
+/**
+ * Warns that leases count cluster time, so in slow motion they outlive their holders by minutes.
+ */
 function SlowMotion() {
   const commands = useCommands();
   const speed = useTimeline(({ view }) => view.speed);
@@ -68,7 +70,7 @@ function Trying({ file, run }: { readonly file: string; readonly run: string }) 
   );
 }
 
-/** Where a line is best broken. */
+/** Matches the position after each address in a list, where a line break is preferred. */
 const AFTER_ADDRESS = /(?<=:\d+"?,)/;
 
 function Offers({ addresses }: { readonly addresses: readonly string[] }) {
@@ -83,7 +85,7 @@ function Offers({ addresses }: { readonly addresses: readonly string[] }) {
       <div className="code">
         <pre ref={code} tabIndex={0} role="region" aria-label={`${chosen.name}: what to paste`}>
           {text.split(AFTER_ADDRESS).map((part, at) => (
-            // oxlint-disable-next-line react/no-array-index-key -- parts have no identity but their place
+            // oxlint-disable-next-line react/no-array-index-key -- parts are identified only by their position
             <Fragment key={at}>
               {part}
               <wbr />
@@ -103,13 +105,13 @@ function Offers({ addresses }: { readonly addresses: readonly string[] }) {
   );
 }
 
-/** Asked again when a node comes, goes or moves. */
+/** Returns the member list, and refetches it when a node is added, removed or readdressed. */
 function useMembers(isLive: boolean, nodes: string): readonly Member[] {
   const [members, setMembers] = useState<readonly Member[]>([]);
   useEffect(() => {
     if (!isLive || nodes === "") return;
     const leaving = new AbortController();
-    // Until then, and without an answer, it is where the nodes were found.
+    // Errors are ignored, because the panel falls back to the addresses that the playground uses.
     askMembers(leaving.signal).then(setMembers, () => {});
     return () => leaving.abort();
   }, [isLive, nodes]);

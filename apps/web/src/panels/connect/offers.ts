@@ -1,23 +1,26 @@
-/** What a program of one's own needs to find this cluster, and whole programs to try. */
+/** Client code snippets and complete example programs that connect to the cluster. */
 import election from "../../../../../examples/your-own-program/election.go?raw";
-// oxlint-disable-next-line import/default -- its text, not what it exports
+// oxlint-disable-next-line import/default -- ?raw imports the source text
 import lock from "../../../../../examples/your-own-program/lock.ts?raw";
 import watch from "../../../../../examples/your-own-program/watch.py?raw";
 
 export interface Offer {
   readonly name: string;
-  /** What it needs, as it is typed; empty: nothing, or the text says it. */
+  /** The setup command or dependency that the snippet requires. Empty if none needs to be shown. */
   readonly first: string;
-  /** To be copied. Addresses are host:port. */
+  /** Returns the snippet's text for the given `host:port` addresses. */
   readonly text: (addresses: readonly string[]) => string;
-  /** Where to save it, and how to start it; none: it is typed into a terminal. */
+  /** The file to save the snippet in, and the command to run it. Omitted for shell commands. */
   readonly saved?: { readonly file: string; readonly run: string };
 }
 
 const quoted = (addresses: readonly string[], before = ""): string =>
   addresses.map((address) => `"${before}${address}"`).join(", ");
 
-/** Each writes a key every second, and says so, whichever node dies. */
+/**
+ * The Go snippet. Like the other languages' snippets, it writes a key every second and survives the
+ * crash of any node.
+ */
 const go = (addresses: readonly string[]): string => `package main
 
 import (
@@ -40,7 +43,7 @@ func main() {
 }
 `;
 
-/** Python's client knows one node. */
+/** The Python client accepts only one endpoint, so the snippet implements failover itself. */
 const python = (addresses: readonly string[]): string => `import asyncio
 import itertools
 
@@ -113,7 +116,7 @@ export const LINES: readonly Offer[] = [
     name: "Node.js",
     first: "npm install etcd3",
     text: nodeJs,
-    // In a new package .js and .ts mean CommonJS.
+    // Use .mjs, because .js and .ts default to CommonJS in a new package.
     saved: { file: "main.mjs", run: "node main.mjs" },
   },
   {
@@ -125,13 +128,13 @@ export const LINES: readonly Offer[] = [
   {
     name: "HTTP",
     first: "",
-    // fruit: pear
+    // The JSON gateway takes base64. These values encode "fruit" and "pear".
     text: ([first = ""]) =>
       `curl http://${first}/v3/kv/put --data '{"key": "ZnJ1aXQ=", "value": "cGVhcg=="}'`,
   },
 ];
 
-/** As the examples name the nodes that `pnpm dev` starts. */
+/** Matches the default `pnpm dev` addresses in the source of an example. */
 const USUAL = /"127\.0\.0\.1:7101"(?:, "127\.0\.0\.1:\d+")+/;
 
 const here = (source: string) => (addresses: readonly string[]) =>

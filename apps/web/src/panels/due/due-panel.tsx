@@ -1,4 +1,7 @@
-/** While time is frozen: what waits, in its order, and what can be done to each. */
+/**
+ * The 'Due next' panel. While the cluster is frozen, it lists pending messages and timers in order
+ * and lets the user step through them.
+ */
 import type { Step } from "@raftarium/faults";
 import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
 import { dueText } from "@raftarium/words";
@@ -12,22 +15,22 @@ import { useCommands, useTimeline } from "../../state/use.ts";
 import { useStepping } from "./use-stepping.ts";
 
 const CONDITIONS: Record<RunCondition, string> = {
-  leader: "somebody else leads",
+  leader: "another node leads",
   commit: "an entry is committed",
   log: "a log changes",
   violation: "a promise breaks",
 };
 
-/** More can't be read; they come as the first ones go. */
+/** Maximum number of listed events. Later ones appear as earlier ones are processed. */
 const SHOWN_MAX = 40;
 
-/** "+41 ms"; nothing for what is due at once. */
+/** Formats the time until an event, such as "+41 ms". Returns an empty string if it is due now. */
 function waitWords(leftUs: number | null): string {
   if (leftUs === null) return "on hold";
   return leftUs < 500 ? "" : `+${Math.round(leftUs / 1000)} ms`;
 }
 
-/** What can be done to it, each with its name. */
+/** Returns the labelled step actions that apply to a pending event. */
 function choicesOf(due: Due): readonly (readonly [name: string, step: Step])[] {
   if (due.kind === "timer") {
     return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
@@ -48,7 +51,7 @@ function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
   return (
     <li className={isNext ? "next" : undefined}>
       <kbd aria-hidden="true">{isNext ? "N" : ""}</kbd>
-      {/* A button whose name begins with "Node " is a node. */}
+      {/* The label has a prefix, because button names that start with "Node " identify nodes on the stage. */}
       <button
         type="button"
         aria-label={`Due: ${text}`}
@@ -80,13 +83,13 @@ function Waiting() {
   const view = useTimeline((state) => state.view);
   const stepping = useStepping();
   const due = dueOf(view);
-  // The first, unless another one that still waits was chosen.
+  // The expanded row is the selected event if it is still pending, and otherwise the first.
   const [chosen, setChosen] = useState("");
   const isChosen = due.some((each) => keyOf(each) === chosen);
   const list = useRef<HTMLOListElement>(null);
   const onStep = (step: Step) => {
     report(commands.act({ kind: "step", step }));
-    // What was pressed goes away with its line.
+    // The clicked button disappears with its row, so move the focus to the list.
     list.current?.focus();
   };
   const controls = (
@@ -148,7 +151,7 @@ function Waiting() {
 export function DuePanel() {
   const frozen = useTimeline((state) => state.view.frozen && state.view.nodes.length > 0);
   const speed = useTimeline((state) => state.view.speed);
-  // What is done from now on is noted at this pace.
+  // Tell the action recorder how fast cluster time now passes.
   useEffect(() => diary.pace(frozen ? 0 : speed, performance.now()), [frozen, speed]);
   return frozen ? <Waiting /> : null;
 }

@@ -1,4 +1,6 @@
-/** To step, and to run until something has come true: one at a time. */
+/**
+ * A hook that steps a frozen cluster or runs it until a condition holds, one operation at a time.
+ */
 import type { RunCondition } from "@raftarium/observer";
 import { useEffect, useRef, useState } from "react";
 import { lessonsPlace } from "../../state/lessons-place.ts";
@@ -11,10 +13,10 @@ export function useStepping() {
   const isBusy = useRef(false);
   const running = useRef<AbortController | null>(null);
   const [runs, setRuns] = useState(false);
-  /** How much of a lesson had happened when the key was pressed. */
+  /** The number of completed lesson steps when the N key was first pressed. */
   const happened = useRef(0);
 
-  /** Does the earliest thing due; nothing while another step is being done. */
+  /** Processes the earliest pending event, unless a step or run is already in progress. */
   const next = () => {
     if (isBusy.current || running.current !== null) return;
     isBusy.current = true;
@@ -22,7 +24,7 @@ export function useStepping() {
     report(stepped);
     void stepped.finally(() => (isBusy.current = false));
   };
-  // Held down, it walks: each step waits for the one before. What a lesson waits for ends the walk.
+  // Holding N steps repeatedly, one step at a time, and stops when a lesson step completes.
   useKeys(({ key, repeat }) => {
     if (key !== "n" && key !== "N") return false;
     if (!repeat) happened.current = lessonsPlace.get().happened;

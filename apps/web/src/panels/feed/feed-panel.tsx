@@ -1,4 +1,4 @@
-/** What happened, newest first. Each line leads to its moment. */
+/** The event feed ('What happened'), newest first. Clicking a line seeks to its time. */
 import { wordsText, type FeedLine } from "@raftarium/words";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
@@ -19,13 +19,13 @@ const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   );
 });
 
-/** More lines than this come on request. */
+/** Number of lines shown until the user asks for the earlier ones. */
 const LINES_AT_FIRST = 120;
 
 export function FeedPanel() {
   const { timeline } = useServices();
   const recording = timeline.recording();
-  // The lines are read anew with each new view.
+  // Each new view triggers a render, which rereads the lines.
   const { view, live } = useCalmView();
   const lines = recording.lines();
   const untilUs = live ? Infinity : view.timeUs;

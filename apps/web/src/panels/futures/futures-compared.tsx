@@ -1,4 +1,4 @@
-/** A future beside the one that is shown: where they parted, and what differs now. */
+/** A popover that compares another simulation branch with the displayed one. */
 import { differencesBetween, type ClusterView } from "@raftarium/observer";
 import type { Future } from "@raftarium/simulator/cluster";
 import { useState } from "react";
@@ -6,16 +6,16 @@ import { useServices, useTimeline } from "../../state/use.ts";
 import { clockWords } from "../../ui/format.ts";
 import { partedAtUs, rowOf } from "./futures-model.ts";
 
-/** More can't be taken in at a glance. */
+/** Maximum number of differences listed. */
 const ROWS_MAX = 12;
 
 export interface ComparedProps {
   readonly futures: readonly Future[];
   readonly hereId: number;
   readonly other: Future;
-  /** What the two are called. */
+  /** The display names of the two branches. */
   readonly names: readonly [here: string, other: string];
-  /** How the cluster was where the other one was left. */
+  /** The last cluster view of the other branch. */
   readonly left: ClusterView;
 }
 

@@ -1,9 +1,10 @@
+/** Tests for the comparison of simulation branches. */
 import type { Future } from "@raftarium/simulator/cluster";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { partedAtUs, rowOf } from "./futures-model.ts";
 
-/** Each parts from one before it, at a time that is its own. */
+/** Generates a tree of branches, each forking from an earlier one at a random time. */
 const tree = fc
   .array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 1000 })), { minLength: 1, maxLength: 7 })
   .map((partings) => [
@@ -14,7 +15,9 @@ const tree = fc
     }),
   ]);
 
-/** What happens in a future, second by second: in whose line it was. */
+/**
+ * Returns a branch's history as segments of start time and the id of the branch that produced them.
+ */
 function storyOf(futures: readonly Future[], id: number, untilUs = Infinity): [number, number][] {
   const future = futures.find((each) => each.id === id)!;
   const { parentId, partedUs } = future;
@@ -29,7 +32,7 @@ function whoseAt(story: readonly [number, number][], atUs: number): number {
   return story.findLast(([fromUs]) => fromUs <= atUs)![1];
 }
 
-test("two futures are one up to where they parted, and not after it", () => {
+test("two branches share their history exactly until the divergence time", () => {
   fc.assert(
     fc.property(tree, fc.nat(), fc.nat(), (futures, left, right) => {
       const here = 1 + (left % futures.length);
@@ -47,12 +50,12 @@ test("two futures are one up to where they parted, and not after it", () => {
   );
 });
 
-test("what differs is said in a few words", () => {
+test("log and leader differences between branches are formatted as table rows", () => {
   const entry = { term: 2, description: "x=1" };
   expect(rowOf({ kind: "log", nodeIds: [1, 3], index: 7, here: entry, there: null })).toEqual([
     "Logs of nodes 1 and 3, from index 7",
     "x=1 (term 2)",
     "it ends before",
   ]);
-  expect(rowOf({ kind: "leader", here: null, there: 2 })).toEqual(["Leader", "nobody", "node 2"]);
+  expect(rowOf({ kind: "leader", here: null, there: 2 })).toEqual(["Leader", "none", "node 2"]);
 });

@@ -1,25 +1,26 @@
-/** Two futures of one cluster: where they parted, and what differs now, in words. */
+/** Computes where two simulation branches diverge, and formats their differences. */
 import { shown } from "@raftarium/bytes";
 import type { Difference } from "@raftarium/observer";
 import { nodesWords } from "@raftarium/words";
 import type { Future } from "@raftarium/simulator/cluster";
 
-/** The moment, as it is shown, up to which two futures are one. */
+/** Returns the timeline time up to which two branches are identical. */
 export function partedAtUs(futures: readonly Future[], hereId: number, otherId: number): number {
   const here = lineOf(futures, hereId);
   const other = lineOf(futures, otherId);
-  // A future may begin before the one that it came from had parted from its own.
+  // A branch may fork earlier than its parent did, so take the earliest fork among all unshared
+  // ancestors.
   const own = [...here, ...other].filter((one) => !(here.includes(one) && other.includes(one)));
   return Math.min(...own.map(({ partedUs }) => partedUs));
 }
 
-/** The future, and those that it came from. */
+/** Returns a branch followed by its ancestors. */
 function lineOf(futures: readonly Future[], id: number | null): Future[] {
   const found = futures.find((future) => future.id === id);
   return found === undefined ? [] : [found, ...lineOf(futures, found.parentId)];
 }
 
-/** What it is, and how it is in the one and in the other. */
+/** A table row: a label and the values in the two branches. */
 type Row = readonly [what: string, here: string, there: string];
 
 export function rowOf(difference: Difference): Row {
@@ -46,7 +47,7 @@ export function rowOf(difference: Difference): Row {
 }
 
 function leaderWord(nodeId: number | null): string {
-  return nodeId === null ? "nobody" : `node ${nodeId}`;
+  return nodeId === null ? "none" : `node ${nodeId}`;
 }
 
 function entryWords(entry: Extract<Difference, { kind: "log" }>["here"]): string {

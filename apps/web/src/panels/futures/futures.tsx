@@ -1,6 +1,6 @@
 /**
- * The futures of a simulated cluster: a line for each, from where it parted, named by what was done
- * there; and how the cluster was where it was left.
+ * Shows the branches ("futures" in the UI) of a simulation below the tape. Each is a line from its
+ * fork point, labelled with the action that started it and its last state.
  */
 import { actionWords } from "@raftarium/faults";
 import { sentenceOf } from "@raftarium/words";
@@ -12,7 +12,7 @@ import { useServices, useStore } from "../../state/use.ts";
 import { Compared } from "./futures-compared.tsx";
 
 interface TimeScale {
-  /** Moments to pixels. */
+  /** Maps a time to a horizontal pixel position. */
   readonly x: (us: number) => number;
   readonly width: number;
   readonly nowUs: number;
@@ -23,7 +23,7 @@ function nameOf({ parentId, begunBy }: Future): string {
   return parentId === null ? "left alone" : "left alone from here";
 }
 
-/** Where there is more room: after the moment at which it parted, or before. */
+/** Positions a label after the fork point, or before it if there is too little space. */
 function besides(at: number, width: number): CSSProperties {
   return at < width * 0.6
     ? { left: at + 8, maxWidth: width - at - 8 }

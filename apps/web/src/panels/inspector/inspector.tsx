@@ -1,4 +1,4 @@
-/** One node, all that is known of it, and what can be done to it now. */
+/** The inspector panel, which shows the state of one node and its most common actions. */
 import {
   hasProcess,
   isExcluded,
@@ -29,7 +29,10 @@ const SIGNAL_NUMBERS: Record<string, string> = {
   SIGSEGV: "broke down %, signal 11",
 };
 
-/** "pid 48217, running 3 min", "killed 14 s ago, signal 9". A simulated process has no pid. */
+/**
+ * Formats a process's status, such as "pid 48217, up 3 min" or "killed 14 s ago, signal 9". A
+ * simulated process has no pid.
+ */
 function processWords(node: ClusterNode, nowUs: number): string {
   const pid = node.pid === 0 ? "" : `pid ${node.pid}, `;
   const sinceUs = node.healthAtUs === 0 ? 0 : nowUs - node.healthAtUs;
@@ -47,12 +50,12 @@ function processWords(node: ClusterNode, nowUs: number): string {
     case "silent":
       return `no answer for ${agoWords(sinceUs)}`;
     case "running":
-      // An attached one may have run long before it was seen.
+      // An attached node may have been running long before it was first observed.
       return `${pid}${node.clockErrorUs === undefined ? "up" : "seen for"} ${agoWords(sinceUs)}`;
   }
 }
 
-/** Rendered regularly, so that the time goes on while nothing happens. */
+/** Shows the process status. It subscribes to the clock, so the age advances without new events. */
 function Process({ node }: { readonly node: ClusterNode }) {
   const words = useTimeline(({ soughtUs, nowUs }) => processWords(node, soughtUs ?? nowUs));
   return <p>{words}</p>;
@@ -71,7 +74,7 @@ function Fact({ name, wide = false, ...value }: FactProps) {
   );
 }
 
-/** For a node without a process this is what was last known. */
+/** Lists a node's Raft state. For a node without a process, this is the last known state. */
 function Facts({ node }: { readonly node: ClusterNode }) {
   const isThere = hasProcess(node);
   const who = (nodeId: number) => (nodeId === node.nodeId ? "itself" : nodeId);
@@ -83,7 +86,7 @@ function Facts({ node }: { readonly node: ClusterNode }) {
         {node.term}
       </Fact>
       <Fact name="leader">{node.leaderId === null ? "unknown" : who(node.leaderId)}</Fact>
-      <Fact name="voted for">{inside(node.votedFor === null ? "nobody" : who(node.votedFor))}</Fact>
+      <Fact name="voted for">{inside(node.votedFor === null ? "no one" : who(node.votedFor))}</Fact>
       <Fact
         name={node.configurationCommitted ? "members" : "members to be"}
         wide
@@ -105,7 +108,7 @@ function Facts({ node }: { readonly node: ClusterNode }) {
 
 const COLUMNS = ["node", "match", "next", "in flight", "state"];
 
-/** How far the leader knows each of the others to be. */
+/** Shows the leader's replication progress for each follower. */
 function Followers({ node }: { readonly node: ClusterNode }) {
   if (node.role !== "leader" || !hasProcess(node) || node.progress.length === 0) return null;
   return (
@@ -136,7 +139,9 @@ function Followers({ node }: { readonly node: ClusterNode }) {
   );
 }
 
-/** All that is known: for whoever knows the words. It stays open from node to node. */
+/**
+ * The collapsible section with the full Raft state. It stays open when another node is selected.
+ */
 function More({ node }: { readonly node: ClusterNode }) {
   const [open, setOpen] = useState(false);
   return (
@@ -152,7 +157,7 @@ function More({ node }: { readonly node: ClusterNode }) {
   );
 }
 
-/** The most frequent actions; the node's menu has all of them, with reasons. */
+/** The actions shown in the inspector. The node's menu has the complete list. */
 const FREQUENT = new Set([
   "Crash",
   "Restart",
@@ -163,7 +168,10 @@ const FREQUENT = new Set([
   "Wipe its disk",
 ]);
 
-/** Only what would act now; what can't be undone only where it is the way out. */
+/**
+ * Renders the common actions that are enabled. An irreversible action appears only for a fenced
+ * node, where it is the remedy.
+ */
 function FrequentActions({ view, node }: Readonly<{ view: ClusterView; node: ClusterNode }>) {
   const commands = useCommands();
   if (commands.unavailable !== null) return null;
@@ -177,7 +185,7 @@ function FrequentActions({ view, node }: Readonly<{ view: ClusterView; node: Clu
       className={action.name === "Restart" || action.name === "Resume" ? "primary" : ""}
       title={action.hint}
       onClick={() => {
-        // Keeps this node selected, to show what becomes of it even if another one leads by then.
+        // Pin the selection, so that the inspector stays on this node if the leader changes.
         ui.change({ selectedNodeId: node.nodeId });
         report(action.run(), action.afterwards);
       }}
@@ -192,13 +200,13 @@ export function Inspector() {
   const { view } = useCalmView();
   const selectedId = usePart(ui, (state) => state.selectedNodeId);
   const chosen = selectedId === null ? undefined : nodeById(view, selectedId);
-  // If no node is chosen and there is no leader, the last leader stays in view.
+  // Without a selection or a current leader, show the most recent leader.
   const lastId = recording.tape().bands.at(-1)?.leaderId ?? 0;
   const node = chosen ?? leaderOf(view) ?? nodeById(view, lastId) ?? view.nodes[0];
   if (node === undefined) return null;
-  // A killed process has no last words: its last log line was about something else.
+  // Omit the stderr tail after SIGKILL, because it is unrelated to the exit.
   const lastWords = node.health === "crashed" && node.cause !== "SIGKILL" ? node.lastWords : "";
-  // The page says elsewhere that it was killed or paused.
+  // Only liveness problems are shown. A kill or pause is already visible elsewhere in the UI.
   const why = whyOfNode(view, node.nodeId);
   const excluded = exclusionWords(node);
   const title = (
@@ -224,7 +232,7 @@ export function Inspector() {
           </li>
         ))}
       </ul>
-      {lastWords === "" ? null : <p className="last-words">Its last words: {lastWords}</p>}
+      {lastWords === "" ? null : <p className="last-words">Its last output: {lastWords}</p>}
       <div className="action-row">
         <FrequentActions view={view} node={node} />
         <More node={node} />

@@ -1,3 +1,4 @@
+/** Tests for the inspector's summary of a node. */
 import type { NodeView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import {
@@ -26,7 +27,7 @@ function saidOf(nodeId: number, ...more: readonly Said[]) {
   return nodeSentences(view, node).map((words) => words.map(({ text }) => text).join(""));
 }
 
-test("each role in its own words", () => {
+test("the summary of a node describes its role, log and peers", () => {
   expect(saidOf(1)).toEqual([
     "Leads term 4: nodes 2 and 3 voted for it.",
     "Has 3 entries, 2 of them committed.",
@@ -40,16 +41,16 @@ test("each role in its own words", () => {
   expect(saidOf(3)).toEqual(["Knows no leader in term 3.", "Its log is empty."]);
 });
 
-test("whom its heartbeats don't reach does not hear a leader, and who has ended was something", () => {
+test("the summary of a leader omits unreachable followers, and uses the past tense after a crash", () => {
   expect(saidOf(1, [0, links(cut(1, 2))]).at(-1)).toBe("Is heard by node 3.");
-  expect(saidOf(1, [2, killed], [3, killed]).at(-1)).toBe("Is heard by nobody.");
-  // On machines elsewhere. Node 3 has yet to hear of a leader.
+  expect(saidOf(1, [2, killed], [3, killed]).at(-1)).toBe("Is heard by no other node.");
+  // The followers are attached nodes, and node 3 does not know a leader yet.
   const elsewhere = { kind: "attached", clockErrorUs: 800 } as const;
   expect(saidOf(1, [2, elsewhere], [3, elsewhere]).at(-1)).toBe("Is heard by node 2.");
   expect(saidOf(1, [1, killed])[0]).toBe("Was leader in term 4.");
 });
 
-test("a leader that is paused reaches nobody, and may not know that another leads", () => {
+test("the summary of a leader says when it is paused or has been superseded", () => {
   expect(saidOf(1, [1, health("paused")])).toEqual([
     "Leads term 4: nodes 2 and 3 voted for it.",
     "Has 3 entries, 2 of them committed.",

@@ -1,4 +1,4 @@
-/** A node in three sentences, for those who meet Raft for the first time. Pure. */
+/** Summarizes a node's state in about three sentences for readers who are new to Raft. */
 import {
   hasProcess,
   leaderOf,
@@ -10,7 +10,7 @@ import { entriesWords, nodesWords, plainTerm, say, type Words } from "@raftarium
 
 export type Sentence = readonly Words[];
 
-/** "node 1", "nodes 1 and 4", "all 4 others". */
+/** Formats a set of peers, such as "node 1", "nodes 1 and 4" or "all 4 others". */
 function peopleWords(nodeIds: readonly number[], others: number): string {
   return nodeIds.length === others && others > 2 ? `all ${others} others` : nodesWords(nodeIds);
 }
@@ -49,7 +49,7 @@ function logSentence({ lastIndex, commitIndex }: ClusterNode): Sentence {
   return say`Has ${entriesWords(lastIndex)}, ${commitIndex >= lastIndex ? "committed" : some}.`;
 }
 
-/** Whom a leader's heartbeats reach, or whom somebody else voted for. */
+/** Describes which nodes receive a leader's heartbeats, or how any other node voted. */
 function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
   const { nodeId, role, votedFor } = node;
   if (!hasProcess(node) || node.health === "silent") return null;
@@ -58,12 +58,13 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
     const others = view.nodes.filter((other) => other !== node);
     const hearing = others
       .filter(({ health }) => health === "running")
-      // What is cut between machines elsewhere can't be seen from here; they report whom they follow.
+      // Partitions between attached hosts are not visible to the playground, so use the leader that
+      // each node reports.
       .filter(({ clockErrorUs, leaderId }) => clockErrorUs === undefined || leaderId === nodeId)
       .map((other) => other.nodeId)
       .filter((other) => passes(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
-    const who = hearing.length === 0 ? "nobody" : peopleWords(hearing, others.length);
+    const who = hearing.length === 0 ? "no other node" : peopleWords(hearing, others.length);
     return say`Is heard by ${who}.`;
   }
   if (votedFor === null) return null;

@@ -1,3 +1,4 @@
+/** Tests for the log table's model, cell text and tooltips. */
 import { describe, expect, test } from "vitest";
 import { clusterOf, entries, entry, intentTo, killed } from "@raftarium/observer/testing";
 import { cellText, entryWords, logTableOf } from "./log-model.ts";
@@ -10,8 +11,8 @@ const progress = (peerId: number, matchIndex: number) => ({
   inflightCount: 0,
 });
 
-describe("the table of logs", () => {
-  test("rows share the indexes; what the leader knows stands under each follower", () => {
+describe("log table", () => {
+  test("log rows share one index range and show the leader's progress for each follower", () => {
     const view = clusterOf([
       { role: "leader", entries: entries(1, 9), commitIndex: 8, progress: [progress(2, 8)] },
       { entries: entries(1, 8), commitIndex: 7 },
@@ -25,7 +26,7 @@ describe("the table of logs", () => {
     expect(table.rows.map((row) => row.word)).toEqual(["leader", "follower"]);
   });
 
-  test("how the leader sends is said only where it is no stream", () => {
+  test("a log row shows the replication state only while probing or sending a snapshot", () => {
     const view = clusterOf([
       {
         role: "leader",
@@ -43,13 +44,13 @@ describe("the table of logs", () => {
     expect(sending).toEqual([null, null, "probe", "snapshot"]);
   });
 
-  test("without a leader there is no commit line", () => {
+  test("the log table has no commit line without a leader", () => {
     expect(logTableOf(clusterOf([{ entries: entries(1, 3), commitIndex: 2 }])).commitIndex).toBe(
       null,
     );
   });
 
-  test("a compacted log begins with its snapshot, for which there is room", () => {
+  test("the log table reserves columns for the snapshot of a compacted log", () => {
     const view = clusterOf([
       { entries: entries(10, 14), firstIndex: 10, snapshotIndex: 9 },
       { entries: entries(12, 14), firstIndex: 12, snapshotIndex: 11 },
@@ -60,14 +61,14 @@ describe("the table of logs", () => {
     expect(table.rows.map((row) => row.unseenTo)).toEqual([0, 0]);
   });
 
-  test("entries too old to be shown are not taken for a snapshot", () => {
+  test("entries that are too old to be observed are not shown as a snapshot", () => {
     const view = clusterOf([{ entries: entries(101, 300), firstIndex: 1, lastIndex: 300 }]);
     const [row] = logTableOf(view).rows;
     expect(row?.snapshotTo).toBe(0);
     expect(row?.unseenTo).toBe(100);
   });
 
-  test("one who lags far behind does not stretch the table", () => {
+  test("a follower that lags far behind does not widen the log table", () => {
     const view = clusterOf([
       { entries: entries(99_801, 100_000), firstIndex: 1 },
       { entries: entries(1, 20) },
@@ -77,17 +78,17 @@ describe("the table of logs", () => {
     expect(table.lastIndex - table.firstIndex).toBeLessThan(240);
   });
 
-  test("a killed node's row is faint, and says so", () => {
+  test("a killed node's log row is dimmed and labelled as killed", () => {
     const [row] = logTableOf(clusterOf([{ entries: entries(1, 2) }], [[1, killed]])).rows;
     expect(row).toMatchObject({ faint: true, word: "killed" });
   });
 
-  test("an empty cluster is an empty table", () => {
+  test("the log table is empty if no node has entries", () => {
     expect(logTableOf(clusterOf([{}, {}]))).toMatchObject({ firstIndex: 1, lastIndex: 0 });
   });
 });
 
-test("a cell says key and value, and of what is too long something of both", () => {
+test("a log cell shows key and value, and truncates both if they are too long", () => {
   const text = (description: string) => cellText(entry(1, 1, description), 10);
   const put = (key: string, value: string) =>
     cellText({ ...entry(1, 1, `${key}=${value}`), intent: intentTo(key, value) }, 10);
@@ -110,7 +111,7 @@ test("a cell says key and value, and of what is too long something of both", () 
   expect(cellText({ ...entry(1, 1, "+6"), kind: "configuration" }, 10)).toBe("+6");
 });
 
-test("an entry shows who has it on disk; one of another term there is another entry", () => {
+test("an entry's tooltip lists the nodes that store it durably with the same term", () => {
   const view = clusterOf([
     { entries: entries(1, 2), commitIndex: 1 },
     { entries: entries(1, 2), durableIndex: 1 },
@@ -126,7 +127,7 @@ test("an entry shows who has it on disk; one of another term there is another en
   expect(entryWords(view, 2, 9)).toEqual([]);
 });
 
-test("a majority is one of those who vote; who learns is named apart", () => {
+test("an entry's tooltip counts only voters and lists learners separately", () => {
   const configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], addresses: {} };
   const rows = [1, 2, 3, 4].map(() => ({ configuration, entries: entries(1, 1) }));
   expect(entryWords(clusterOf(rows), 1, 1)[3]).toBe(
@@ -134,7 +135,7 @@ test("a majority is one of those who vote; who learns is named apart", () => {
   );
 });
 
-test("an older term's entry that a majority has says why it is not committed (Figure 8)", () => {
+test("the tooltip explains why an older term's entry on a majority is not committed (Figure 8)", () => {
   const old = entries(1, 2, 2);
   const view = clusterOf([
     { role: "leader", term: 4, entries: [...old, ...entries(3, 3, 4)], commitIndex: 1 },

@@ -1,10 +1,11 @@
+/** Tests for the dimensions of the log table. */
 import { expect, test } from "vitest";
 import { hasLegend, sizesFor } from "./log-sizes.ts";
 
-/** Of the legend's line with its margins, and of a mark below the last row, pixels. */
+/** Pixel heights of the legend with its margins, and of a marker below the last row. */
 const [LEGEND, MARK] = [23, 1];
 
-test("where five rows and the legend have room, nothing has to be scrolled", () => {
+test("five log rows, and the legend if shown, fit the available height without scrolling", () => {
   for (let height = 170; height < 260; height += 1) {
     const sizes = sizesFor(5, height);
     const rows = sizes.headHeight + 5 * sizes.rowHeight + MARK;

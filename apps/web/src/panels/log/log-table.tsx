@@ -1,4 +1,6 @@
-/** The logs of all nodes over shared indexes. Only the columns in sight exist. */
+/**
+ * A virtualized table of all nodes' logs, aligned by index. Only the visible columns are rendered.
+ */
 import type { ClusterView } from "@raftarium/observer";
 import {
   useEffect,
@@ -43,7 +45,7 @@ const MOVES: Record<string, readonly [rows: number, columns: number]> = {
   PageDown: [0, 10],
 };
 
-/** Where a key leads from a cell; null: nowhere. */
+/** Returns the cell that a navigation key moves to, or null if the key has no effect. */
 function moved(table: LogTable, place: EntryPlace, key: string): EntryPlace | null {
   const rowAt = table.rows.findIndex(({ node }) => node.nodeId === place.nodeId);
   const [rows = 0, columns = 0] = MOVES[key] ?? [];
@@ -57,7 +59,7 @@ function moved(table: LogTable, place: EntryPlace, key: string): EntryPlace | nu
   return { nodeId: node.nodeId, index };
 }
 
-/** Where the keys begin: at the newest entry of the first log that has one. */
+/** Returns the initial keyboard selection: the last entry of the first non-empty log. */
 function newestOf(table: LogTable): EntryPlace | null {
   const row = table.rows.find(({ node }) => node.entries.length > 0);
   return row === undefined ? null : { nodeId: row.node.nodeId, index: row.node.lastIndex };
@@ -69,7 +71,7 @@ interface EntryTipProps {
   readonly scroller: RefObject<HTMLElement | null>;
 }
 
-/** The full entry of a cell: above it, or below it where there is no room. */
+/** Shows an entry's details above its cell, or below it if there is no space. */
 function EntryTip({ view, place: { nodeId, index }, scroller }: EntryTipProps) {
   const placeFor = ({ height }: DOMRect) => {
     const row = scroller.current?.querySelector(`[data-node="${nodeId}"]`);
@@ -89,7 +91,7 @@ interface CommitLineProps {
   readonly cellWidth: number;
 }
 
-/** How far the leader has committed. */
+/** Renders the vertical line at the leader's commit index. */
 function CommitLine({ table, sight, sizes, cellWidth }: CommitLineProps) {
   const { commitIndex, firstIndex, rows } = table;
   if (commitIndex === null || commitIndex < sight.from - 1 || commitIndex > sight.to) return null;
@@ -126,10 +128,10 @@ function variables(
   } as CSSProperties;
 }
 
-/** Of a sheet's width, for the columns: print.css makes the rest fit. */
+/** The width available to the columns when printing, in pixels. print.css fits the rest. */
 const SHEET_WIDTH = 800;
 
-/** Nobody can scroll there: the newest entries. */
+/** Limits the table to the latest ten entries, because a printout cannot scroll. */
 function onPaper(table: LogTable): LogTable {
   return { ...table, firstIndex: Math.max(table.firstIndex, table.lastIndex - 9) };
 }
@@ -140,9 +142,9 @@ function sheetOf({ firstIndex, lastIndex }: LogTable) {
   return { sight: { from: firstIndex, to: lastIndex }, columns, cellWidth };
 }
 
-/** The cell that a person looks at: by pointer, or by keys. */
+/** Tracks the cell that is selected by keyboard and the cell whose tooltip is shown. */
 function useLooking(table: LogTable, reveal: (index: number) => void) {
-  // What was chosen in the diagram of time is looked at first.
+  // Start with the entry that was selected in the time diagram, if any.
   const [active, setActive] = useState(() => ui.get().chosenEntry);
   const [looked, setLooked] = useState(active);
   const look = (place: EntryPlace | null) =>
@@ -183,7 +185,7 @@ function useLooking(table: LogTable, reveal: (index: number) => void) {
   };
 }
 
-/** On a phone it is one, as high as its rows. */
+/** Returns true if the table is shown in a bottom sheet, whose height follows the rows. */
 function useIsSheet(): boolean {
   return useMedia("(max-width: 860px)") && !isSlide();
 }

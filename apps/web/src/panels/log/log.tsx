@@ -1,4 +1,4 @@
-/** Below the stage: the logs of all nodes, their stores, or who sent what to whom when. */
+/** The tabbed area below the stage, with the log table, the store table and the time diagram. */
 import { lazily } from "../../ui/lazily.tsx";
 import { Tabs } from "../../ui/tabs.tsx";
 import { useStore } from "../../state/use.ts";

@@ -1,10 +1,12 @@
-/** Breaks and mends a cluster by itself, never so much that no majority is left. */
+/**
+ * The autopilot, which injects and repairs random faults while always leaving a healthy majority.
+ */
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
 import { hasDiskFault, reviving } from "../../commands/healing.ts";
 
-/** From 0 up to, but not including, 1. */
+/** A random number generator that returns values in [0, 1). */
 export type Chance = () => number;
 
 function pick<T>(chance: Chance, some: readonly T[]): T | undefined {
@@ -16,14 +18,14 @@ function isSound(node: ClusterNode, view: ClusterView): boolean {
   return node.health === "running" && !hasDiskFault(node) && !isCut;
 }
 
-/** What mends this node; null: it is well, or a cut keeps it apart. */
+/** Returns the action that repairs a node, or null if it is healthy or only partitioned. */
 function mending(node: ClusterNode): ClusterAction | null {
   const { nodeId } = node;
   const mended = { kind: "disk", nodeId, disk: NO_DISK_FAULT } as const;
   return reviving(node) ?? (hasDiskFault(node) ? mended : null);
 }
 
-/** The next thing to do: with the same chance and the same view it is the same. */
+/** Chooses the next fault or repair. The result is deterministic for a given view and RNG state. */
 export function nextAction(view: ClusterView, chance: Chance): ClusterAction | null {
   const broken = view.nodes.filter((node) => !isSound(node, view));
   const voters = votersOf(view);

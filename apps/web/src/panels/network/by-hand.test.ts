@@ -1,3 +1,4 @@
+/** Tests for action recording, replay and the autopilot. */
 import { ANY_REQUEST, DONE, recordedCommands, type Commands } from "../../commands/types.ts";
 import type { ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
@@ -9,7 +10,7 @@ import { replay } from "./replay.ts";
 const crash: ClusterAction = { kind: "crash", nodeId: 1 };
 const step: ClusterAction = { kind: "step", step: { what: "next" } };
 
-/** Commands that do everything, and note what. */
+/** Returns fake commands that append each call to `done` and reject one kind of action. */
 function obliging(done: string[], refuses: ClusterAction["kind"] | null = null): Commands {
   const note = (what: string) => {
     done.push(what);
@@ -24,7 +25,7 @@ function obliging(done: string[], refuses: ClusterAction["kind"] | null = null):
   };
 }
 
-test("what was done has the cluster's time, from the first on; what was refused is not there", async () => {
+test("actions are recorded in cluster time relative to the first, and rejected ones are omitted", async () => {
   const diary = createDiary();
   diary.pace(0.5, 1000);
   diary.note(crash, 5000);
@@ -45,7 +46,7 @@ test("what was done has the cluster's time, from the first on; what was refused 
   ]);
 });
 
-test("a list is done again in the cluster's time, its steps in frozen time", async () => {
+test("replay runs actions in order and freezes the cluster around step actions", async () => {
   const done: string[] = [];
   const actions = [crash, step, step, { kind: "heal" } as const].map((action, at) => ({
     atUs: at * 1000,
@@ -57,7 +58,7 @@ test("a list is done again in the cluster's time, its steps in frozen time", asy
   expect(refused).toEqual(["no"]);
 });
 
-test("the autopilot breaks something only while a majority would be left, and mends it", () => {
+test("the autopilot injects a fault only if a majority would remain, and repairs otherwise", () => {
   const nodes = [{ role: "leader", term: 1 } as const, {}, {}, {}, {}];
   const chance = () => 0.1;
   expect(nextAction(clusterOf(nodes), chance)).toEqual({ kind: "crash", nodeId: 1 });
@@ -70,7 +71,7 @@ test("the autopilot breaks something only while a majority would be left, and me
   }
 });
 
-test("the autopilot counts a node whose disk is full as broken, and mends it", () => {
+test("the autopilot treats a node with a full disk as faulty and repairs it", () => {
   const disk = { delayMs: 0, fail: false, full: true };
   const nodes = [{ role: "leader", term: 1 } as const, {}, {}];
   const view = clusterOf(nodes, [[2, { kind: "disk-changed", disk }]]);

@@ -1,4 +1,4 @@
-/** The autopilot, and the list of what was done: to save, and to do again. */
+/** Controls for the autopilot and for saving, simulating and replaying recorded actions. */
 import type { TimedAction } from "@raftarium/faults";
 import { randomLcg } from "d3";
 import { useEffect, useEffectEvent, useRef, useState } from "react";
@@ -11,7 +11,7 @@ import { diary } from "../../commands/diary.ts";
 import { Group } from "./fields.tsx";
 import { replay } from "./replay.ts";
 
-/** Long enough to see what became of the last one. */
+/** The interval between autopilot actions, long enough to watch the effect of each. */
 const PAUSE_MS = 4000;
 
 function Autopilot() {
@@ -22,7 +22,7 @@ function Autopilot() {
   const onTurn = useEffectEvent((chance: Chance) => {
     const { view } = timeline.getState();
     const action = view.frozen ? null : nextAction(view, chance);
-    // What is refused now may be possible with the next turn.
+    // Rejections are ignored, because the autopilot tries again on its next tick.
     if (action !== null) void commands.act(action);
   });
   useEffect(() => {
@@ -50,20 +50,20 @@ function Autopilot() {
   );
 }
 
-/** Fetched when it is first needed: it checks what it reads. */
+/** Lazily loads the code that reads and validates action files. */
 const files = async () => ({
   ...(await import("@raftarium/faults/action-file")),
   ...(await import("@raftarium/protocol/file-text")),
 });
 
-/** A simulated cluster first needs a leader. */
+/** Delay before the first action, so that the simulated cluster can elect a leader. */
 const BEFORE_US = 1_500_000;
-/** To see what became of the last action. */
+/** Time simulated after the last action, so that its effect is visible. */
 const AFTER_US = 1_000_000;
 
-/** Opens a simulated cluster of as many nodes to which the same was done. */
+/** Opens a simulation with the same number of nodes and the same recorded actions. */
 async function simulate(noted: readonly TimedAction[], nodeCount: number): Promise<void> {
-  // Steps name messages, and there they are others.
+  // Drop step actions: they refer to message ids, which differ in the simulation.
   const actions = noted
     .filter(({ action }) => action.kind !== "step")
     .map(({ atUs, action }) => ({ atUs: atUs + BEFORE_US, action }));
@@ -85,7 +85,7 @@ function Actions() {
   const [runs, setRuns] = useState(false);
 
   const saveAll = async () => {
-    // A simulation knows exactly what was done, and when.
+    // A simulation has its own exact record of the actions and their times.
     const actions = simulation === null ? noted : (await simulation.moment(null)).run.actions;
     if (actions.length === 0) notice("Nothing was done yet.");
     else {

@@ -1,4 +1,4 @@
-/** The parts that the panel is made of. */
+/** Shared building blocks of the 'Network and time' panel. */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ReactNode } from "react";
 import { all } from "../../commands/types.ts";
@@ -7,7 +7,7 @@ import { report } from "../../ui/notices.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/use.ts";
 import { undoing, type Part } from "../../commands/healing.ts";
 
-/** Does all of these, and says what was refused. */
+/** Returns a function that applies several actions and reports the first rejection. */
 export function useActions(): (actions: readonly ClusterAction[]) => void {
   const commands = useCommands();
   return (actions) => report(all(actions.map((action) => commands.act(action))));
@@ -15,7 +15,7 @@ export function useActions(): (actions: readonly ClusterAction[]) => void {
 
 interface GroupProps {
   readonly title: string;
-  /** What 'undo' undoes; null: nothing. */
+  /** The fault categories that the group's 'undo' button resets. */
   readonly parts: readonly Part[];
   readonly children: ReactNode;
 }
@@ -26,7 +26,7 @@ export function Group({ title, parts, children }: GroupProps) {
   const changed = useTimeline(({ view }) => parts.some((part) => undoing(part, view).length > 0));
   return (
     <fieldset className="control-group" aria-label={title}>
-      {/* No legend: WebKit lays it out outside of the grid. */}
+      {/* This is not a `legend`, because WebKit lays that element out outside the grid. */}
       <strong>{title}</strong>
       {changed ? (
         <TextButton

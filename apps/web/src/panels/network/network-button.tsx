@@ -1,4 +1,4 @@
-/** Opens 'Network and time', and says that something there is not as usual. */
+/** The button that opens 'Network and time' and indicates whether any setting there is changed. */
 import { faultOfAll } from "@raftarium/scene";
 import { useStore, useTimeline } from "../../state/use.ts";
 import { sheets } from "../sheets.ts";

@@ -1,4 +1,7 @@
-/** Everything that can be wrong with a cluster, and how its time passes: one place to set it. */
+/**
+ * The 'Network and time' panel, which sets link, disk and clock faults, Raft's timeouts and the
+ * load.
+ */
 import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/faults";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, delayWords, rateWords } from "../../ui/number-select.tsx";
@@ -25,12 +28,12 @@ const SHAPE_WORDS: Record<Shape, readonly [string, string]> = {
   halves: ["halves", "Two groups that don't hear each other"],
   ring: ["ring", "Each node hears only its two neighbours"],
   bridge: ["bridge", "Two groups, and one node that hears both"],
-  "one-way": ["one way", "The leader is heard, and hears nobody"],
+  "one-way": ["one way", "The leader can send, but receives nothing"],
 };
 
 function Network() {
   const { timeline } = useServices();
-  // Only what concerns links changes what is shown.
+  // Re-render only when the links or the number of nodes change.
   const view = useTimeline(
     (state) => state.view,
     (a, b) => a.links === b.links && a.nodes.length === b.nodes.length,
@@ -66,7 +69,10 @@ function Network() {
   );
 }
 
-/** A disk's state as one number: its delay, or below 0 what else is wrong. */
+/**
+ * The dropdown encodes a disk fault as one number: a delay in milliseconds, or one of these
+ * negative codes.
+ */
 const [FAILING, FULL] = [-1, -2];
 const DISKS = [0, 20, 100, 500, FULL, FAILING];
 const RATES_OF_CLOCKS = [0.5, 0.9, 1, 1.1, 2, 10];
@@ -121,7 +127,7 @@ function Machines() {
 const HEARTBEATS_MS = [10, 20, 50, 100, 200, 400];
 const TIMEOUTS_MS = [50, 100, 150, 300, 600, 1000, 2000];
 const SPREADS_MS = [0, 10, 50, 150, 300, 600, 1000];
-/** What a node does whose patience has run out. */
+/** The dropdown values for PreVote, which determine what a node does on election timeout. */
 const [ASKS, STANDS] = [1, 0];
 const msWords = (ms: number) => `${ms} ms`;
 

@@ -1,3 +1,4 @@
+/** Tests for partition shapes, link settings, fault resets and the stability assessment. */
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView, LinkView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
@@ -15,7 +16,7 @@ function linksOf(action: ClusterAction): readonly LinkView[] {
 
 const withLinks = (all: readonly LinkView[]): ClusterView => five([0, links(...all)]);
 
-/** Who still hears whom: "1: 2 5". */
+/** Lists the senders that can reach each node, such as "1: 2 5". */
 function hearing(view: ClusterView): readonly string[] {
   return [1, 2, 3, 4, 5].map((target) => {
     const heard = [1, 2, 3, 4, 5].filter(
@@ -25,18 +26,18 @@ function hearing(view: ClusterView): readonly string[] {
   });
 }
 
-describe("a network is cut into", () => {
+describe("partition shapes", () => {
   test.each([
     ["halves", ["1: 2", "2: 1", "3: 4 5", "4: 3 5", "5: 3 4"]],
     ["ring", ["1: 2 5", "2: 1 3", "3: 2 4", "4: 3 5", "5: 1 4"]],
     ["bridge", ["1: 2 5", "2: 1 5", "3: 4 5", "4: 3 5", "5: 1 2 3 4"]],
-    // The leader speaks and hears nobody.
+    // The leader can send but cannot receive.
     ["one-way", ["1: 2 3 4 5", "2: 1 3 4 5", "3: ", "4: 1 2 3 5", "5: 1 2 3 4"]],
-  ] as const)("%s", (shape, expected) => {
+  ] as const)("the %s partition leaves exactly the expected links connected", (shape, expected) => {
     expect(hearing(withLinks(linksOf(cutInto(shape, five()))))).toEqual(expected);
   });
 
-  test("another shape: what it needs is joined again, and other faults stay", () => {
+  test("switching partition shapes reconnects the required links and keeps their other faults", () => {
     const slow = link(1, 3, { cut: true, delayMs: 40 });
     const oneWay = linksOf(cutInto("one-way", withLinks([slow])));
     expect(oneWay.filter(({ source }) => source === 1)).toEqual([]);
@@ -45,7 +46,7 @@ describe("a network is cut into", () => {
   });
 });
 
-test("an amount is set on all links at once, and known only if all have the same", () => {
+test("a link setting applies to all links, and reads as null if they differ", () => {
   const lossy = linksOf(setAmount(five(), "dropRate", 0.2));
   expect(lossy).toHaveLength(20);
   expect(amountOf(withLinks(lossy), "dropRate")).toBe(0.2);
@@ -54,7 +55,7 @@ test("an amount is set on all links at once, and known only if all have the same
   expect(amountOf(five(), "dropRate")).toBe(0);
 });
 
-test("each part is undone by itself, and all by all", () => {
+test("faults can be reset by category or all at once", () => {
   expect(undoingAll(five())).toEqual([]);
   const timing = { ...DEFAULT_TIMING, heartbeatMs: 100 };
   const load = { requestsPerSecond: 9, answeredPerSecond: 0, failedPerSecond: 0, latencyMs: 0 };
@@ -75,7 +76,7 @@ test("each part is undone by itself, and all by all", () => {
   ]);
 });
 
-test("how stable the times make a cluster depends on how long messages take", () => {
+test("the stability assessment depends on Raft's timeouts and the message latency", () => {
   expect(stabilityWords(DEFAULT_TIMING, 0)).toMatch(/^Stable: a follower misses 6 heartbeats/);
   expect(stabilityWords(DEFAULT_TIMING, 160)).toMatch(/can outlive the election timer/);
   expect(stabilityWords(DEFAULT_TIMING, 250)).toMatch(/heartbeat can come later/);

@@ -1,9 +1,9 @@
-/** Does a list of actions again, each at its time in the cluster. */
+/** Replays recorded actions at their original cluster times. */
 import type { TimedAction } from "@raftarium/faults";
 import type { Commands } from "../../commands/types.ts";
 import { wait } from "../../state/wait.ts";
 
-/** How time passes in the cluster now. */
+/** The cluster's current speed and whether it is frozen. */
 export interface Pace {
   readonly speed: number;
   readonly frozen: boolean;
@@ -12,8 +12,8 @@ export interface Pace {
 const TURN_MS = 20;
 
 /**
- * Resolves with what was refused, at the end of the list or when `signal` aborts. Steps are done in
- * frozen time, as they were the first time.
+ * Replays actions until the list ends or `signal` aborts, and returns the messages of those that
+ * were rejected. Step actions run with the cluster frozen, as when they were recorded.
  */
 export async function replay(
   actions: readonly TimedAction[],
@@ -40,7 +40,7 @@ export async function replay(
       await commands.freeze();
       isStepping = true;
     }
-    // A client does not wait for its answer before the next thing is done.
+    // Client requests do not block the next action.
     const done = commands.act(action);
     if (action.kind === "request") continue;
     const { ok, message } = await done;

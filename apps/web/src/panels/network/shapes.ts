@@ -1,4 +1,4 @@
-/** Faults of the whole network: the same for all links, or cuts that leave a shape. */
+/** Network-wide faults: uniform link settings and predefined partition shapes. */
 import {
   CUT,
   NO_LINK_FAULT,
@@ -13,7 +13,7 @@ export type Amount = "delayMs" | "jitterMs" | "dropRate" | "duplicateRate";
 export const SHAPES = ["halves", "ring", "bridge", "one-way"] as const;
 export type Shape = (typeof SHAPES)[number];
 
-/** Each direction of each pair. */
+/** Returns the directed links between all pairs of nodes. */
 function linksOf(view: ClusterView): readonly LinkView[] {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   return nodeIds.flatMap((source) =>
@@ -26,19 +26,22 @@ function linksOf(view: ClusterView): readonly LinkView[] {
   );
 }
 
-/** What all links have; null: not all the same. */
+/** Returns the value of a setting if all links share it, and otherwise null. */
 export function amountOf(view: ClusterView, amount: Amount): number | null {
   const found = new Set(linksOf(view).map((link) => link[amount]));
   return found.size > 1 ? null : ([...found][0] ?? 0);
 }
 
-/** What else is wrong with each link stays. */
+/** Returns the action that applies a setting to all links and preserves their other faults. */
 export function setAmount(view: ClusterView, amount: Amount, value: number): ClusterAction {
   const links = linksOf(view).filter((link) => link[amount] !== value);
   return { kind: "links", links: links.map((link) => ({ ...link, [amount]: value })) };
 }
 
-/** Which messages still pass, by the places of the nodes in their order. */
+/**
+ * Returns true if a shape lets messages pass between two nodes, given by their positions in the
+ * node list.
+ */
 function passes(shape: Shape, count: number, leaderAt: number, from: number, to: number): boolean {
   const half = Math.floor(count / 2);
   const isFirst = (at: number) => at < half;
@@ -48,14 +51,14 @@ function passes(shape: Shape, count: number, leaderAt: number, from: number, to:
     case "ring":
       return [1, count - 1].includes(Math.abs(from - to));
     case "bridge":
-      // The last one reaches both sides, which don't reach each other.
+      // The last node reaches both halves, which cannot reach each other.
       return from === count - 1 || to === count - 1 || isFirst(from) === isFirst(to);
     case "one-way":
       return to !== leaderAt;
   }
 }
 
-/** Cuts and joins links until just this shape is left. */
+/** Returns the action that cuts and reconnects links to form exactly the given shape. */
 export function cutInto(shape: Shape, view: ClusterView): ClusterAction {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const leaderAt = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));

@@ -1,17 +1,17 @@
-/** How stable Raft's times make a cluster, given how long its messages take. */
+/** Assesses the stability of leadership from Raft's timeouts and the message latency. */
 import type { ClusterView, RaftTiming } from "@raftarium/observer";
 
-/** What slow motion adds to each message, so that people can see it. */
+/** The latency that slow motion adds to each message to make it visible. */
 const SLOW_MOTION_MS = 15;
 
-/** The longest that a message takes on any link that is not cut, cluster time. */
+/** Returns the maximum one-way latency over all connected links, in cluster time. */
 export function longestWayMs(view: ClusterView): number {
   const ways = [...view.links.values()].filter(({ cut }) => !cut);
   const longest = Math.max(0, ...ways.map(({ delayMs, jitterMs }) => delayMs + jitterMs));
   return longest + (view.speed < 1 ? SLOW_MOTION_MS : 0);
 }
 
-/** One sentence. `wayMs`: how long a message may take. */
+/** Returns a one-sentence assessment, given the maximum one-way latency. */
 export function stabilityWords(timing: RaftTiming, wayMs: number): string {
   const { heartbeatMs, electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
   const roundTripMs = 2 * wayMs;

@@ -1,3 +1,4 @@
+/** Tests for the lines of the request list. */
 import {
   appended,
   committed as commits,
@@ -27,7 +28,7 @@ const UNANSWERED: readonly Said[] = [
   [2, { kind: "request-finished", requestId: "r", ...LATE }],
 ];
 
-test("an unknown outcome is settled by what is committed later", () => {
+test("a request's unknown outcome is resolved by the entry that later commits at its index", () => {
   expect(linesAfter(...UNANSWERED)[0]).toMatchObject({
     path: "node 2 via node 3",
     state: "unknown: request timed out",
@@ -41,13 +42,13 @@ test("an unknown outcome is settled by what is committed later", () => {
   );
 });
 
-test("what is sent again is one line, with whom was asked before", () => {
+test("a retried request is one line that lists the nodes of all attempts", () => {
   const [line, ...more] = linesAfter(...UNANSWERED, [4, { kind: "request-started", ...START }]);
   expect(more).toEqual([]);
   expect(line).toMatchObject({ path: "node 2 via node 3, then node 4", underWay: true });
 });
 
-test("a node that was killed leaves its clients without an answer", () => {
+test("a request whose node was killed is reported as unanswered until the log resolves it", () => {
   const before: readonly Said[] = [...UNANSWERED.slice(0, 3), [2, killed]];
   expect(linesAfter(...before)[0]?.state).toBe("node 2 ended before it answered");
   expect(linesAfter(...before, ...committed(3, 1))[0]?.state).toBe(

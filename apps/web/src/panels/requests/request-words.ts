@@ -1,4 +1,4 @@
-/** What there is to say of each request: where it is now, or what became of it. Pure. */
+/** Formats the path and status of each client request for the request list. */
 import {
   whyOfRequest,
   type Attempt,
@@ -8,7 +8,7 @@ import {
 import { requestText, whyText, withoutServer } from "@raftarium/words";
 import { durationWords } from "../../ui/format.ts";
 
-/** Those under way first, then the others; the newest first. */
+/** Returns one line per request: pending ones first, and newest first within each group. */
 export function requestLines(view: ClusterView) {
   const lines = [...view.requests.values()].map((request) => lineOf(view, request)).toReversed();
   return [...lines.filter((line) => line.underWay), ...lines.filter((line) => !line.underWay)];
@@ -22,7 +22,7 @@ function lineOf(view: ClusterView, request: RequestView) {
     requestId,
     atUs: startedAtUs,
     what: requestText(request),
-    // Whom the client asked, and who was asked in turn; attempts in a row.
+    // The node that received each attempt and the node that it forwarded to, in order.
     path: [...earlier, request].map(pathWords).join(", then "),
     state: why === null ? outcomeWords(request) : whyText(why, view.timeUs),
     underWay,
@@ -54,7 +54,7 @@ function outcomeWords(request: RequestView): string {
   }
 }
 
-/** What the log has shown since. */
+/** Describes what the log later revealed about a request with an unknown outcome. */
 function settledWords({ settled, index }: RequestView): string {
   if (settled === undefined) return "";
   if (settled === "done") return `. It did happen, at index ${index}`;

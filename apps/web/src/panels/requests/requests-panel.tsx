@@ -1,4 +1,4 @@
-/** All requests, whoever made them: where each is now, and what became of it. */
+/** The panel that lists the requests of all clients, with their paths and outcomes. */
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { MomentLine } from "../moment-line.tsx";
@@ -16,7 +16,7 @@ export default function RequestsPanel() {
   return (
     <Panel name="requests" className="feed" title="Requests" beside={back}>
       {lines.length === 0 ? (
-        <p className="empty">Nobody has asked for anything yet.</p>
+        <p className="empty">No client has sent a request yet.</p>
       ) : (
         // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
         <ol className="scrolls" aria-labelledby="requests-title" tabIndex={0}>

@@ -1,4 +1,4 @@
-/** Beside the tabs: finds keys by how they begin, and turns the pages where there are many. */
+/** The store table's prefix search field and pagination controls. */
 import { TextButton } from "../../ui/button.tsx";
 import type { StoreFinding } from "./use-store-finding.ts";
 
@@ -17,7 +17,7 @@ function said({ page, isAsking, typed }: StoreFinding, isCut: boolean): string {
 }
 
 interface Props extends StoreFinding {
-  /** There are more keys than are known without asking. */
+  /** True if the store may have more keys than the observations contain. */
   readonly isCut: boolean;
 }
 

@@ -1,17 +1,18 @@
+/** Tests for the store table's model. */
 import type { EntryView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { clusterOf, entry, intentTo } from "@raftarium/observer/testing";
 import { storeTableOf } from "./store-model.ts";
 
 const row = (key: string, value: string) => ({ key, value });
-/** value null: a delete. */
+/** Returns a log entry that puts a value, or deletes the key if `value` is null. */
 const command = (index: number, key: string, value: string | null): EntryView => ({
   ...entry(index),
   intent: intentTo(key, value),
 });
 
-describe("the stores side by side", () => {
-  test("what lags is marked as older or missing", () => {
+describe("store table", () => {
+  test("a lagging node's values are marked as older or missing", () => {
     const view = clusterOf([
       { role: "leader", appliedIndex: 9, rows: [row("a", "2"), row("b", "7")] },
       { appliedIndex: 8, rows: [row("a", "1")] },
@@ -34,7 +35,7 @@ describe("the stores side by side", () => {
     ]);
   });
 
-  test("a key that the others have deleted is older, not odd", () => {
+  test("a key that a lagging node has not yet deleted is marked as older", () => {
     const view = clusterOf([
       { role: "leader", appliedIndex: 9, rows: [] },
       { appliedIndex: 8, rows: [row("a", "1")] },
@@ -42,7 +43,7 @@ describe("the stores side by side", () => {
     expect(storeTableOf(view).rows[0]?.cells.map((cell) => cell.state)).toEqual(["same", "older"]);
   });
 
-  test("a difference between nodes that have applied the same is odd", () => {
+  test("different values at the same applied index are marked as differing", () => {
     const view = clusterOf([
       { role: "leader", appliedIndex: 9, rows: [row("a", "2")] },
       { appliedIndex: 9, rows: [row("a", "1")] },
@@ -50,7 +51,7 @@ describe("the stores side by side", () => {
     expect(storeTableOf(view).rows[0]?.cells[1]?.state).toBe("differs");
   });
 
-  test("who has applied most is the measure, even if it does not lead", () => {
+  test("the node with the highest applied index is the reference even if it is not the leader", () => {
     const view = clusterOf([
       { role: "leader", appliedIndex: 3, rows: [row("a", "1")] },
       { appliedIndex: 5, rows: [row("a", "2")] },
@@ -58,7 +59,7 @@ describe("the stores side by side", () => {
     expect(storeTableOf(view).rows[0]?.cells.map((cell) => cell.state)).toEqual(["older", "same"]);
   });
 
-  test("what the log holds ready is shown beside the value: the last of it", () => {
+  test("the last unapplied write to a key is shown as its pending value", () => {
     const view = clusterOf([
       {
         appliedIndex: 1,
@@ -81,7 +82,7 @@ describe("the stores side by side", () => {
     ]);
   });
 
-  test("a key that is the beginning of another is not taken for it", () => {
+  test("a pending write does not affect a key that is a prefix of the written key", () => {
     const view = clusterOf([
       {
         rows: [row("a", "1"), row("a b", "2")],
@@ -95,7 +96,7 @@ describe("the stores side by side", () => {
     ]);
   });
 
-  test("nothing is known of nobody", () => {
+  test("the store table of a cluster without nodes is empty", () => {
     expect(storeTableOf(clusterOf([]))).toEqual({ nodes: [], rows: [] });
   });
 });

@@ -1,4 +1,4 @@
-/** The state machines side by side: keys are rows, nodes are columns. Pure. */
+/** The pure model of the store table, which has one row per key and one column per node. */
 import {
   ROWS_IN_VIEW_MAX,
   leaderOf,
@@ -8,25 +8,29 @@ import {
 } from "@raftarium/observer";
 
 /**
- * How a node's value compares with that of the node that has applied most: `same`; `older` or
- * `missing`, since it has yet to apply what the other has; `differs`, though it has applied as much.
+ * Compares a node's value with that of the reference node, which has the highest applied index.
+ * `older` and `missing` mean that the node lags. `differs` means that the values disagree at the
+ * same applied index.
  */
 export type CellState = "same" | "older" | "missing" | "differs";
 
 export interface StoreCell {
   readonly nodeId: number;
-  /** null: it has no such key. */
+  /** The node's value, or null if it does not have the key. */
   readonly value: string | null;
   readonly state: CellState;
-  /** The value that the log will give this key once it is applied; `null` for a deletion. */
+  /**
+   * The value after the node applies the rest of its log: null for a deletion, undefined if
+   * unchanged.
+   */
   readonly coming: string | null | undefined;
 }
 
 export interface StoreRow {
   readonly key: string;
-  /** At the node that has applied most. */
+  /** The value on the reference node, or null if it does not have the key. */
   readonly value: string | null;
-  /** As in a cell. */
+  /** The reference node's pending value, as in `StoreCell`. */
   readonly coming: string | null | undefined;
   readonly cells: readonly StoreCell[];
 }
@@ -36,7 +40,7 @@ export interface StoreTable {
   readonly rows: readonly StoreRow[];
 }
 
-/** What a node will certainly do to its keys with entries that it has yet to apply, in their order. */
+/** Returns the unconditional single-key writes in a node's unapplied entries, in log order. */
 function comingTo({ entries, appliedIndex }: ClusterNode): readonly KeyWrite[] {
   return entries.flatMap(({ index, intent }) => {
     if (index <= appliedIndex || intent === undefined || intent.conditional) return [];
@@ -46,13 +50,13 @@ function comingTo({ entries, appliedIndex }: ClusterNode): readonly KeyWrite[] {
   });
 }
 
-/** @param prefix only the keys that begin with it. */
+/** Builds the store table for the keys that start with `prefix`. */
 export function storeTableOf(
   view: ClusterView,
   prefix = "",
   rowsMax = ROWS_IN_VIEW_MAX,
 ): StoreTable {
-  /** Who has applied most; if more than one has, the leader. */
+  /** The node with the highest applied index. The leader wins ties. */
   const reference = view.nodes.reduce(
     (most, node) => (most === undefined || node.appliedIndex > most.appliedIndex ? node : most),
     leaderOf(view),

@@ -1,3 +1,4 @@
+/** Tests for the paginated key search of the store table. */
 import type { KeysFound } from "@raftarium/faults";
 import { createFold } from "@raftarium/observer";
 import { SimulatedCluster } from "@raftarium/simulator/cluster";
@@ -8,7 +9,7 @@ import { FIRST_PAGE, askForPage, storePageOf, type StorePage } from "./store-sea
 
 const NEVER = new AbortController().signal;
 
-test("all keys of a cluster are found, a page at a time, or those that begin with a text", async () => {
+test("key search returns all keys page by page, or only those with a prefix", async () => {
   const fold = createFold();
   const cluster = new SimulatedCluster({
     seed: 1,
@@ -40,7 +41,7 @@ test("all keys of a cluster are found, a page at a time, or those that begin wit
   expect(some.table.rows[0]?.cells.map(({ state }) => state)).toEqual(["same", "same", "same"]);
 });
 
-test("a page ends where somebody's answer does, and says who was silent", () => {
+test("a page ends at the shortest truncated response and lists the unresponsive nodes", () => {
   const view = clusterOf([{ role: "leader" }, {}, {}]);
   const found = (keys: string, count: number, revision: number): KeysFound => ({
     rows: keys
@@ -51,7 +52,7 @@ test("a page ends where somebody's answer does, and says who was silent", () => 
   });
   const answers = new Map([
     [1, found("bcd", 9, 8)],
-    // It has yet to delete `a`, and reported less of what comes after.
+    // Node 2 has not yet deleted `a`, so its response ends at an earlier key.
     [2, found("abc", 10, 7)],
   ]);
   const page = storePageOf(view, answers, FIRST_PAGE);

@@ -1,11 +1,14 @@
-/** Keys beyond those that are observed: asked for page by page. */
+/** Fetches pages of keys from the nodes, for stores that hold more keys than are observed. */
 import { compareBytes } from "@raftarium/bytes";
 import type { KeysFound } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import type { Commands } from "../../commands/types.ts";
 import { storeTableOf, type StoreTable } from "./store-model.ts";
 
-/** Where a page begins: after this key, which is so many keys from the first. */
+/**
+ * The start of a page: `after` is the last key of the previous page, and `before` counts the keys
+ * on earlier pages.
+ */
 export interface PagePlace {
   readonly after: Uint8Array | null;
   readonly before: number;
@@ -15,17 +18,17 @@ export const FIRST_PAGE: PagePlace = { after: null, before: 0 };
 
 export interface StorePage {
   readonly table: StoreTable;
-  /** How many keys there are, on all pages, where most is applied. */
+  /** The total number of matching keys on the node with the highest revision. */
   readonly count: number;
-  /** null: this is the last page. */
+  /** The cursor of the next page, or null on the last page. */
   readonly next: PagePlace | null;
-  /** They are left out. */
+  /** The ids of the nodes that did not respond, which the table omits. */
   readonly silent: readonly number[];
 }
 
 type Answers = ReadonlyMap<number, KeysFound>;
 
-/** Up to this key all have sent what they hold; null: to the end. */
+/** Returns the last key that every response covers, or null if all responses are complete. */
 function endOf(answers: Answers): Uint8Array | null {
   const ends = [...answers.values()].flatMap(({ rows, count }) => {
     const last = rows.at(-1);
@@ -34,14 +37,15 @@ function endOf(answers: Answers): Uint8Array | null {
   return ends.toSorted(compareBytes)[0] ?? null;
 }
 
-/** What the nodes hold, side by side, as each was when it answered. Pure. */
+/** Merges the nodes' responses into one page of the store table. */
 export function storePageOf(view: ClusterView, answers: Answers, place: PagePlace): StorePage {
   const end = endOf(answers);
   const nodes = view.nodes.flatMap((node) => {
     const found = answers.get(node.nodeId);
     if (found === undefined) return [];
     const rows = found.rows.filter(({ bytes }) => end === null || compareBytes(bytes, end) <= 0);
-    // Two stores are comparable at the same revision, whatever has been applied since.
+    // Compare by the revision of the response, because the node may have applied more entries
+    // since.
     return [{ ...node, rows, entries: [], appliedIndex: found.revision }];
   });
   const table = storeTableOf({ ...view, nodes }, "", Infinity);
@@ -59,7 +63,7 @@ export function storePageOf(view: ClusterView, answers: Answers, place: PagePlac
   };
 }
 
-/** Asks all nodes at once; whoever does not answer is left out. */
+/** Fetches one page from all running nodes in parallel, omitting those that do not respond. */
 export async function askForPage(
   view: ClusterView,
   { keys }: Pick<Commands, "keys">,

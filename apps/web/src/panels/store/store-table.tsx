@@ -1,4 +1,4 @@
-/** The stores of all nodes side by side. */
+/** A table that shows the key-value stores of all nodes side by side. */
 import { shown } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, hasProcess } from "@raftarium/observer";
 import { memo } from "react";
@@ -13,7 +13,7 @@ function Coming({ value }: { readonly value: string | null }) {
   return <em>{value === null ? "to be deleted" : `→ ${shown(value)}`}</em>;
 }
 
-/** What the node that has applied most holds. */
+/** Renders a key's value on the node with the highest applied index. */
 function Value({ value, coming }: Pick<StoreRow, "value" | "coming">) {
   return (
     <td className="value">
@@ -33,7 +33,7 @@ interface MarkProps {
   readonly faint: boolean;
 }
 
-/** Nothing, where a node holds the same; else what is different. */
+/** Renders one node's cell, which is blank unless it differs from the reference node. */
 function Mark({ cell: { value, state, coming }, row, faint }: MarkProps) {
   const also = coming !== undefined && (state !== "same" || coming !== row.coming);
   return (
@@ -54,7 +54,7 @@ function Mark({ cell: { value, state, coming }, row, faint }: MarkProps) {
 
 interface RowProps {
   readonly row: StoreRow;
-  /** By node: whether it has no process. */
+  /** For each node, true if it has no process. */
   readonly faint: readonly boolean[];
 }
 

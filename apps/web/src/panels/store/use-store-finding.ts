@@ -1,13 +1,13 @@
 /**
- * What of the stores is shown. A hundred keys are known without asking; for what is beyond them the nodes
- * are asked, once for each page: what they hold now is as of then.
+ * Search and pagination state of the store table. Observations contain the first 100 keys. Further
+ * keys are fetched once per page, so a fetched page does not update live.
  */
 import type { ClusterView } from "@raftarium/observer";
 import { useEffect, useEffectEvent, useState } from "react";
 import { useCommands } from "../../state/use.ts";
 import { FIRST_PAGE, askForPage, type PagePlace, type StorePage } from "./store-search.ts";
 
-/** Whoever types goes on typing. */
+/** Debounce delay for the search field. */
 const TYPING_MS = 250;
 
 export interface ShownPage extends StorePage {
@@ -16,10 +16,10 @@ export interface ShownPage extends StorePage {
 
 export interface StoreFinding {
   readonly typed: string;
-  /** null: what is known without asking is shown. */
+  /** The fetched page, or null while the observed keys are shown. */
   readonly page: ShownPage | null;
   readonly isAsking: boolean;
-  /** Not in a recording, nor in the past. */
+  /** False for a recording or a past moment, where the nodes cannot be queried. */
   readonly canAsk: boolean;
   readonly find: (typed: string) => void;
   readonly turn: (by: 1 | -1) => void;
@@ -28,13 +28,16 @@ export interface StoreFinding {
 
 interface Sought {
   readonly prefix: string;
-  /** Where the pages up to the one that is shown begin. */
+  /** The cursors of all pages up to and including the displayed one. */
   readonly places: readonly PagePlace[];
 }
 
 const BEGINNING: Sought = { prefix: "", places: [FIRST_PAGE] };
 
-/** @param isCut there are more keys than are known. */
+/**
+ * Returns the search state and its actions.
+ * @param isTruncated true if the store may have more keys than the observations contain.
+ */
 export function useStoreFinding(view: ClusterView, isCut: boolean): StoreFinding {
   const commands = useCommands();
   const [sought, setSought] = useState(BEGINNING);

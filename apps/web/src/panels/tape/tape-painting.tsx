@@ -1,4 +1,7 @@
-/** The recording on one line: bands are terms, gaps are times without a leader, ticks writes, crosses kills. */
+/**
+ * Draws the tape as SVG. Bands are terms, gaps are leaderless periods, ticks are writes and crosses
+ * are kills.
+ */
 import type { Band, Kill, TapeModel } from "@raftarium/observer";
 import type { ScaleLinear } from "d3";
 import { hueOf } from "../../ui/words.tsx";
@@ -8,11 +11,11 @@ export interface TapeScale {
   readonly nowUs: number;
   readonly toUs: number;
   readonly width: number;
-  /** Moments to pixels, and back. */
+  /** Maps times to horizontal pixel positions and back. */
   readonly x: ScaleLinear<number, number>;
 }
 
-/** Of what would lie on the same few pixels only the first. */
+/** Drops each mark that is less than `pixels` from the previous retained mark. */
 function apart<Mark>(
   marks: readonly Mark[],
   pixels: number,
@@ -55,7 +58,7 @@ function BandMark({ band, scale }: { readonly band: Band; readonly scale: TapeSc
 interface TapePaintingProps {
   readonly model: TapeModel;
   readonly scale: TapeScale;
-  /** Where the moment shown is, pixels. */
+  /** The position of the displayed moment, in pixels. */
   readonly cursor: number;
 }
 

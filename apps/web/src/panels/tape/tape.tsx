@@ -1,4 +1,4 @@
-/** The tape: the recording, painted, and the way back into it. */
+/** The tape, a scrubber that summarizes the recording and seeks within it. */
 import { scaleLinear } from "d3";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { Button } from "../../ui/button.tsx";
@@ -11,22 +11,22 @@ import { Futures } from "../futures/futures.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
 import { TapePainting, type TapeScale } from "./tape-painting.tsx";
 
-/** A tape this long at least, so that the first seconds don't fill it. */
+/** The minimum time span of the tape, so that the first few seconds do not fill it. */
 const SPAN_US_MIN = 30_000_000;
 const STEP_US = 1_000_000;
 const LEAP_US = 10_000_000;
 const REPAINT_US = 500_000;
 
-/** What the tape shows, and how to go elsewhere. */
+/** Returns the tape's scale, playback state and seek functions. */
 function useTape(width: number) {
   const { timeline } = useServices();
   const live = useTimeline((state) => state.live);
   const playing = useTimeline((state) => state.playing);
   const soughtUs = useTimeline((state) => state.soughtUs);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
-  // Rendered at once when a stream begins: until then the clock says 0, and nothing can be sought.
+  // Re-render as soon as a stream starts. Until then the clock is 0 and seeking is impossible.
   const startUs = useTimeline(() => timeline.recording().startUs());
-  // It grows while the past is shown, too.
+  // Re-render periodically, because the tape also grows while the past is displayed.
   useTimeline((state) => Math.floor(state.nowUs / REPAINT_US));
   const recording = timeline.recording();
   const { nowUs, firstUs } = timeline.getState();
@@ -38,7 +38,7 @@ function useTape(width: number) {
   const toggle = () => {
     if (live) return show(nowUs - 1);
     if (playing) return timeline.pause();
-    // At its end a recording begins again.
+    // Playing at the end of a recording restarts it.
     if (recorded && soughtUs === nowUs) timeline.seek(fromUs);
     timeline.play();
   };
@@ -48,11 +48,13 @@ function useTape(width: number) {
 
 type Tape = ReturnType<typeof useTape>;
 
-/** Where a key leads from the moment shown; null: nowhere. Infinity: to the end. */
+/**
+ * Returns the time that a key seeks to: Infinity for the end, or null if the key is not handled.
+ */
 function keyed(key: string, shift: boolean, { shownUs, scale }: Tape): number | null {
   if (key === "Home") return scale.fromUs;
   if (key === "End") return Infinity;
-  // A test of somebody's own program is over in seconds.
+  // Scale the step to the recording's length, because a third-party test run lasts only seconds.
   const unit = isOwnProgram() ? (scale.toUs - scale.fromUs) / 100 / STEP_US : 1;
   const stepUs = unit * (shift || key.startsWith("Page") ? LEAP_US : STEP_US);
   if (["ArrowLeft", "ArrowDown", "PageDown"].includes(key)) return shownUs - stepUs;
@@ -63,9 +65,9 @@ function keyed(key: string, shift: boolean, { shownUs, scale }: Tape): number | 
 function PlayButton({ live, playing, startUs, toggle }: Tape) {
   const runs = live || playing;
   const title = live
-    ? "Stand still at this moment; the cluster goes on"
+    ? "Pause at this moment; the cluster goes on"
     : playing
-      ? "Stand still at this moment"
+      ? "Pause at this moment"
       : "Let time go on from here, as it went";
   return (
     <Button
@@ -83,7 +85,7 @@ function PlayButton({ live, playing, startUs, toggle }: Tape) {
 }
 
 function LiveButton({ live, timeline }: Tape) {
-  // What went on from a live cluster must not be taken for it.
+  // A simulated copy of a live cluster is not labelled "Live", to avoid confusing the two.
   const isCopy = useServices().simulation?.origin != null;
   const lost = useTimeline((state) => state.connection.state === "lost");
   const title = !live

@@ -1,11 +1,11 @@
-/** The times below the diagram, and whatever else stands at a moment: moved without React. */
+/** Positions the time diagram's axis labels and event markers by updating the DOM directly. */
 import type { TimeWindow } from "@raftarium/scene/time";
 import { scaleLinear } from "d3";
 
-/** Between two times, pixels. */
+/** The target distance between axis labels, in pixels. */
 const APART = 110;
 
-/** "1:24.8": as exact as the distance to the next asks for. */
+/** Formats an axis label, such as "01:24.8", with as many decimals as the tick interval needs. */
 function tickWords(seconds: number, stepSeconds: number): string {
   const digits = stepSeconds >= 1 ? 0 : Math.min(6, Math.ceil(-Math.log10(stepSeconds) - 1e-9));
   const minutes = Math.floor(seconds / 60 + 1e-9);
@@ -17,7 +17,7 @@ function place(element: HTMLElement, x: number): void {
   element.style.transform = `translateX(${Math.round(x * 10) / 10}px)`;
 }
 
-/** Writes the times into an element, one span each. */
+/** Renders the axis labels as child spans of `axis`. */
 export function writeAxis(
   axis: HTMLElement,
   { fromUs, toUs }: TimeWindow,
@@ -40,7 +40,7 @@ export function writeAxis(
   }
 }
 
-/** Moves what says its moment by `data-us`. */
+/** Positions each child of `within` at the time in its `data-us` attribute. */
 export function placeMoments(within: HTMLElement, xOf: (us: number) => number): void {
   for (const child of within.children) {
     const element = child as HTMLElement;

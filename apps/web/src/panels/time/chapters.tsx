@@ -1,4 +1,6 @@
-/** What happened, at its moments above the diagram. `time-view.ts` moves them. */
+/**
+ * Markers for notable events ("chapters") above the time diagram. `time-view.ts` positions them.
+ */
 import { wordsText, type FeedLine } from "@raftarium/words";
 import { useEffect, useEffectEvent, useState } from "react";
 import { showMoment } from "../../state/show-moment.ts";
@@ -6,19 +8,19 @@ import { useServices } from "../../state/use.ts";
 import type { Look } from "./time-view.ts";
 
 const RENDER_MS = 250;
-/** Words need so much room, pixels; without it a chapter is a mark alone. */
+/** Minimum width for a marker's label, in pixels. Narrower markers have no label. */
 const WORDS_MIN = 60;
-/** Nearer than this they are one. */
+/** Markers closer than this many pixels are collapsed into one. */
 const APART = 7;
 
-/** What a reader of the whole story would want to find again. */
+/** Returns true if a feed line is notable enough to get a marker. */
 export function isChapter({ tone, routine }: FeedLine): boolean {
   return (tone === "plain" || tone === "broken") && routine !== true;
 }
 
 interface Placed {
   readonly line: FeedLine;
-  /** Until the next one, pixels. */
+  /** The width available before the next marker, in pixels. */
   readonly room: number;
 }
 
@@ -29,7 +31,7 @@ function placed(lines: readonly FeedLine[], { window: { fromUs, toUs }, width }:
     .filter(({ atUs }) => atUs > fromUs - spanUs / 2 && atUs < toUs + spanUs / 2);
   const chapters: Placed[] = [];
   let nextUs = Infinity;
-  // From the last one back: each knows what room there is up to the next.
+  // The lines are ordered newest first, so the following marker's position is already known.
   for (const line of near) {
     const room = ((nextUs - line.atUs) / spanUs) * width;
     if (room < APART) continue;
@@ -54,7 +56,7 @@ export function Chapters({ look }: { readonly look: () => Look | null }) {
     <button
       key={line.id}
       type="button"
-      // The keys of the diagram lead to them, and the list of what happened has them all.
+      // Markers are not tab stops: the diagram's arrow keys and the event feed both reach them.
       tabIndex={-1}
       data-us={line.atUs}
       className={line.tone === "broken" ? "broken" : undefined}

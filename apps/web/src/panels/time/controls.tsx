@@ -1,4 +1,4 @@
-/** What of the diagram is shown, and how near. */
+/** The time diagram's toolbar: message filters, search and zoom. */
 import { FAMILIES, type Family } from "@raftarium/scene/time";
 import type { RefObject } from "react";
 import { TextButton } from "../../ui/button.tsx";
@@ -7,7 +7,7 @@ import type { TimeView } from "./time-view.ts";
 export interface Filter {
   readonly families: ReadonlySet<Family>;
   readonly nodeId: number | null;
-  /** What is looked for in messages. */
+  /** The text in the search field. */
   readonly typed: string;
 }
 
@@ -15,9 +15,9 @@ interface ControlsProps {
   readonly filter: Filter;
   readonly onFilter: (filter: Filter) => void;
   readonly view: RefObject<TimeView | null>;
-  /** Goes to the next message that is looked for. */
+  /** Seeks to the next message that matches the search. */
   readonly onNext: () => void;
-  /** So many hundredths are looked through for it; null: nothing is looked for. */
+  /** The search progress in percent, or null if no search is running. */
   readonly searched: number | null;
   readonly tall: boolean;
   readonly onTall: (tall: boolean) => void;

@@ -1,4 +1,6 @@
-/** The diagram by keyboard: from event to event, from message to message, nearer and farther. */
+/**
+ * Keyboard navigation in the time diagram: between events, between messages, panning and zooming.
+ */
 import type { MessageFlight } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/words";
 import type { Point } from "@raftarium/scene";
@@ -7,12 +9,12 @@ import type { Timeline } from "../../state/timeline.ts";
 import { isChapter } from "./chapters.tsx";
 import type { TimeView } from "./time-view.ts";
 
-/** What a key has led to; nothing: it has moved the sight alone. */
+/** The result of a key press. It is empty if the key changed only the viewport. */
 export interface KeyEffect {
   readonly line?: FeedLine;
-  /** null: none is marked any more. */
+  /** The message to highlight, or null to clear the highlight. */
   readonly flight?: MessageFlight | null;
-  /** Where on the diagram. */
+  /** The position of the highlighted message in the diagram. */
   readonly at?: Point;
 }
 
@@ -40,7 +42,7 @@ function goToMessage(view: TimeView, from: MessageFlight | null, forward: boolea
   return { flight: arrow.flight, at: { x: (start.x + to.x) / 2, y: (start.y + to.y) / 2 } };
 }
 
-/** @returns null: the key means nothing here. */
+/** Handles a key press and returns its effect, or null if the key is not handled. */
 export function keyed(
   { key, shiftKey }: Pick<KeyboardEvent, "key" | "shiftKey">,
   view: TimeView,

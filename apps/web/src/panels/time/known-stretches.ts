@@ -1,28 +1,34 @@
-/** What the diagram has collected of the recording: a little in each frame, so that none waits for it. */
+/**
+ * Builds and caches the time diagram's data for each recording chunk. The work is spread over
+ * frames, so that no frame is delayed.
+ */
 import { createOpener } from "@raftarium/recording";
 import { createStretch, type Stretch, type StretchBuilder } from "@raftarium/scene/time";
 import type { PageRecording } from "../../state/recording.ts";
 
 interface Known {
   readonly builder: StretchBuilder;
-  /** So many of its observations are in it. */
+  /** The number of the chunk's observations processed so far. */
   taken: number;
 }
 
 export interface InSight {
   readonly stretches: readonly Stretch[];
-  /** More of it is on its way. */
+  /** True while more data for the range is being decompressed or processed. */
   readonly isComing: boolean;
-  /** Changes whenever there is more. */
+  /** A counter that increases whenever data is added. */
   readonly version: number;
 }
 
-/** More than this at once is not collected: some 200,000 observations. */
+/** Maximum number of chunks in one range, which is about 200,000 observations. */
 const STRETCHES_MAX = 100;
 const SLICE_MS = 4;
-/** So many chunks are unpacked at once: of more, an opener would forget the first before they are taken. */
+/**
+ * Maximum number of chunks decompressed at once. With more, the opener's cache would evict the
+ * first before it is processed.
+ */
 const COMING_MAX = 3;
-/** So many are taken before it is looked at the time again. */
+/** Number of observations processed between deadline checks. */
 const AT_ONCE = 100;
 
 export function createKnownStretches() {
@@ -31,7 +37,7 @@ export function createKnownStretches() {
   let known = new Map<number, Known>();
   let version = 0;
 
-  /** Takes more of a chunk while there is time. @returns whether that was all. */
+  /** Processes a chunk until `untilMs`, and returns true if it is complete. */
   function collect(stored: ReturnType<PageRecording["between"]>[number], untilMs: number): boolean {
     const found = known.get(stored.fromCount);
     const count = stored.chunk?.observations.length ?? stored.packed?.summary.count ?? 0;
@@ -58,7 +64,7 @@ export function createKnownStretches() {
       }
       const places = of.between(fromUs, toUs).slice(-STRETCHES_MAX);
       const untilMs = performance.now() + SLICE_MS;
-      // The newest first: there people look.
+      // Process the newest chunks first, because users look there first.
       let comingCount = 0;
       for (const stored of places.toReversed()) {
         if (!collect(stored, untilMs)) comingCount += 1;

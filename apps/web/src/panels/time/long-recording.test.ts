@@ -1,3 +1,4 @@
+/** Tests for viewing and searching long recordings whose chunks are compressed. */
 import { BLANK_SUMMARY, createChunker, type Chunk } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
 import { expect, test, vi } from "vitest";
@@ -7,14 +8,17 @@ import { createTimeline } from "../../state/timeline.ts";
 import { createKnownStretches } from "./known-stretches.ts";
 import { searchFor } from "./search.ts";
 
-/** Seconds. */
+/** The send and receive times of a message, in seconds. */
 interface Message {
   readonly sentAt: number;
-  /** Left out: only its sending is reported. */
+  /** If omitted, the observation is the send instead of the receipt. */
   readonly receivedAt?: number;
 }
 
-/** Packed, a chunk for each; the term of a message is the second at which it was sent. */
+/**
+ * Builds a recording with one compressed chunk per message. Each message's term equals its send
+ * time in seconds.
+ */
 async function recordingOf(messages: readonly Message[], thinnedCount = 0): Promise<PageRecording> {
   const chunks: Chunk[] = [];
   const chunker = createChunker({ chunkSize: 1, onChunk: (chunk) => chunks.push(chunk) });
@@ -51,7 +55,7 @@ async function found(recording: PageRecording, terms: readonly number[], afterSe
   }
 }
 
-test("a long time in sight is unpacked once, not again and again", async () => {
+test("each chunk in a wide viewport is decompressed only once", async () => {
   const recording = await recordingOf(received(30));
   const unpacked = vi.spyOn(globalThis, "DecompressionStream");
   const known = createKnownStretches();
@@ -62,7 +66,7 @@ test("a long time in sight is unpacked once, not again and again", async () => {
   unpacked.mockRestore();
 });
 
-test("a search goes through all of a long recording, on from a moment and round", async () => {
+test("a message search covers the whole recording, starting at a given time and wrapping around", async () => {
   const recording = await recordingOf(received(120), 10);
   expect(await found(recording, [12], 120)).toEqual({ term: 12, keptFrom: 10 });
   expect(await found(recording, [12, 60, 110], 60)).toMatchObject({ term: 110 });
@@ -71,7 +75,7 @@ test("a search goes through all of a long recording, on from a moment and round"
   expect(await found(recording, [200], 60)).toEqual({ term: undefined, keptFrom: 10 });
 });
 
-test("a search finds what was sent first, though it arrived last", async () => {
+test("a message search finds the message that was sent first even if it arrived last", async () => {
   const sent = [{ sentAt: 1 }, { sentAt: 2 }];
   const arrived = [
     { sentAt: 2, receivedAt: 3 },
@@ -81,7 +85,7 @@ test("a search finds what was sent first, though it arrived last", async () => {
   expect(await found(recording, [1, 2], 0)).toMatchObject({ term: 1 });
 });
 
-test("a moment of long ago is found again, though it has to be unpacked", async () => {
+test("viewAt returns the view of an old moment whose chunk must be decompressed", async () => {
   const timeline = createTimeline();
   timeline.open(await recordingOf(received(30)), 0);
   expect((await viewAt(timeline, 5_000_000)).timeUs).toBe(5_000_000);

@@ -1,13 +1,19 @@
-/** What a text beside the diagram of time speaks of: its messages have letters, there as on the stage. */
+/**
+ * Annotations for the messages that an explanation refers to. They carry the same letters in the
+ * time diagram and on the stage.
+ */
 import { createStore } from "../../state/store.ts";
 
 export interface Marked {
-  /** By the key of the message's flight. */
+  /** Maps a message's flight key to its letter. */
   readonly letters: ReadonlyMap<string, string>;
-  /** So much is in sight at first, microseconds; null: as messages ask for. */
+  /**
+   * The initial time span of the viewport in microseconds, or null to derive it from the message
+   * latency.
+   */
   readonly spanUs: number | null;
   readonly hasClients: boolean;
 }
 
-/** null: there is no such text. */
+/** The current annotations, or null if no explanation is displayed. */
 export const marked = createStore<Marked | null>(null);

@@ -1,4 +1,6 @@
-/** Whose lines they are. Pressed, a name leaves only that node's messages. */
+/**
+ * The lane labels of the time diagram. Clicking a node's label filters the diagram to its messages.
+ */
 import { nodeById } from "@raftarium/observer";
 import { nodeName } from "../../state/node-names.ts";
 import { useTimeline } from "../../state/use.ts";

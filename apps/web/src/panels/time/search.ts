@@ -1,4 +1,7 @@
-/** Looks for a message in all that is remembered, a little in each frame, so that none waits for it. */
+/**
+ * Searches the whole recording for a message. The work is spread over frames, so that no frame is
+ * delayed.
+ */
 import type { MessageFlight } from "@raftarium/observer";
 import { createOpener, type StoredChunk } from "@raftarium/recording";
 import { FAMILIES, createStretch } from "@raftarium/scene/time";
@@ -8,23 +11,30 @@ import type { Timeline } from "../../state/timeline.ts";
 export type Finder = (flight: MessageFlight) => boolean;
 
 export interface Found {
-  /** null: there is none. */
+  /** The matching message, or null if there is none. */
   readonly flight: MessageFlight | null;
-  /** Messages are kept from this moment on, microseconds: what was before could not be looked through. */
+  /**
+   * The time from which messages are retained, in microseconds. Earlier ones could not be searched.
+   */
   readonly keptUs: number;
 }
 
 const SLICE_MS = 8;
-/** So many are taken before it is looked at the time again. */
+/** Number of items processed between deadline checks. */
 const AT_ONCE = 100;
 
-/** Of long ago only what matters is kept, and messages are not. */
+/**
+ * Returns the time from which messages are retained. Older chunks are downsampled and contain none.
+ */
 function keptFrom(chunks: readonly StoredChunk[]): number {
   const thinned = chunks.findLastIndex(({ packed }) => packed?.summary.thinnedTimes !== undefined);
   return chunks[thinned + 1]?.fromUs ?? 0;
 }
 
-/** For the next message like this that was sent after a moment; else for the first of all. */
+/**
+ * Finds the first matching message sent after `afterUs`, wrapping around to the start. Yields the
+ * progress from 0 to 1.
+ */
 export function* searchFor(
   recording: PageRecording,
   isFound: Finder,
@@ -36,7 +46,7 @@ export function* searchFor(
     chunks.findLastIndex(({ fromUs }) => fromUs <= afterUs),
   );
   const inOrder = [...chunks.slice(start), ...chunks.slice(0, start)];
-  // What was sent before comes after all that follows, as on a dial.
+  // Messages sent before `afterUs` sort after all later ones, which implements the wrap-around.
   const roundUs = recording.lastUs();
   const turnOf = ({ sentAtUs }: MessageFlight) => sentAtUs + (sentAtUs > afterUs ? 0 : roundUs);
   const keptUs = keptFrom(chunks);
@@ -52,7 +62,7 @@ export function* searchFor(
     const part = at / inOrder.length;
     let chunk = open(stored);
     for (; chunk === null; chunk = open(stored)) yield* pause(part);
-    // Unpacked meanwhile.
+    // Prefetch the next chunk, so that it is decompressed while this one is searched.
     const next = inOrder[at + 1];
     if (next !== undefined) open(next);
     const stretch = createStretch(chunk.keyframe);
@@ -62,7 +72,8 @@ export function* searchFor(
     }
     const flying = [...stretch.underWay().messages.values()].filter(({ end }) => end === null);
     const ended = FAMILIES.flatMap((family) => stretch.flown[family].flights);
-    // Elsewhere the next chunk has their end.
+    // Include in-flight messages only for the last chunk. For other chunks, they end in a later
+    // one.
     const all = stored === chunks.at(-1) ? [...ended, ...flying] : ended;
     for (const [looked, each] of all.entries()) {
       if (isLate(looked)) yield* pause(part);
@@ -71,17 +82,18 @@ export function* searchFor(
     if (flight === null) continue;
     const turn = turnOf(flight);
     const endsAt = stretch.toUs + (at < chunks.length - start ? 0 : roundUs);
-    // One that was sent earlier may end in the next chunk.
+    // Keep searching if a message that was sent earlier is still in flight, because it may match in
+    // the next chunk.
     if (turn <= endsAt && !flying.some((each) => turnOf(each) < turn)) break;
   }
   return { flight, keptUs };
 }
 
-/** The search that goes on, if one does. */
+/** Creates a runner that advances at most one search, a slice per frame. */
 export function createSearching(timeline: Timeline) {
   let goOn: (() => boolean) | null = null;
   return {
-    /** `then` is called in each frame with which part is looked through, and at last what was found. */
+    /** Starts a search. `onStep` receives the progress on each frame, and finally the result. */
     begin(isFound: Finder, afterUs: number, then: (step: IteratorResult<number, Found>) => void) {
       const search = searchFor(timeline.recording(), isFound, afterUs);
       goOn = () => {
@@ -90,7 +102,7 @@ export function createSearching(timeline: Timeline) {
         return step.done !== true;
       };
     },
-    /** For a frame. @returns whether there is more to look through. */
+    /** Runs one slice of the search and returns true if work remains. */
     goOn(): boolean {
       if (goOn?.() !== true) goOn = null;
       return goOn !== null;

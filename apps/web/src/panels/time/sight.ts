@@ -1,27 +1,30 @@
-/** Which time is in sight: zoomed and moved by wheel, touch and keys, or following what happens now. */
+/**
+ * The time diagram's viewport. It zooms and pans by wheel, touch and keyboard, or follows the
+ * current time.
+ */
 import type { TimeWindow } from "@raftarium/scene/time";
 import { select, zoom, zoomIdentity, type D3ZoomEvent, type ZoomTransform } from "d3";
 
-/** At scale 1 a pixel is so long, microseconds. */
+/** Microseconds per pixel at zoom scale 1. */
 const PIXEL_US = 10_000;
-/** A pixel from 10 microseconds to 10 seconds. */
+/** The zoom limits, which correspond to 10 microseconds and 10 seconds per pixel. */
 const SCALE_MAX = 1000;
 const SCALE_MIN = 0.001;
-/** Now stands at this part of the width, and the rest is for what comes. */
+/** The position of the current time, as a fraction of the width. */
 const NOW_AT = 0.94;
-/** So much of the width is never without anything. */
+/** Panning always leaves at least this fraction of the width covered by the recording. */
 const FILLED = 0.2;
-/** A drag shorter than this is a click. */
+/** A drag shorter than this many pixels counts as a click. */
 const CLICK = 4;
 
 export type Sight = ReturnType<typeof createSight>;
 
-/** Sideways the wheel moves, otherwise it zooms. */
+/** Returns true for a horizontal wheel gesture, which pans instead of zooming. */
 function isSideways(event: WheelEvent): boolean {
   return event.shiftKey || Math.abs(event.deltaX) > Math.abs(event.deltaY);
 }
 
-/** @param spanUs how much is in sight at first. */
+/** Creates a viewport whose initial time span is `spanUs`. */
 export function createSight(element: HTMLElement, spanUs: number) {
   let width = 1000;
   let startUs = 0;
@@ -44,7 +47,8 @@ export function createSight(element: HTMLElement, spanUs: number) {
       return event.button === 0 || (event instanceof WheelEvent && !isSideways(event));
     })
     .on("zoom", ({ transform, sourceEvent }: D3ZoomEvent<HTMLElement, unknown>) => {
-      // To zoom leaves it where it follows; to move does not, unless it comes to now again.
+      // Zooming keeps following the current time. Panning stops following, unless it returns to the
+      // present.
       const isMoved = transform.k === at.k || !(sourceEvent instanceof WheelEvent);
       at = transform;
       if (isMoved) following = isLive && at.applyX(placeOf(followedUs)) <= width * NOW_AT + 1;
@@ -62,9 +66,11 @@ export function createSight(element: HTMLElement, spanUs: number) {
   const usAt = (x: number): number => startUs + at.invertX(x) * PIXEL_US;
   return {
     /**
-     * @param shownUs the moment that it follows, while it does.
-     * @param live whether that is now: whoever moves the sight there follows it again.
-     * @param now what is after it has not been yet.
+     * Returns the visible time range for this frame.
+     * @param shownUs the displayed moment, which the viewport tracks while following.
+     * @param live true if that moment is the present, in which case panning back to it resumes
+     *   following.
+     * @param now the current cluster time, which limits panning.
      */
     window(shownUs: number, live: boolean, now: number): TimeWindow {
       nowUs = now;
@@ -73,7 +79,8 @@ export function createSight(element: HTMLElement, spanUs: number) {
       if (following) {
         const x = width * NOW_AT - placeOf(shownUs) * at.k;
         at = zoomIdentity.translate(x, 0).scale(at.k);
-        // Where its gestures begin; to set it by `transform` would end one that is under way.
+        // Set D3's zoom state directly, because calling `transform` would end a gesture in
+        // progress.
         Object.assign(element, { __zoom: at });
       }
       return { fromUs: usAt(0), toUs: usAt(width) };
@@ -81,14 +88,14 @@ export function createSight(element: HTMLElement, spanUs: number) {
     follow(): void {
       following = true;
     },
-    /** Moves it by a part of its width. */
+    /** Pans by a fraction of the viewport's width. */
     pan: (part: number) => set(at.translate((-part * width) / at.k, 0)),
-    /** About the moment shown, if that is in sight. */
+    /** Zooms around the displayed moment if it is visible, and otherwise around the centre. */
     zoomBy(factor: number): void {
       const x = at.applyX(placeOf(followedUs));
       gestures.scaleBy(selection, factor, [x >= 0 && x <= width ? x : width / 2, 0]);
     },
-    /** Stands still, with this moment in sight: it moves no more than it must. */
+    /** Stops following, and centres the given moment if it is outside the viewport. */
     reveal(us: number): void {
       following = false;
       const x = at.applyX(placeOf(us));
@@ -96,12 +103,12 @@ export function createSight(element: HTMLElement, spanUs: number) {
       set(at.translate((width / 2 - x) / at.k, 0));
     },
     setWidth(next: number): void {
-      // What is in sight stays that.
+      // Rescale, so that the visible time range stays the same.
       at = zoomIdentity.translate((at.x * next) / width, 0).scale((at.k * next) / width);
       Object.assign(element, { __zoom: at });
       width = next;
     },
-    /** Times are counted from here, so that numbers stay small. */
+    /** Sets the time origin, which keeps the transform's numbers small. */
     setStart(next: number): void {
       startUs = next;
     },

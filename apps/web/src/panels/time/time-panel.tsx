@@ -1,4 +1,7 @@
-/** The diagram of time: a line for each node, an arrow for each message. Fetched when first opened. */
+/**
+ * The time diagram, a sequence diagram with a lane per node and an arrow per message. It loads
+ * lazily.
+ */
 import type { Family } from "@raftarium/scene/time";
 import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
 import { Tip } from "../../ui/tip.tsx";
@@ -16,7 +19,7 @@ import "./time.css";
 
 const SHOWN_AT_FIRST: ReadonlySet<Family> = new Set(["votes", "entries"]);
 
-/** It begins with who carried the entry that was chosen in the log, if one was. */
+/** Returns the initial filter, which searches for the entry selected in the log table, if any. */
 function firstFilter(): Filter {
   const { chosenEntry } = ui.get();
   const typed = chosenEntry === null ? "" : entryFinder(chosenEntry.index);
@@ -53,7 +56,7 @@ function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, t
 
 const TIP_GAP = 14;
 
-/** Above the pointer, on the side where there is room. */
+/** Positions the tooltip above the pointer, on the side that has space. */
 function besides({ x, y }: Pointed, { width, height }: DOMRect) {
   const right = x + TIP_GAP;
   const left = right + width + 8 > innerWidth ? x - TIP_GAP - width : right;
@@ -89,7 +92,8 @@ export default function TimePanel() {
         role="application"
         aria-label="Diagram of time"
         aria-description="Left and right: from event to event. Up and down: from message to message. Plus and minus: zoom."
-        // Until all in sight is collected: time-view.ts sets it, which also knows these parts by their order.
+        // time-view.ts clears `aria-busy` once the visible range is loaded. It also relies on the
+        // order of this element's children.
         aria-busy="true"
         tabIndex={0}
         {...handlers}

@@ -1,4 +1,7 @@
-/** The diagram on its canvas, frame by frame, and what stands at its moments. It knows no React. */
+/**
+ * Draws the time diagram on its canvas each frame, and positions the DOM overlays. This module does
+ * not depend on React.
+ */
 import type { Palette, Size } from "@raftarium/scene";
 import {
   diagramOf,
@@ -19,19 +22,19 @@ import type { Marked } from "./marked.ts";
 import { createSearching, type Finder } from "./search.ts";
 import { createSight, type Sight } from "./sight.ts";
 
-/** What a person has chosen to see. */
+/** The user's filter and highlight settings for the diagram. */
 export interface Choice {
   readonly families: ReadonlySet<Family>;
-  /** Only the messages of this node; null: all. */
+  /** The node whose messages are shown, or null for all nodes. */
   readonly nodeId: number | null;
   readonly isFound: Finder | null;
-  /** Of the message that is marked; null: none is. */
+  /** The key of the highlighted message, or null if there is none. */
   readonly chosenKey: string | null;
-  /** What a text beside it speaks of; null: there is none. */
+  /** The annotations of the displayed explanation, or null if there is none. */
   readonly marked: Marked | null;
 }
 
-/** Which time is in sight, on how many pixels. */
+/** The visible time range and its width in pixels. */
 export interface Look {
   readonly window: TimeWindow;
   readonly width: number;
@@ -39,18 +42,21 @@ export interface Look {
 
 export type TimeView = ReturnType<typeof createTimeView>;
 
-/** So much is in sight at first: some thirty messages, one after the other. */
+/** The initial time span covers about this many consecutive messages. */
 const FLIGHTS_IN_SIGHT = 30;
 const SPAN_US_MIN = 2_000_000;
 const SPAN_US_MAX = 15_000_000;
-/** Where time goes on towards the end of the sight, the sight goes with it. */
+/**
+ * During playback, the viewport starts following once the playhead passes this fraction of the
+ * width.
+ */
 const EDGE = 0.94;
 
 function spanOf(flightUs: number): number {
   return Math.max(SPAN_US_MIN, Math.min(SPAN_US_MAX, flightUs * FLIGHTS_IN_SIGHT));
 }
 
-/** Keeps the moment shown in sight, however it changes. */
+/** Returns a function that keeps the displayed moment in the viewport during seeks and playback. */
 function createKeeper(timeline: Timeline, sight: Sight) {
   let wasLive = true;
   let keptUs = -1;
@@ -67,14 +73,17 @@ function createKeeper(timeline: Timeline, sight: Sight) {
   };
 }
 
-/** The nodes that there were, in their order. */
+/** Returns the sorted ids of all nodes that exist now or appear in the visible range. */
 function nodeIdsOf({ stretches }: InSight, { view }: Frame): readonly number[] {
   const ids = new Set(view.nodes.map(({ nodeId }) => nodeId));
   for (const { spans } of stretches) for (const nodeId of spans.keys()) ids.add(nodeId);
   return [...ids].toSorted((a, b) => a - b);
 }
 
-/** The chapters' children say their moments by `data-us`. */
+/**
+ * The children of the diagram element, in DOM order. Each child of `chapters` gives its time in
+ * `data-us`.
+ */
 type Parts = [
   chapters: HTMLElement,
   canvas: HTMLCanvasElement,
@@ -83,8 +92,9 @@ type Parts = [
 ];
 
 /**
- * @param field takes the gestures, and has the parts as its children.
- * @param spanUs how much is in sight at first; null: as messages ask for.
+ * Creates the diagram's renderer.
+ * @param field the element that receives gestures and whose children are the `Parts`.
+ * @param spanUs the initial time span, or null to derive it from the message latency.
  */
 export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: number | null) {
   const [chapters, canvas, axis, playhead] = [...field.children] as Parts;
@@ -128,12 +138,15 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     sight,
     canvas,
     searching,
-    /** What is drawn now; null: nothing yet. */
+    /** Returns the diagram drawn last, or null before the first frame. */
     diagram: () => diagram,
     look: (): Look | null => (diagram === null ? null : { window, width: size.width }),
-    /** The moment at so many pixels from the left. */
+    /** Returns the time at a horizontal pixel position. */
     momentAt: (x: number) => window.fromUs + (x / size.width) * (window.toUs - window.fromUs),
-    /** @returns whether the next frame will differ. While time is frozen its passing moves nothing. */
+    /**
+     * Draws one frame and returns true if the next will differ. Nothing moves while the cluster is
+     * frozen.
+     */
     draw(frame: Frame, choice: Choice, palette: Palette): boolean {
       if (size.width === 0 || size.height === 0) return false;
       const recording = timeline.recording();
@@ -148,7 +161,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const place = (us: number): number => xOf(window, size.width, us);
       placeMoments(chapters, place);
       playhead.style.transform = `translateX(${place(frame.timeUs)}px)`;
-      // What goes on beyond the sight changes nothing in it.
+      // Clamp to the viewport, so that time passing beyond it causes no redraw.
       const untilUs = Math.min(live ? frame.timeUs : nowUs, toUs);
       const fonts = document.fonts.status;
       const now = [fromUs, toUs, untilUs, inSight.version, choice, palette, fonts];

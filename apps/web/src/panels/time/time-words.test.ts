@@ -1,3 +1,4 @@
+/** Tests for message search queries in the time diagram. */
 import type { MessageFlight } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { finderOf, flightWords } from "./time-words.ts";
@@ -17,6 +18,6 @@ test.each([
   ["term 3", false],
   ["term 7", false],
   ["node 7", false],
-])("whether '%s' finds an answer of term 30 about index 7: %s", (typed, isFound) => {
+])("the query '%s' matches an AppendEntries reply of term 30 for index 7: %s", (typed, isFound) => {
   expect(finderOf(typed)?.(REPLY), flightWords(REPLY).join(" ")).toBe(isFound);
 });

@@ -1,4 +1,4 @@
-/** What the diagram of time says in words. */
+/** Describes messages in the time diagram, and matches them against search queries. */
 import type { MessageFlight } from "@raftarium/observer";
 import { capitalised, messageText } from "@raftarium/words";
 import { fateWords } from "../../stage/fate.ts";
@@ -6,7 +6,7 @@ import { nodeName } from "../../state/node-names.ts";
 import type { EntryPlace } from "../../state/ui.ts";
 import { clockWords } from "../../ui/format.ts";
 
-/** The way, what it says, what became of it. */
+/** Returns three lines about a message: its route, its content and its delivery status. */
 export function flightWords(flight: MessageFlight): readonly [string, string, string] {
   const { source, target, message } = flight;
   return [
@@ -16,21 +16,27 @@ export function flightWords(flight: MessageFlight): readonly [string, string, st
   ];
 }
 
-/** That no message was found. @param keptUs since when messages are kept, from the start on. */
+/**
+ * Returns the notice for a search without a match.
+ * @param keptUs the time from which messages are retained, relative to the start of the recording.
+ */
 export function noneWords(keptUs: number): string {
   const since = clockWords(keptUs);
   if (since === clockWords(0)) return "No message says that.";
   return `No message since ${since} says that. Earlier ones are not kept.`;
 }
 
-/** Whether it brought an entry to its receiver. */
+/** Returns true if the message is an AppendEntries request that contains the entry at `index`. */
 function carries({ message }: MessageFlight, index: number): boolean {
   const { kind, reply, prevLogIndex, entryCount } = message;
   if (kind !== "append" || reply) return false;
   return index > prevLogIndex && index <= prevLogIndex + entryCount;
 }
 
-/** The last entry that it brought, where it brought it; null: none. */
+/**
+ * Returns the last entry that a message carried, as a position in the receiver's log, or null if it
+ * carried none.
+ */
 export function carriedBy(flight: MessageFlight | null): EntryPlace | null {
   if (flight === null) return null;
   const { target, message } = flight;
@@ -38,22 +44,28 @@ export function carriedBy(flight: MessageFlight | null): EntryPlace | null {
   return carries(flight, index) ? { nodeId: target, index } : null;
 }
 
-/** What finds those that carried an entry, as it is typed. */
+/** Returns the search query that matches the messages that carried an entry. */
 export function entryFinder(index: number): string {
   return `index ${index}`;
 }
 
 const ENTRY = /^index (\d+)$/;
-/** A number belongs to the word that says what it counts. */
+/** Splits a query into phrases, keeping a number together with its keyword, as in `term 3`. */
 const PHRASES = /\b(?:term|node|index|commit) \d+\b|\S+/g;
 
-/** `term 3` is not in `term 30`. */
+/**
+ * Returns true if the text contains the phrase. Numbers match whole, so `term 3` does not match
+ * `term 30`.
+ */
 function says(text: string, phrase: string): boolean {
   if (!phrase.includes(" ")) return text.includes(phrase);
   return text.split(phrase).some((after, at) => at > 0 && !/^\d/.test(after));
 }
 
-/** Whether all that was typed is in what a message would say; `index 7`: whether it carried that entry. */
+/**
+ * Returns a predicate for the messages whose description contains every phrase of the query, or
+ * null for an empty query. The query `index 7` matches the messages that carried that entry.
+ */
 export function finderOf(typed: string): ((flight: MessageFlight) => boolean) | null {
   const [, index] = ENTRY.exec(typed.trim().toLowerCase()) ?? [];
   if (index !== undefined) return (flight) => carries(flight, Number(index));

@@ -1,4 +1,4 @@
-/** The messages of the diagram, by pointer, by keys and by what they say. */
+/** Selects messages in the time diagram by pointer, keyboard or search. */
 import type { MessageFlight } from "@raftarium/observer";
 import { wordsText } from "@raftarium/words";
 import { arrowAt, type ArrowMark } from "@raftarium/scene/time";
@@ -13,12 +13,12 @@ import { carriedBy, finderOf, flightWords, noneWords } from "./time-words.ts";
 
 export interface Pointed {
   readonly flight: MessageFlight;
-  /** Where on the page. */
+  /** The tooltip's anchor, in window coordinates. */
   readonly x: number;
   readonly y: number;
 }
 
-/** @param typed what is looked for. */
+/** Returns the diagram's event handlers and selection state for the given search query. */
 export function usePointing(view: RefObject<TimeView | null>, typed: string) {
   const { timeline } = useServices();
   const [said, setSaid] = useState("");
@@ -83,9 +83,9 @@ export function usePointing(view: RefObject<TimeView | null>, typed: string) {
 
   return {
     pointed,
-    /** For screen readers: what the last key has led to. */
+    /** The result of the last key press, announced to screen readers. */
     said,
-    /** So many hundredths are looked through for what is typed; null: nothing is looked for. */
+    /** The search progress in percent, or null if no search is running. */
     searched,
     handlers: {
       onKeyDown,
@@ -93,9 +93,9 @@ export function usePointing(view: RefObject<TimeView | null>, typed: string) {
       onPointerLeave: () => mark(null),
       onClick: press,
     },
-    /** To the next message that is looked for: the page shows when it was sent. */
+    /** Searches for the next matching message and seeks to its send time. */
     goToNext,
-    /** Something else is typed. */
+    /** Cancels the running search. Called when the query changes. */
     stopSearch,
   };
 }
