@@ -1,9 +1,9 @@
 /** The root component: a grid that holds the top bar, the stage and the panels. */
 import { NetworkButton } from "./panels/network/network-button.tsx";
-import { LogPanel } from "./panels/log/log.tsx";
+import { BottomPanels } from "./panels/log/log.tsx";
 import { SidePanels } from "./panels/side.tsx";
 import { TapePanel } from "./panels/tape/tape.tsx";
-import { Boundary } from "./ui/boundary.tsx";
+import { ErrorBoundary } from "./ui/boundary.tsx";
 import { FRAMED } from "./state/framed.ts";
 import { Help } from "./shell/help.tsx";
 import { Notices } from "./ui/notices.tsx";
@@ -16,30 +16,30 @@ export function App() {
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   return (
     <div className="page" data-only-shown={FRAMED && recorded ? "" : undefined}>
-      <Boundary>
+      <ErrorBoundary>
         <TopBar />
-      </Boundary>
+      </ErrorBoundary>
       <main className="stage-area" aria-label="The cluster">
         <SourceLine />
-        <Boundary>
+        <ErrorBoundary>
           <Stage />
-        </Boundary>
+        </ErrorBoundary>
         <NetworkButton />
       </main>
       <aside className="side" aria-label="Client and details">
-        <Boundary>
+        <ErrorBoundary>
           <SidePanels />
-        </Boundary>
+        </ErrorBoundary>
       </aside>
       <section className="log-area" aria-label="Logs">
-        <Boundary>
-          <LogPanel />
-        </Boundary>
+        <ErrorBoundary>
+          <BottomPanels />
+        </ErrorBoundary>
       </section>
       <section className="tape-area" aria-label="History">
-        <Boundary>
+        <ErrorBoundary>
           <TapePanel />
-        </Boundary>
+        </ErrorBoundary>
       </section>
       <Notices />
       <Help />

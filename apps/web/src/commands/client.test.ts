@@ -3,8 +3,8 @@ import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
 import { beforeEach, expect, test, vi } from "vitest";
-import { createAsking } from "./client.ts";
-import { ANY_REQUEST } from "./types.ts";
+import { createRequestSender } from "./client.ts";
+import { REQUEST_DEFAULTS } from "./types.ts";
 
 beforeEach(() => {
   vi.stubGlobal("document", new EventTarget());
@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 
 /** Creates a fake playground that fails puts with the given errors in order, then succeeds. */
-function playground(answers: (ConnectError | null)[]) {
+function fakePlayground(errors: (ConnectError | null)[]) {
   const sent: string[] = [];
   let sessions = 40n;
   const transport = createRouterTransport(({ service }) => {
@@ -22,17 +22,23 @@ function playground(answers: (ConnectError | null)[]) {
           `${requestHeader.get("raftarium-session")}:${requestHeader.get("raftarium-sequence")}`,
         );
         responseHeader.set("raftarium-node-id", "3");
-        const error = answers.shift() ?? null;
+        const error = errors.shift() ?? null;
         if (error !== null) throw error;
         return { header: { revision: 7n } };
       },
     });
     service(SessionService, { openSession: () => ({ session: (sessions += 1n) }) });
   });
-  const ask = createAsking(transport);
+  const sendRequest = createRequestSender(transport);
   const put = (once: boolean) => {
-    const request = { ...ANY_REQUEST, operation: "put", key: "k", requestId: "r1", once } as const;
-    return ask(request, AbortSignal.timeout(5000));
+    const request = {
+      ...REQUEST_DEFAULTS,
+      operation: "put",
+      key: "k",
+      requestId: "r1",
+      once,
+    } as const;
+    return sendRequest(request, AbortSignal.timeout(5000));
   };
   return { put, sent };
 }
@@ -40,7 +46,7 @@ function playground(answers: (ConnectError | null)[]) {
 const LOST = () => new ConnectError("lost", Code.Unavailable);
 
 test("a plain write is sent once, and a write in a session is retried until it gets a response", async () => {
-  const { put, sent } = playground([LOST(), LOST()]);
+  const { put, sent } = fakePlayground([LOST(), LOST()]);
   expect(await put(false)).toMatchObject({ outcome: "unknown", message: "lost", once: null });
   expect(await put(true)).toMatchObject({
     outcome: "ok",
@@ -52,7 +58,7 @@ test("a plain write is sent once, and a write in a session is retried until it g
 });
 
 test("the next write opens a new session after the server rejects the old one", async () => {
-  const { put, sent } = playground([new ConnectError("gone", Code.FailedPrecondition)]);
+  const { put, sent } = fakePlayground([new ConnectError("gone", Code.FailedPrecondition)]);
   expect(await put(true)).toMatchObject({ outcome: "failed", message: "gone" });
   expect(await put(true)).toMatchObject({ outcome: "ok", once: { session: 42 } });
   expect(sent).toEqual(["41:1", "42:1"]);

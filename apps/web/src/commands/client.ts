@@ -11,33 +11,33 @@ import {
   type WriteSession,
 } from "@raftarium/client";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import { NOTHING, type Commands } from "./types.ts";
-import { refusalWords } from "./refusal-words.ts";
-import { inTurn, untilAsleep } from "./turns.ts";
+import { NO_RESPONSE, type Commands } from "./types.ts";
+import { formatRpcError } from "./refusal-words.ts";
+import { withConcurrencyLimit, tabFrozenSignal } from "./turns.ts";
 
 const RETRY_MS = 300;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export function createAsking(transport: Transport): Commands["ask"] {
+export function createRequestSender(transport: Transport): Commands["sendRequest"] {
   /** Maps a request id to the id of the node that responded. */
-  const answeredBy = new Map<string, number>();
+  const responderIds = new Map<string, number>();
   const unary: Transport["unary"] = async (method, signal, _timeoutMs, header, input) => {
-    const note = (answered: Headers): void => {
-      const nodeId = Number(answered.get(NODE_ID_HEADER));
-      if (nodeId > 0) answeredBy.set(new Headers(header).get(REQUEST_ID_HEADER) ?? "", nodeId);
+    const recordResponder = (responseHeaders: Headers): void => {
+      const nodeId = Number(responseHeaders.get(NODE_ID_HEADER));
+      if (nodeId > 0) responderIds.set(new Headers(header).get(REQUEST_ID_HEADER) ?? "", nodeId);
     };
     try {
       // No deadline is set: the caller cancels through the abort signal.
       const call = () => transport.unary(method, signal, undefined, header, input);
-      const answer = await inTurn(call, signal);
-      note(answer.header);
-      return answer;
+      const response = await withConcurrencyLimit(call, signal);
+      recordResponder(response.header);
+      return response;
     } catch (error) {
       const { code, metadata, cause } = ConnectError.from(error);
-      note(metadata);
-      throw new ConnectError(refusalWords(error), code, metadata, undefined, cause);
+      recordResponder(metadata);
+      throw new ConnectError(formatRpcError(error), code, metadata, undefined, cause);
     }
   };
   // The cast is needed because `Transport` is declared separately for ESM and CommonJS.
@@ -51,17 +51,20 @@ export function createAsking(transport: Transport): Commands["ask"] {
   /** This tab's client session, opened on first use. */
   let opening: Promise<Outcome<WriteSession>> | null = null;
 
-  return async (request, wanted) => {
+  return async (request, callerSignal) => {
     const startedMs = performance.now();
-    const signal = AbortSignal.any([wanted, untilAsleep()]);
+    const signal = AbortSignal.any([callerSignal, tabFrozenSignal()]);
     const { operation, requestId, serializable } = request;
-    const asked = request.nodeId === null ? {} : { [NODE_ID_HEADER]: String(request.nodeId) };
-    const options = { signal, headers: { [REQUEST_ID_HEADER]: requestId, ...asked } };
+    const targetHeader =
+      request.nodeId === null ? {} : { [NODE_ID_HEADER]: String(request.nodeId) };
+    const options = { signal, headers: { [REQUEST_ID_HEADER]: requestId, ...targetHeader } };
     const [key, value] = [encoder.encode(request.key), encoder.encode(request.value)];
 
     const once = { ...options, attemptsMax: 1 };
-    const write = (by: Pick<RaftClient, "put" | "deleteRange">, settings: CallOptions) =>
-      operation === "put" ? by.put({ key, value }, settings) : by.deleteRange({ key }, settings);
+    const write = (writer: Pick<RaftClient, "put" | "deleteRange">, settings: CallOptions) =>
+      operation === "put"
+        ? writer.put({ key, value }, settings)
+        : writer.deleteRange({ key }, settings);
 
     const send = async () => {
       if (operation === "get") return client.range({ key, serializable }, once);
@@ -73,19 +76,19 @@ export function createAsking(transport: Transport): Commands["ask"] {
         // session is unknown.
         return { ...opened, outcome: "failed" as const };
       }
-      const done = await write(opened.value, options);
+      const result = await write(opened.value, options);
       // The session was closed or evicted, so the next write opens a new one.
-      if (done.outcome !== "ok" && done.code === "failed precondition") opening = null;
-      return { ...done, session: Number(opened.value.id) };
+      if (result.outcome !== "ok" && result.code === "failed precondition") opening = null;
+      return { ...result, session: Number(opened.value.id) };
     };
-    const done = await send();
+    const result = await send();
     const tookMs = performance.now() - startedMs;
-    const nodeId = answeredBy.get(requestId) ?? request.nodeId;
-    answeredBy.delete(requestId);
-    if (done.outcome !== "ok") {
-      return { ...NOTHING, outcome: done.outcome, message: explain(done), tookMs, nodeId };
+    const nodeId = responderIds.get(requestId) ?? request.nodeId;
+    responderIds.delete(requestId);
+    if (result.outcome !== "ok") {
+      return { ...NO_RESPONSE, outcome: result.outcome, message: explain(result), tookMs, nodeId };
     }
-    const { value: reply, attempts } = done;
+    const { value: reply, attempts } = result;
     const [found] = "kvs" in reply ? reply.kvs : [];
     return {
       outcome: "ok",
@@ -95,7 +98,7 @@ export function createAsking(transport: Transport): Commands["ask"] {
       value: found === undefined ? null : decoder.decode(found.value),
       count: "kvs" in reply ? reply.kvs.length : "deleted" in reply ? Number(reply.deleted) : 0,
       nodeId,
-      once: "session" in done ? { session: done.session, attempts } : null,
+      once: "session" in result ? { session: result.session, attempts } : null,
     };
   };
 }

@@ -3,29 +3,29 @@ import type { ClusterAction, TimedAction } from "@raftarium/faults";
 import type { Commands } from "./types.ts";
 import { createStore } from "../state/store.ts";
 
-type Diary = ReturnType<typeof createDiary>;
+type ActionRecorder = ReturnType<typeof createActionRecorder>;
 
 /** Older actions are dropped beyond this limit. */
 const ACTIONS_MAX = 5000;
 
-export function createDiary() {
+export function createActionRecorder() {
   const actions = createStore<readonly TimedAction[]>([]);
   let speed = 0;
   let sinceMs = 0;
   let clusterUs = 0;
-  const pass = (nowMs: number) => {
+  const advanceClock = (nowMs: number) => {
     clusterUs += Math.max(0, nowMs - sinceMs) * 1000 * speed;
     sinceMs = nowMs;
   };
   return {
     actions,
     /** Sets the rate of cluster time relative to wall-clock time. Zero means frozen. */
-    pace(next: number, nowMs: number): void {
-      pass(nowMs);
+    setSpeed(next: number, nowMs: number): void {
+      advanceClock(nowMs);
       speed = next;
     },
-    note(action: ClusterAction, nowMs: number): void {
-      pass(nowMs);
+    record(action: ClusterAction, nowMs: number): void {
+      advanceClock(nowMs);
       // Timestamps are relative to the first recorded action.
       if (actions.get().length === 0) clusterUs = 0;
       const timed = { atUs: Math.round(clusterUs), action };
@@ -35,21 +35,21 @@ export function createDiary() {
 }
 
 /** Wraps `commands` so that client requests and successful actions are recorded. */
-export function noting(commands: Commands, diary: Diary): Commands {
+export function withRecording(commands: Commands, recorder: ActionRecorder): Commands {
   return {
     ...commands,
     async act(action) {
       const nowMs = performance.now();
       const result = await commands.act(action);
-      if (result.ok) diary.note(action, nowMs);
+      if (result.ok) recorder.record(action, nowMs);
       return result;
     },
-    ask(request, signal) {
-      diary.note({ kind: "request", request }, performance.now());
-      return commands.ask(request, signal);
+    sendRequest(request, signal) {
+      recorder.record({ kind: "request", request }, performance.now());
+      return commands.sendRequest(request, signal);
     },
   };
 }
 
 /** The action recorder for the live cluster. */
-export const diary = createDiary();
+export const actionRecorder = createActionRecorder();

@@ -8,7 +8,7 @@ import {
 } from "@raftarium/faults";
 import type { ClusterNode, ClusterView, RaftTiming } from "@raftarium/observer";
 
-export type Part = "network" | "disks" | "clocks" | "timing" | "load";
+export type FaultCategory = "network" | "disks" | "clocks" | "timing" | "load";
 
 export function timingOf(view: ClusterView): RaftTiming {
   return view.timing ?? DEFAULT_TIMING;
@@ -24,8 +24,8 @@ export function hasDiskFault({ disk }: ClusterNode): boolean {
 }
 
 /** Returns the actions that reset one category, or an empty list if it has no faults. */
-export function undoing(part: Part, view: ClusterView): readonly ClusterAction[] {
-  switch (part) {
+export function resetActions(category: FaultCategory, view: ClusterView): readonly ClusterAction[] {
+  switch (category) {
     case "network":
       return [...view.links.values()].some(isFaulty) ? [{ kind: "heal" }] : [];
     case "disks":
@@ -46,13 +46,13 @@ export function undoing(part: Part, view: ClusterView): readonly ClusterAction[]
 }
 
 /** Returns the action that resumes or restarts a node, or null if the node needs neither. */
-export function reviving({ nodeId, health }: ClusterNode): ClusterAction | null {
+export function reviveAction({ nodeId, health }: ClusterNode): ClusterAction | null {
   if (health === "paused") return { kind: "resume", nodeId };
   return health === "crashed" || health === "stopped" ? { kind: "restart", nodeId } : null;
 }
 
-const PARTS: readonly Part[] = ["network", "disks", "clocks", "timing", "load"];
+const FAULT_CATEGORIES: readonly FaultCategory[] = ["network", "disks", "clocks", "timing", "load"];
 
-export function undoingAll(view: ClusterView): readonly ClusterAction[] {
-  return PARTS.flatMap((part) => undoing(part, view));
+export function resetAllActions(view: ClusterView): readonly ClusterAction[] {
+  return FAULT_CATEGORIES.flatMap((category) => resetActions(category, view));
 }

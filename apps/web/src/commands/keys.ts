@@ -5,21 +5,28 @@ import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Commands } from "./types.ts";
 import { nextRequestId } from "./request-id.ts";
-import { inTurn } from "./turns.ts";
+import { withConcurrencyLimit } from "./turns.ts";
 
 /** A timeout is required because a paused node never responds. */
-const PATIENCE_MS = 4000;
+const TIMEOUT_MS = 4000;
 
-export function createLooking(transport: Transport): Commands["keys"] {
+export function createKeyReader(transport: Transport): Commands["readKeys"] {
   const kv = createClient(KV, transport);
-  return async (nodeId, wanted, given) => {
-    const signal = AbortSignal.any([given, AbortSignal.timeout(PATIENCE_MS)]);
+  return async (nodeId, query, callerSignal) => {
+    const signal = AbortSignal.any([callerSignal, AbortSignal.timeout(TIMEOUT_MS)]);
     const headers = { [NODE_ID_HEADER]: String(nodeId), [REQUEST_ID_HEADER]: nextRequestId() };
-    const range = { ...keyRangeOf(wanted), limit: BigInt(KEYS_MAX), serializable: true };
+    const range = { ...keyRangeOf(query), limit: BigInt(KEYS_MAX), serializable: true };
     try {
-      const found = await inTurn(() => kv.range(range, { signal, headers }), signal);
-      const rows = found.kvs.map(foundKey);
-      return { rows, count: Number(found.count), revision: Number(found.header?.revision ?? 0) };
+      const response = await withConcurrencyLimit(
+        () => kv.range(range, { signal, headers }),
+        signal,
+      );
+      const rows = response.kvs.map(foundKey);
+      return {
+        rows,
+        count: Number(response.count),
+        revision: Number(response.header?.revision ?? 0),
+      };
     } catch {
       return null;
     }

@@ -7,14 +7,14 @@ import { actionWords, type ActionKind, type CalledAction } from "@raftarium/faul
 import { capitalised } from "@raftarium/words";
 import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { createAsking } from "./client.ts";
-import { createLooking } from "./keys.ts";
+import { createRequestSender } from "./client.ts";
+import { createKeyReader } from "./keys.ts";
 import { DONE, type CommandResult, type Commands } from "./types.ts";
-import { diary, noting } from "./diary.ts";
-import { refusalWords } from "./refusal-words.ts";
-import { inTurn } from "./turns.ts";
+import { actionRecorder, withRecording } from "./diary.ts";
+import { formatRpcError } from "./refusal-words.ts";
+import { withConcurrencyLimit } from "./turns.ts";
 
-const TIMED = { timeoutMs: 15_000 };
+const CALL_OPTIONS = { timeoutMs: 15_000 };
 /**
  * Timeout for a client request sent as an action, where the caller does not wait for the response.
  */
@@ -22,14 +22,14 @@ const REQUEST_MS_MAX = 600_000;
 
 /**
  * Runs an RPC and converts a failure to a `CommandResult`.
- * @param what describes the operation in error messages, for example "crash node 3".
+ * @param description describes the operation in error messages, for example "crash node 3".
  */
-async function command(what: string, call: () => Promise<unknown>): Promise<CommandResult> {
+async function command(description: string, call: () => Promise<unknown>): Promise<CommandResult> {
   try {
     await call();
     return DONE;
   } catch (error) {
-    return { ok: false, message: capitalised(refusalWords(error, what)) };
+    return { ok: false, message: capitalised(formatRpcError(error, description)) };
   }
 }
 
@@ -37,37 +37,45 @@ async function command(what: string, call: () => Promise<unknown>): Promise<Comm
  * Membership changes have no client deadline: their duration depends on the cluster's speed, and
  * the playground reports when it gives up.
  */
-const PATIENT = new Set<ActionKind>(["add-node", "remove-node", "set-voters", "wipe"]);
+const ACTIONS_WITHOUT_DEADLINE = new Set<ActionKind>([
+  "add-node",
+  "remove-node",
+  "set-voters",
+  "wipe",
+]);
 
 export function createLiveCommands(transport: Transport): Commands {
   const playground = createClient(PlaygroundService, transport);
-  const ask = createAsking(transport);
+  const sendRequest = createRequestSender(transport);
   function send(action: CalledAction): Promise<unknown> {
     const { method, request } = callOf(action);
     const call = (timeoutMs?: number) =>
       // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- it is the same type
       transport.unary(method, undefined, timeoutMs, undefined, request);
-    return PATIENT.has(action.kind) ? inTurn(call) : call(TIMED.timeoutMs);
+    return ACTIONS_WITHOUT_DEADLINE.has(action.kind)
+      ? withConcurrencyLimit(call)
+      : call(CALL_OPTIONS.timeoutMs);
   }
   const commands: Commands = {
     unavailable: null,
     async act(action) {
       if (action.kind === "request") {
-        const answer = await ask(action.request, AbortSignal.timeout(REQUEST_MS_MAX));
-        return { ok: answer.outcome === "ok", message: answer.message };
+        const response = await sendRequest(action.request, AbortSignal.timeout(REQUEST_MS_MAX));
+        return { ok: response.outcome === "ok", message: response.message };
       }
       return command(actionWords(action), () => send(action));
     },
-    ask,
-    keys: createLooking(transport),
-    setSpeed: (speed) => command("change the speed", () => playground.setSpeed({ speed }, TIMED)),
-    freeze: () => command("freeze", () => playground.freeze({}, TIMED)),
-    thaw: () => command("thaw", () => playground.thaw({}, TIMED)),
+    sendRequest,
+    readKeys: createKeyReader(transport),
+    setSpeed: (speed) =>
+      command("change the speed", () => playground.setSpeed({ speed }, CALL_OPTIONS)),
+    freeze: () => command("freeze", () => playground.freeze({}, CALL_OPTIONS)),
+    thaw: () => command("thaw", () => playground.thaw({}, CALL_OPTIONS)),
     async runUntil(condition, signal) {
       const request = runUntilToWire({ condition });
-      const ran = await command("run", () => playground.runUntil(request, { signal }));
-      return signal.aborted ? DONE : ran;
+      const result = await command("run", () => playground.runUntil(request, { signal }));
+      return signal.aborted ? DONE : result;
     },
   };
-  return noting(commands, diary);
+  return withRecording(commands, actionRecorder);
 }

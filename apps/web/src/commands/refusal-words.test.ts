@@ -1,7 +1,7 @@
 /** Tests for the formatting of RPC errors. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { refusalWords } from "./refusal-words.ts";
+import { formatRpcError } from "./refusal-words.ts";
 
 test.each([
   // Errors that come from the playground carry its response headers.
@@ -29,6 +29,6 @@ test.each([
     new ConnectError("NetworkError", Code.Unknown, {}, [], new TypeError("NetworkError")),
     "cannot crash node 3: the connection to the playground broke",
   ],
-])("%s", (_title, error, words) => {
-  expect(refusalWords(error, "crash node 3")).toBe(words);
+])("%s", (_title, error, expected) => {
+  expect(formatRpcError(error, "crash node 3")).toBe(expected);
 });

@@ -1,10 +1,10 @@
 /** Generates ids for the requests that this tab sends to the cluster. */
 
 /** Random id that distinguishes this tab's requests from those of other tabs. */
-const pageName = crypto.getRandomValues(new Uint32Array(1))[0]?.toString(16).padStart(8, "0");
+const tabId = crypto.getRandomValues(new Uint32Array(1))[0]?.toString(16).padStart(8, "0");
 let count = 0;
 
 export function nextRequestId(): string {
   count += 1;
-  return `page-${pageName}-${count}`;
+  return `page-${tabId}-${count}`;
 }

@@ -2,20 +2,22 @@
 import { ConnectError } from "@connectrpc/connect";
 import { outcomeOf } from "@raftarium/client";
 import { expect, test } from "vitest";
-import { inTurn } from "./turns.ts";
+import { withConcurrencyLimit } from "./turns.ts";
 
 test("at most three calls run concurrently, and a queued call starts when one finishes", async () => {
   const ends: (() => void)[] = [];
   const call = () => new Promise<void>((resolve) => void ends.push(resolve));
-  const calls = Array.from({ length: 5 }, () => inTurn(call));
+  const calls = Array.from({ length: 5 }, () => withConcurrencyLimit(call));
   await expect.poll(() => ends).toHaveLength(3);
 
   // A call that is aborted while queued is never sent.
-  const impatient = inTurn(call, AbortSignal.timeout(10)).catch((error: unknown) => error);
-  const refusal = ConnectError.from(await impatient);
-  expect(refusal.rawMessage).toContain("it was not sent");
+  const aborted = withConcurrencyLimit(call, AbortSignal.timeout(10)).catch(
+    (error: unknown) => error,
+  );
+  const rejection = ConnectError.from(await aborted);
+  expect(rejection.rawMessage).toContain("it was not sent");
   // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- one enum, declared per module system
-  expect(outcomeOf(refusal)).toBe("failed");
+  expect(outcomeOf(rejection)).toBe("failed");
   expect(ends).toHaveLength(3);
 
   ends[1]?.();
@@ -29,7 +31,7 @@ test("at most three calls run concurrently, and a queued call starts when one fi
 test("a failed call releases its concurrency slot", async () => {
   const failing = () => Promise.reject(new Error("no"));
   for (let count = 0; count < 4; count += 1) {
-    await expect(inTurn(failing)).rejects.toThrow("no");
+    await expect(withConcurrencyLimit(failing)).rejects.toThrow("no");
   }
-  expect(await inTurn(() => Promise.resolve("yes"))).toBe("yes");
+  expect(await withConcurrencyLimit(() => Promise.resolve("yes"))).toBe("yes");
 });

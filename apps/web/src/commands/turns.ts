@@ -5,32 +5,35 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 
-const WAITING_MAX = 3;
+const BLOCKING_CALLS_MAX = 3;
 const NEVER = new AbortController().signal;
 
 /**
  * Runs `call` once one of the slots shared by all tabs is free. If `signal` aborts first, rejects
  * with an error stating that the request was not sent.
  */
-export function inTurn<T>(call: () => Promise<T>, signal: AbortSignal = NEVER): Promise<T> {
+export function withConcurrencyLimit<T>(
+  call: () => Promise<T>,
+  signal: AbortSignal = NEVER,
+): Promise<T> {
   // The Web Locks API exists only in secure contexts (localhost or HTTPS).
   if (!("locks" in navigator)) return call();
-  const begun = new AbortController();
-  const waiting = AbortSignal.any([begun.signal, signal]);
+  const started = new AbortController();
+  const waiting = AbortSignal.any([started.signal, signal]);
   return new Promise((resolve, reject) => {
     const begin = async () => {
       // The call has already acquired another slot, or was aborted.
       if (waiting.aborted) return;
-      begun.abort();
+      started.abort();
       await call().then(resolve, reject);
     };
     const giveUp = () => {
-      if (begun.signal.aborted) return;
+      if (started.signal.aborted) return;
       const reason = "it was not sent: other requests of this browser wait for the cluster, too";
       reject(new ConnectError(reason, Code.FailedPrecondition));
     };
-    for (let turn = 1; turn <= WAITING_MAX; turn += 1) {
-      navigator.locks.request(`raftarium.turn.${turn}`, { signal: waiting }, begin).catch(giveUp);
+    for (let slot = 1; slot <= BLOCKING_CALLS_MAX; slot += 1) {
+      navigator.locks.request(`raftarium.turn.${slot}`, { signal: waiting }, begin).catch(giveUp);
     }
   });
 }
@@ -39,9 +42,9 @@ export function inTurn<T>(call: () => Promise<T>, signal: AbortSignal = NEVER): 
  * Returns a signal that aborts when the browser freezes this tab, which would otherwise keep
  * holding its slot and its connection.
  */
-export function untilAsleep(): AbortSignal {
-  const asleep = new AbortController();
+export function tabFrozenSignal(): AbortSignal {
+  const controller = new AbortController();
   const reason = new ConnectError("the browser put this tab to sleep", Code.Canceled);
-  document.addEventListener("freeze", () => asleep.abort(reason), { once: true });
-  return asleep.signal;
+  document.addEventListener("freeze", () => controller.abort(reason), { once: true });
+  return controller.signal;
 }

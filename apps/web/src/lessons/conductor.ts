@@ -16,119 +16,119 @@ import {
 import { messageOf } from "../commands/types.ts";
 import { createStore } from "../state/store.ts";
 import type { Services } from "../state/use.ts";
-import { keepProgress, keptProgress } from "./keeping.ts";
-import { makeMoves, viewOf, type LessonCluster } from "./making.ts";
-import { lessonsPlace } from "../state/lessons-place.ts";
-import { prepare } from "./preparing.ts";
+import { saveProgress, restoreProgress } from "./keeping.ts";
+import { executeMoves, viewOf, type LessonCluster } from "./making.ts";
+import { lessonNavigation } from "../state/lessons-place.ts";
+import { setUpLesson } from "./preparing.ts";
 
 export interface LessonState {
   /** The lesson's progress, or null while the cluster is being set up. */
   readonly progress: Progress | null;
   /** True while the controller performs actions on the user's behalf. */
-  readonly isDoing: boolean;
+  readonly isBusy: boolean;
   /** Explains why the lesson cannot continue. Empty if there is no error. */
   readonly problem: string;
 }
 
-export class Conductor {
-  readonly state = createStore<LessonState>({ progress: null, isDoing: false, problem: "" });
+export class LessonController {
+  readonly state = createStore<LessonState>({ progress: null, isBusy: false, problem: "" });
   readonly #lesson: Lesson;
   readonly #services: Services;
-  readonly #endWatching: () => void;
-  #stop = new AbortController();
-  #isNextWanted = false;
+  readonly #unsubscribe: () => void;
+  #abortController = new AbortController();
+  #isNextQueued = false;
 
   constructor(lesson: Lesson, services: Services) {
     this.#lesson = lesson;
     this.#services = services;
-    this.#endWatching = services.loop.onFrame(() => {
-      this.#watch();
+    this.#unsubscribe = services.loop.onFrame(() => {
+      this.#checkProgress();
       return false;
     });
-    void this.#do(async (cluster) => {
-      const kept = await keptProgress(lesson, cluster, services.simulation);
+    void this.#runTask(async (cluster) => {
+      const saved = await restoreProgress(lesson, cluster, services.simulation);
       this.state.change({
-        progress: kept ?? (await prepare(cluster, lesson, services.simulation)),
+        progress: saved ?? (await setUpLesson(cluster, lesson, services.simulation)),
       });
     });
     this.state.subscribe(() => {
       const { progress } = this.state.get();
-      if (progress !== null) keepProgress(progress);
+      if (progress !== null) saveProgress(progress);
     });
   }
 
   /** Stops the controller. Called when another cluster is displayed. */
-  end(): void {
-    this.#stop.abort();
-    this.#endWatching();
+  dispose(): void {
+    this.#abortController.abort();
+    this.#unsubscribe();
   }
 
   /** Advances to the next step. If the current step is incomplete, performs it instead. */
   next(): void {
-    const { progress, isDoing } = this.state.get();
+    const { progress, isBusy } = this.state.get();
     if (progress === null) return;
     // A step can be complete while its actions are still running. Queue the click on Next so that
     // the user need not repeat it.
-    if (isDoing) return void (this.#isNextWanted = hasHappened(progress));
-    if (!hasHappened(progress)) return this.doIt();
+    if (isBusy) return void (this.#isNextQueued = hasHappened(progress));
+    if (!hasHappened(progress)) return this.performStep();
     const next = forward(progress);
-    const isAsked = next.at === this.#lesson.steps.length && !hasHappened(next);
-    if (isAsked) this.#ask(next);
+    const isQuestion = next.at === this.#lesson.steps.length && !hasHappened(next);
+    if (isQuestion) this.#startQuestion(next);
     else this.state.change({ progress: next });
   }
 
   back(): void {
-    this.#isNextWanted = false;
+    this.#isNextQueued = false;
     const { progress } = this.state.get();
     if (progress !== null) this.state.change({ progress: back(progress), problem: "" });
   }
 
-  doIt(): void {
+  performStep(): void {
     const { progress } = this.state.get();
     if (progress === null || hasHappened(progress)) return;
-    void this.#do(async (cluster) => {
+    void this.#runTask(async (cluster) => {
       const view = this.#isPast ? progress.start : viewOf(cluster);
-      await makeMoves(cluster, doItForMe(progress, view), false);
-      this.#watch();
+      await executeMoves(cluster, doItForMe(progress, view), false);
+      this.#checkProgress();
     });
   }
 
   /** Restarts the lesson's final question from its starting state. */
-  again(): void {
+  retryQuestion(): void {
     const { progress } = this.state.get();
-    if (progress !== null) this.#ask(progress);
+    if (progress !== null) this.#startQuestion(progress);
   }
 
   get #isPast(): boolean {
-    return this.#services.timeline.getState().soughtUs !== null;
+    return this.#services.timeline.getState().seekUs !== null;
   }
 
-  #watch(): void {
+  #checkProgress(): void {
     const { progress } = this.state.get();
     if (progress === null || this.#isPast) return;
-    const seen = look(progress, viewOf(this.#services));
-    if (seen === progress) return;
-    this.state.change({ progress: seen });
-    lessonsPlace.change({ happened: lessonsPlace.get().happened + 1 });
+    const updated = look(progress, viewOf(this.#services));
+    if (updated === progress) return;
+    this.state.change({ progress: updated });
+    lessonNavigation.change({ completedSteps: lessonNavigation.get().completedSteps + 1 });
   }
 
   /** Runs one task at a time. Starting a task aborts the previous one. */
-  async #do(work: (cluster: LessonCluster) => Promise<void>): Promise<void> {
+  async #runTask(work: (cluster: LessonCluster) => Promise<void>): Promise<void> {
     const { timeline, source, simulation } = this.#services;
-    this.#stop.abort();
-    const stop = new AbortController();
-    this.#stop = stop;
-    this.#isNextWanted = false;
-    this.state.change({ isDoing: true, problem: "" });
+    this.#abortController.abort();
+    const abortController = new AbortController();
+    this.#abortController = abortController;
+    this.#isNextQueued = false;
+    this.state.change({ isBusy: true, problem: "" });
     const cluster: LessonCluster = {
       timeline,
-      signal: stop.signal,
-      isPrompt: simulation !== null,
+      signal: abortController.signal,
+      isSynchronous: simulation !== null,
       back: () => this.#goBack(),
-      refused: (problem) => this.state.change({ problem }),
+      onRejected: (problem) => this.state.change({ problem }),
       commands() {
-        const { soughtUs } = timeline.getState();
-        return (soughtUs === null ? null : simulation?.commandsAt(soughtUs)) ?? source.commands;
+        const { seekUs } = timeline.getState();
+        return (seekUs === null ? null : simulation?.commandsAt(seekUs)) ?? source.commands;
       },
     };
     try {
@@ -136,10 +136,10 @@ export class Conductor {
     } catch (error) {
       this.state.change({ problem: messageOf(error) });
     }
-    if (this.#stop !== stop) return;
-    this.state.change({ isDoing: false });
-    if (!this.#isNextWanted) return;
-    this.#isNextWanted = false;
+    if (this.#abortController !== abortController) return;
+    this.state.change({ isBusy: false });
+    if (!this.#isNextQueued) return;
+    this.#isNextQueued = false;
     this.next();
   }
 
@@ -158,32 +158,32 @@ export class Conductor {
    * Restores the starting state of the question: seeks back in a simulation, or replays the steps
    * on real processes.
    */
-  #ask(progress: Progress): void {
+  #startQuestion(progress: Progress): void {
     const { timeline, simulation } = this.#services;
     const from = questionFrom(progress);
     if (from === null) {
       return this.state.change({ progress: tryQuestion(progress, viewOf(this.#services)) });
     }
     if (simulation !== null) {
-      this.#stop.abort();
+      this.#abortController.abort();
       timeline.seek(from.timeUs);
-      return this.state.change({ progress: tryQuestion(progress, from), isDoing: false });
+      return this.state.change({ progress: tryQuestion(progress, from), isBusy: false });
     }
     this.state.change({ progress: null });
-    void this.#do((cluster) => this.#replay(cluster, progress));
+    void this.#runTask((cluster) => this.#replay(cluster, progress));
     return undefined;
   }
 
-  async #replay(cluster: LessonCluster, asked: Progress): Promise<void> {
-    let progress = await prepare(cluster, this.#lesson, null);
+  async #replay(cluster: LessonCluster, previous: Progress): Promise<void> {
+    let progress = await setUpLesson(cluster, this.#lesson, null);
     for (let step = 0; step < (this.#lesson.question.from ?? 0); step += 1) {
       if (progress === null) return;
-      await makeMoves(cluster, doItForMe(progress, viewOf(cluster)), false);
+      await executeMoves(cluster, doItForMe(progress, viewOf(cluster)), false);
       progress = forward(look(progress, viewOf(cluster)));
     }
     if (progress === null) return;
     // Keep the completed steps, but update the names, which may now refer to other nodes.
-    const names = { ...asked.names, ...progress.names };
-    this.state.change({ progress: tryQuestion({ ...asked, names }, viewOf(cluster)) });
+    const names = { ...previous.names, ...progress.names };
+    this.state.change({ progress: tryQuestion({ ...previous, names }, viewOf(cluster)) });
   }
 }

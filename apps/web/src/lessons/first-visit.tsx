@@ -1,23 +1,24 @@
 /** A one-line banner that offers the first lesson to first-time visitors. */
 import { useState } from "react";
-import { recall, remember } from "../state/memory.ts";
+import { readLocalStorage, writeLocalStorage } from "../state/memory.ts";
 import { useCommands } from "../state/use.ts";
 import { LessonLink } from "./lesson-link.tsx";
 
 const KEY = "raftarium.visited";
 
 /** Offer the lesson only once, only if that can be stored, and never inside an iframe. */
-const first = recall(KEY) === null && remember(KEY, "yes") && window.parent === window;
+const isFirstVisit =
+  readLocalStorage(KEY) === null && writeLocalStorage(KEY, "yes") && window.parent === window;
 
 export function FirstVisit() {
   const { unavailable } = useCommands();
-  const [isWanted, setWanted] = useState(first);
-  if (!isWanted || unavailable !== null) return null;
+  const [isVisible, setVisible] = useState(isFirstVisit);
+  if (!isVisible || unavailable !== null) return null;
   return (
     <p className="first-visit">
       New to Raft? <LessonLink name="a-leader">What a leader is for</LessonLink>
       <span> · 2 min</span>
-      <button type="button" aria-label="No lesson now" onClick={() => setWanted(false)}>
+      <button type="button" aria-label="No lesson now" onClick={() => setVisible(false)}>
         ×
       </button>
     </p>

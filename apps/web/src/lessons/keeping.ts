@@ -1,8 +1,8 @@
 /** Saves lesson progress in session storage, so that it survives a reload. */
 import type { Lesson, Progress } from "@raftarium/lessons";
 import { isReload } from "../sources/keeping.ts";
-import { arrived, type Simulation } from "../sources/simulation.ts";
-import { recallHere, rememberHere } from "../state/memory.ts";
+import { whenReady, type Simulation } from "../sources/simulation.ts";
+import { readSessionStorage, writeSessionStorage } from "../state/memory.ts";
 import { viewAt } from "../state/show-moment.ts";
 import type { LessonCluster } from "./making.ts";
 
@@ -11,7 +11,7 @@ const KEY = "raftarium.lesson";
 /**
  * Serialized lesson progress. Cluster views are stored as timestamps and rebuilt from the timeline.
  */
-interface Kept extends Pick<Progress, "at" | "names"> {
+interface SavedProgress extends Pick<Progress, "at" | "names"> {
   readonly address: string;
   readonly begunUs: number;
   readonly startUs: number;
@@ -21,10 +21,10 @@ interface Kept extends Pick<Progress, "at" | "names"> {
 }
 
 /** Progress saved before the reload. Only the first lesson opened afterwards resumes from it. */
-let left = isReload() ? recallHere(KEY) : null;
+let savedJson = isReload() ? readSessionStorage(KEY) : null;
 
-export function keepProgress({ at, names, begun, start, seen }: Progress): void {
-  const kept: Kept = {
+export function saveProgress({ at, names, begun, start, seen }: Progress): void {
+  const saved: SavedProgress = {
     address: location.href,
     at,
     names,
@@ -32,25 +32,25 @@ export function keepProgress({ at, names, begun, start, seen }: Progress): void 
     startUs: start.timeUs,
     seen: seen.map(({ text, pieces, view }) => ({ text, pieces, atUs: view.timeUs })),
   };
-  rememberHere(KEY, JSON.stringify(kept));
+  writeSessionStorage(KEY, JSON.stringify(saved));
 }
 
 /** Restores the saved progress, or returns null if none was saved for the current URL. */
-export async function keptProgress(
+export async function restoreProgress(
   lesson: Lesson,
   { timeline }: Pick<LessonCluster, "timeline">,
   simulation: Simulation | null,
 ): Promise<Progress | null> {
-  const text = left;
-  left = null;
-  const kept = text === null ? null : (JSON.parse(text) as Kept);
-  if (kept?.address !== location.href) return null;
-  if (simulation !== null) await arrived(simulation);
-  const { at, names, begunUs, startUs } = kept;
+  const text = savedJson;
+  savedJson = null;
+  const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
+  if (saved?.address !== location.href) return null;
+  if (simulation !== null) await whenReady(simulation);
+  const { at, names, begunUs, startUs } = saved;
   const [begun, start] = [await viewAt(timeline, begunUs), await viewAt(timeline, startUs)];
   const seen = [];
-  for (const { text: said, pieces, atUs } of kept.seen) {
-    seen.push({ text: said, pieces, view: await viewAt(timeline, atUs) });
+  for (const { text: seenText, pieces, atUs } of saved.seen) {
+    seen.push({ text: seenText, pieces, view: await viewAt(timeline, atUs) });
   }
   return { lesson, at, names, begun, start, seen };
 }

@@ -6,8 +6,8 @@ import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";
 import { useServices } from "../state/use.ts";
 import { ui } from "../state/ui.ts";
-import { lessonAddress, takeLesson } from "../state/lessons-place.ts";
-import { runOf } from "./run.ts";
+import { lessonUrl, openLesson } from "../state/lessons-place.ts";
+import { loadLessonRun } from "./run.ts";
 
 interface LessonLinkProps {
   readonly name: string;
@@ -19,17 +19,17 @@ interface LessonLinkProps {
 export function LessonLink({ name, className, isCurrent = false, children }: LessonLinkProps) {
   const { open } = useServices();
   const onClick = (event: MouseEvent) => {
-    const isElsewhere = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-    if (isElsewhere || window.parent !== window) return;
+    const isModifiedClick = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
+    if (isModifiedClick || window.parent !== window) return;
     event.preventDefault();
     ui.change({ helpOpen: false });
-    takeLesson(name);
-    const simulation = createSimulation(runOf(name));
+    openLesson(name);
+    const simulation = createSimulation(loadLessonRun(name));
     open(simulation, simulation);
   };
   return (
     <a
-      href={lessonAddress(name)}
+      href={lessonUrl(name)}
       className={className}
       aria-current={isCurrent ? "true" : undefined}
       onClick={onClick}

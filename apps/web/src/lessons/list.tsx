@@ -5,10 +5,10 @@ import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { useStore } from "../state/use.ts";
 import { LessonLink } from "./lesson-link.tsx";
-import { lessonsPlace } from "../state/lessons-place.ts";
+import { lessonNavigation } from "../state/lessons-place.ts";
 
 export function LessonList() {
-  const { name } = useStore(lessonsPlace);
+  const { name } = useStore(lessonNavigation);
   const panel = useRef<HTMLElement>(null);
   // Move keyboard focus to the panel when it opens.
   useEffect(() => panel.current?.focus(), []);
@@ -18,8 +18,8 @@ export function LessonList() {
       tabIndex={-1}
       name="lessons"
       title="Lessons"
-      beside={
-        <TextButton onClick={() => lessonsPlace.change({ shown: "nothing" })}>close</TextButton>
+      headerExtra={
+        <TextButton onClick={() => lessonNavigation.change({ shown: "nothing" })}>close</TextButton>
       }
     >
       <ol aria-label="Lessons">

@@ -1,11 +1,11 @@
 /** Brings the cluster into the state in which a lesson starts. */
 import { begin, setUp, type Lesson, type Progress } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import { ANY_REQUEST } from "../commands/types.ts";
-import { reviving, undoingAll } from "../commands/healing.ts";
-import { arrived, type Simulation } from "../sources/simulation.ts";
+import { REQUEST_DEFAULTS } from "../commands/types.ts";
+import { reviveAction, resetAllActions } from "../commands/healing.ts";
+import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { wait } from "../state/wait.ts";
-import { makeMoves, viewOf, type LessonCluster } from "./making.ts";
+import { executeMoves, viewOf, type LessonCluster } from "./making.ts";
 
 const POLL_MS = 50;
 
@@ -13,27 +13,27 @@ const POLL_MS = 50;
  * Sets up a lesson and returns its initial progress, or null if aborted. Throws an error with a
  * user-facing message if the cluster cannot run the lesson.
  */
-export async function prepare(
+export async function setUpLesson(
   cluster: LessonCluster,
   lesson: Lesson,
   simulation: Simulation | null,
 ): Promise<Progress | null> {
   if (simulation !== null) {
-    await arrived(simulation);
+    await whenReady(simulation);
     await cluster.commands().freeze();
     const names = await simulation.arrange(lesson.name);
-    return makeMoves(cluster, begin(lesson, { view: viewOf(cluster), names }), true);
+    return executeMoves(cluster, begin(lesson, { view: viewOf(cluster), names }), true);
   }
-  await repair(cluster, lesson);
+  await resetCluster(cluster, lesson);
   const commands = cluster.commands();
   await (lesson.frozen ? commands.freeze() : commands.thaw());
-  return makeMoves(cluster, setUp(lesson, viewOf(cluster)), true);
+  return executeMoves(cluster, setUp(lesson, viewOf(cluster)), true);
 }
 
 /**
  * Resets a cluster of real processes: clears faults, revives nodes and deletes the lesson's keys.
  */
-async function repair(cluster: LessonCluster, lesson: Lesson): Promise<void> {
+async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<void> {
   if (lesson.onlySimulated !== undefined) {
     throw new Error(
       `Real processes can't do this lesson. ${lesson.onlySimulated} Take it on a simulated cluster, below.`,
@@ -48,11 +48,11 @@ async function repair(cluster: LessonCluster, lesson: Lesson): Promise<void> {
     );
   }
   await commands.thaw();
-  const revived = view.nodes.flatMap((node) => reviving(node) ?? []);
-  for (const action of [...undoingAll(view), ...revived]) await commands.act(action);
+  const revived = view.nodes.flatMap((node) => reviveAction(node) ?? []);
+  for (const action of [...resetAllActions(view), ...revived]) await commands.act(action);
   for (const key of keysOf(lesson)) {
     const requestId = `lesson-without-${key}-${view.version}`;
-    const request = { ...ANY_REQUEST, operation: "delete", key, requestId } as const;
+    const request = { ...REQUEST_DEFAULTS, operation: "delete", key, requestId } as const;
     await commands.act({ kind: "request", request });
   }
 }
@@ -68,8 +68,8 @@ function keysOf({ steps, question }: Lesson): ReadonlySet<string> {
  * would mistake earlier writes for new ones.
  */
 async function firstView(cluster: LessonCluster): Promise<ClusterView> {
-  const isComing = (): boolean =>
-    viewOf(cluster).nodes.length === 0 || cluster.timeline.getState().pastIsComing;
-  while (isComing() && !cluster.signal.aborted) await wait(POLL_MS);
+  const isLoading = (): boolean =>
+    viewOf(cluster).nodes.length === 0 || cluster.timeline.getState().isLoadingHistory;
+  while (isLoading() && !cluster.signal.aborted) await wait(POLL_MS);
   return viewOf(cluster);
 }

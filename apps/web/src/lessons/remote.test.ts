@@ -1,9 +1,9 @@
 /** Tests for the key mapping of presentation remotes. */
 import { describe, expect, test } from "vitest";
-import { turnOf } from "./remote.ts";
+import { remoteActionOf } from "./remote.ts";
 
-const NOWHERE = { isTaken: false, isChosen: false };
-const REMOTES = [
+const NO_FOCUS = { capturesKeys: false, isKeyboardFocus: false };
+const REMOTE_KEYS = [
   "PageDown",
   "PageUp",
   "Enter",
@@ -17,7 +17,7 @@ const REMOTES = [
 
 describe("presentation remote", () => {
   test("every key of a remote either navigates the lesson or is ignored", () => {
-    expect(REMOTES.map((key) => turnOf(key, NOWHERE))).toEqual([
+    expect(REMOTE_KEYS.map((key) => remoteActionOf(key, NO_FOCUS))).toEqual([
       "next",
       "back",
       "next",
@@ -31,13 +31,16 @@ describe("presentation remote", () => {
   });
 
   test("only PageUp and PageDown navigate the lesson while a text field has the focus", () => {
-    const field = { isTaken: true, isChosen: true };
-    expect(REMOTES.filter((key) => turnOf(key, field) !== null)).toEqual(["PageDown", "PageUp"]);
+    const field = { capturesKeys: true, isKeyboardFocus: true };
+    expect(REMOTE_KEYS.filter((key) => remoteActionOf(key, field) !== null)).toEqual([
+      "PageDown",
+      "PageUp",
+    ]);
   });
 
   test("Enter and Space activate a button that was focused with Tab", () => {
-    const button = { isTaken: false, isChosen: true };
-    expect(["Enter", " ", "Escape"].map((key) => turnOf(key, button))).toEqual([
+    const button = { capturesKeys: false, isKeyboardFocus: true };
+    expect(["Enter", " ", "Escape"].map((key) => remoteActionOf(key, button))).toEqual([
       null,
       null,
       "stay",

@@ -1,8 +1,8 @@
 /** Maps the keys of a presentation remote to lesson navigation in lecture mode. */
 
-export type Turn = "next" | "back" | "stay";
+export type RemoteAction = "next" | "back" | "stay";
 
-const TURNS: Readonly<Record<string, Turn>> = {
+const REMOTE_KEYS: Readonly<Record<string, RemoteAction>> = {
   PageDown: "next",
   PageUp: "back",
   // Remotes send these keys to start or end a slide show and to blank the screen. Ignore them.
@@ -11,8 +11,8 @@ const TURNS: Readonly<Record<string, Turn>> = {
   ".": "stay",
 };
 /** Keys that activate the focused element if the user reached it with Tab. */
-const PRESSING = new Set(["Enter", " "]);
-const ARROWS: Readonly<Record<string, Turn>> = {
+const ACTIVATION_KEYS = new Set(["Enter", " "]);
+const ARROWS: Readonly<Record<string, RemoteAction>> = {
   ArrowRight: "next",
   ArrowDown: "next",
   ArrowLeft: "back",
@@ -21,17 +21,20 @@ const ARROWS: Readonly<Record<string, Turn>> = {
 
 export interface Focus {
   /** True if the focus is in a text field, menu or dialog, which handles keys itself. */
-  readonly isTaken: boolean;
+  readonly capturesKeys: boolean;
   /** True if the user moved the focus with the keyboard. */
-  readonly isChosen: boolean;
+  readonly isKeyboardFocus: boolean;
 }
 
 /** Returns a key's action in lecture mode, or null if the key keeps its normal behaviour. */
-export function turnOf(key: string, { isTaken, isChosen }: Focus): Turn | null {
-  const turn = TURNS[key];
-  if (turn === "next" || turn === "back") return turn;
-  if (isTaken) return null;
-  if (turn !== undefined) return turn;
-  if (isChosen) return null;
-  return PRESSING.has(key) ? "next" : (ARROWS[key] ?? null);
+export function remoteActionOf(
+  key: string,
+  { capturesKeys, isKeyboardFocus }: Focus,
+): RemoteAction | null {
+  const action = REMOTE_KEYS[key];
+  if (action === "next" || action === "back") return action;
+  if (capturesKeys) return null;
+  if (action !== undefined) return action;
+  if (isKeyboardFocus) return null;
+  return ACTIVATION_KEYS.has(key) ? "next" : (ARROWS[key] ?? null);
 }

@@ -5,7 +5,7 @@ import type { SharedRun } from "../sources/simulation-address.ts";
  * Returns the initial run of the named lesson. Rejects with a user-facing message if the name is
  * unknown.
  */
-export async function runOf(name: string): Promise<SharedRun> {
+export async function loadLessonRun(name: string): Promise<SharedRun> {
   const { LESSONS } = await import("@raftarium/lessons");
   const lesson = LESSONS.find((each) => each.name === name);
   if (lesson === undefined) {

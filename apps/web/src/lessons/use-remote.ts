@@ -4,32 +4,37 @@
  */
 import { useEffect } from "react";
 import { hasModifier, isTyping } from "../ui/keys.ts";
-import type { Conductor } from "./conductor.ts";
-import { turnOf } from "./remote.ts";
+import type { LessonController } from "./conductor.ts";
+import { remoteActionOf } from "./remote.ts";
 
-const OVER_THE_PAGE = "[role=menu], [role=dialog], dialog, [popover]";
+const OVERLAY_SELECTOR = "[role=menu], [role=dialog], dialog, [popover]";
 
-function isTaken({ target }: KeyboardEvent): boolean {
-  return isTyping(target) || (target instanceof Element && target.closest(OVER_THE_PAGE) !== null);
+function targetCapturesKeys({ target }: KeyboardEvent): boolean {
+  return (
+    isTyping(target) || (target instanceof Element && target.closest(OVERLAY_SELECTOR) !== null)
+  );
 }
 
-export function useRemote(isLecture: boolean, conductor: Conductor): void {
+export function useRemote(isLecture: boolean, controller: LessonController): void {
   useEffect(() => {
     if (!isLecture) return undefined;
     /** True after Tab and false after a click, which moves the focus only as a side effect. */
-    let isChosen = false;
+    let isKeyboardFocus = false;
     const onKey = (event: KeyboardEvent): void => {
       if (hasModifier(event)) return;
-      if (event.key === "Tab") isChosen = true;
-      const turn = turnOf(event.key, { isTaken: isTaken(event), isChosen });
-      if (turn === null) return;
+      if (event.key === "Tab") isKeyboardFocus = true;
+      const action = remoteActionOf(event.key, {
+        capturesKeys: targetCapturesKeys(event),
+        isKeyboardFocus,
+      });
+      if (action === null) return;
       event.preventDefault();
       event.stopPropagation();
-      if (turn === "next") conductor.next();
-      else if (turn === "back") conductor.back();
+      if (action === "next") controller.next();
+      else if (action === "back") controller.back();
     };
     const onPointer = (): void => {
-      isChosen = false;
+      isKeyboardFocus = false;
     };
     // Listen in the capture phase, before the focused element receives the event.
     document.addEventListener("keydown", onKey, true);
@@ -38,5 +43,5 @@ export function useRemote(isLecture: boolean, conductor: Conductor): void {
       document.removeEventListener("keydown", onKey, true);
       document.removeEventListener("pointerdown", onPointer, true);
     };
-  }, [isLecture, conductor]);
+  }, [isLecture, controller]);
 }

@@ -1,8 +1,8 @@
 /** A timestamped list item, shared by the event feed and the request list. */
 import type { ReactNode } from "react";
-import { showMoment } from "../state/show-moment.ts";
+import { seekTo } from "../state/show-moment.ts";
 import { useServices } from "../state/use.ts";
-import { clockWords } from "../ui/format.ts";
+import { formatClock } from "../ui/format.ts";
 
 interface MomentLineProps {
   readonly atUs: number;
@@ -23,9 +23,9 @@ export function MomentLine({ atUs, className, tabIndex, children }: MomentLinePr
           type="button"
           tabIndex={tabIndex}
           title="Show this moment"
-          onClick={() => showMoment(timeline, atUs)}
+          onClick={() => seekTo(timeline, atUs)}
         >
-          {clockWords(atUs - timeline.recording().startUs())}
+          {formatClock(atUs - timeline.recording().startUs())}
         </button>
       </time>
       <p>{children}</p>

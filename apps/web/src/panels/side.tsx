@@ -3,8 +3,8 @@
  * network panels.
  */
 import { FirstVisit } from "../lessons/first-visit.tsx";
-import { lessonsPlace } from "../state/lessons-place.ts";
-import { lazily } from "../ui/lazily.tsx";
+import { lessonNavigation } from "../state/lessons-place.ts";
+import { lazyComponent } from "../ui/lazily.tsx";
 import { useStore } from "../state/use.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
 import { DuePanel } from "./due/due-panel.tsx";
@@ -12,21 +12,21 @@ import { FeedPanel } from "./feed/feed-panel.tsx";
 import { Inspector } from "./inspector/inspector.tsx";
 import { sheets } from "./sheets.ts";
 
-const ConnectPanel = lazily(() => import("./connect/connect-panel.tsx"));
-const NetworkPanel = lazily(() => import("./network/network-panel.tsx"));
-const RequestsPanel = lazily(() => import("./requests/requests-panel.tsx"));
-const Lessons = lazily(() => import("../lessons/lessons.tsx"));
+const ConnectPanel = lazyComponent(() => import("./connect/connect-panel.tsx"));
+const NetworkPanel = lazyComponent(() => import("./network/network-panel.tsx"));
+const RequestsPanel = lazyComponent(() => import("./requests/requests-panel.tsx"));
+const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
 
 export function SidePanels() {
   const { networkOpen, connectOpen, requestsOpen } = useStore(sheets);
-  const { shown, isAsking } = useStore(lessonsPlace);
+  const { shown, needsClientPanel } = useStore(lessonNavigation);
   const client = networkOpen ? <NetworkPanel key="network" /> : <ClientPanel key="client" />;
   const due = <DuePanel key="due" />;
   return (
     <>
       {shown === "nothing" ? <FirstVisit /> : <Lessons />}
       {/* The panel that the current lesson step needs comes first. */}
-      {shown === "lesson" && !isAsking && !networkOpen ? [due, client] : [client, due]}
+      {shown === "lesson" && !needsClientPanel && !networkOpen ? [due, client] : [client, due]}
       {networkOpen ? null : connectOpen ? (
         <ConnectPanel />
       ) : shown === "nothing" ? (

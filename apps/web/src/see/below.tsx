@@ -4,17 +4,17 @@
  */
 import { useState } from "react";
 import { LogGrid } from "../panels/log/log-table.tsx";
-import { lazily } from "../ui/lazily.tsx";
+import { lazyComponent } from "../ui/lazily.tsx";
 import { Tabs } from "../ui/tabs.tsx";
 import { useOutput } from "./shown.ts";
 
-const TimePanel = lazily(() => import("../panels/time/time-panel.tsx"));
+const TimePanel = lazyComponent(() => import("../panels/time/time-panel.tsx"));
 const TABS = [
   ["time", "Time"],
   ["log", "Log"],
 ] as const;
 
-export function Below() {
+export function BottomTabs() {
   const [{ opened }] = useOutput();
   const [tab, setTab] = useState<(typeof TABS)[number][0]>("time");
   return (

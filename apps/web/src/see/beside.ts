@@ -16,19 +16,19 @@ export function linesNear(
   atUs: number,
   nodeId: number,
 ): readonly PrintedLine[] {
-  const away = (line: PrintedLine): number => Math.abs(line.atUs - atUs);
-  const from = firstFrom(lines, atUs - NEAR_US);
-  const to = firstFrom(lines, atUs + NEAR_US + 1);
+  const distanceOf = (line: PrintedLine): number => Math.abs(line.atUs - atUs);
+  const from = lowerBound(lines, atUs - NEAR_US);
+  const to = lowerBound(lines, atUs + NEAR_US + 1);
   const near = lines.slice(from, to);
   const own = near.filter((line) => line.nodeId === nodeId);
   if (own.length === 0) {
     // A line printed just before an event carries the timestamp of the previous event, so look
     // further back.
-    const before = lines.slice(firstFrom(lines, atUs - BEFORE_US), from);
+    const before = lines.slice(lowerBound(lines, atUs - BEFORE_US), from);
     own.push(...before.filter((line) => line.nodeId === nodeId).slice(-1));
   }
   return (own.length > 0 ? own : near.filter((line) => line.nodeId === null))
-    .toSorted((a, b) => away(a) - away(b))
+    .toSorted((a, b) => distanceOf(a) - distanceOf(b))
     .slice(0, NEAR_MAX)
     .toSorted((a, b) => a.line - b.line);
 }
@@ -43,7 +43,7 @@ export function linesBetween(
   toUs: number,
   nodeId: number,
 ): readonly PrintedLine[] {
-  const between = lines.slice(firstFrom(lines, fromUs), firstFrom(lines, toUs));
+  const between = lines.slice(lowerBound(lines, fromUs), lowerBound(lines, toUs));
   const own = between.filter((line) => line.nodeId === nodeId);
   return (own.length > 0 ? own : between.filter((line) => line.nodeId === null)).slice(0, NEAR_MAX);
 }
@@ -51,5 +51,5 @@ export function linesBetween(
 const byTime = bisector(({ atUs }: PrintedLine) => atUs);
 
 /** Returns the index of the first line at or after `atUs`. */
-export const firstFrom = (lines: readonly PrintedLine[], atUs: number): number =>
+export const lowerBound = (lines: readonly PrintedLine[], atUs: number): number =>
   byTime.left(lines, atUs);

@@ -4,7 +4,7 @@
  */
 import { useState } from "react";
 import { Button } from "../ui/button.tsx";
-import { noticeFailure } from "../state/ui.ts";
+import { showError } from "../state/ui.ts";
 import { useServices, type Services } from "../state/use.ts";
 
 async function choose(read: Services["read"]): Promise<void> {
@@ -13,11 +13,11 @@ async function choose(read: Services["read"]): Promise<void> {
   if (file !== undefined) await read(file);
 }
 
-export function How() {
+export function GettingStarted() {
   const { read } = useServices();
-  const [typed, setTyped] = useState("");
+  const [pasted, setPasted] = useState("");
   const paste = (): void => {
-    read(new File([typed], "pasted text")).catch(noticeFailure);
+    read(new File([pasted], "pasted text")).catch(showError);
   };
   return (
     <div className="how scrolls">
@@ -30,7 +30,7 @@ export function How() {
       <p>Then give the page what a test printed. It stays in your browser.</p>
       <pre>go test -v ./... &gt; run.log</pre>
       <p>
-        <Button className="primary" onClick={() => void choose(read).catch(noticeFailure)}>
+        <Button className="primary" onClick={() => void choose(read).catch(showError)}>
           Choose a file
         </Button>{" "}
         or drop it anywhere on this page, or paste the text:
@@ -39,11 +39,11 @@ export function How() {
         className="field"
         rows={6}
         aria-label="What your Raft printed"
-        value={typed}
-        onChange={(event) => setTyped(event.target.value)}
+        value={pasted}
+        onChange={(event) => setPasted(event.target.value)}
       />
       <p>
-        <Button aria-disabled={typed.trim() === ""} onClick={paste}>
+        <Button aria-disabled={pasted.trim() === ""} onClick={paste}>
           Read it
         </Button>{" "}
         <a href="?">Back to Raftarium&apos;s own cluster</a>

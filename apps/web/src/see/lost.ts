@@ -10,21 +10,21 @@ type Sent = Observation & { readonly body: Extract<ObservationBody, { kind: "mes
  * A message sent within this time of the run's end may still have been in flight and is not counted
  * as lost.
  */
-const UNDER_WAY_US = 500_000;
-const FLIGHT_US = 1000;
+const IN_FLIGHT_GRACE_US = 500_000;
+const DEFAULT_LATENCY_US = 1000;
 
 function isSent(observation: Observation): observation is Sent {
   return observation.body.kind === "message-sent";
 }
 
 /** Returns the median message latency. */
-function usualFlight(observations: readonly Observation[]): number {
-  const took = observations
+function medianLatencyUs(observations: readonly Observation[]): number {
+  const latencies = observations
     .flatMap(({ timeUs, body }) =>
       body.kind === "message-received" ? [timeUs - body.sentAtUs] : [],
     )
     .toSorted((a, b) => a - b);
-  return took[took.length >> 1] ?? FLIGHT_US;
+  return latencies[latencies.length >> 1] ?? DEFAULT_LATENCY_US;
 }
 
 /**
@@ -39,12 +39,13 @@ export function withLosses(observations: readonly Observation[]): readonly Obser
         : [],
     ),
   );
-  const flightUs = usualFlight(observations);
+  const flightUs = medianLatencyUs(observations);
   const endUs = observations.at(-1)?.timeUs ?? 0;
   const losses = observations
     .filter(isSent)
     .filter(
-      ({ timeUs, body }) => timeUs + UNDER_WAY_US < endUs && !arrived.has(messageKey(body.id)),
+      ({ timeUs, body }) =>
+        timeUs + IN_FLIGHT_GRACE_US < endUs && !arrived.has(messageKey(body.id)),
     )
     .map(({ timeUs, body: { id, target, message } }): Observation => {
       const lost = { id, target, message, sentAtUs: timeUs, reason: "loss" } as const;

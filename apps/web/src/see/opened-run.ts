@@ -7,38 +7,38 @@ import {
   type Observation,
 } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/words";
-import { Story } from "./story.ts";
+import { RunTrace } from "./story.ts";
 
-export interface Letter {
+export interface ReferencedMessage {
   readonly source: number;
   readonly target: number;
   readonly message: MessageSummary;
 }
 
-export interface Opened {
+export interface RunDetails {
   readonly run: Run;
   /** The run's notable events, oldest first. */
-  readonly story: readonly FeedLine[];
+  readonly trace: readonly FeedLine[];
   readonly hasClients: boolean;
   /** The ordinary lines that the program printed during the run. */
   readonly printed: readonly PrintedLine[];
   /** True if printed lines beyond `PRINTED_MAX` were dropped. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   /** The messages that the findings refer to, indexed by `messageKey`. */
-  readonly messages: ReadonlyMap<string, Letter>;
+  readonly messages: ReadonlyMap<string, ReferencedMessage>;
 }
 
 const PRINTED_MAX = 200_000;
 const MESSAGES_MAX = 200_000;
 
-export class OpenedRun {
-  readonly story = new Story();
+export class RunCollector {
+  readonly trace = new RunTrace();
   readonly #printed: PrintedLine[] = [];
-  readonly #messages = new Map<string, Letter>();
+  readonly #messages = new Map<string, ReferencedMessage>();
   #printedCount = 0;
 
-  take(observation: Observation): void {
-    this.story.take(observation);
+  addObservation(observation: Observation): void {
+    this.trace.addObservation(observation);
     const { body } = observation;
     const isMessage = body.kind === "message-sent" || body.kind === "message-received";
     if (!isMessage || this.#messages.size >= MESSAGES_MAX) return;
@@ -46,27 +46,27 @@ export class OpenedRun {
     this.#messages.set(messageKey(id), { source: id.source, target, message });
   }
 
-  print(line: PrintedLine): void {
+  addPrintedLine(line: PrintedLine): void {
     this.#printedCount += 1;
     if (this.#printed.length < PRINTED_MAX) this.#printed.push(line);
   }
 
-  shown(run: Run): Opened {
+  details(run: Run): RunDetails {
     const ids = run.findings.flatMap(({ steps }) =>
       steps.flatMap(({ messageId }) => messageId ?? []),
     );
     return {
       run,
-      story: [...this.story.lines],
-      hasClients: this.story.hasClients,
+      trace: [...this.trace.lines],
+      hasClients: this.trace.hasClients,
       printed: [...this.#printed],
-      isCut: this.#printedCount > this.#printed.length,
+      isTruncated: this.#printedCount > this.#printed.length,
       messages: new Map(ids.flatMap((id) => this.#entry(id))),
     };
   }
 
-  #entry(id: MessageId): readonly (readonly [string, Letter])[] {
-    const letter = this.#messages.get(messageKey(id));
-    return letter === undefined ? [] : [[messageKey(id), letter]];
+  #entry(id: MessageId): readonly (readonly [string, ReferencedMessage])[] {
+    const message = this.#messages.get(messageKey(id));
+    return message === undefined ? [] : [[messageKey(id), message]];
   }
 }

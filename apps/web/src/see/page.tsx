@@ -4,28 +4,28 @@
  */
 import { useEffect } from "react";
 import { TapePanel } from "../panels/tape/tape.tsx";
-import { Boundary } from "../ui/boundary.tsx";
+import { ErrorBoundary } from "../ui/boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { Share } from "../shell/share.tsx";
 import { ThemeToggle } from "../shell/top-bar.tsx";
 import { ui } from "../state/ui.ts";
-import { Below } from "./below.tsx";
-import { How } from "./how.tsx";
-import type { Output } from "./output.ts";
+import { BottomTabs } from "./below.tsx";
+import { GettingStarted } from "./how.tsx";
+import type { OutputController } from "./output.ts";
 import { RunsPanel } from "./runs-panel.tsx";
-import { OutputSentence } from "./sentence.tsx";
+import { OutputHeadline } from "./sentence.tsx";
 import { OutputContext, useOutput } from "./shown.ts";
 import { OutputStage } from "./stage.tsx";
-import { StoryPanel } from "./story-panel.tsx";
+import { TracePanel } from "./story-panel.tsx";
 import "./output.css";
 
 function Caption() {
-  const [{ opened, pace }] = useOutput();
+  const [{ opened, rate }] = useOutput();
   const skipped = opened?.run.skipped ?? [];
   return (
     <p className="output-caption">
       <strong>Your own Raft</strong>, from what it printed
-      {pace > 0.7 ? null : ` · played ${Math.round(1 / pace)} times slower`}
+      {rate > 0.7 ? null : ` · played ${Math.round(1 / rate)} times slower`}
       {skipped.map(({ reason, count, firstLine }) => (
         <span key={reason}>
           {" · "}
@@ -41,43 +41,43 @@ function Caption() {
 
 function Run() {
   const [{ runs, isReading, problem }] = useOutput();
-  if (runs.length === 0 && !isReading && problem === null) return <How />;
+  if (runs.length === 0 && !isReading && problem === null) return <GettingStarted />;
   return (
     <>
       <RunsPanel />
       <main className="stage-area" aria-label="The nodes">
         <Caption />
-        <Boundary>
+        <ErrorBoundary>
           <OutputStage />
-        </Boundary>
+        </ErrorBoundary>
       </main>
       <aside className="side">
-        <Boundary>
-          <StoryPanel />
-        </Boundary>
+        <ErrorBoundary>
+          <TracePanel />
+        </ErrorBoundary>
       </aside>
       <section className="below" aria-label="Time and logs">
-        <Boundary>
-          <Below />
-        </Boundary>
+        <ErrorBoundary>
+          <BottomTabs />
+        </ErrorBoundary>
       </section>
       <section className="tape-area" aria-label="History">
-        <Boundary>
+        <ErrorBoundary>
           <TapePanel />
-        </Boundary>
+        </ErrorBoundary>
       </section>
     </>
   );
 }
 
-export function OutputPage({ output }: { readonly output: Output }) {
+export function OutputPage({ output }: { readonly output: OutputController }) {
   useEffect(() => () => ui.change({ selectedNodeId: null }), []);
   return (
     <OutputContext value={output}>
       <div className="page output">
         <header className="top">
           <h1 className="wordmark">Raftarium</h1>
-          <OutputSentence />
+          <OutputHeadline />
           <div className="controls">
             <Share />
             <ThemeToggle />

@@ -6,31 +6,31 @@ import { useMemo, useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { nodeName } from "../state/node-names.ts";
 import { ui } from "../state/ui.ts";
-import { usePart, useServices, useTimeline } from "../state/use.ts";
-import { firstFrom } from "./beside.ts";
-import type { Opened } from "./opened-run.ts";
-import { momentWords } from "./words.ts";
+import { useSelector, useServices, useTimeline } from "../state/use.ts";
+import { lowerBound } from "./beside.ts";
+import type { RunDetails } from "./opened-run.ts";
+import { formatRunTime } from "./words.ts";
 
-const SHOWN = 300;
+const PAGE_SIZE = 300;
 
-export function PrintedPanel({ opened }: { readonly opened: Opened }) {
+export function PrintedPanel({ opened }: { readonly opened: RunDetails }) {
   const { timeline } = useServices();
-  const selected = usePart(ui, ({ selectedNodeId }) => selectedNodeId);
-  const shownUs = useTimeline(({ soughtUs, nowUs }) => soughtUs ?? nowUs);
-  const [typed, setTyped] = useState("");
+  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
+  const shownUs = useTimeline(({ seekUs, nowUs }) => seekUs ?? nowUs);
+  const [query, setQuery] = useState("");
   /** The number of lines that the user has paged away from the default position. */
   const [shift, setShift] = useState(0);
   const found = useMemo(() => {
-    const wanted = typed.toLowerCase();
+    const needle = query.toLowerCase();
     return opened.printed.filter(
       ({ nodeId, text }) =>
-        (selected === null || nodeId === selected) && text.toLowerCase().includes(wanted),
+        (selected === null || nodeId === selected) && text.toLowerCase().includes(needle),
     );
-  }, [opened, selected, typed]);
-  const at = firstFrom(found, shownUs + 1) - 1;
-  const last = Math.max(0, found.length - SHOWN);
-  const from = Math.max(0, Math.min(last, (typed === "" ? at - SHOWN / 2 : 0) + shift));
-  const shown = found.slice(from, from + SHOWN);
+  }, [opened, selected, query]);
+  const at = lowerBound(found, shownUs + 1) - 1;
+  const last = Math.max(0, found.length - PAGE_SIZE);
+  const from = Math.max(0, Math.min(last, (query === "" ? at - PAGE_SIZE / 2 : 0) + shift));
+  const shown = found.slice(from, from + PAGE_SIZE);
   return (
     <>
       <p className="printed-search">
@@ -43,19 +43,19 @@ export function PrintedPanel({ opened }: { readonly opened: Opened }) {
               ? "Search these lines"
               : `Search the lines of node ${nodeName(selected)}`
           }
-          value={typed}
+          value={query}
           onChange={(event) => {
-            setTyped(event.target.value);
+            setQuery(event.target.value);
             setShift(0);
           }}
         />
         <span className="muted">
           {found.length === 1 ? "1 line" : `${found.length} lines`}
-          {opened.isCut ? "; later ones are not kept" : ""}
+          {opened.isTruncated ? "; later ones are not kept" : ""}
         </span>
       </p>
       {from === 0 ? null : (
-        <TextButton onClick={() => setShift(shift - SHOWN)}>{from} earlier lines</TextButton>
+        <TextButton onClick={() => setShift(shift - PAGE_SIZE)}>{from} earlier lines</TextButton>
       )}
       <ol className="printed">
         {shown.map((printed) => (
@@ -68,14 +68,14 @@ export function PrintedPanel({ opened }: { readonly opened: Opened }) {
               title={`Line ${printed.line}`}
               onClick={() => timeline.seek(printed.atUs)}
             >
-              <time>{momentWords(printed.atUs - opened.run.firstUs)}</time>
+              <time>{formatRunTime(printed.atUs - opened.run.firstUs)}</time>
               <code>{printed.text}</code>
             </button>
           </li>
         ))}
       </ol>
       {from + shown.length >= found.length ? null : (
-        <TextButton onClick={() => setShift(shift + SHOWN)}>
+        <TextButton onClick={() => setShift(shift + PAGE_SIZE)}>
           {found.length - from - shown.length} later lines
         </TextButton>
       )}

@@ -6,7 +6,7 @@ import type { Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 import { unpacked } from "@raftarium/recording/gzip";
 
-export interface Printed {
+export interface ProgramOutput {
   /** The display name, such as "run.log". */
   readonly name: string;
   /** The URLs of the output. Empty for a local file. */
@@ -17,11 +17,14 @@ export interface Printed {
   readonly parts: readonly ((signal: AbortSignal) => Promise<ReadableStream<Uint8Array>>)[];
 }
 
-export function printedFile(file: Blob, name: string): Printed {
+export function outputFromFile(file: Blob, name: string): ProgramOutput {
   return { name, addresses: [], parts: [() => unpacked(file)] };
 }
 
-async function fetched(address: string, signal: AbortSignal): Promise<ReadableStream<Uint8Array>> {
+async function fetchStream(
+  address: string,
+  signal: AbortSignal,
+): Promise<ReadableStream<Uint8Array>> {
   const response = await fetch(address, { signal });
   if (response.ok && response.body !== null) return response.body;
   throw new Error(
@@ -30,15 +33,15 @@ async function fetched(address: string, signal: AbortSignal): Promise<ReadableSt
   );
 }
 
-export function printedAt(addresses: readonly string[]): Printed {
-  const parts = addresses.map((address) => (signal: AbortSignal) => fetched(address, signal));
+export function outputFromUrls(addresses: readonly string[]): ProgramOutput {
+  const parts = addresses.map((address) => (signal: AbortSignal) => fetchStream(address, signal));
   return { name: "", addresses, parts };
 }
 
 /**
  * Returns a function that reads the next chunk of decoded text, or null at the end of the stream.
  */
-function piecesOf(open: Printed["parts"][number], signal: AbortSignal) {
+function createChunkReader(open: ProgramOutput["parts"][number], signal: AbortSignal) {
   let decoder: TextDecoder | null = null;
   let reading: ReadableStreamDefaultReader<Uint8Array> | null = null;
   return async (): Promise<string | null> => {
@@ -56,17 +59,17 @@ function piecesOf(open: Printed["parts"][number], signal: AbortSignal) {
  *
  * @param onChunk called and awaited after each chunk.
  */
-export async function readPrinted(
-  printed: Printed,
+export async function readOutput(
+  output: ProgramOutput,
   reader: Reader,
   signal: AbortSignal,
-  taken: () => Promise<void> | void,
+  onChunk: () => Promise<void> | void,
 ): Promise<void> {
-  const texts = printed.parts.map((part) => piecesOf(part, signal));
+  const texts = output.parts.map((part) => createChunkReader(part, signal));
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
-    const piece = await texts[source]?.();
-    if (piece === undefined || piece === null) reader.end(source);
-    else reader.read(piece, source);
-    await taken();
+    const chunk = await texts[source]?.();
+    if (chunk === undefined || chunk === null) reader.end(source);
+    else reader.read(chunk, source);
+    await onChunk();
   }
 }

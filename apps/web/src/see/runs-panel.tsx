@@ -6,7 +6,7 @@ import { mainFinding, type Run } from "@raftarium/any-raft";
 import { useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { useOutput } from "./shown.ts";
-import { countsOf, momentWords } from "./words.ts";
+import { countsOf, formatRunTime } from "./words.ts";
 
 /** With more runs than this, those without a finding or failure are hidden until requested. */
 const ALL_MAX = 40;
@@ -32,7 +32,7 @@ function RunLine({ run }: { readonly run: Run }) {
         </span>
         {finding === null ? null : (
           <span className={finding.kind === "promise" ? "run-finding broken" : "run-finding"}>
-            {finding.name}, {momentWords(at)}
+            {finding.name}, {formatRunTime(at)}
           </span>
         )}
       </button>
@@ -50,7 +50,7 @@ export function RunsPanel() {
   const isShort = all || runs.length <= ALL_MAX;
   const shown = (isShort ? runs : notable).slice(0, SHOWN_MAX);
   const outcomes = [passed > 0 ? `${passed} pass` : "", failed > 0 ? `${failed} fail` : ""].filter(
-    (words) => words !== "",
+    (text) => text !== "",
   );
   return (
     <nav className="runs scrolls" aria-labelledby="runs-title">

@@ -4,18 +4,18 @@
  */
 import { mainFinding } from "@raftarium/any-raft";
 import { wordsText } from "@raftarium/words";
-import { WordsLine } from "../ui/words.tsx";
+import { RichText } from "../ui/words.tsx";
 import { useOutput } from "./shown.ts";
-import { findingTitle, momentWords } from "./words.ts";
+import { findingTitle, formatRunTime } from "./words.ts";
 
-export function OutputSentence() {
+export function OutputHeadline() {
   const [{ runs, runId, isReading, problem }] = useOutput();
   const run = runId === null ? undefined : runs[runId - 1];
   const finding = run === undefined ? null : mainFinding(run);
   if (run === undefined || finding === null) {
     return (
       <p className="output-sentence" role="status">
-        {problem ?? sentenceWithout(runs.length, isReading, run?.name ?? "")}
+        {problem ?? headlineWithoutFinding(runs.length, isReading, run?.name ?? "")}
       </p>
     );
   }
@@ -23,14 +23,14 @@ export function OutputSentence() {
   const isBroken = kind === "promise";
   return (
     <p className={isBroken ? "output-sentence broken" : "output-sentence"} role="status">
-      {findingTitle(finding)} at {momentWords(atUs - run.firstUs)}:{" "}
-      {isBroken ? wordsText(sentence) : <WordsLine words={sentence} />}{" "}
+      {findingTitle(finding)} at {formatRunTime(atUs - run.firstUs)}:{" "}
+      {isBroken ? wordsText(sentence) : <RichText spans={sentence} />}{" "}
       {cause === "" ? null : <i>{cause}</i>}
     </p>
   );
 }
 
-function sentenceWithout(runCount: number, isReading: boolean, name: string): string {
+function headlineWithoutFinding(runCount: number, isReading: boolean, name: string): string {
   if (runCount === 0) {
     return isReading ? "Reading what was printed…" : "See your own Raft, in any language.";
   }

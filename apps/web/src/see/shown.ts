@@ -5,11 +5,11 @@ import type { Step } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { createContext, use } from "react";
 import { useStore } from "../state/use.ts";
-import type { Output, OutputState } from "./output.ts";
+import type { OutputController, OutputState } from "./output.ts";
 
-export const OutputContext = createContext<Output | null>(null);
+export const OutputContext = createContext<OutputController | null>(null);
 
-export function useOutput(): readonly [OutputState, Output] {
+export function useOutput(): readonly [OutputState, OutputController] {
   const output = use(OutputContext);
   if (output === null) throw new Error("expected to be inside OutputContext");
   return [useStore(output.state), output];

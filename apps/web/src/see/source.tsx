@@ -1,25 +1,28 @@
 /** The `Source` for the output of a third-party Raft implementation. */
 import { recordedCommands } from "../commands/types.ts";
 import type { Source } from "../sources/source.ts";
-import { Output, type Wish } from "./output.ts";
+import { OutputController, type InitialSelection } from "./output.ts";
 import { OutputPage } from "./page.tsx";
-import { printedAt, type Printed } from "./printed.ts";
+import { outputFromUrls, type ProgramOutput } from "./printed.ts";
 
-const ANY: Wish = { runId: null, atSeconds: null };
+const NO_SELECTION: InitialSelection = { runId: null, atSeconds: null };
 
-export function createOutputSource(printed: Printed, wish: Wish = ANY): Source {
-  let output: Output | null = null;
+export function createOutputSource(
+  programOutput: ProgramOutput,
+  initial: InitialSelection = NO_SELECTION,
+): Source {
+  let output: OutputController | null = null;
   return {
     commands: recordedCommands,
     start(timeline) {
-      const begun = new Output(printed, wish, timeline);
-      output = begun;
-      return () => begun.end();
+      const controller = new OutputController(programOutput, initial, timeline);
+      output = controller;
+      return () => controller.end();
     },
     linkAt(atSeconds) {
       const runId = output?.state.get().runId ?? null;
-      if (runId === null || printed.addresses.length === 0) return null;
-      const outputs = printed.addresses.map((address) => ["output", address]);
+      if (runId === null || programOutput.addresses.length === 0) return null;
+      const outputs = programOutput.addresses.map((address) => ["output", address]);
       return new URLSearchParams([...outputs, ["run", String(runId)], ["at", atSeconds]]);
     },
     Page: () => (output === null ? null : <OutputPage output={output} />),
@@ -35,9 +38,9 @@ function numberIn(parameters: URLSearchParams, name: string): number | null {
  * Creates the source from a URL that `raftarium see` opens, such as
  * `?output=ADDRESS&run=3&at=1.1433`.
  */
-export function sourceAt(parameters: URLSearchParams): Source {
+export function outputSourceFromUrl(parameters: URLSearchParams): Source {
   return createOutputSource(
-    printedAt(parameters.getAll("output").filter((address) => address !== "")),
+    outputFromUrls(parameters.getAll("output").filter((address) => address !== "")),
     {
       runId: numberIn(parameters, "run"),
       atSeconds: numberIn(parameters, "at"),

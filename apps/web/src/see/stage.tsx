@@ -6,7 +6,7 @@ import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
 import { nodeWord } from "@raftarium/words";
 import { useRef, useState } from "react";
-import { marked } from "../panels/time/marked.ts";
+import { annotations } from "../panels/time/marked.ts";
 import { Drawing } from "../stage/drawing.tsx";
 import { usePalette } from "../stage/drawn.tsx";
 import { useSize } from "../stage/local.ts";
@@ -14,19 +14,19 @@ import { usePainter } from "../stage/stage.tsx";
 import { createStageFor, useStage } from "../stage/use-stage.ts";
 import { nodeName, withNames } from "../state/node-names.ts";
 import { ui } from "../state/ui.ts";
-import { usePart, useStore, useTimeline } from "../state/use.ts";
+import { useSelector, useStore, useTimeline } from "../state/use.ts";
 import { useOutput } from "./shown.ts";
-import { messageWords } from "./words.ts";
+import { messageLabel } from "./words.ts";
 
 /**
  * Draws an arrow for each lettered message. Of several messages on one lane, only the last is
  * drawn.
  */
-function Letters({ layout }: { readonly layout: Layout }) {
+function LetteredArrows({ layout }: { readonly layout: Layout }) {
   const [{ opened }] = useOutput();
-  const letters = useStore(marked)?.letters;
+  const letters = useStore(annotations)?.letters;
   if (opened === null || letters === undefined) return null;
-  const ways = new Map<string, React.ReactNode>();
+  const arrows = new Map<string, React.ReactNode>();
   for (const [key, letter] of letters) {
     const message = opened.messages.get(key);
     const lane = message && laneOf(layout, message.source, message.target);
@@ -41,12 +41,12 @@ function Letters({ layout }: { readonly layout: Layout }) {
       ? [0, to.x < from.x ? 15 : -8]
       : [isDown ? 9 : -9, to.x > from.x ? -6 : 14];
     const anchor = isFlat ? "middle" : isDown ? "start" : "end";
-    ways.set(
+    arrows.set(
       `${message.source} ${message.target}`,
       <g key={key}>
         <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} markerEnd="url(#letter-head)" />
         <text x={at.x + x} y={at.y + y} textAnchor={anchor}>
-          <tspan className="letter">{letter}</tspan> {messageWords(message)}
+          <tspan className="letter">{letter}</tspan> {messageLabel(message)}
         </text>
       </g>,
     );
@@ -57,7 +57,7 @@ function Letters({ layout }: { readonly layout: Layout }) {
       <marker id="letter-head" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" orient="auto">
         <path d="M1 1l6 3l-6 3" />
       </marker>
-      {[...ways.values()]}
+      {[...arrows.values()]}
     </svg>
   );
 }
@@ -73,7 +73,7 @@ function NodeButton({
     const node = nodeById(view, nodeId);
     return node === undefined ? "" : `${nodeWord(node)}, term ${node.term}`;
   });
-  const selected = usePart(ui, ({ selectedNodeId }) => selectedNodeId === nodeId);
+  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId === nodeId);
   return (
     <button
       type="button"
@@ -87,14 +87,14 @@ function NodeButton({
   );
 }
 
-const nothing = (): void => {};
+const noop = (): void => {};
 
 export function OutputStage() {
   const element = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
   const size = useSize(element);
   const palette = usePalette();
-  const selected = usePart(ui, ({ selectedNodeId }) => selectedNodeId);
+  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
   const [stageFor] = useState(createStageFor);
   const stage = useStage(stageFor, size);
   usePainter(canvas, stageFor, size, palette);
@@ -113,10 +113,10 @@ export function OutputStage() {
         palette={palette}
         selectedNodeId={selected}
         stroke=""
-        onOpenLink={nothing}
+        onOpenLink={noop}
       />
       <canvas ref={canvas} aria-hidden="true" />
-      <Letters layout={stage.layout} />
+      <LetteredArrows layout={stage.layout} />
     </div>
   );
 }

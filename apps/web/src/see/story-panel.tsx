@@ -6,35 +6,35 @@ import { mainFinding, type Finding, type PrintedLine, type Step } from "@raftari
 import { messageKey } from "@raftarium/observer";
 import { useEffect, useState, type ReactNode } from "react";
 import { LessonLink } from "../lessons/lesson-link.tsx";
-import { marked } from "../panels/time/marked.ts";
+import { annotations } from "../panels/time/marked.ts";
 import { TextButton } from "../ui/button.tsx";
-import { WordsLine } from "../ui/words.tsx";
+import { RichText } from "../ui/words.tsx";
 import { ui } from "../state/ui.ts";
-import { usePart, useServices, useTimeline } from "../state/use.ts";
+import { useSelector, useServices, useTimeline } from "../state/use.ts";
 import { linesBetween, linesNear } from "./beside.ts";
-import type { Opened } from "./opened-run.ts";
+import type { RunDetails } from "./opened-run.ts";
 import { PrintedPanel } from "./printed-panel.tsx";
 import { lettersOf, useOutput } from "./shown.ts";
-import { findingTitle, momentWords } from "./words.ts";
+import { findingTitle, formatRunTime } from "./words.ts";
 
-interface EventProps {
+interface TraceEventProps {
   readonly atUs: number;
-  readonly words: ReactNode;
+  readonly content: ReactNode;
   readonly letter?: string | undefined;
   readonly isBroken?: boolean;
   /** The printed lines to show next to the event, or null if they are hidden. */
   readonly lines: readonly PrintedLine[] | null;
 }
 
-function Event({ atUs, words, letter, isBroken = false, lines }: EventProps) {
+function TraceEvent({ atUs, content, letter, isBroken = false, lines }: TraceEventProps) {
   const { timeline } = useServices();
-  const isShown = useTimeline(({ soughtUs }) => soughtUs === atUs);
+  const isShown = useTimeline(({ seekUs }) => seekUs === atUs);
   return (
     <li className={isBroken ? "broken" : undefined} aria-current={isShown ? "true" : undefined}>
       <button type="button" title="Show this moment" onClick={() => timeline.seek(atUs)}>
-        <time>{momentWords(atUs - timeline.recording().startUs())}</time>
+        <time>{formatRunTime(atUs - timeline.recording().startUs())}</time>
         <b className="letter">{letter}</b>
-        <span>{words}</span>
+        <span>{content}</span>
       </button>
       {lines === null ? null : <pre>{lines.map(({ text }) => text).join("\n")}</pre>}
     </li>
@@ -45,7 +45,7 @@ function Event({ atUs, words, letter, isBroken = false, lines }: EventProps) {
  * Explains a finding with the invariant, its section in the Raft paper, the suspected cause and a
  * related lesson.
  */
-function Why({ finding }: { readonly finding: Finding }) {
+function Explanation({ finding }: { readonly finding: Finding }) {
   const { promise, section, cause, lessonId } = finding;
   return (
     <div className="why">
@@ -63,39 +63,42 @@ function Why({ finding }: { readonly finding: Finding }) {
   );
 }
 
-function Steps({ opened, finding, isBeside }: ViewProps & { readonly finding: Finding }) {
+function Steps({ opened, finding, showsPrinted }: ViewProps & { readonly finding: Finding }) {
   const { steps, atUs, sentence, nodeIds, kind } = finding;
   const letters = lettersOf(steps);
-  const beside = (at: number, nodeId: number) =>
-    isBeside ? linesNear(opened.printed, at, nodeId) : null;
+  const printedNear = (at: number, nodeId: number) =>
+    showsPrinted ? linesNear(opened.printed, at, nodeId) : null;
   const lastId = nodeIds.at(-1) ?? 0;
   return (
     <>
       <ol className="story">
         {steps.map((step, at) => (
-          <Event
+          <TraceEvent
             // oxlint-disable-next-line react/no-array-index-key -- the steps of a finding never change
             key={at}
             atUs={step.atUs}
             letter={step.messageId && letters.get(messageKey(step.messageId))}
-            words={<WordsLine words={step.words} />}
-            lines={beside(step.atUs, step.nodeId)}
+            content={<RichText spans={step.words} />}
+            lines={printedNear(step.atUs, step.nodeId)}
           />
         ))}
-        <Event
+        <TraceEvent
           atUs={atUs}
-          words={<WordsLine words={sentence} />}
+          content={<RichText spans={sentence} />}
           isBroken={kind === "promise"}
-          lines={beside(atUs, lastId)}
+          lines={printedNear(atUs, lastId)}
         />
       </ol>
-      <Why finding={finding} />
-      <Others opened={opened} finding={finding} />
+      <Explanation finding={finding} />
+      <OtherFindings opened={opened} finding={finding} />
     </>
   );
 }
 
-function Others({ opened, finding }: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
+function OtherFindings({
+  opened,
+  finding,
+}: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
   const { timeline } = useServices();
   const others = opened.run.findings.filter((other) => other !== finding).slice(0, 20);
   if (others.length === 0) return null;
@@ -106,9 +109,9 @@ function Others({ opened, finding }: Pick<ViewProps, "opened"> & { readonly find
         {others.map((other) => (
           <li key={`${other.name} ${other.atUs} ${other.line}`}>
             <TextButton onClick={() => timeline.seek(other.atUs)}>
-              {findingTitle(other)} at {momentWords(other.atUs - opened.run.firstUs)}
+              {findingTitle(other)} at {formatRunTime(other.atUs - opened.run.firstUs)}
             </TextButton>{" "}
-            <WordsLine words={other.sentence} />
+            <RichText spans={other.sentence} />
           </li>
         ))}
       </ul>
@@ -117,15 +120,15 @@ function Others({ opened, finding }: Pick<ViewProps, "opened"> & { readonly find
 }
 
 interface ViewProps {
-  readonly opened: Opened;
-  readonly isBeside: boolean;
+  readonly opened: RunDetails;
+  readonly showsPrinted: boolean;
 }
 
 const EVENTS_MAX = 500;
 
-function All({ opened, isBeside }: ViewProps) {
-  const selected = usePart(ui, ({ selectedNodeId }) => selectedNodeId);
-  const events = opened.story.filter(
+function AllEvents({ opened, showsPrinted }: ViewProps) {
+  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
+  const events = opened.trace.filter(
     ({ nodeIds }) => selected === null || nodeIds.includes(selected),
   );
   const between = (fromUs: number, toUs = Infinity, nodeId = 0) =>
@@ -134,13 +137,13 @@ function All({ opened, isBeside }: ViewProps) {
   return (
     <>
       <ol className="story">
-        {events.slice(0, EVENTS_MAX).map(({ id, atUs, nodeIds, words, tone }, at) => (
-          <Event
+        {events.slice(0, EVENTS_MAX).map(({ id, atUs, nodeIds, words: content, tone }, at) => (
+          <TraceEvent
             key={id}
             atUs={atUs}
-            words={<WordsLine words={words} />}
+            content={<RichText spans={content} />}
             isBroken={tone === "broken"}
-            lines={isBeside ? between(atUs, events[at + 1]?.atUs, nodeIds.at(-1)) : null}
+            lines={showsPrinted ? between(atUs, events[at + 1]?.atUs, nodeIds.at(-1)) : null}
           />
         ))}
       </ol>
@@ -166,26 +169,26 @@ function spanOf(steps: readonly Step[], atUs: number): number {
 const SPAN_US_MIN = 2000;
 
 /** The time span for a run without a finding, which covers a few heartbeats. */
-const CALM_SPAN_US = 300_000;
+const DEFAULT_SPAN_US = 300_000;
 
 /** Publishes the finding's message letters to the stage and the time diagram. */
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
     const { steps, atUs } = finding ?? { steps: [], atUs: 0 };
-    const spanUs = finding === null ? CALM_SPAN_US : spanOf(steps, atUs);
-    marked.set({ letters: lettersOf(steps), spanUs, hasClients });
-    return () => marked.set(null);
+    const spanUs = finding === null ? DEFAULT_SPAN_US : spanOf(steps, atUs);
+    annotations.set({ letters: lettersOf(steps), spanUs, hasClients });
+    return () => annotations.set(null);
   }, [finding, hasClients]);
 }
 
-export function StoryPanel() {
+export function TracePanel() {
   const [{ opened }] = useOutput();
   const finding = opened === null ? null : mainFinding(opened.run);
   const [chosen, setChosen] = useState<ViewName | null>(null);
-  const [wished, setBeside] = useState(true);
+  const [wantsPrinted, setWantsPrinted] = useState(true);
   useLetters(finding, opened?.hasClients === true);
   if (opened === null) return <p className="empty">Being read…</p>;
-  const isBeside = wished && opened.printed.length > 0;
+  const showsPrinted = wantsPrinted && opened.printed.length > 0;
   const view = chosen === null || (chosen === "why" && finding === null) ? null : chosen;
   const shown = view ?? (finding === null ? "all" : "why");
   const names = (Object.keys(VIEWS) as ViewName[]).filter(
@@ -203,20 +206,20 @@ export function StoryPanel() {
         {shown === "printed" || opened.printed.length === 0 ? null : (
           <TextButton
             className="beside"
-            aria-pressed={isBeside}
-            onClick={() => setBeside(!isBeside)}
+            aria-pressed={showsPrinted}
+            onClick={() => setWantsPrinted(!showsPrinted)}
           >
-            {isBeside ? "hide what it printed" : "show what it printed"}
+            {showsPrinted ? "hide what it printed" : "show what it printed"}
           </TextButton>
         )}
       </div>
-      <div className="happened-body scrolls" data-beside={isBeside}>
+      <div className="happened-body scrolls" data-beside={showsPrinted}>
         {shown === "printed" ? (
           <PrintedPanel opened={opened} />
         ) : shown === "why" && finding !== null ? (
-          <Steps opened={opened} finding={finding} isBeside={isBeside} />
+          <Steps opened={opened} finding={finding} showsPrinted={showsPrinted} />
         ) : (
-          <All opened={opened} isBeside={isBeside} />
+          <AllEvents opened={opened} showsPrinted={showsPrinted} />
         )}
       </div>
     </section>

@@ -1,11 +1,11 @@
 /** Formats times, counts, findings and messages for `raftarium see`. */
 import type { Finding, Run } from "@raftarium/any-raft";
 import { capitalised } from "@raftarium/words";
-import type { Letter } from "./opened-run.ts";
-import { isBroken } from "./output.ts";
+import type { ReferencedMessage } from "./opened-run.ts";
+import { hasViolation } from "./output.ts";
 
 /** Formats a time since the start of the run, such as "1.143 s". */
-export function momentWords(us: number): string {
+export function formatRunTime(us: number): string {
   return `${(Math.max(0, us) / 1_000_000).toFixed(3)} s`;
 }
 
@@ -14,16 +14,16 @@ export function findingTitle({ kind, name }: Finding): string {
 }
 
 export function countsOf(runs: readonly Run[]) {
-  const count = (wanted: (run: Run) => boolean): number => runs.filter(wanted).length;
+  const count = (predicate: (run: Run) => boolean): number => runs.filter(predicate).length;
   return {
     passed: count(({ outcome }) => outcome === "passed"),
     failed: count(({ outcome }) => outcome === "failed"),
-    broken: count(isBroken),
+    broken: count(hasViolation),
   };
 }
 
 /** Returns the short label of a message's arrow. */
-export function messageWords({ message }: Letter): string {
+export function messageLabel({ message }: ReferencedMessage): string {
   const { kind, reply, success, entryCount, prevLogIndex } = message;
   if (reply) return success ? "yes" : "no";
   if (kind === "vote" || kind === "pre-vote") return "vote?";

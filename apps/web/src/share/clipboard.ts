@@ -1,8 +1,8 @@
 /** Clipboard access, with a fallback for browsers that deny it. */
-import { notice } from "../state/ui.ts";
+import { showNotice } from "../state/ui.ts";
 
 /** Writes text to the clipboard and returns true on success. */
-export async function write(text: Promise<string>): Promise<boolean> {
+export async function writeClipboard(text: Promise<string>): Promise<boolean> {
   // Avoid an unhandled rejection if the clipboard fails without awaiting the text.
   text.catch(() => {});
   try {
@@ -17,7 +17,7 @@ export async function write(text: Promise<string>): Promise<boolean> {
  * Copies text to the clipboard. If the browser denies that, selects the text for manual copying.
  */
 export async function copyText(text: string, shownIn: Element | null): Promise<void> {
-  if (await write(Promise.resolve(text))) return notice("Copied.");
+  if (await writeClipboard(Promise.resolve(text))) return showNotice("Copied.");
   if (shownIn !== null) getSelection()?.selectAllChildren(shownIn);
-  notice("This browser lets no page copy. The text is selected: copy it by hand.");
+  showNotice("This browser lets no page copy. The text is selected: copy it by hand.");
 }

@@ -1,17 +1,17 @@
 /** Saves recordings and pictures to files, and opens the file picker. */
 import { sceneOf, toSvg, type Scene } from "@raftarium/scene";
 import { RECORDING_NAME, recordingFile } from "@raftarium/recording/file";
-import { paletteNow } from "../stage/drawn.tsx";
+import { currentPalette } from "../stage/drawn.tsx";
 import { MARKS_MAX } from "../stage/painter.ts";
 import { withNames } from "../state/node-names.ts";
 import type { Frame, Timeline } from "../state/timeline.ts";
 import { fontStyle } from "./fonts.ts";
-import { save } from "./save.ts";
+import { downloadFile } from "./save.ts";
 
 export async function saveRecording(timeline: Timeline): Promise<void> {
   const recording = timeline.recording();
   const parts = await recordingFile(await recording.packed(), recording.startUs());
-  save(parts, "application/gzip", RECORDING_NAME);
+  downloadFile(parts, "application/gzip", RECORDING_NAME);
 }
 
 /** Opens the file picker. Returns undefined if the user cancels. */
@@ -43,11 +43,11 @@ export function slideOf({ view, timeUs, flightUs }: Frame): Scene {
 }
 
 async function svgNow(timeline: Timeline): Promise<string> {
-  return toSvg(slideOf(timeline.frame(performance.now())), paletteNow(), await fontStyle());
+  return toSvg(slideOf(timeline.frame(performance.now())), currentPalette(), await fontStyle());
 }
 
 export async function saveSvg(timeline: Timeline): Promise<void> {
-  save([await svgNow(timeline)], "image/svg+xml", "raftarium.svg");
+  downloadFile([await svgNow(timeline)], "image/svg+xml", "raftarium.svg");
 }
 
 export async function imageOf(svg: string): Promise<HTMLImageElement> {
@@ -68,5 +68,5 @@ export async function savePng(timeline: Timeline): Promise<void> {
     canvas.toBlob(resolve, "image/png");
   });
   if (png === null) throw new Error("This browser could not make a picture of that size.");
-  save([png], "image/png", "raftarium.png");
+  downloadFile([png], "image/png", "raftarium.png");
 }

@@ -2,13 +2,13 @@
 import { drawMotion, toSvg, type Scene } from "@raftarium/scene";
 import { drawClientMotion } from "@raftarium/scene/clients";
 import { contextOf, createCanvasPen } from "../stage/canvas-pen.ts";
-import { paletteNow } from "../stage/drawn.tsx";
+import { currentPalette } from "../stage/drawn.tsx";
 import type { Timeline } from "../state/timeline.ts";
-import { notice } from "../state/ui.ts";
+import { showNotice } from "../state/ui.ts";
 import { wait } from "../state/wait.ts";
 import { SLIDE, imageOf, slideOf } from "./files.ts";
 import { fontStyle } from "./fonts.ts";
-import { save } from "./save.ts";
+import { downloadFile } from "./save.ts";
 
 const LENGTH_US = 10_000_000;
 /** Scales the slide to 1080p. A higher resolution would drop frames. */
@@ -17,13 +17,13 @@ const FRAME_MS = 33;
 const PART_MS = 500;
 /** A video without any frame is smaller than this many bytes. */
 const HEADER_BYTES = 1000;
-const PATIENCE_US = 30_000_000;
+const ENCODER_TIMEOUT_US = 30_000_000;
 /** Candidate video formats, in order of preference. */
 const TYPES = ["video/webm;codecs=vp9", "video/webm", "video/mp4"];
 const BITS_PER_SECOND = 8_000_000;
 
 /** Returns the static part of a scene. */
-function standing({ stage, clients, timeUs }: Scene): Scene {
+function staticScene({ stage, clients, timeUs }: Scene): Scene {
   const motion = { timers: [], messages: [], pulses: [] };
   return {
     timeUs,
@@ -38,15 +38,15 @@ function standing({ stage, clients, timeUs }: Scene): Scene {
  * Returns the range to export: from the displayed moment onwards, or the last ten seconds when
  * live.
  */
-function stretchOf(timeline: Timeline): { readonly fromUs: number; readonly toUs: number } {
-  const { soughtUs, nowUs } = timeline.getState();
-  const fromUs = soughtUs ?? Math.max(timeline.recording().startUs(), nowUs - LENGTH_US);
+function exportRange(timeline: Timeline): { readonly fromUs: number; readonly toUs: number } {
+  const { seekUs, nowUs } = timeline.getState();
+  const fromUs = seekUs ?? Math.max(timeline.recording().startUs(), nowUs - LENGTH_US);
   return { fromUs, toUs: Math.min(nowUs, fromUs + LENGTH_US) };
 }
 
 /** Creates a renderer that paints past moments on an off-screen canvas. */
-async function createProjection(timeline: Timeline) {
-  const palette = paletteNow();
+async function createRenderer(timeline: Timeline) {
+  const palette = currentPalette();
   const style = await fontStyle();
   const playback = timeline.recording().playback();
   const canvas = document.createElement("canvas");
@@ -67,7 +67,7 @@ async function createProjection(timeline: Timeline) {
       const view = playback.at(timeUs);
       if (view === null) return false;
       const scene = slideOf({ view, timeUs, flightUs });
-      const svg = toSvg(standing(scene), palette, style);
+      const svg = toSvg(staticScene(scene), palette, style);
       if (drawn?.svg !== svg) drawn = { svg, image: await imageOf(svg) };
       context.globalAlpha = 1;
       context.drawImage(drawn.image, 0, 0, SLIDE.width, SLIDE.height);
@@ -78,15 +78,15 @@ async function createProjection(timeline: Timeline) {
   };
 }
 
-export async function saveFilm(timeline: Timeline): Promise<void> {
+export async function saveVideo(timeline: Timeline): Promise<void> {
   const mimeType = TYPES.find((type) => MediaRecorder.isTypeSupported(type));
   if (mimeType === undefined)
     throw new Error("This browser makes no films: save a picture instead.");
-  const { fromUs, toUs } = stretchOf(timeline);
+  const { fromUs, toUs } = exportRange(timeline);
   if (toUs <= fromUs) throw new Error("Nothing follows this moment: go back on the tape first.");
-  const projection = await createProjection(timeline);
-  while (!(await projection.paint(fromUs))) await wait(FRAME_MS);
-  const recorder = new MediaRecorder(projection.canvas.captureStream(1000 / FRAME_MS), {
+  const renderer = await createRenderer(timeline);
+  while (!(await renderer.paint(fromUs))) await wait(FRAME_MS);
+  const recorder = new MediaRecorder(renderer.canvas.captureStream(1000 / FRAME_MS), {
     mimeType,
     videoBitsPerSecond: BITS_PER_SECOND,
   });
@@ -95,18 +95,18 @@ export async function saveFilm(timeline: Timeline): Promise<void> {
   const stopped = new Promise((resolve) => {
     recorder.addEventListener("stop", resolve);
   });
-  notice(`Filming ${Math.ceil((toUs - fromUs) / 1_000_000)} seconds, as they went…`);
+  showNotice(`Filming ${Math.ceil((toUs - fromUs) / 1_000_000)} seconds, as they went…`);
   recorder.start(PART_MS);
   const begunMs = performance.now();
   // On a busy host, the encoder may take longer to start than the clip lasts. Repeat the last frame
   // until it produces output.
-  const isFilmed = () => parts.some(({ size }) => size > HEADER_BYTES);
-  for (let timeUs = fromUs; timeUs < toUs + (isFilmed() ? 0 : PATIENCE_US);) {
+  const hasOutput = () => parts.some(({ size }) => size > HEADER_BYTES);
+  for (let timeUs = fromUs; timeUs < toUs + (hasOutput() ? 0 : ENCODER_TIMEOUT_US);) {
     await wait(FRAME_MS);
     timeUs = fromUs + (performance.now() - begunMs) * 1000;
-    await projection.paint(Math.min(timeUs, toUs));
+    await renderer.paint(Math.min(timeUs, toUs));
   }
   recorder.stop();
   await stopped;
-  save(parts, mimeType, mimeType.includes("webm") ? "raftarium.webm" : "raftarium.mp4");
+  downloadFile(parts, mimeType, mimeType.includes("webm") ? "raftarium.webm" : "raftarium.mp4");
 }

@@ -5,7 +5,7 @@ import newsreader from "@fontsource-variable/newsreader/files/newsreader-latin-w
 
 const FONTS = { Newsreader: newsreader, Inter: inter, "JetBrains Mono": mono };
 
-async function asData(url: string): Promise<string> {
+async function toDataUrl(url: string): Promise<string> {
   const bytes = new Uint8Array(await (await fetch(url)).arrayBuffer());
   const binary = Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
   return `data:font/woff2;base64,${btoa(binary)}`;
@@ -14,7 +14,7 @@ async function asData(url: string): Promise<string> {
 /** Returns a stylesheet with the fonts inlined as data URLs. */
 export async function fontStyle(): Promise<string> {
   const rules = Object.entries(FONTS).map(async ([family, url]) => {
-    const data = await asData(url);
+    const data = await toDataUrl(url);
     return `@font-face{font-family:"${family}";font-weight:100 900;src:url("${data}")}`;
   });
   return (await Promise.all(rules)).join("");

@@ -4,14 +4,14 @@ import { createRecordedSource, readRecording } from "../sources/recorded.ts";
 import type { Source } from "../sources/source.ts";
 
 /** Matches the start of a recording's first line. */
-const RECORDED = /^\s*\{"(raftarium|view|nodeId|chunks)"/;
+const RECORDING_START = /^\s*\{"(raftarium|view|nodeId|chunks)"/;
 
 async function isRecording(file: File): Promise<boolean> {
   try {
     const reader = (await unpacked(file)).getReader();
     const { value } = await reader.read();
     await reader.cancel();
-    return RECORDED.test(new TextDecoder().decode(value));
+    return RECORDING_START.test(new TextDecoder().decode(value));
   } catch {
     // Treat an unreadable file as a recording, so that the recording reader reports the error.
     return true;
@@ -24,8 +24,8 @@ async function isRecording(file: File): Promise<boolean> {
  */
 export async function openFile(file: File, open: (source: Source) => void): Promise<void> {
   if (!(await isRecording(file))) {
-    const { openPrinted } = await import("../see/open.ts");
-    return await openPrinted(file, file.name, open);
+    const { openProgramOutput } = await import("../see/open.ts");
+    return await openProgramOutput(file, file.name, open);
   }
   const saved = await readRecording(await file.arrayBuffer());
   open(createRecordedSource(Promise.resolve(saved), new URLSearchParams()));

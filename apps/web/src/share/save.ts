@@ -1,5 +1,5 @@
 /** Triggers a browser download of generated data. */
-export function save(parts: readonly BlobPart[], type: string, name: string): void {
+export function downloadFile(parts: readonly BlobPart[], type: string, name: string): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([...parts], { type }));
   link.download = name;

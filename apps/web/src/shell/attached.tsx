@@ -20,7 +20,7 @@ function orderErrorUs({ nodes }: ClusterView): number | null {
  * Formats a duration with at most two significant digits, so that small changes do not make it
  * flicker.
  */
-function timeWords(us: number): string {
+function formatUncertainty(us: number): string {
   return `${Number((us / 1000).toPrecision(us < 1000 ? 1 : 2))} ms`;
 }
 
@@ -28,13 +28,13 @@ const ETCD_REPORTS =
   "etcd reports who leads which term, how far each member has come, how much it stores, and its alarms; a " +
   "watch at each member receives changed keys. It reports no messages, votes, timers or entries, so none are shown.";
 
-export function WhichProcesses() {
+export function LiveSourceLabel() {
   const program = useTimeline(({ view }) => view.nodes.find((node) => node.program)?.program);
-  const words = useTimeline(({ view }) => {
+  const uncertainty = useTimeline(({ view }) => {
     const errorUs = orderErrorUs(view);
-    return errorUs === null ? null : timeWords(errorUs);
+    return errorUs === null ? null : formatUncertainty(errorUs);
   });
-  if (words === null) return <strong>Real processes</strong>;
+  if (uncertainty === null) return <strong>Real processes</strong>;
   if (program !== undefined) {
     return (
       <>
@@ -49,7 +49,7 @@ export function WhichProcesses() {
   return (
     <>
       <strong>Attached nodes</strong>
-      <span title={explained}>, order sure from {words} on</span>
+      <span title={explained}>, order sure from {uncertainty} on</span>
     </>
   );
 }

@@ -1,14 +1,14 @@
 /** One-click buttons for the most common faults, and for healing them. */
 import { leaderOf, type ClusterView } from "@raftarium/observer";
-import { all } from "../commands/types.ts";
-import { undoingAll } from "../commands/healing.ts";
+import { combineResults } from "../commands/types.ts";
+import { resetAllActions } from "../commands/healing.ts";
 import { ui } from "../state/ui.ts";
-import { useCommands, usePart, useServices, useTimeline } from "../state/use.ts";
-import { Action } from "../ui/action.tsx";
+import { useCommands, useSelector, useServices, useTimeline } from "../state/use.ts";
+import { ActionButton } from "../ui/action.tsx";
 import { Button } from "../ui/button.tsx";
 import { CrashLeader } from "./crash-leader.tsx";
-import { useKeys } from "../ui/keys.ts";
-import { report } from "../ui/notices.tsx";
+import { useShortcuts } from "../ui/keys.ts";
+import { reportResult } from "../ui/notices.tsx";
 
 /**
  * Splits the nodes into two groups with the leader in the minority, so that it cannot commit and
@@ -28,24 +28,24 @@ function CutInTwo() {
   const { timeline } = useServices();
   const isAlone = useTimeline(({ view }) => view.nodes.length < 2);
   return (
-    <Action
+    <ActionButton
       label="Cut in two"
       title="Cuts the network in two, with the leader on the smaller side"
       reason={commands.unavailable ?? (isAlone ? "It takes two nodes." : null)}
       onClick={() => {
         const groups = halvesOf(timeline.getState().view);
-        report(commands.act({ kind: "partition", groups }));
+        reportResult(commands.act({ kind: "partition", groups }));
       }}
     />
   );
 }
 
 function Hammer() {
-  const hammer = usePart(ui, (state) => state.hammer);
-  useKeys(({ key }) => {
-    const isForIt = key === "k" || key === "K" || (key === "Escape" && hammer);
-    if (isForIt) ui.change({ hammer: !hammer });
-    return isForIt;
+  const hammer = useSelector(ui, (state) => state.hammer);
+  useShortcuts(({ key }) => {
+    const isHandled = key === "k" || key === "K" || (key === "Escape" && hammer);
+    if (isHandled) ui.change({ hammer: !hammer });
+    return isHandled;
   });
   return (
     <Button
@@ -63,22 +63,22 @@ function Hammer() {
 function HealAll() {
   const commands = useCommands();
   const { timeline } = useServices();
-  const faulty = useTimeline(({ view }) => undoingAll(view).length > 0);
+  const faulty = useTimeline(({ view }) => resetAllActions(view).length > 0);
   if (!faulty) return null;
   return (
-    <Action
+    <ActionButton
       label="Heal all"
       title="Links, disks and clocks are sound again; Raft's times are the usual ones; no load"
       reason={commands.unavailable}
       onClick={() => {
         const { view } = timeline.getState();
-        report(all(undoingAll(view).map((action) => commands.act(action))));
+        reportResult(combineResults(resetAllActions(view).map((action) => commands.act(action))));
       }}
     />
   );
 }
 
-export function Breaking() {
+export function FaultButtons() {
   return (
     <div className="together" role="group" aria-label="Break and heal">
       <CrashLeader />

@@ -1,12 +1,12 @@
 /** The help dialog, which explains the stage's symbols and the controls. */
 import { useEffect, useRef } from "react";
 import { ui } from "../state/ui.ts";
-import { usePart, useServices } from "../state/use.ts";
+import { useSelector, useServices } from "../state/use.ts";
 import { Button } from "../ui/button.tsx";
 import { Glyphs, type GlyphMeaning } from "../stage/glyphs.tsx";
-import { lazily } from "../ui/lazily.tsx";
+import { lazyComponent } from "../ui/lazily.tsx";
 
-const HelpLessons = lazily(() => import("../lessons/help-lessons.tsx"));
+const HelpLessons = lazyComponent(() => import("../lessons/help-lessons.tsx"));
 
 const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "append", entries: 2 }, "append, a notch for each entry"],
@@ -60,18 +60,18 @@ function Meanings({ of }: { readonly of: Readonly<Record<string, string>> }) {
 
 const REAL = {
   title: "A real cluster, in slow motion",
-  what: "Each node is a process of its own on this machine, running Raft over gRPC.",
+  description: "Each node is a process of its own on this machine, running Raft over gRPC.",
 };
 const SIMULATED = {
   title: "A cluster in slow motion",
-  what: "Each node runs the code of a real one, in a simulated network, on simulated disks.",
+  description: "Each node runs the code of a real one, in a simulated network, on simulated disks.",
 };
 
 const close = () => ui.change({ helpOpen: false });
 
 export function Help() {
-  const open = usePart(ui, (state) => state.helpOpen);
-  const { title, what } = useServices().simulation === null ? REAL : SIMULATED;
+  const open = useSelector(ui, (state) => state.helpOpen);
+  const { title, description } = useServices().simulation === null ? REAL : SIMULATED;
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {
     if (!open) return dialog.current?.close();
@@ -84,8 +84,9 @@ export function Help() {
       <article>
         <h2 id="help-title">{title}</h2>
         <p className="lead">
-          {what} Nothing here is invented: a message is drawn where it is, at the pace at which it
-          travels. Colour is the term, and nothing else; so whatever is out of date is seen at once.
+          {description} Nothing here is invented: a message is drawn where it is, at the pace at
+          which it travels. Colour is the term, and nothing else; so whatever is out of date is seen
+          at once.
         </p>
         <h3 className="part">What you see</h3>
         <div className="columns">

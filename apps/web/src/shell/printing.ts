@@ -3,7 +3,7 @@ import { flushSync } from "react-dom";
 import type { Loop } from "../state/loop.ts";
 import { showTheme, ui } from "../state/ui.ts";
 
-export function printLight(loop: Loop): void {
+export function installPrintHandlers(loop: Loop): void {
   let onScreen = ui.get().theme;
   const print = (printing: boolean) => {
     const { theme, printing: isPrinting } = ui.get();

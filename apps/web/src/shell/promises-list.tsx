@@ -2,13 +2,13 @@
 import { PROMISES } from "@raftarium/checker";
 import type { ViolationView } from "@raftarium/observer";
 import { capitalised } from "@raftarium/words";
-import { clockWords } from "../ui/format.ts";
+import { formatClock } from "../ui/format.ts";
 import { Button } from "../ui/button.tsx";
-import { showMoment } from "../state/show-moment.ts";
+import { seekTo } from "../state/show-moment.ts";
 import { useServices, useTimeline } from "../state/use.ts";
 
 /** The safety properties from Figure 3 of the Raft paper. */
-const RAFTS = [
+const RAFT_SAFETY_PROPERTIES = [
   "election safety",
   "leader append-only",
   "log matching",
@@ -16,10 +16,10 @@ const RAFTS = [
   "state-machine safety",
 ] as const;
 
-function Broken({ violation }: { readonly violation: ViolationView }) {
+function Violation({ violation }: { readonly violation: ViolationView }) {
   const { timeline } = useServices();
   const { invariant, explanation, atUs } = violation;
-  const at = clockWords(atUs - timeline.recording().startUs());
+  const at = formatClock(atUs - timeline.recording().startUs());
   return (
     <li>
       <b className="broken">{invariant}</b>
@@ -28,7 +28,7 @@ function Broken({ violation }: { readonly violation: ViolationView }) {
       <Button
         popoverTarget="promises"
         popoverTargetAction="hide"
-        onClick={() => showMoment(timeline, atUs)}
+        onClick={() => seekTo(timeline, atUs)}
       >
         Show the moment, {at}
       </Button>
@@ -36,7 +36,7 @@ function Broken({ violation }: { readonly violation: ViolationView }) {
   );
 }
 
-export default function PromisesList() {
+export default function InvariantList() {
   const violations = useTimeline(({ view }) => view.violations);
   const isReal = useServices().simulation === null;
   const isLive = useTimeline((state) => state.connection.state !== "recorded");
@@ -46,7 +46,7 @@ export default function PromisesList() {
         <h2>A promise is broken</h2>
         <ul>
           {violations.slice(0, 3).map((violation) => (
-            <Broken key={`${violation.atUs} ${violation.explanation}`} violation={violation} />
+            <Violation key={`${violation.atUs} ${violation.explanation}`} violation={violation} />
           ))}
         </ul>
       </>
@@ -57,7 +57,7 @@ export default function PromisesList() {
       <h2>All that Raft promises holds</h2>
       <p>It is checked with everything that happens here:</p>
       <ul>
-        {RAFTS.map((invariant) => (
+        {RAFT_SAFETY_PROPERTIES.map((invariant) => (
           <li key={invariant}>{PROMISES[invariant]}</li>
         ))}
         {isReal && isLive ? (

@@ -4,27 +4,27 @@
  */
 import { headlineOf, sentenceOf, wordsText } from "@raftarium/words";
 import { useRef, useState } from "react";
-import { useCalmView, useServices, useTimeline } from "../state/use.ts";
-import { WordsLine } from "../ui/words.tsx";
+import { useThrottledView, useServices, useTimeline } from "../state/use.ts";
+import { RichText } from "../ui/words.tsx";
 
 /**
  * Renders the headline. Its numbers are throttled, but a change such as a new leader appears
  * immediately.
  */
-export function Sentence() {
+export function Headline() {
   const { timeline } = useServices();
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
   const broken = useTimeline((state) => state.view.violations.length > 0);
   const headline = useTimeline((state) => wordsText(headlineOf(state.view)));
-  const { view } = useCalmView();
-  const words = sentenceOf(
+  const { view } = useThrottledView();
+  const spans = sentenceOf(
     wordsText(headlineOf(view)) === headline ? view : timeline.getState().view,
   );
   // The past is marked without a timestamp, which is on the tape and would truncate the headline.
   const isPast = useTimeline(
-    ({ soughtUs, connection }) => soughtUs !== null && connection.state !== "recorded",
+    ({ seekUs, connection }) => seekUs !== null && connection.state !== "recorded",
   );
   const line = useRef<HTMLParagraphElement>(null);
   const [whole, setWhole] = useState(false);
@@ -47,7 +47,7 @@ export function Sentence() {
         onBlur={close}
       >
         {isPast ? <i className="past-mark">The past. </i> : null}
-        {lost === "" ? <WordsLine words={words} /> : lost}
+        {lost === "" ? <RichText spans={spans} /> : lost}
       </p>
       <p className="visually-hidden" role="status">
         {isPast ? "The past. " : ""}

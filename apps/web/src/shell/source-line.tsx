@@ -5,18 +5,18 @@
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { useState } from "react";
-import { useCommands, usePart, useServices, useStore, useTimeline } from "../state/use.ts";
+import { useCommands, useSelector, useServices, useStore, useTimeline } from "../state/use.ts";
 import { copyLink } from "../share/link.ts";
-import { lifeOf } from "../sources/life.ts";
+import { parseSeededRun } from "../sources/life.ts";
 import type { Origin, Simulation, SimulationState } from "../sources/simulation.ts";
-import { WhichProcesses } from "./attached.tsx";
-import { notice, noticeFailure, ui } from "../state/ui.ts";
-import { report } from "../ui/notices.tsx";
-import { Promises } from "./promises.tsx";
-import { ALONE, WayToRealOnes } from "./real-ones.tsx";
+import { LiveSourceLabel } from "./attached.tsx";
+import { showNotice, showError, ui } from "../state/ui.ts";
+import { reportResult } from "../ui/notices.tsx";
+import { InvariantStatus } from "./promises.tsx";
+import { IS_STATIC_BUILD, RealClusterLink } from "./real-ones.tsx";
 
 function Simulated({ simulation }: { readonly simulation: Simulation }) {
-  const { seed, nodeCount, isComing, isOfAnotherVersion } = useStore(simulation.state);
+  const { seed, nodeCount, isLoading, isOfAnotherVersion } = useStore(simulation.state);
   const services = useServices();
   const [copying, setCopying] = useState(false);
   const copy = () => {
@@ -25,16 +25,16 @@ function Simulated({ simulation }: { readonly simulation: Simulation }) {
   };
   return (
     <>
-      <strong>Simulated</strong>, <Another seed={seed} nodeCount={nodeCount} />
-      {isComing ? " · on its way there…" : null}
+      <strong>Simulated</strong>, <NewSimulationForm seed={seed} nodeCount={nodeCount} />
+      {isLoading ? " · on its way there…" : null}
       {isOfAnotherVersion ? " · from another version: it may differ" : null}
       {" · "}
       <button type="button" aria-disabled={copying} onClick={copy}>
         copy link<Wide> to this moment</Wide>
       </button>
       {" · "}
-      {ALONE ? (
-        <RealOnes />
+      {IS_STATIC_BUILD ? (
+        <RealClusterPopover />
       ) : (
         <a href=".">
           <Wide>see </Wide>real processes
@@ -69,14 +69,14 @@ function Copied({ origin }: { readonly origin: Origin }) {
 /** The 'What if…' button, which copies the frozen live cluster into a simulation. */
 function WhatIf() {
   const { source, timeline, open } = useServices();
-  const copying = usePart(ui, (state) => state.copying);
+  const copying = useSelector(ui, (state) => state.copying);
   const go = () => {
     if (copying) return;
     ui.change({ copying: true });
     void import("../sources/what-if.ts")
       .then(({ whatIf }) => whatIf(source, timeline.getState().view))
       .then((simulation) => open(simulation, simulation))
-      .catch(noticeFailure)
+      .catch(showError)
       .finally(() => ui.change({ copying: false }));
   };
   return (
@@ -92,7 +92,7 @@ function WhatIf() {
 }
 
 /** A form that starts a new simulation. The seed determines its timeouts, delays and elections. */
-function Another({ seed, nodeCount }: Pick<SimulationState, "seed" | "nodeCount">) {
+function NewSimulationForm({ seed, nodeCount }: Pick<SimulationState, "seed" | "nodeCount">) {
   const fields = [
     ["Seed", "simulate", seed + 1, undefined],
     ["Nodes", "nodes", nodeCount, 9],
@@ -130,22 +130,22 @@ function Wide({ children }: { readonly children: string }) {
   return <span className="wide">{children}</span>;
 }
 
-function RealOnes() {
+function RealClusterPopover() {
   return (
     <>
       <button type="button" popoverTarget="real-processes">
         <Wide>run it with </Wide>real processes
       </button>
       <span id="real-processes" className="source-more" popover="auto">
-        <WayToRealOnes />
+        <RealClusterLink />
       </span>
     </>
   );
 }
 
-const life = lifeOf(new URLSearchParams(location.search));
+const seededRun = parseSeededRun(new URLSearchParams(location.search));
 
-function addingReason(view: ClusterView): string | null {
+function addNodeDisabledReason(view: ClusterView): string | null {
   if (view.frozen) return "Time is frozen: no node can join.";
   if (leaderOf(view) === undefined) return "There is no leader: no node can join.";
   return view.nodes.length < NODES_MAX ? null : `There is room for ${NODES_MAX} nodes.`;
@@ -153,7 +153,7 @@ function addingReason(view: ClusterView): string | null {
 
 function AddNode() {
   const commands = useCommands();
-  const found = useTimeline((state) => addingReason(state.view));
+  const found = useTimeline((state) => addNodeDisabledReason(state.view));
   const reason = commands.unavailable ?? found;
   return (
     <button
@@ -161,7 +161,7 @@ function AddNode() {
       aria-disabled={reason !== null}
       title={reason ?? "One more node: it learns what the others know, then it votes"}
       onClick={() =>
-        reason === null ? report(commands.act({ kind: "add-node" })) : notice(reason)
+        reason === null ? reportResult(commands.act({ kind: "add-node" })) : showNotice(reason)
       }
     >
       add node
@@ -172,7 +172,7 @@ function AddNode() {
 export function SourceLine() {
   const { simulation } = useServices();
   const recorded = useTimeline((state) => state.connection.state === "recorded");
-  const frozen = useTimeline(({ view, soughtUs }) => view.frozen && soughtUs === null);
+  const frozen = useTimeline(({ view, seekUs }) => view.frozen && seekUs === null);
   const origin = simulation?.origin ?? null;
   return (
     <div className="source-line">
@@ -182,14 +182,14 @@ export function SourceLine() {
         <Simulated simulation={simulation} />
       ) : recorded ? (
         <>
-          <strong>{life === null ? "Recorded" : "Simulated under trial"}</strong>
-          {life === null ? null : `, seed ${life.seed}, ${life.seconds} s`}
+          <strong>{seededRun === null ? "Recorded" : "Simulated under trial"}</strong>
+          {seededRun === null ? null : `, seed ${seededRun.seed}, ${seededRun.seconds} s`}
           {" · "}
-          <a href=".">{ALONE ? "see a simulated cluster" : "see real processes"}</a>
+          <a href=".">{IS_STATIC_BUILD ? "see a simulated cluster" : "see real processes"}</a>
         </>
       ) : (
         <>
-          <WhichProcesses />
+          <LiveSourceLabel />
           {" · "}
           {frozen ? (
             <WhatIf />
@@ -206,7 +206,7 @@ export function SourceLine() {
           <AddNode />
         </>
       )}
-      <Promises />
+      <InvariantStatus />
     </div>
   );
 }

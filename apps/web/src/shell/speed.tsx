@@ -2,30 +2,30 @@
 import { speedText } from "@raftarium/words";
 import { useState } from "react";
 import { useCommands, useTimeline } from "../state/use.ts";
-import { report } from "../ui/notices.tsx";
+import { reportResult } from "../ui/notices.tsx";
 
 const DIVISORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 
 export function Speed() {
   const commands = useCommands();
   const speed = useTimeline((state) => state.view.speed);
-  const [asked, setAsked] = useState<number | null>(null);
-  const [speedThen, setSpeedThen] = useState(speed);
+  const [requested, setRequested] = useState<number | null>(null);
+  const [lastSpeed, setLastSpeed] = useState(speed);
   // Drop the optimistic value as soon as the cluster reports a new speed.
-  if (speedThen !== speed) {
-    setSpeedThen(speed);
-    setAsked(null);
+  if (lastSpeed !== speed) {
+    setLastSpeed(speed);
+    setRequested(null);
   }
-  const shown = asked ?? speed;
-  const usual = DIVISORS.map((divisor) => 1 / divisor);
+  const shown = requested ?? speed;
+  const presets = DIVISORS.map((divisor) => 1 / divisor);
   // The speed may have been set to another value from the command line.
-  const speeds = usual.includes(shown) ? usual : [...usual, shown].toSorted((a, b) => b - a);
+  const speeds = presets.includes(shown) ? presets : [...presets, shown].toSorted((a, b) => b - a);
 
   const choose = (next: number) => {
-    setAsked(next);
-    const answer = commands.setSpeed(next);
-    report(answer);
-    void answer.then(({ ok }) => (ok ? undefined : setAsked(null)));
+    setRequested(next);
+    const result = commands.setSpeed(next);
+    reportResult(result);
+    void result.then(({ ok }) => (ok ? undefined : setRequested(null)));
   };
   return (
     <select

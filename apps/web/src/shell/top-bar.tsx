@@ -1,13 +1,13 @@
 /** The top bar, with the logo, the headline and the cluster-wide controls. */
-import { lessonsPlace, toggleLessons } from "../state/lessons-place.ts";
+import { lessonNavigation, toggleLessons } from "../state/lessons-place.ts";
 import { chooseTheme, ui } from "../state/ui.ts";
-import { useCommands, usePart, useStore, useTimeline } from "../state/use.ts";
-import { Action } from "../ui/action.tsx";
-import { Breaking } from "./breaking.tsx";
+import { useCommands, useSelector, useStore, useTimeline } from "../state/use.ts";
+import { ActionButton } from "../ui/action.tsx";
+import { FaultButtons } from "./breaking.tsx";
 import { Button } from "../ui/button.tsx";
-import { useKeys } from "../ui/keys.ts";
-import { report } from "../ui/notices.tsx";
-import { Sentence } from "./sentence.tsx";
+import { useShortcuts } from "../ui/keys.ts";
+import { reportResult } from "../ui/notices.tsx";
+import { Headline } from "./sentence.tsx";
 import { Share } from "./share.tsx";
 import { Speed } from "./speed.tsx";
 
@@ -15,17 +15,17 @@ function Freeze() {
   const commands = useCommands();
   const frozen = useTimeline((state) => state.view.frozen);
   return (
-    <Action
+    <ActionButton
       label={frozen ? "Thaw" : "Freeze"}
       title={frozen ? "Let time go on" : "Stop time: timers stand, messages wait"}
       reason={commands.unavailable}
-      onClick={() => report(frozen ? commands.thaw() : commands.freeze())}
+      onClick={() => reportResult(frozen ? commands.thaw() : commands.freeze())}
     />
   );
 }
 
 function Lessons() {
-  const { shown } = useStore(lessonsPlace);
+  const { shown } = useStore(lessonNavigation);
   return (
     <Button
       aria-expanded={shown !== "nothing"}
@@ -38,7 +38,7 @@ function Lessons() {
 }
 
 export function ThemeToggle() {
-  const theme = usePart(ui, (state) => state.theme);
+  const theme = useSelector(ui, (state) => state.theme);
   const other = theme === "dark" ? "light" : "dark";
   return (
     <Button
@@ -58,7 +58,7 @@ export function ThemeToggle() {
 const openHelp = () => ui.change({ helpOpen: true });
 
 function HelpButton() {
-  useKeys(({ key }) => {
+  useShortcuts(({ key }) => {
     if (key === "?") openHelp();
     return key === "?";
   });
@@ -73,13 +73,13 @@ export function TopBar() {
   return (
     <header className="top">
       <h1 className="wordmark">Raftarium</h1>
-      <Sentence />
+      <Headline />
       <div className="controls">
         <div className="together" role="group" aria-label="Time">
           <Freeze />
           <Speed />
         </div>
-        <Breaking />
+        <FaultButtons />
         <Lessons />
         <Share />
         <ThemeToggle />

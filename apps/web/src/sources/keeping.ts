@@ -3,14 +3,14 @@
  * survive a reload.
  */
 import type { KeptSession } from "@raftarium/simulator/cluster";
-import { recallHere, rememberHere } from "../state/memory.ts";
+import { readSessionStorage, writeSessionStorage } from "../state/memory.ts";
 import type { Timeline } from "../state/timeline.ts";
 import type { Simulation } from "./simulation.ts";
 
 const KEY = "raftarium.simulated";
-const EVERY_MS = 1000;
+const SAVE_INTERVAL_MS = 1000;
 
-interface Kept {
+interface SavedRun {
   /** The URL at which the run was saved. A different URL refers to a different cluster. */
   readonly address: string;
   readonly session: KeptSession;
@@ -25,26 +25,26 @@ export function isReload(): boolean {
 }
 
 /** Returns the run saved for the current URL before a reload, or null if there is none. */
-export function keptRun(): Kept | null {
-  const text = isReload() ? recallHere(KEY) : null;
-  const kept = text === null ? null : (JSON.parse(text) as Kept);
-  return kept?.address === location.href ? kept : null;
+export function loadSavedRun(): SavedRun | null {
+  const text = isReload() ? readSessionStorage(KEY) : null;
+  const saved = text === null ? null : (JSON.parse(text) as SavedRun);
+  return saved?.address === location.href ? saved : null;
 }
 
 /** Saves the simulation periodically, and returns a function that stops saving. */
-export function keepRun(simulation: Simulation, timeline: Timeline): () => void {
+export function autosaveRun(simulation: Simulation, timeline: Timeline): () => void {
   // A copy of a live cluster is too large to save, and the live cluster is still available.
   if (simulation.origin !== null) return () => {};
   const timer = setInterval(() => {
-    if (simulation.state.get().isComing) return;
-    void simulation.keep().then((session) => {
-      const kept: Kept = {
+    if (simulation.state.get().isLoading) return;
+    void simulation.saveSession().then((session) => {
+      const saved: SavedRun = {
         address: location.href,
         session,
-        soughtUs: timeline.getState().soughtUs,
+        soughtUs: timeline.getState().seekUs,
       };
-      rememberHere(KEY, JSON.stringify(kept));
+      writeSessionStorage(KEY, JSON.stringify(saved));
     });
-  }, EVERY_MS);
+  }, SAVE_INTERVAL_MS);
   return () => clearInterval(timer);
 }

@@ -7,18 +7,18 @@ import type { Observation } from "@raftarium/observer";
 import { recordedCommands } from "../commands/types.ts";
 import type { Source } from "./source.ts";
 
-export interface Life {
+export interface SeededRun {
   readonly seed: number;
   readonly nodeCount: number;
   readonly seconds: number;
 }
 
-export type FromLife =
+export type SeededRunMessage =
   | { readonly observations: readonly Observation[] }
   | { readonly simulatedUs: number };
 
 /** Parses the run's parameters from the URL, or returns null if the URL specifies no seeded run. */
-export function lifeOf(parameters: URLSearchParams): Life | null {
+export function parseSeededRun(parameters: URLSearchParams): SeededRun | null {
   const seed = parameters.get("life");
   if (seed === null) return null;
   return {
@@ -28,7 +28,7 @@ export function lifeOf(parameters: URLSearchParams): Life | null {
   };
 }
 
-function problemOf({ seed, nodeCount, seconds }: Life): string | null {
+function validateRun({ seed, nodeCount, seconds }: SeededRun): string | null {
   if (!Number.isSafeInteger(seed)) return `expected 'life' to be a seed, got ${seed}`;
   if (!(Number.isInteger(nodeCount) && nodeCount >= 1 && nodeCount <= NODES_MAX)) {
     return `expected 'nodes' to be from 1 to ${NODES_MAX}, got ${nodeCount}`;
@@ -37,18 +37,18 @@ function problemOf({ seed, nodeCount, seconds }: Life): string | null {
   return `expected 'seconds' to be from 0 to 600, got ${seconds}`;
 }
 
-export function createLifeSource(life: Life): Source {
+export function createSeededRunSource(run: SeededRun): Source {
   return {
     commands: recordedCommands,
     start(timeline) {
-      const problem = problemOf(life);
+      const problem = validateRun(run);
       if (problem !== null) {
         timeline.setConnection({ state: "lost", detail: `This link is damaged: ${problem}.` });
         return () => undefined;
       }
       const worker = new Worker(new URL("./life-worker.ts", import.meta.url), { type: "module" });
       timeline.begin([], performance.now(), null);
-      worker.addEventListener("message", ({ data }: MessageEvent<FromLife>) => {
+      worker.addEventListener("message", ({ data }: MessageEvent<SeededRunMessage>) => {
         if ("observations" in data) {
           timeline.push(data.observations, performance.now());
           return;
@@ -59,7 +59,7 @@ export function createLifeSource(life: Life): Source {
         timeline.seek(data.simulatedUs);
       });
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-      worker.postMessage(life);
+      worker.postMessage(run);
       return () => worker.terminate();
     },
   };

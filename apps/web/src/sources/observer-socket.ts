@@ -19,7 +19,7 @@ const PATH = `/${ObserverService.typeName}/${ObserverService.method.observe.name
  */
 export function readSocket(
   origin: string,
-  take: (response: ObserveResponse) => void,
+  onResponse: (response: ObserveResponse) => void,
   signal: AbortSignal,
 ): Promise<boolean> {
   const socket = new WebSocket(origin.replace(/^http/, "ws") + PATH);
@@ -30,7 +30,7 @@ export function readSocket(
     opened = true;
   });
   socket.addEventListener("message", ({ data }: MessageEvent<ArrayBuffer>) => {
-    take(fromBinary(ObserveResponseSchema, new Uint8Array(data)));
+    onResponse(fromBinary(ObserveResponseSchema, new Uint8Array(data)));
   });
   return new Promise((resolve) => {
     socket.addEventListener("close", () => resolve(opened));

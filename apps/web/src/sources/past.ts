@@ -3,41 +3,41 @@
  * The work is split into short time slices, so that no frame is delayed.
  */
 import type { Observation } from "@raftarium/observer";
-import { createPageRecording, type PageRecording } from "../state/recording.ts";
+import { createUiRecording, type UiRecording } from "../state/recording.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
 
 /** The position in the playground's recording at which the stream started. */
-export interface Beginning {
+export interface StreamStart {
   readonly recordedCount: bigint;
   readonly begunUs: bigint;
 }
 
 /** Delay before loading the history, so that the first render finishes first. */
-const FIRST_PICTURE_MS = 300;
+const LOAD_DELAY_MS = 300;
 /** Length of one time slice, after which the loader yields to the event loop. */
 const SLICE_MS = 4;
 /** Minimum number of observations per slice, which guarantees progress on a busy host. */
-const AT_ONCE = 64;
+const DEADLINE_CHECK_INTERVAL = 64;
 /** Slice length in a hidden tab, which draws no frames and has throttled timers. */
 const SLICE_HIDDEN_MS = 250;
 /** Maximum number of chunks replayed into a recording, which takes about one second. */
 export const REPLAYED_CHUNKS = 25;
 /** A backlog of up to this many observations is joined synchronously. */
-const FEW = 200;
+const JOIN_BACKLOG_MAX = 200;
 
 /** Returns a function that appends observations to a recording in time slices. */
-export function createReader(
-  recording: PageRecording,
+export function createAppender(
+  recording: UiRecording,
   signal: AbortSignal,
   sliceMs: number = SLICE_MS,
 ) {
   let sliceEndMs = 0;
-  let taken = 0;
+  let appended = 0;
   return async (observations: Iterable<Observation>): Promise<void> => {
     for (const observation of observations) {
-      taken += 1;
-      if (taken % AT_ONCE === 0 && performance.now() > sliceEndMs) {
+      appended += 1;
+      if (appended % DEADLINE_CHECK_INTERVAL === 0 && performance.now() > sliceEndMs) {
         const waitedFromMs = performance.now();
         await wait(0);
         signal.throwIfAborted();
@@ -59,24 +59,28 @@ function replayedCount(chunkCount: number): number {
   return chunkCount - Math.floor((chunkCount - 1) / REPLAYED_CHUNKS) * REPLAYED_CHUNKS;
 }
 
-async function readPast(timeline: Timeline, from: Beginning, signal: AbortSignal): Promise<void> {
+async function fetchAndJoin(
+  timeline: Timeline,
+  from: StreamStart,
+  signal: AbortSignal,
+): Promise<void> {
   const { recordedCount, begunUs } = from;
-  await wait(FIRST_PICTURE_MS);
+  await wait(LOAD_DELAY_MS);
   const response = await fetch(`/recording.jsonl.gz?until=${recordedCount}`, { signal });
   if (!response.ok) return;
   const { openRecording } = await import("@raftarium/recording/file");
   const saved = await openRecording(new Uint8Array(await response.arrayBuffer()), replayedCount);
-  const past = createPageRecording(Number(begunUs), saved);
-  const take = createReader(past, signal);
-  await take(saved.observations);
+  const past = createUiRecording(Number(begunUs), saved);
+  const append = createAppender(past, signal);
+  await append(saved.observations);
   // Double the limit on each pass, because on a busy host the stream may grow as fast as this loop
   // consumes it.
-  for (let count = 0, few = FEW; ; few *= 2) {
+  for (let count = 0, backlogMax = JOIN_BACKLOG_MAX; ; backlogMax *= 2) {
     signal.throwIfAborted();
     const since = timeline.since(count);
     if (since === null) return;
-    if (since.length <= few) return timeline.join(past, count);
-    await take(since);
+    if (since.length <= backlogMax) return timeline.join(past, count);
+    await append(since);
     count += since.length;
   }
 }
@@ -85,15 +89,15 @@ async function readPast(timeline: Timeline, from: Beginning, signal: AbortSignal
  * Fetches the history and joins it to the timeline, unless `signal` aborts first. Never rejects: on
  * failure, the recording starts with the stream.
  */
-export async function recall(
+export async function loadHistory(
   timeline: Timeline,
-  from: Beginning,
+  from: StreamStart,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    if (from.recordedCount > 0n) await readPast(timeline, from, signal);
+    if (from.recordedCount > 0n) await fetchAndJoin(timeline, from, signal);
   } catch {
     // The stream or the playground has ended. The next stream loads the history again.
   }
-  if (!signal.aborted) timeline.forgoPast();
+  if (!signal.aborted) timeline.skipHistory();
 }

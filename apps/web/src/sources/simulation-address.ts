@@ -20,7 +20,7 @@ export interface SharedRun {
 export const NODES_DEFAULT = 5;
 export const SEED_DEFAULT = 42;
 /** Email and chat clients truncate longer URLs. */
-const ADDRESS_LENGTH_MAX = 8000;
+const URL_LENGTH_MAX = 8000;
 
 /**
  * The latest moment that a link may refer to. Opening a link reruns the simulation, and six hours
@@ -31,26 +31,26 @@ const MOMENT_US_MAX = 6 * 3600 * 1_000_000;
 const ACTIONS_BYTES_MAX = 1024 * 1024;
 
 /** Returns the URL of a run, or null if the run is too long or has too many actions. */
-export async function addressOf(
+export async function encodeRunUrl(
   { run, atUs, traceHash }: SharedRun,
-  page: string,
+  baseUrl: string,
 ): Promise<string | null> {
-  const address = new URL(page);
-  address.hash = "";
-  address.search = "";
-  const { searchParams } = address;
+  const url = new URL(baseUrl);
+  url.hash = "";
+  url.search = "";
+  const { searchParams } = url;
   if (atUs !== null && atUs > MOMENT_US_MAX) return null;
   searchParams.set("simulate", String(run.seed));
   if (run.nodeCount !== NODES_DEFAULT) searchParams.set("nodes", String(run.nodeCount));
   if (atUs !== null) searchParams.set("at", String(atUs / 1_000_000));
   const actions = run.actions.filter((timed) => atUs === null || timed.atUs <= atUs);
-  if (actions.length > 0) searchParams.set("actions", await packed(JSON.stringify(actions)));
+  if (actions.length > 0) searchParams.set("actions", await compress(JSON.stringify(actions)));
   if (traceHash !== null) searchParams.set("trace", traceHash);
-  return address.href.length > ADDRESS_LENGTH_MAX ? null : address.href;
+  return url.href.length > URL_LENGTH_MAX ? null : url.href;
 }
 
 /** Parses a run from URL parameters. Rejects with a user-facing message if they are invalid. */
-export async function readAddress(parameters: URLSearchParams): Promise<SharedRun> {
+export async function decodeRunUrl(parameters: URLSearchParams): Promise<SharedRun> {
   const seed = numberOf(parameters, "simulate", SEED_DEFAULT, Number.MAX_SAFE_INTEGER);
   const nodeCount = numberOf(parameters, "nodes", NODES_DEFAULT, NODES_MAX);
   const at = parameters.get("at");
@@ -71,11 +71,11 @@ export async function readAddress(parameters: URLSearchParams): Promise<SharedRu
 function numberOf(
   parameters: URLSearchParams,
   name: string,
-  otherwise: number,
+  fallback: number,
   max: number,
 ): number {
   const text = parameters.get(name) ?? "";
-  if (text === "") return otherwise;
+  if (text === "") return fallback;
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= 1 && value <= max) return value;
   throw new Error(
@@ -87,21 +87,21 @@ async function actionsOf(text: string): Promise<SimulatedRun["actions"]> {
   try {
     // Load the parser lazily, because most links contain no actions.
     const { readActions } = await import("@raftarium/faults/read-actions");
-    return readActions(JSON.parse(await unpacked(text)));
+    return readActions(JSON.parse(await decompress(text)));
   } catch (error) {
     const problem = `This link is damaged, or was cut off: ${messageOf(error)}.`;
     throw new Error(problem, { cause: error });
   }
 }
 
-async function packed(text: string): Promise<string> {
+async function compress(text: string): Promise<string> {
   const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate-raw"));
   const bytes = new Uint8Array(await new Response(stream).arrayBuffer());
   const binary = Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
   return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
-async function unpacked(text: string): Promise<string> {
+async function decompress(text: string): Promise<string> {
   const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
   const bytes = Uint8Array.from(binary, (character) => character.charCodeAt(0));
   const { piped } = await import("@raftarium/recording/gzip");

@@ -10,7 +10,7 @@ import {
   type ClientsMark,
 } from "@raftarium/scene/clients";
 import { isSame, useTimeline } from "../state/use.ts";
-import { Drawn } from "./drawn.tsx";
+import { SceneMark } from "./drawn.tsx";
 
 export function useClients(layout: Layout): ClientsMark {
   return useTimeline(({ view, nowUs }) => clientsOf(view, nowUs, layout), isSame);
@@ -25,9 +25,9 @@ export function ClientColumn({ layout, palette }: ColumnProps) {
   const { title, rows } = useClients(layout);
   return (
     <g aria-hidden="true">
-      {title && <Drawn mark={title} palette={palette} by={drawClientsTitle} />}
+      {title && <SceneMark mark={title} palette={palette} draw={drawClientsTitle} />}
       {rows.map((mark) => (
-        <Drawn key={mark.key} mark={mark} palette={palette} by={drawClient} />
+        <SceneMark key={mark.key} mark={mark} palette={palette} draw={drawClient} />
       ))}
     </g>
   );

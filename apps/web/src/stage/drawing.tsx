@@ -10,14 +10,14 @@ import {
   type Stage,
 } from "@raftarium/scene";
 import { ClientColumn } from "./clients.tsx";
-import { Drawn } from "./drawn.tsx";
+import { SceneMark } from "./drawn.tsx";
 
-function linkWords({ a, b, cutAb, cutBa, labels }: LinkMark): string {
-  const words = labels.map((label) => label.text);
-  if (cutAb && cutBa) words.unshift("cut");
-  else if (cutAb) words.unshift(`cut from ${a} to ${b}`);
-  else if (cutBa) words.unshift(`cut from ${b} to ${a}`);
-  return words.length === 0 ? "whole" : words.join("; ");
+function describeLink({ a, b, cutAb, cutBa, labels }: LinkMark): string {
+  const parts = labels.map((label) => label.text);
+  if (cutAb && cutBa) parts.unshift("cut");
+  else if (cutAb) parts.unshift(`cut from ${a} to ${b}`);
+  else if (cutBa) parts.unshift(`cut from ${b} to ${a}`);
+  return parts.length === 0 ? "whole" : parts.join("; ");
 }
 
 interface LinkProps {
@@ -31,7 +31,7 @@ function Link({ mark, palette, onOpen }: LinkProps) {
   const { a, b, from, to } = mark;
   return (
     <g className="link">
-      <Drawn mark={mark} palette={palette} by={drawLink} />
+      <SceneMark mark={mark} palette={palette} draw={drawLink} />
       <line
         className="link-hit"
         x1={from.x}
@@ -41,7 +41,7 @@ function Link({ mark, palette, onOpen }: LinkProps) {
         role="button"
         tabIndex={0}
         aria-haspopup="dialog"
-        aria-label={`Link between ${a} and ${b}, ${linkWords(mark)}`}
+        aria-label={`Link between ${a} and ${b}, ${describeLink(mark)}`}
         onClick={(event) => onOpen(mark, event.currentTarget)}
         onKeyDown={(event) => {
           if (event.key !== "Enter" && event.key !== " ") return;
@@ -76,18 +76,23 @@ export function Drawing(props: DrawingProps) {
       <g aria-hidden="true">
         {marks.walls.map((mark) => (
           <g key={mark.key} className="wall">
-            <Drawn mark={mark} palette={palette} by={drawWall} />
+            <SceneMark mark={mark} palette={palette} draw={drawWall} />
           </g>
         ))}
         {marks.links.map((mark) => (
-          <Drawn key={`${mark.a}-${mark.b}`} mark={mark} palette={palette} by={drawLinkLabels} />
+          <SceneMark
+            key={`${mark.a}-${mark.b}`}
+            mark={mark}
+            palette={palette}
+            draw={drawLinkLabels}
+          />
         ))}
         {marks.nodes.map((mark) => {
           const gone = isHollow(mark) ? "gone" : "";
           const selected = mark.nodeId === selectedNodeId ? "selected" : "";
           return (
             <g key={mark.nodeId} className={`node ${gone} ${selected}`}>
-              <Drawn mark={mark} palette={palette} by={drawNode} />
+              <SceneMark mark={mark} palette={palette} draw={drawNode} />
             </g>
           );
         })}

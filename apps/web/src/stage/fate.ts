@@ -11,7 +11,7 @@ const DROPPED: Record<NonNullable<MessageFlight["dropReason"]>, string> = {
 };
 
 /** Describes whether a message was delivered or dropped, or is still in flight. */
-export function fateWords(flight: MessageFlight): string {
+export function formatDeliveryStatus(flight: MessageFlight): string {
   const { end, endedAtUs, sentAtUs, dueAtUs, dropReason, held, leftUs } = flight;
   const took = latencyWords((endedAtUs ?? dueAtUs ?? sentAtUs) - sentAtUs);
   if (end === "received") return took === "" ? "arrived at once" : `arrived after ${took}`;

@@ -1,7 +1,7 @@
 /** Small, uncoloured icons of the message shapes, for the legend and the help dialog. */
 import { drawShape, shapeOf } from "@raftarium/scene";
 import { BLANK_SUMMARY, type MessageKind } from "@raftarium/observer";
-import { drawn, usePalette } from "./drawn.tsx";
+import { drawToElements, usePalette } from "./drawn.tsx";
 
 interface GlyphProps {
   readonly kind: MessageKind;
@@ -10,14 +10,14 @@ interface GlyphProps {
 }
 
 /** Icons are drawn slightly larger than the shapes on the stage. */
-const PLACE = { x: 0, y: 0, scale: 1.13 };
+const PLACEMENT = { x: 0, y: 0, scale: 1.13 };
 
 function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {
   const { muted, ground } = usePalette();
   const shape = shapeOf({ ...BLANK_SUMMARY, kind, reply, entryCount: entries });
   return (
     <svg width="20" height="16" viewBox="-10 -8 20 16" aria-hidden="true">
-      {drawn((pen) => drawShape(pen, shape, muted, ground, PLACE))}
+      {drawToElements((pen) => drawShape(pen, shape, muted, ground, PLACEMENT))}
     </svg>
   );
 }

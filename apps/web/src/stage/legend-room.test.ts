@@ -2,7 +2,7 @@
 import { stageOf, type Size } from "@raftarium/scene";
 import { expect, test } from "vitest";
 import { clusterOf, entries } from "@raftarium/observer/testing";
-import { legendRoom } from "./legend-room.ts";
+import { legendVariant } from "./legend-room.ts";
 
 /** Stage sizes at common window sizes. */
 const SIZES: readonly Size[] = [
@@ -26,8 +26,8 @@ for (let count = 1; count <= 9; count += 1) {
   test(`with ${count} nodes, the legend overlaps no node and no log strip`, () => {
     for (const size of SIZES) {
       const { layout, strips } = stageWith(count, size);
-      const room = legendRoom(layout, 90);
-      const { width, height: covered } = COVERS[room];
+      const variant = legendVariant(layout, 90);
+      const { width, height: covered } = COVERS[variant];
       const top = size.height - 18 - covered;
       for (const { x, y, height } of strips) {
         expect(x < width && y + height > top, `strip at ${x}, ${y} of ${size.width}`).toBe(false);
@@ -42,7 +42,7 @@ for (let count = 1; count <= 9; count += 1) {
 
 test("the full legend fits next to five nodes, the compact one next to nine, and none on a phone", () => {
   const size = { width: 1066, height: 570 };
-  expect(legendRoom(stageWith(5, size).layout, 90)).toBe("all");
-  expect(legendRoom(stageWith(9, size).layout, 90)).toBe("shapes");
-  expect(legendRoom(stageWith(5, { width: 390, height: 470 }).layout, 90)).toBe("none");
+  expect(legendVariant(stageWith(5, size).layout, 90)).toBe("all");
+  expect(legendVariant(stageWith(9, size).layout, 90)).toBe("shapes");
+  expect(legendVariant(stageWith(5, { width: 390, height: 470 }).layout, 90)).toBe("none");
 });

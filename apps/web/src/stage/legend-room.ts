@@ -1,7 +1,7 @@
 /** Determines how much of the legend fits on the stage without covering anything. */
 import { STRIP_CELLS, type Layout, type Place, type Size } from "@raftarium/scene";
 
-export type LegendRoom = "all" | "shapes" | "none";
+export type LegendVariant = "all" | "shapes" | "none";
 
 /** The sizes of the full and the compact legend, including margins, in pixels. */
 const ALL: Size = { width: 238, height: 232 };
@@ -15,13 +15,13 @@ const LABEL_BELOW = 62;
 const LABEL_BESIDE = 24;
 const CELL = 10;
 
-interface Reach {
+interface Extent {
   readonly left: number;
   readonly bottom: number;
 }
 
 /** Returns how far a node and its label extend to the left and downwards. */
-function reachesOf({ x, y, labelSide }: Place, { timerRadius, scale }: Layout): readonly Reach[] {
+function extentsOf({ x, y, labelSide }: Place, { timerRadius, scale }: Layout): readonly Extent[] {
   const beside = labelSide === "left" || labelSide === "right";
   const strip = STRIP_CELLS * CELL * Math.max(scale, 0.85);
   const disc = { left: x - timerRadius - 20, bottom: y + timerRadius };
@@ -31,21 +31,21 @@ function reachesOf({ x, y, labelSide }: Place, { timerRadius, scale }: Layout): 
 }
 
 /** Half the height of a client row, plus a margin. */
-const CLIENT = 34;
+const CLIENT_CLEARANCE = 34;
 
 /**
  * Returns the largest legend variant that fits.
  * @param lastClientY the y coordinate of the last client row above the legend, or 0 if there is
  *   none.
  */
-export function legendRoom(layout: Layout, lastClientY: number): LegendRoom {
+export function legendVariant(layout: Layout, lastClientY: number): LegendVariant {
   const { size, places, hasColumn } = layout;
   if (size.width < STAGE_WIDTH_MIN) return "none";
-  const below = hasColumn ? size.height - lastClientY - CLIENT : Infinity;
-  const reaches = [...places.values()].flatMap((place) => reachesOf(place, layout));
-  const hasRoom = ({ width, height }: Size): boolean =>
+  const below = hasColumn ? size.height - lastClientY - CLIENT_CLEARANCE : Infinity;
+  const extents = [...places.values()].flatMap((place) => extentsOf(place, layout));
+  const fits = ({ width, height }: Size): boolean =>
     below >= height &&
-    reaches.every(({ left, bottom }) => left >= width || size.height - bottom >= height);
-  if (hasRoom(ALL)) return "all";
-  return hasRoom(SHAPES) ? "shapes" : "none";
+    extents.every(({ left, bottom }) => left >= width || size.height - bottom >= height);
+  if (fits(ALL)) return "all";
+  return fits(SHAPES) ? "shapes" : "none";
 }

@@ -3,7 +3,7 @@ import { latencyWords, type Layout } from "@raftarium/scene";
 import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
 import { useClients } from "./clients.tsx";
-import { legendRoom } from "./legend-room.ts";
+import { legendVariant } from "./legend-room.ts";
 
 const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "append", entries: 2 }, "append, with entries"],
@@ -21,14 +21,14 @@ export function Legend({ layout }: { readonly layout: Layout }) {
   const flightUs = useTimeline((state) => state.flightUs, isAbout);
   const slow = useTimeline((state) => state.view.speed < 0.995);
   const { unavailable } = useCommands();
-  const room = legendRoom(layout, useClients(layout).rows.at(-1)?.y ?? 0);
-  if (room === "none") return null;
+  const variant = legendVariant(layout, useClients(layout).rows.at(-1)?.y ?? 0);
+  if (variant === "none") return null;
   return (
     <div className="legend">
-      {room === "all" ? <p>Colour is the term, shape the message.</p> : null}
+      {variant === "all" ? <p>Colour is the term, shape the message.</p> : null}
       <Glyphs of={SHAPES} />
       {/* These gestures are not discoverable, so the legend mentions them. */}
-      {room === "all" && unavailable === null ? (
+      {variant === "all" && unavailable === null ? (
         <p>Click a node to break it, drag across links to cut them.</p>
       ) : null}
       {flightUs === 0 ? null : (

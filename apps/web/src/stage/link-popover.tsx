@@ -3,8 +3,8 @@ import { NO_LINK_FAULT } from "@raftarium/faults";
 import { linkKey, type LinkFault } from "@raftarium/observer";
 import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
-import { report } from "../ui/notices.tsx";
-import { NumberSelect, delayWords, rateWords } from "../ui/number-select.tsx";
+import { reportResult } from "../ui/notices.tsx";
+import { NumberSelect, formatDelay, formatRate } from "../ui/number-select.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
 import { Floating, type Anchor } from "../ui/floating.tsx";
 
@@ -47,7 +47,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
         name={`Delay ${name}`}
         values={DELAYS_MS}
         value={fault.delayMs}
-        words={delayWords}
+        format={formatDelay}
         onChange={(delayMs) => onChange({ ...fault, delayMs })}
       />
       <NumberSelect
@@ -55,7 +55,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
         name={`Loss ${name}`}
         values={LOSSES}
         value={fault.dropRate}
-        words={rateWords}
+        format={formatRate}
         onChange={(dropRate) => onChange({ ...fault, dropRate })}
       />
     </fieldset>
@@ -67,15 +67,18 @@ export function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
   const links = useTimeline((state) => state.view.links);
   const body = useRef<HTMLDivElement>(null);
   useEffect(() => body.current?.querySelector("button")?.focus(), []);
-  const ways = [
+  const directions = [
     { source: a, target: b },
     { source: b, target: a },
-  ].map((way) => ({ ...way, fault: links.get(linkKey(way.source, way.target)) ?? NO_LINK_FAULT }));
+  ].map((direction) => ({
+    ...direction,
+    fault: links.get(linkKey(direction.source, direction.target)) ?? NO_LINK_FAULT,
+  }));
   const set = (source: number, target: number, fault: LinkFault) =>
-    report(commands.act({ kind: "link", link: { ...fault, source, target } }));
+    reportResult(commands.act({ kind: "link", link: { ...fault, source, target } }));
   const setBoth = (change: (fault: LinkFault) => LinkFault) =>
-    ways.forEach(({ source, target, fault }) => set(source, target, change(fault)));
-  const bothCut = ways.every(({ fault }) => fault.cut);
+    directions.forEach(({ source, target, fault }) => set(source, target, change(fault)));
+  const bothCut = directions.every(({ fault }) => fault.cut);
   return (
     <Floating
       anchor={anchor}
@@ -98,7 +101,7 @@ export function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
           <Button onClick={() => setBoth(() => NO_LINK_FAULT)}>Heal</Button>
         </div>
         <br />
-        {ways.map(({ source, target, fault }) => (
+        {directions.map(({ source, target, fault }) => (
           <Direction
             key={source}
             source={source}

@@ -3,9 +3,9 @@ import { nodeById, type MessageFlight, type MessageSummary } from "@raftarium/ob
 import { capitalised } from "@raftarium/words";
 import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
-import { report } from "../ui/notices.tsx";
+import { reportResult } from "../ui/notices.tsx";
 import { useCommands, useTimeline } from "../state/use.ts";
-import { fateWords } from "./fate.ts";
+import { formatDeliveryStatus } from "./fate.ts";
 import { Floating, type Anchor } from "../ui/floating.tsx";
 import { moveFocus } from "../ui/menu.tsx";
 
@@ -78,7 +78,7 @@ function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClos
           role="menuitem"
           onClick={() => {
             onClose();
-            report(commands.act({ kind: "step", step }));
+            reportResult(commands.act({ kind: "step", step }));
           }}
         >
           {capitalised(step.what)}
@@ -120,7 +120,7 @@ export function MessagePopover({ flight, anchor, onClose }: MessagePopoverProps)
         ))}
         <dt>fate</dt>
         <dd>
-          {fateWords(now)}
+          {formatDeliveryStatus(now)}
           {stale ? "; of an old term" : ""}
         </dd>
       </dl>

@@ -12,44 +12,49 @@ const view = (...faults: readonly LinkView[]): ClusterView =>
   clusterOf(THREE, [[0, links(...faults)]]);
 
 /** Returns commands that all fail, except for the given overrides. */
-function commands(some: Partial<Commands>): Commands {
-  return { ...recordedCommands, unavailable: null, ...some };
+function commands(overrides: Partial<Commands>): Commands {
+  return { ...recordedCommands, unavailable: null, ...overrides };
 }
 
-function action(shown: ClusterView, nodeId: number, name: string, given: Partial<Commands> = {}) {
+function action(
+  shown: ClusterView,
+  nodeId: number,
+  name: string,
+  overrides: Partial<Commands> = {},
+) {
   const node = nodeById(shown, nodeId);
   const found =
-    node && nodeActionsOf(shown, node, commands(given)).find((each) => each.name === name);
+    node && nodeActionsOf(shown, node, commands(overrides)).find((each) => each.name === name);
   if (found === undefined) throw new Error(`expected an action ${name} of node ${nodeId}`);
   return found;
 }
 
 test("isolating a node preserves the cuts between other nodes", async () => {
-  const asked: ClusterAction[] = [];
+  const received: ClusterAction[] = [];
   const act: Commands["act"] = (done) => {
-    asked.push(done);
+    received.push(done);
     return Promise.resolve({ ok: true, message: "" });
   };
   await action(view(cut(1, 2), cut(2, 1)), 3, "Isolate", { act }).run();
   const links = [cut(3, 1), cut(1, 3), cut(3, 2), cut(2, 3)];
-  expect(asked).toEqual([{ kind: "links", links }]);
+  expect(received).toEqual([{ kind: "links", links }]);
 });
 
 describe("Join again", () => {
   const alone = [cut(3, 1), cut(1, 3), link(3, 2, { cut: true, delayMs: 40 }), cut(2, 3)];
 
   test("'Join again' reconnects only the node's own links and keeps their delays", async () => {
-    const asked: string[] = [];
+    const received: string[] = [];
     const act: Commands["act"] = (done) => {
       if (done.kind !== "link") throw new Error(`expected a link, got ${done.kind}`);
       const { source, target, ...fault } = done.link;
-      asked.push(`${source}>${target} cut ${fault.cut} delay ${fault.delayMs}`);
+      received.push(`${source}>${target} cut ${fault.cut} delay ${fault.delayMs}`);
       return Promise.resolve({ ok: true, message: "" });
     };
     const join = action(view(...alone, cut(1, 2)), 3, "Join again", { act });
     expect(join.reason).toBeNull();
     expect(await join.run()).toEqual({ ok: true, message: "" });
-    expect(asked.toSorted()).toEqual([
+    expect(received.toSorted()).toEqual([
       "1>3 cut false delay 0",
       "2>3 cut false delay 0",
       "3>1 cut false delay 0",
@@ -83,14 +88,14 @@ test("'Stop' requires a running node, and a leader transfers leadership first", 
 
 test("a voter can be demoted and a learner promoted, but the last voter cannot be demoted", async () => {
   const shown = clusterOf(THREE, [[1, configured([1, 2], { learners: [3] }, 1, true)]]);
-  const asked: ClusterAction[] = [];
+  const received: ClusterAction[] = [];
   const act: Commands["act"] = (done) => {
-    asked.push(done);
+    received.push(done);
     return Promise.resolve({ ok: true, message: "" });
   };
   await action(shown, 2, "Take its vote", { act }).run();
   await action(shown, 3, "Let it vote", { act }).run();
-  expect(asked).toEqual([
+  expect(received).toEqual([
     { kind: "set-voters", nodeIds: [1] },
     { kind: "set-voters", nodeIds: [1, 2, 3] },
   ]);
@@ -101,19 +106,19 @@ test("a voter can be demoted and a learner promoted, but the last voter cannot b
 
 describe("Time out now", () => {
   test("'Time out now' warns that voters in contact with the leader will reject the pre-vote", () => {
-    const { hint, afterwards, reason } = action(view(), 2, "Time out now");
+    const { hint, successNotice, reason } = action(view(), 2, "Time out now");
     expect(reason).toBeNull();
     expect(hint).toBe("the others hear a leader");
-    expect(afterwards).toMatch(/^Node 2 asks .* node 1, the leader, will refuse/);
+    expect(successNotice).toMatch(/^Node 2 asks .* node 1, the leader, will refuse/);
   });
 
   test("'Time out now' shows no warning without a leader or for an isolated node", () => {
     const leaderless = clusterOf([{ term: 2 }, { term: 2 }]);
-    expect(action(leaderless, 2, "Time out now").afterwards).toBe("");
+    expect(action(leaderless, 2, "Time out now").successNotice).toBe("");
     const paused = clusterOf(THREE.slice(0, 2), [[1, health("paused")]]);
     expect(action(paused, 2, "Time out now").hint).toBe("pre-vote: node 1 may still lead");
     const alone = view(cut(3, 1), cut(1, 3), cut(3, 2), cut(2, 3));
-    expect(action(alone, 3, "Time out now").afterwards).toBe("");
+    expect(action(alone, 3, "Time out now").successNotice).toBe("");
     expect(action(view(), 1, "Time out now")).toMatchObject({ hint: "", reason: "it leads" });
   });
 });

@@ -1,7 +1,7 @@
 /** The context menu of a node on the stage. */
 import { nodeById } from "@raftarium/observer";
-import { report } from "../ui/notices.tsx";
-import { notice } from "../state/ui.ts";
+import { reportResult } from "../ui/notices.tsx";
+import { showNotice } from "../state/ui.ts";
 import { useCommands, useTimeline } from "../state/use.ts";
 import type { Anchor } from "../ui/floating.tsx";
 import { Menu } from "../ui/menu.tsx";
@@ -20,11 +20,11 @@ export function NodeMenu({ nodeId, anchor, onClose }: NodeMenuProps) {
   if (node === undefined) return null;
   const choose = (action: NodeAction) => {
     if (action.reason !== null) {
-      notice(`${action.name} would do nothing to node ${nodeId}: ${action.reason}.`);
+      showNotice(`${action.name} would do nothing to node ${nodeId}: ${action.reason}.`);
       return;
     }
     onClose();
-    report(action.run(), action.afterwards);
+    reportResult(action.run(), action.successNotice);
   };
   return (
     <Menu

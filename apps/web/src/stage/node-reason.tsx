@@ -12,7 +12,7 @@ import { useTimeline } from "../state/use.ts";
  * A problem must last this long to be shown. Shorter ones usually mean that a message was in
  * flight.
  */
-const LASTING_MS = 600;
+const DEBOUNCE_MS = 600;
 
 interface Reason {
   /** Identifies the kind of problem, and stays the same while that problem persists. */
@@ -21,27 +21,31 @@ interface Reason {
   readonly text: string;
 }
 
-const NOTHING: Reason = { key: "", note: ["", ""], text: "" };
+const NO_REASON: Reason = { key: "", note: ["", ""], text: "" };
 
-function reasonOf(why: Why | null, timeUs: number): Reason {
-  if (why === null || weightOf(why) !== "trouble") return NOTHING;
-  return { key: why.kind, note: whyNote(why, timeUs), text: whyText(why, timeUs) };
+function reasonOf(diagnosis: Why | null, timeUs: number): Reason {
+  if (diagnosis === null || weightOf(diagnosis) !== "trouble") return NO_REASON;
+  return {
+    key: diagnosis.kind,
+    note: whyNote(diagnosis, timeUs),
+    text: whyText(diagnosis, timeUs),
+  };
 }
 
 /** Returns the reason once it has persisted for `DEBOUNCE_MS`, or immediately for a past moment. */
-function useLasting(reason: Reason): Reason {
+function useDebouncedReason(reason: Reason): Reason {
   const { key } = reason;
-  const isStill = useTimeline((state) => state.soughtUs !== null);
+  const isPast = useTimeline((state) => state.seekUs !== null);
   const [lasting, setLasting] = useState("");
   useEffect(() => {
     if (key === "") return undefined;
-    const timer = setTimeout(() => setLasting(key), LASTING_MS);
+    const timer = setTimeout(() => setLasting(key), DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
       setLasting("");
     };
   }, [key]);
-  return isStill || lasting === key ? reason : NOTHING;
+  return isPast || lasting === key ? reason : NO_REASON;
 }
 
 function useReason(nodeId: number): Reason {
@@ -49,14 +53,14 @@ function useReason(nodeId: number): Reason {
     ({ view }) => reasonOf(whyOfNode(view, nodeId), view.timeUs),
     (a, b) => a.key === b.key && a.text === b.text,
   );
-  return useLasting(reason);
+  return useDebouncedReason(reason);
 }
 
 /** A note may extend this many pixels above the top of the stage. */
-const ABOVE = 5;
+const TOP_OVERHANG = 5;
 
 /** Positions the note next to the node's name, on the side away from the node. */
-function placeOf({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): CSSProperties {
+function notePosition({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): CSSProperties {
   const { size, hasColumn, clients } = layout;
   // Use percentages, because the stage has a different size when printed.
   const along = (x: number) => `${(100 * x) / size.width}%`;
@@ -65,7 +69,7 @@ function placeOf({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): C
   if (textAnchor === "end") {
     return { right: along(size.width - wordAt.x), top: down(wordAt.y + 20) };
   }
-  const top = nameAt.y < y ? Math.max(-ABOVE, nameAt.y - 28) : wordAt.y + 13;
+  const top = nameAt.y < y ? Math.max(-TOP_OVERHANG, nameAt.y - 28) : wordAt.y + 13;
   // Keep the note inside the stage.
   const half = noteHalfWidth(size);
   // Keep the note out of the client column.
@@ -86,7 +90,7 @@ export function reasonId(nodeId: number): string {
 function NodeReason({ mark, layout }: Props) {
   const { note, text } = useReason(mark.nodeId);
   return (
-    <p className={`node-reason ${mark.textAnchor}`} style={placeOf(mark, layout)}>
+    <p className={`node-reason ${mark.textAnchor}`} style={notePosition(mark, layout)}>
       <span aria-hidden="true">
         {note[0]}
         <span className="more">{note[1]}</span>

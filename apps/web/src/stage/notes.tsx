@@ -1,7 +1,7 @@
 /** Notes on the stage about the active tool and about events that were not drawn. */
 import { useEffect, useState, type ReactNode } from "react";
 import { ui } from "../state/ui.ts";
-import { usePart, useServices, useTimeline } from "../state/use.ts";
+import { useSelector, useServices, useTimeline } from "../state/use.ts";
 
 /** How long a note stays after its counter stops growing, in milliseconds. */
 const RECENT_MS = 5000;
@@ -15,8 +15,8 @@ function useGrowing(count: number): boolean {
   const live = useTimeline((state) => state.live);
   const [grown, setGrown] = useState({ count, recording, live, recent: false });
   if (grown.count !== count || grown.live !== live || grown.recording !== recording) {
-    const goesOn = grown.recording === recording && grown.live && live;
-    setGrown({ count, recording, live, recent: goesOn && count > grown.count });
+    const isContinuous = grown.recording === recording && grown.live && live;
+    setGrown({ count, recording, live, recent: isContinuous && count > grown.count });
   }
   useEffect(() => {
     if (!grown.recent) return;
@@ -35,13 +35,13 @@ function Growing({ count, children }: { readonly count: number; readonly childre
  * Formats a count such as "1 message was" or "12,345 messages were", independent of the browser's
  * locale.
  */
-function counted(count: number, noun: string): string {
+function formatCount(count: number, noun: string): string {
   const number = String(count).replaceAll(/(?<=\d)(?=(?:\d{3})+$)/g, ",");
   return count === 1 ? `1 ${noun} was` : `${number} ${noun}s were`;
 }
 
 export function Notes() {
-  const hammer = usePart(ui, (state) => state.hammer);
+  const hammer = useSelector(ui, (state) => state.hammer);
   const omitted = useTimeline((state) => state.view.omittedCount);
   const omittedRequests = useTimeline((state) => state.view.omittedRequestCount);
   const lost = useTimeline((state) => state.view.lostCount);
@@ -51,10 +51,10 @@ export function Notes() {
         <p>The hammer: click a node to crash it, once more to restart it. Esc lays it down.</p>
       ) : null}
       <Growing count={omitted}>
-        {counted(omitted, "message")} too quick to draw, and only counted.
+        {formatCount(omitted, "message")} too quick to draw, and only counted.
       </Growing>
       <Growing count={omittedRequests}>
-        {counted(omittedRequests, "request")} too quick to list, and only counted.
+        {formatCount(omittedRequests, "request")} too quick to list, and only counted.
       </Growing>
       <Growing count={lost}>
         More happened than could be recorded: some of it is missing on the tape.

@@ -20,19 +20,19 @@ import {
 } from "@raftarium/scene/clients";
 import { least } from "d3";
 import type { Frame } from "../state/timeline.ts";
-import { contextOf, createCanvasPen, fit } from "./canvas-pen.ts";
+import { contextOf, createCanvasPen, resizeCanvas } from "./canvas-pen.ts";
 import type { StageFor } from "./use-stage.ts";
 
 export type Painter = ReturnType<typeof createPainter>;
 
 /** Canvas margin around the ring, in pixels. It fits half a log strip and a message's tail. */
-const BESIDE_RING = 90;
+const RING_MARGIN = 90;
 /**
  * Above this number of in-flight messages, they are drawn as lights on their lanes instead of as
  * individual marks.
  */
 export const MARKS_MAX = 240;
-const HIT = 15;
+const HIT_RADIUS = 15;
 const NO_CLIENTS: ClientMotion = { asked: [], news: [] };
 
 /** Returns true if any mark has moved or faded since the previous frame. */
@@ -59,21 +59,21 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
   let motion: Motion | null = null;
   let clientMotion: ClientMotion = NO_CLIENTS;
   let painted = false;
-  let drawn: readonly unknown[] = [];
+  let lastInputs: readonly unknown[] = [];
 
   /**
    * Sizes the canvas to the stage's height, but only to the width of the ring, its margin and the
    * clients. The cost of a frame is proportional to the pixel count.
    */
   function fitTo(layout: Layout): void {
-    const half = layout.ringX + layout.timerRadius + BESIDE_RING;
+    const half = layout.ringX + layout.timerRadius + RING_MARGIN;
     const { hasColumn, clients, centre } = layout;
     const beside = Math.min(hasColumn ? clients.x - 10 : Infinity, centre.x - half);
     const left = Math.max(0, Math.floor(beside));
     // Without a client column, the clients are shown as a count in the corner.
     const right = hasColumn ? Math.ceil(centre.x + half) : Infinity;
     const width = Math.min(size.width, right) - left;
-    fit(canvas, width, size.height, ratio);
+    resizeCanvas(canvas, width, size.height, ratio);
     canvas.style.left = `${left}px`;
     // print.css uses these percentages, because the stage has a different size when printed.
     canvas.style.setProperty("--left", `${(100 * left) / size.width}%`);
@@ -89,18 +89,23 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
     },
     /**
      * Draws one frame.
-     * @param still true if the user prefers reduced motion.
+     * @param reducedMotion true if the user prefers reduced motion.
      * @param marked the message highlighted on the stage or in the time diagram.
      * @returns true if anything moved.
      */
-    draw(frame: Frame, palette: Palette, still: boolean, marked: MessageFlight | null): boolean {
+    draw(
+      frame: Frame,
+      palette: Palette,
+      reducedMotion: boolean,
+      marked: MessageFlight | null,
+    ): boolean {
       const { view, timeUs, flightUs } = frame;
       if (size.width === 0 || size.height === 0) return false;
       // Skip the frame if no input has changed, as when playback is paused.
       const fonts = document.fonts.status;
-      const now = [view, timeUs, size, ratio, palette, still, fonts, marked];
-      if (now.every((value, at) => value === drawn[at])) return false;
-      drawn = now;
+      const inputs = [view, timeUs, size, ratio, palette, reducedMotion, fonts, marked];
+      if (inputs.every((value, at) => value === lastInputs[at])) return false;
+      lastInputs = inputs;
       const stage = stageFor(view, size);
       if (stage.layout !== fitted) fitTo(stage.layout);
       fitted = stage.layout;
@@ -119,15 +124,15 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       painted = !empty;
       context.clearRect(0, 0, size.width, size.height);
       drawClientMotion(pen, clientMotion, palette);
-      drawMotion(pen, { timeUs, stage, motion }, palette, still);
+      drawMotion(pen, { timeUs, stage, motion }, palette, reducedMotion);
       if (marked !== null) drawMarkedMessage(pen, marked, { stage, motion }, palette);
       return moves;
     },
     /** Returns the message drawn nearest to a point, or null if none is within the hit radius. */
     messageAt(x: number, y: number): MessageFlight | null {
-      const away = (mark: MessageMark) => Math.hypot(mark.x - x, mark.y - y);
-      const nearest = least(motion?.messages ?? [], away);
-      return nearest !== undefined && away(nearest) < HIT ? nearest.flight : null;
+      const distanceTo = (mark: MessageMark) => Math.hypot(mark.x - x, mark.y - y);
+      const nearest = least(motion?.messages ?? [], distanceTo);
+      return nearest !== undefined && distanceTo(nearest) < HIT_RADIUS ? nearest.flight : null;
     },
   };
 }

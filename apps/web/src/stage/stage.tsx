@@ -13,13 +13,13 @@ import {
   type MouseEvent,
   type ReactNode,
 } from "react";
-import { report } from "../ui/notices.tsx";
+import { reportResult } from "../ui/notices.tsx";
 import { ui } from "../state/ui.ts";
 import {
   useCommands,
   useFrame,
   useMedia,
-  usePart,
+  useSelector,
   useServices,
   useTimeline,
 } from "../state/use.ts";
@@ -38,7 +38,7 @@ import { useCutting } from "./use-cutting.ts";
 import { createStageFor, useStage, type StageFor } from "./use-stage.ts";
 
 /** The open menu or popover, and the node that it belongs to, if any. */
-interface Open {
+interface OpenPopup {
   readonly nodeId: number | null;
   readonly menu: ReactNode;
 }
@@ -57,9 +57,10 @@ export function usePainter(
     const scale = parentElement === null ? 1 : scaleOf(parentElement);
     painter.current.resize(size, devicePixelRatio * scale);
   }, [canvas, stageFor, size]);
-  const still = useMedia("(prefers-reduced-motion: reduce)");
+  const reducedMotion = useMedia("(prefers-reduced-motion: reduce)");
   useFrame(
-    (frame) => painter.current?.draw(frame, palette, still, ui.get().markedMessage) ?? false,
+    (frame) =>
+      painter.current?.draw(frame, palette, reducedMotion, ui.get().markedMessage) ?? false,
   );
   return painter;
 }
@@ -100,7 +101,7 @@ function EmptyStage() {
   const { state, detail } = useTimeline(({ connection }) => connection);
   const empty = useTimeline(({ view }) => view.nodes.length === 0);
   const live = useTimeline((shown) => shown.live);
-  const [title, words] = !live
+  const [title, description] = !live
     ? ["Before the first node", "Nothing was known of the cluster yet."]
     : state === "lost"
       ? ["The cluster can't be seen.", detail]
@@ -109,15 +110,15 @@ function EmptyStage() {
   return (
     <div className="empty-stage">
       <p>{title}</p>
-      <p className="muted">{words}</p>
+      <p className="muted">{description}</p>
     </div>
   );
 }
 
-function lookOf({ size, hasColumn }: Layout, hammer: boolean, stale: boolean) {
+function stageAttributes({ size, hasColumn }: Layout, hammer: boolean, stale: boolean) {
   const { width, height } = size;
-  const words = [hammer ? "hammer" : "", stale ? "stale" : "", hasColumn ? "has-column" : ""];
-  const className = ["stage", ...words].join(" ");
+  const modifiers = [hammer ? "hammer" : "", stale ? "stale" : "", hasColumn ? "has-column" : ""];
+  const className = ["stage", ...modifiers].join(" ");
   // print.css uses `--shape` to preserve the aspect ratio.
   const style = { "--shape": height === 0 ? 1 : width / height } as CSSProperties;
   return { className, style };
@@ -126,8 +127,8 @@ function lookOf({ size, hasColumn }: Layout, hammer: boolean, stale: boolean) {
 export function Stage() {
   const commands = useCommands();
   const { timeline } = useServices();
-  const hammer = usePart(ui, (state) => state.hammer);
-  const selected = usePart(ui, (state) => state.selectedNodeId);
+  const hammer = useSelector(ui, (state) => state.hammer);
+  const selected = useSelector(ui, (state) => state.selectedNodeId);
   const stale = useTimeline((state) => state.connection.state === "lost");
   const element = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -137,7 +138,7 @@ export function Stage() {
   const [stageFor] = useState(createStageFor);
   const marks = useStage(stageFor, size);
   const painter = usePainter(canvas, stageFor, size, palette);
-  const [open, setOpen] = useState<Open | null>(null);
+  const [open, setOpen] = useState<OpenPopup | null>(null);
 
   const close = () => {
     setOpen(null);
@@ -148,13 +149,13 @@ export function Stage() {
 
   const cutting = useCutting(element, marks.links, (crossed) => {
     const links = crossed.flatMap(({ a, b }) => cutBetween(a, b));
-    report(commands.act({ kind: "links", links }));
+    reportResult(commands.act({ kind: "links", links }));
   });
 
   const pressNode = (nodeId: number, button: HTMLElement) => {
     ui.change({ selectedNodeId: nodeId });
     const node = nodeById(timeline.getState().view, nodeId);
-    if (hammer && node !== undefined) return report(crashOrRestart(node, commands));
+    if (hammer && node !== undefined) return reportResult(crashOrRestart(node, commands));
     opener.current = button;
     const anchor = button.getBoundingClientRect();
     const menu = <NodeMenu key={nodeId} nodeId={nodeId} anchor={anchor} onClose={close} />;
@@ -188,10 +189,10 @@ export function Stage() {
     setOpen({ nodeId: null, menu });
   };
 
-  const look = lookOf(marks.layout, hammer, stale);
+  const attributes = stageAttributes(marks.layout, hammer, stale);
   return (
     <>
-      <div ref={element} {...look} onClickCapture={onClickCapture} {...cutting.handlers}>
+      <div ref={element} {...attributes} onClickCapture={onClickCapture} {...cutting.handlers}>
         {/* Nodes precede links in the tab order, because there are many more links. */}
         {marks.nodes.map((mark) => (
           <NodeButton

@@ -5,33 +5,36 @@
 import type { ClientRequest } from "@raftarium/faults";
 import { useEffect, useEffectEvent, type RefObject } from "react";
 
-type Ask = (request: ClientRequest) => void;
+type SubmitHandler = (request: ClientRequest) => void;
 
-let hand: Ask | null = null;
+let activeHandler: SubmitHandler | null = null;
 
 /** Submits a request through the client panel. Returns false if the panel is not mounted. */
-export function askByHand(request: ClientRequest): boolean {
-  hand?.(request);
-  return hand !== null;
+export function submitViaClientForm(request: ClientRequest): boolean {
+  activeHandler?.(request);
+  return activeHandler !== null;
 }
 
 /**
  * Registers the client panel as the handler for `submitViaClientForm`.
  * @param form the form whose fields are filled in with the request.
  */
-export function useHand(form: RefObject<HTMLFormElement | null>, ask: Ask): void {
-  const onAsk = useEffectEvent((request: ClientRequest) => {
+export function useClientFormHandler(
+  form: RefObject<HTMLFormElement | null>,
+  submit: SubmitHandler,
+): void {
+  const onSubmit = useEffectEvent((request: ClientRequest) => {
     for (const name of ["key", "value"] as const) {
       const field = form.current?.elements.namedItem(name);
       if (request[name] !== "" && field instanceof HTMLInputElement) field.value = request[name];
     }
-    ask(request);
+    submit(request);
   });
   useEffect(() => {
-    const mine: Ask = (request) => onAsk(request);
-    hand = mine;
+    const handler: SubmitHandler = (request) => onSubmit(request);
+    activeHandler = handler;
     return () => {
-      if (hand === mine) hand = null;
+      if (activeHandler === handler) activeHandler = null;
     };
   }, []);
 }

@@ -11,22 +11,22 @@ const WINDOW_MS = 5000;
  * on that time, so the largest recent offset is the best estimate.
  */
 export function createClusterClock() {
-  let best = -Infinity;
-  let bestBefore = -Infinity;
+  let offsetUs = -Infinity;
+  let previousOffsetUs = -Infinity;
   let windowFromMs = 0;
   return {
     /** Records that an observation with timestamp `timeUs` arrived at local time `atMs`. */
-    heard(timeUs: number, atMs: number): void {
+    observe(timeUs: number, atMs: number): void {
       if (atMs - windowFromMs > WINDOW_MS) {
-        bestBefore = best;
-        best = -Infinity;
+        previousOffsetUs = offsetUs;
+        offsetUs = -Infinity;
         windowFromMs = atMs;
       }
-      best = Math.max(best, timeUs - atMs * 1000);
+      offsetUs = Math.max(offsetUs, timeUs - atMs * 1000);
     },
     /** Returns the estimated cluster time, or 0 before the first observation. */
     nowUs(atMs: number): number {
-      const offset = Math.max(best, bestBefore);
+      const offset = Math.max(offsetUs, previousOffsetUs);
       return offset === -Infinity ? 0 : atMs * 1000 + offset;
     },
   };

@@ -11,8 +11,8 @@ export function isSlide(): boolean {
 }
 
 // styles/slides.css selects the slide layout by this attribute.
-const mark = (): void => {
+const updateRootAttribute = (): void => {
   document.documentElement.toggleAttribute("data-slide", isSlide());
 };
-small.addEventListener("change", mark);
-mark();
+small.addEventListener("change", updateRootAttribute);
+updateRootAttribute();

@@ -16,15 +16,15 @@ afterAll(() => {
 });
 
 /** Starts an animation loop on a stub timeline. */
-function begin() {
-  const deeds = new Map<string, () => void>();
-  vi.stubGlobal("addEventListener", (name: string, act: () => void) => deeds.set(name, act));
-  let hear = (): void => {};
+function startLoop() {
+  const listeners = new Map<string, () => void>();
+  vi.stubGlobal("addEventListener", (name: string, act: () => void) => listeners.set(name, act));
+  let emitInput = (): void => {};
   let view = EMPTY_VIEW;
   const timeline = {
     frame: () => ({ view, timeUs: 0, flightUs: 0 }),
     getState: () => ({ playing: false }),
-    onInput: (listener: () => void) => (hear = listener),
+    onInput: (listener: () => void) => (emitInput = listener),
   } as unknown as Timeline;
   const loop = createLoop(timeline);
   let moves = true;
@@ -36,8 +36,8 @@ function begin() {
   });
   return {
     loop,
-    deeds,
-    hear: () => hear(),
+    listeners,
+    emitInput: () => emitInput(),
     show: () => (view = { ...EMPTY_VIEW }),
     move: (does: boolean) => (moves = does),
     /** Advances the fake timers by `ms` and returns the number of frames drawn. */
@@ -50,7 +50,7 @@ function begin() {
 }
 
 test("the animation loop draws no frames while nothing moves", () => {
-  const page = begin();
+  const page = startLoop();
   expect(page.framesIn(5000)).toBeGreaterThan(100);
   page.move(false);
   page.framesIn(5000);
@@ -58,26 +58,26 @@ test("the animation loop draws no frames while nothing moves", () => {
 });
 
 test("an observation triggers one frame, and more only if something moves", () => {
-  const page = begin();
+  const page = startLoop();
   page.move(false);
   page.framesIn(5000);
-  page.hear();
+  page.emitInput();
   expect(page.framesIn(5000)).toBe(1);
   page.move(true);
-  page.hear();
+  page.emitInput();
   expect(page.framesIn(5000)).toBeGreaterThan(100);
 });
 
 test("user input wakes the animation loop immediately", () => {
-  const page = begin();
+  const page = startLoop();
   page.move(false);
   page.framesIn(5000);
-  page.deeds.get("pointermove")!();
+  page.listeners.get("pointermove")!();
   expect(page.framesIn(100)).toBeGreaterThan(3);
 });
 
 test("the idle loop draws one frame when a past view finishes decompressing", () => {
-  const page = begin();
+  const page = startLoop();
   page.move(false);
   page.framesIn(5000);
   page.show();

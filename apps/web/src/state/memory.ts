@@ -17,13 +17,13 @@ function write(storage: () => Storage, key: string, value: string): boolean {
   }
 }
 
-const forGood = () => localStorage;
-const forThisTab = () => sessionStorage;
+const local = () => localStorage;
+const session = () => sessionStorage;
 
 /** Reads a value from local storage, which persists across visits. */
-export const recall = (key: string) => read(forGood, key);
+export const readLocalStorage = (key: string) => read(local, key);
 /** Writes a value to local storage and returns true on success. */
-export const remember = (key: string, value: string) => write(forGood, key, value);
+export const writeLocalStorage = (key: string, value: string) => write(local, key, value);
 /** Reads a value from session storage, which survives a reload of this tab. */
-export const recallHere = (key: string) => read(forThisTab, key);
-export const rememberHere = (key: string, value: string) => write(forThisTab, key, value);
+export const readSessionStorage = (key: string) => read(session, key);
+export const writeSessionStorage = (key: string, value: string) => write(session, key, value);

@@ -17,12 +17,12 @@ export function withNames(stage: Stage): Stage {
 /**
  * Returns true if the nodes belong to a third-party implementation, which reports no disk state.
  */
-export function isOwnProgram(): boolean {
+export function isThirdPartyCluster(): boolean {
   return names !== null;
 }
 
 /** Sets custom node names. Pass null for Raftarium's own nodes. */
-export function callNodes(
+export function setNodeNames(
   nodes: readonly { readonly nodeId: number; readonly name: string }[] | null,
 ): void {
   names = nodes === null ? null : new Map(nodes.map(({ nodeId, name }) => [nodeId, name]));

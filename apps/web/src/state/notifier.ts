@@ -17,7 +17,7 @@ export interface TimelineState {
   /** True if the present is displayed, and false for a past moment. */
   readonly live: boolean;
   /** The displayed past moment in microseconds, or null when live. */
-  readonly soughtUs: number | null;
+  readonly seekUs: number | null;
   /** True while the past is being played back. */
   readonly playing: boolean;
   /**
@@ -27,7 +27,7 @@ export interface TimelineState {
   readonly nowUs: number;
   readonly connection: Connection;
   /** True while the history from before the start of the stream is still loading. */
-  readonly pastIsComing: boolean;
+  readonly isLoadingHistory: boolean;
   /** The current message latency in microseconds, or 0 if unknown. */
   readonly flightUs: number;
   /** The earliest moment that can still be displayed, in microseconds. */
@@ -43,33 +43,33 @@ const TICK_US = 500_000;
  * The cluster counts as busy if it commits more than `BURST_ENTRIES` entries in one
  * `LOAD_WINDOW_MS`, or more than `STEADY_ENTRIES` in each of two consecutive windows.
  */
-const ENTRIES_CALM = 25;
-const ENTRIES_FEW = 2;
-const LOAD_MS = 500;
+const BURST_ENTRIES = 25;
+const STEADY_ENTRIES = 2;
+const LOAD_WINDOW_MS = 500;
 
-const BEGINNING: TimelineState = {
+const INITIAL_STATE: TimelineState = {
   view: EMPTY_VIEW,
   live: true,
-  soughtUs: null,
+  seekUs: null,
   playing: false,
   nowUs: 0,
-  pastIsComing: false,
+  isLoadingHistory: false,
   connection: { state: "connecting", detail: "" },
   flightUs: 0,
   firstUs: 0,
   busy: false,
 };
 
-type Look = Omit<TimelineState, "connection" | "busy">;
+type TimelineSample = Omit<TimelineState, "connection" | "busy">;
 
 /**
  * Creates the timeline's notifier.
- * @param look returns the current state of the timeline.
+ * @param sample returns the current state of the timeline.
  */
-export function createNotifier(look: () => Look) {
+export function createNotifier(sample: () => TimelineSample) {
   const listeners = new Set<() => void>();
-  const stirred = new Set<() => void>();
-  let state = BEGINNING;
+  const inputListeners = new Set<() => void>();
+  let state = INITIAL_STATE;
   let notifiedAtMs = -Infinity;
   let counted = { committed: 0, fromMs: -Infinity, before: 0 };
 
@@ -77,25 +77,25 @@ export function createNotifier(look: () => Look) {
    * Detects load. Busy nodes report commits only a few times per second, so the flag is held until
    * the window ends.
    */
-  function isBusy({ view, live }: Look): boolean {
+  function isBusy({ view, live }: TimelineSample): boolean {
     const committed = committedIndex(view);
     // Entries that appear because of a seek or the initial state do not count as load.
-    const leapt = !live || !state.live || state.view.nodes.length === 0;
-    const count = leapt ? 0 : committed - counted.committed;
-    const isLoad = count > ENTRIES_CALM || Math.min(count, counted.before) > ENTRIES_FEW;
-    if (!leapt && notifiedAtMs - counted.fromMs < LOAD_MS) return isLoad || state.busy;
+    const jumped = !live || !state.live || state.view.nodes.length === 0;
+    const count = jumped ? 0 : committed - counted.committed;
+    const isLoad = count > BURST_ENTRIES || Math.min(count, counted.before) > STEADY_ENTRIES;
+    if (!jumped && notifiedAtMs - counted.fromMs < LOAD_WINDOW_MS) return isLoad || state.busy;
     counted = { committed, fromMs: notifiedAtMs, before: count };
     return isLoad;
   }
 
   function update(change: Partial<TimelineState> = {}): void {
-    const seen = look();
-    state = { ...state, ...seen, busy: isBusy(seen), ...change };
+    const current = sample();
+    state = { ...state, ...current, busy: isBusy(current), ...change };
     for (const listener of listeners) listener();
   }
 
-  function stir(): void {
-    for (const listener of stirred) listener();
+  function emitInput(): void {
+    for (const listener of inputListeners) listener();
   }
 
   return {
@@ -105,19 +105,19 @@ export function createNotifier(look: () => Look) {
       return () => listeners.delete(listener);
     },
     /** Registers a listener that is called when anything other than the time changes. */
-    onInput: (listener: () => void) => void stirred.add(listener),
-    stir,
+    onInput: (listener: () => void) => void inputListeners.add(listener),
+    emitInput,
     /** Applies `change` and notifies all listeners immediately. */
     notify(change?: Partial<TimelineState>): void {
       update(change);
-      stir();
+      emitInput();
     },
     /** Notifies subscribers if the state has changed and the throttle interval has passed. */
     refresh(atMs: number): void {
-      const { view, soughtUs, nowUs } = look();
+      const { view, seekUs, nowUs } = sample();
       // Notify once more after load ends, for subscribers that skip updates while the cluster is
       // busy.
-      const changed = view !== state.view || soughtUs !== state.soughtUs || state.busy;
+      const changed = view !== state.view || seekUs !== state.seekUs || state.busy;
       if (!changed && nowUs - state.nowUs < TICK_US) return;
       if (atMs - notifiedAtMs < NOTIFY_MS) return;
       notifiedAtMs = atMs;

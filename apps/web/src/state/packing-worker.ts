@@ -1,7 +1,7 @@
 /** The worker that compresses recording chunks for `compression.ts`. */
 import { EMPTY_VIEW, createFold, type ClusterView, type Observation } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
-import type { ToPacker } from "./packing.ts";
+import type { CompressionMessage } from "./packing.ts";
 
 let keyframe: ClusterView = EMPTY_VIEW;
 let observations: Observation[] = [];
@@ -13,10 +13,10 @@ function viewAfter(): ClusterView {
   return folding.snapshot();
 }
 
-addEventListener("message", ({ data }: MessageEvent<ToPacker>) => {
+addEventListener("message", ({ data }: MessageEvent<CompressionMessage>) => {
   if (data === "all") {
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-    void packChunk({ keyframe, observations }).then((packed) => postMessage(packed));
+    void packChunk({ keyframe, observations }).then((compressed) => postMessage(compressed));
   } else if ("keyframe" in data) {
     keyframe = data.keyframe ?? viewAfter();
     observations = [];

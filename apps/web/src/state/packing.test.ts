@@ -2,7 +2,7 @@
 import { createChunker, type Chunk } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { ToPacker } from "./packing.ts";
+import type { CompressionMessage } from "./packing.ts";
 
 /**
  * The version of each keyframe posted to the worker, or undefined where the keyframe was omitted.
@@ -10,27 +10,30 @@ import type { ToPacker } from "./packing.ts";
 let copied: (number | undefined)[] = [];
 
 /** A fake `Worker` that runs the real worker module on the test's thread. */
-class Packer extends EventTarget {
+class FakeWorker extends EventTarget {
   constructor() {
     super();
     vi.stubGlobal("postMessage", (data: unknown) =>
       this.dispatchEvent(new MessageEvent("message", { data })),
     );
   }
-  postMessage(message: ToPacker): void {
+  postMessage(message: CompressionMessage): void {
     if (message !== "all" && "keyframe" in message) copied.push(message.keyframe?.version);
     const data = structuredClone(message);
-    void started.then(() => hear(new MessageEvent("message", { data })));
+    void started.then(() => onMessage(new MessageEvent("message", { data })));
   }
 }
 
-let hear: (event: MessageEvent) => void = () => {};
+let onMessage: (event: MessageEvent) => void = () => {};
 let started: Promise<unknown>;
 
 beforeAll(() => {
-  vi.stubGlobal("Worker", Packer);
+  vi.stubGlobal("Worker", FakeWorker);
   vi.stubGlobal("document", { visibilityState: "visible" });
-  vi.stubGlobal("addEventListener", (_: string, listener: typeof hear) => (hear = listener));
+  vi.stubGlobal(
+    "addEventListener",
+    (_: string, listener: typeof onMessage) => (onMessage = listener),
+  );
   started = import("./packing-worker.ts");
 });
 afterAll(() => {
@@ -57,8 +60,8 @@ function chunksFrom(fromUs: number): readonly Chunk[] {
 }
 
 test("the compression worker receives one keyframe for consecutive chunks and compresses each correctly", async () => {
-  const { createPacker } = await import("./packing.ts");
-  const [one, other] = [createPacker(), createPacker()];
+  const { createCompressor } = await import("./packing.ts");
+  const [one, other] = [createCompressor(), createCompressor()];
   const [ours, theirs] = [chunksFrom(1000), chunksFrom(5000)];
   const [a, b, c] = ours as [Chunk, Chunk, Chunk];
   const [x, y] = theirs as [Chunk, Chunk];

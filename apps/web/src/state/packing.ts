@@ -11,13 +11,13 @@ import { wait } from "./wait.ts";
  * keyframe means the view at the end of the previous chunk, which avoids a copy that would delay a
  * frame.
  */
-export type ToPacker =
+export type CompressionMessage =
   | { readonly keyframe: ClusterView | null }
   | { readonly observations: readonly Observation[] }
   | "all";
 
 /** Number of observations per message. Copying this many takes one or two milliseconds. */
-const PIECE = 200;
+const BATCH_SIZE = 200;
 /** The pause between batches is about one frame, so each frame copies at most one batch. */
 const PAUSE_MS = 16;
 
@@ -27,8 +27,8 @@ let worker: Worker | null = null;
  * Yields to the event loop for one frame. If there is a backlog, or the tab is hidden and its
  * timers are throttled, yields for a single task instead.
  */
-function pause(inHurry: boolean): Promise<void> {
-  if (!inHurry && document.visibilityState === "visible") return wait(PAUSE_MS);
+function pause(hasBacklog: boolean): Promise<void> {
+  if (!hasBacklog && document.visibilityState === "visible") return wait(PAUSE_MS);
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel();
     port1.addEventListener("message", () => {
@@ -41,48 +41,48 @@ function pause(inHurry: boolean): Promise<void> {
 }
 
 /** Serializes jobs: the worker handles one chunk at a time, and several recordings may share it. */
-let last: Promise<unknown> = Promise.resolve();
+let queue: Promise<unknown> = Promise.resolve();
 /** The recording whose chunk the worker processed last, and the version of the resulting view. */
-let handed: { readonly owner: object; readonly version: number } | null = null;
+let lastChunk: { readonly owner: object; readonly version: number } | null = null;
 let endedMs = -Infinity;
 
 /** Returns a function that compresses the chunks of one recording. */
-export function createPacker(): (chunk: Chunk) => Promise<PackedChunk> {
+export function createCompressor(): (chunk: Chunk) => Promise<PackedChunk> {
   const owner = {};
   return (chunk) => {
-    const packed = last.then(() => pack(chunk, owner));
-    last = packed.catch(() => {});
-    return packed;
+    const compressed = queue.then(() => compress(chunk, owner));
+    queue = compressed.catch(() => {});
+    return compressed;
   };
 }
 
-async function pack(chunk: Chunk, owner: object): Promise<PackedChunk> {
+async function compress(chunk: Chunk, owner: object): Promise<PackedChunk> {
   if (typeof Worker === "undefined") return packChunk(chunk);
-  const packer = (worker ??= new Worker(new URL("./packing-worker.ts", import.meta.url), {
+  const compressor = (worker ??= new Worker(new URL("./packing-worker.ts", import.meta.url), {
     type: "module",
     name: "recording compression",
   }));
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-  const post = (message: ToPacker): void => packer.postMessage(message);
+  const post = (message: CompressionMessage): void => compressor.postMessage(message);
   const { keyframe, observations } = chunk;
   // If this chunk had to wait for the previous one, chunks arrive faster than one batch per frame
   // can handle.
-  const inHurry = performance.now() - endedMs < PAUSE_MS;
-  const goesOn = handed?.owner === owner && handed.version === keyframe.version;
-  handed = null;
-  post({ keyframe: goesOn ? null : keyframe });
-  for (let from = 0; from < observations.length; from += PIECE) {
-    await pause(inHurry);
-    post({ observations: observations.slice(from, from + PIECE) });
+  const hasBacklog = performance.now() - endedMs < PAUSE_MS;
+  const continuesLastChunk = lastChunk?.owner === owner && lastChunk.version === keyframe.version;
+  lastChunk = null;
+  post({ keyframe: continuesLastChunk ? null : keyframe });
+  for (let from = 0; from < observations.length; from += BATCH_SIZE) {
+    await pause(hasBacklog);
+    post({ observations: observations.slice(from, from + BATCH_SIZE) });
   }
-  const packed = await new Promise<PackedChunk>((resolve, reject) => {
-    packer.addEventListener("message", ({ data }: MessageEvent<PackedChunk>) => resolve(data), {
+  const compressed = await new Promise<PackedChunk>((resolve, reject) => {
+    compressor.addEventListener("message", ({ data }: MessageEvent<PackedChunk>) => resolve(data), {
       once: true,
     });
-    packer.addEventListener("error", reject, { once: true });
+    compressor.addEventListener("error", reject, { once: true });
     post("all");
   });
-  handed = { owner, version: keyframe.version + observations.length };
+  lastChunk = { owner, version: keyframe.version + observations.length };
   endedMs = performance.now();
-  return packed;
+  return compressed;
 }

@@ -5,36 +5,36 @@
 import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import type { Playback } from "@raftarium/recording";
 
-export interface Shown {
+export interface PlayerPosition {
   readonly timeUs: number;
   readonly view: ClusterView;
 }
 
-export type Projector = ReturnType<typeof createProjector>;
+export type Player = ReturnType<typeof createPlayer>;
 
-export function createProjector(first: Playback) {
+export function createPlayer(first: Playback) {
   let playback = first;
-  let shown: Shown | null = null;
+  let shown: PlayerPosition | null = null;
   /** The moment whose chunk is being decompressed, or null if there is none. */
-  let soughtUs: number | null = null;
+  let pendingUs: number | null = null;
   /** The playback rate, where 1 is the original speed. */
-  let pace = 1;
+  let rate = 1;
   let playing: { readonly fromUs: number; readonly sinceMs: number | null } | null = null;
 
-  function look(): void {
-    if (shown === null || soughtUs === null) return;
-    const view = playback.at(soughtUs);
+  function resolvePending(): void {
+    if (shown === null || pendingUs === null) return;
+    const view = playback.at(pendingUs);
     if (view === null) return;
     // Finish each pending seek before starting the latest one, so that scrubbing shows intermediate
     // views.
-    soughtUs = soughtUs === shown.timeUs ? null : shown.timeUs;
+    pendingUs = pendingUs === shown.timeUs ? null : shown.timeUs;
     shown = { ...shown, view };
   }
 
   function show(timeUs: number): void {
     shown = { timeUs, view: shown?.view ?? EMPTY_VIEW };
-    soughtUs ??= timeUs;
-    look();
+    pendingUs ??= timeUs;
+    resolvePending();
   }
 
   return {
@@ -45,12 +45,12 @@ export function createProjector(first: Playback) {
      * Switches to another playback, such as a different or longer run, and looks up the same moment
      * in it.
      */
-    load(next: Playback, nextPace = 1): void {
+    load(next: Playback, nextRate = 1): void {
       playback = next;
-      pace = nextPace;
+      rate = nextRate;
       if (shown === null) return;
-      soughtUs = shown.timeUs;
-      look();
+      pendingUs = shown.timeUs;
+      resolvePending();
     },
     seek(timeUs: number): void {
       playing = null;
@@ -67,14 +67,14 @@ export function createProjector(first: Playback) {
     leave(): void {
       playing = null;
       shown = null;
-      soughtUs = null;
+      pendingUs = null;
     },
     /** Advances playback to wall-clock time `atMs`, stopping at `endUs`. */
     advance(atMs: number, endUs: number): void {
-      if (playing === null) return look();
+      if (playing === null) return resolvePending();
       const { fromUs, sinceMs } = playing;
       if (sinceMs === null) playing = { fromUs, sinceMs: atMs };
-      const dueUs = fromUs + (atMs - (sinceMs ?? atMs)) * 1000 * pace;
+      const dueUs = fromUs + (atMs - (sinceMs ?? atMs)) * 1000 * rate;
       if (dueUs >= endUs) playing = null;
       show(Math.min(dueUs, endUs));
     },

@@ -2,10 +2,10 @@
 import type { ObservationBody } from "@raftarium/observer";
 import { message, observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { createPageRecording } from "./recording.ts";
+import { createUiRecording } from "./recording.ts";
 
 test("the latency estimate ignores time spent frozen and scales with the speed", () => {
-  const recording = createPageRecording();
+  const recording = createUiRecording();
   const emit = observer();
   const push = (timeMs: number, body: ObservationBody): void =>
     recording.append(emit(1, body, 1, timeMs * 1000));

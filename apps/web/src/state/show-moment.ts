@@ -10,7 +10,7 @@ const POLL_MS = 50;
  * Seeks to a moment, and continues playback if it was running. A moment in the future returns to
  * the live view.
  */
-export function showMoment(timeline: Timeline, us: number): void {
+export function seekTo(timeline: Timeline, us: number): void {
   const { nowUs, firstUs, playing, connection } = timeline.getState();
   if (us >= nowUs && connection.state !== "recorded") return timeline.goLive();
   timeline.seek(Math.max(firstUs, timeline.recording().startUs(), us));
@@ -27,8 +27,8 @@ export function nextEvent(
   lines: readonly FeedLine[],
   forward: boolean,
 ): FeedLine | null {
-  const { soughtUs, nowUs } = timeline.getState();
-  const shownUs = soughtUs ?? nowUs;
+  const { seekUs, nowUs } = timeline.getState();
+  const shownUs = seekUs ?? nowUs;
   const found = forward
     ? lines.findLast(({ atUs }) => atUs > shownUs)
     : lines.find(({ atUs }) => atUs < shownUs);
@@ -37,7 +37,7 @@ export function nextEvent(
 
 /** Returns the cluster view at a given time, after waiting for the history to load. */
 export async function viewAt(timeline: Timeline, timeUs: number): Promise<ClusterView> {
-  while (timeline.getState().pastIsComing) await wait(POLL_MS);
+  while (timeline.getState().isLoadingHistory) await wait(POLL_MS);
   // Poll a single playback object, because only that object receives the decompressed chunk.
   const playback = timeline.recording().playback();
   for (;;) {

@@ -2,7 +2,7 @@
 import { nodeById, type Observation } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createClusterClock } from "./clock.ts";
-import { createPageRecording } from "./recording.ts";
+import { createUiRecording } from "./recording.ts";
 import { createTimeline } from "./timeline.ts";
 
 /** Returns an observation in which node 1 commits `commitIndex` at cluster time `timeMs`. */
@@ -16,7 +16,7 @@ function commit(commitIndex: number, timeMs: number): Observation {
   };
 }
 
-function shown(timeline: ReturnType<typeof createTimeline>, atMs: number): number {
+function shownCommitIndex(timeline: ReturnType<typeof createTimeline>, atMs: number): number {
   return nodeById(timeline.frame(atMs).view, 1)?.commitIndex ?? 0;
 }
 
@@ -24,38 +24,38 @@ describe("timeline", () => {
   test("an observation is applied immediately, while the animation time lags slightly", () => {
     const timeline = createTimeline();
     timeline.push([commit(1, 5000), commit(2, 5050)], 1000);
-    expect(shown(timeline, 1000)).toBe(2);
+    expect(shownCommitIndex(timeline, 1000)).toBe(2);
     expect(timeline.frame(1000).timeUs).toBe(5_030_000);
     expect(timeline.frame(1100).timeUs).toBe(5_130_000);
   });
 
   test("timeline subscribers are notified at most about ten times per second", () => {
     const timeline = createTimeline();
-    let notices = 0;
+    let notifications = 0;
     timeline.subscribe(() => {
-      notices += 1;
+      notifications += 1;
     });
     for (let ms = 0; ms < 1000; ms += 5) {
       timeline.push([commit(ms / 5 + 1, 5000 + ms)], ms);
       timeline.frame(ms);
     }
-    expect(notices).toBeGreaterThan(5);
-    expect(notices).toBeLessThanOrEqual(11);
+    expect(notifications).toBeGreaterThan(5);
+    expect(notifications).toBeLessThanOrEqual(11);
   });
 
   test("the timeline reports busy under load and clears the flag when the load ends", () => {
     const timeline = createTimeline();
-    const notices: boolean[] = [];
-    timeline.subscribe(() => void notices.push(timeline.getState().busy));
+    const notifications: boolean[] = [];
+    timeline.subscribe(() => void notifications.push(timeline.getState().busy));
     for (let ms = 0; ms < 1000; ms += 5) {
       timeline.push([commit(ms / 5 + 1, 5000 + ms)], ms);
       timeline.frame(ms);
     }
     // The initial state does not count as load.
-    expect(notices[0]).toBe(false);
-    expect(notices.slice(2)).not.toContain(false);
+    expect(notifications[0]).toBe(false);
+    expect(notifications.slice(2)).not.toContain(false);
     for (let ms = 1100; ms < 2500; ms += 100) timeline.frame(ms);
-    expect(notices.at(-1)).toBe(false);
+    expect(notifications.at(-1)).toBe(false);
   });
 
   test("a sustained ten writes per second count as load, but a single small burst does not", () => {
@@ -112,13 +112,13 @@ describe("timeline", () => {
     timeline.push([commit(1, 5000), commit(2, 6000)], 2000);
     timeline.frame(3000);
     timeline.seek(5_500_000);
-    expect(shown(timeline, 3200)).toBe(1);
+    expect(shownCommitIndex(timeline, 3200)).toBe(1);
     expect(timeline.getState().live).toBe(false);
     timeline.push([commit(3, 7000)], 3000);
-    expect(shown(timeline, 4000)).toBe(1);
+    expect(shownCommitIndex(timeline, 4000)).toBe(1);
     expect(timeline.recording().view().version).toBe(3);
     timeline.goLive();
-    expect(shown(timeline, 4200)).toBe(3);
+    expect(shownCommitIndex(timeline, 4200)).toBe(3);
   });
 
   test("the timeline clock advances without observations until the stream ends", () => {
@@ -126,23 +126,23 @@ describe("timeline", () => {
     timeline.push([commit(1, 5000)], 1000);
     timeline.frame(1100);
     const nowMs = () => timeline.getState().nowUs / 1000;
-    let notices = 0;
+    let notifications = 0;
     timeline.subscribe(() => {
-      notices += 1;
+      notifications += 1;
     });
     for (let atMs = 1116; atMs <= 8100; atMs += 16) timeline.frame(atMs);
     // The time lags slightly and is published twice per second.
     expect(nowMs()).toBeGreaterThan(11_400);
     expect(nowMs()).toBeLessThanOrEqual(12_100);
-    expect(notices).toBeLessThan(15);
+    expect(notifications).toBeLessThan(15);
     // Seeking works for a moment without observations, too.
     timeline.seek(9_000_000);
-    expect(timeline.getState().soughtUs).toBe(9_000_000);
+    expect(timeline.getState().seekUs).toBe(9_000_000);
     timeline.goLive();
 
     timeline.push([commit(2, 12_100)], 8100);
     timeline.end();
-    expect(shown(timeline, 8100)).toBe(2);
+    expect(shownCommitIndex(timeline, 8100)).toBe(2);
     timeline.frame(20_000);
     expect(nowMs()).toBe(12_100);
     timeline.push([commit(3, 24_000)], 20_000);
@@ -153,18 +153,18 @@ describe("timeline", () => {
   test("a new stream replaces the previous recording", () => {
     const timeline = createTimeline();
     timeline.push([commit(7, 5000)], 1000);
-    expect(shown(timeline, 2000)).toBe(7);
+    expect(shownCommitIndex(timeline, 2000)).toBe(7);
     timeline.begin([commit(1, 100)], 4000, null);
-    expect(shown(timeline, 4200)).toBe(1);
+    expect(shownCommitIndex(timeline, 4200)).toBe(1);
     expect(timeline.since(0)).toBeNull();
   });
 
   /** Returns a timeline that displays 3.5 s of a run that started at 1 s, and then reconnects. */
-  function brokenOff(begunUs: number) {
+  function reconnected(begunUs: number) {
     const timeline = createTimeline();
     timeline.begin([commit(1, 3000)], 1000, 1_000_000);
     timeline.push([commit(2, 4000)], 2000);
-    timeline.forgoPast();
+    timeline.skipHistory();
     timeline.seek(3_500_000);
     timeline.end();
     timeline.begin([commit(5, 9000)], 7000, begunUs);
@@ -172,25 +172,25 @@ describe("timeline", () => {
   }
 
   test("a displayed past moment stays on screen when the stream reconnects", () => {
-    const timeline = brokenOff(1_000_000);
-    expect(shown(timeline, 7100)).toBe(1);
-    const past = createPageRecording(1_000_000);
+    const timeline = reconnected(1_000_000);
+    expect(shownCommitIndex(timeline, 7100)).toBe(1);
+    const past = createUiRecording(1_000_000);
     for (const entry of [commit(1, 3000), commit(2, 4000), commit(5, 9000)]) past.append(entry);
     timeline.join(past, 0);
-    timeline.forgoPast();
-    expect(timeline.getState().soughtUs).toBe(3_500_000);
-    expect(shown(timeline, 7200)).toBe(1);
+    timeline.skipHistory();
+    expect(timeline.getState().seekUs).toBe(3_500_000);
+    expect(shownCommitIndex(timeline, 7200)).toBe(1);
     timeline.seek(4_500_000);
-    expect(shown(timeline, 7300)).toBe(2);
+    expect(shownCommitIndex(timeline, 7300)).toBe(2);
   });
 
   test("the timeline goes live after a reconnect if the history is unavailable or the run has changed", () => {
-    const forgotten = brokenOff(1_000_000);
-    forgotten.forgoPast();
-    const another = brokenOff(8_000_000);
+    const forgotten = reconnected(1_000_000);
+    forgotten.skipHistory();
+    const another = reconnected(8_000_000);
     for (const timeline of [forgotten, another]) {
       expect(timeline.getState().live).toBe(true);
-      expect(shown(timeline, 7100)).toBe(5);
+      expect(shownCommitIndex(timeline, 7100)).toBe(5);
     }
   });
 
@@ -202,7 +202,7 @@ describe("timeline", () => {
     timeline.frame(2000);
     expect(timeline.since(0)?.map(({ sequence }) => sequence)).toEqual([4, 5]);
 
-    const past = createPageRecording(1_000_000);
+    const past = createUiRecording(1_000_000);
     for (const entry of [commit(1, 2000), commit(2, 3000), commit(3, 4000)]) past.append(entry);
     past.append(commit(4, 5100));
     timeline.push([commit(6, 5300)], 2000);
@@ -210,7 +210,7 @@ describe("timeline", () => {
     timeline.join(past, 1);
 
     expect(timeline.since(0)).toBeNull();
-    expect(shown(timeline, 3000)).toBe(6);
+    expect(shownCommitIndex(timeline, 3000)).toBe(6);
     const view = timeline.recording().view();
     expect({ version: view.version, lostCount: view.lostCount }).toEqual({
       version: 6,
@@ -218,7 +218,7 @@ describe("timeline", () => {
     });
     expect(timeline.recording().startUs()).toBe(1_000_000);
     timeline.seek(3_500_000);
-    expect(shown(timeline, 3100)).toBe(2);
+    expect(shownCommitIndex(timeline, 3100)).toBe(2);
   });
 
   test("the timeline stops waiting for the history when too many observations are buffered", () => {
@@ -234,17 +234,17 @@ describe("timeline", () => {
 describe("cluster clock", () => {
   test("the cluster clock follows the observation with the lowest latency", () => {
     const clock = createClusterClock();
-    clock.heard(10_000_000, 500);
-    clock.heard(10_100_000, 650);
+    clock.observe(10_000_000, 500);
+    clock.observe(10_100_000, 650);
     expect(clock.nowUs(700)).toBe(10_200_000);
   });
 
   test("the cluster clock discards its offset after a long system sleep", () => {
     const clock = createClusterClock();
-    clock.heard(10_000_000, 0);
+    clock.observe(10_000_000, 0);
     // The local clock advanced during the sleep, but the cluster's clock did not.
     for (let ms = 60_000; ms < 80_000; ms += 1000)
-      clock.heard(11_000_000 + (ms - 60_000) * 1000, ms);
+      clock.observe(11_000_000 + (ms - 60_000) * 1000, ms);
     expect(clock.nowUs(80_000)).toBe(31_000_000);
   });
 

@@ -8,8 +8,8 @@
 import { keepsLatest } from "@raftarium/bytes";
 import { atOneMoment, type ClusterView, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
-import { createPageRecording, type PageRecording } from "./recording.ts";
-import { createProjector, type Projector } from "./projector.ts";
+import { createUiRecording, type UiRecording } from "./recording.ts";
+import { createPlayer, type Player } from "./projector.ts";
 import { createNotifier, type Connection } from "./notifier.ts";
 
 export type { Connection, TimelineState } from "./notifier.ts";
@@ -29,18 +29,18 @@ export type Timeline = ReturnType<typeof createTimeline>;
  */
 const BATCH_US = 20_000;
 /** The message latency assumed until one has been measured. */
-const FLIGHT_US = 200_000;
+const DEFAULT_LATENCY_US = 200_000;
 /**
  * After the cluster freezes, the displayed clock runs this much longer so that animations can fade
  * out.
  */
 const FADE_US = 2_000_000;
 /** Loading the history is abandoned if more than this many observations arrive in the meantime. */
-const SINCE_MAX = 50_000;
+const BUFFERED_OBSERVATIONS_MAX = 50_000;
 
 /** The observations received so far, and the estimated clock of their source. */
 class IncomingStream {
-  recording = createPageRecording();
+  recording = createUiRecording();
   /**
    * Observations received after the initial state, buffered until the history is joined. Null if no
    * history is expected.
@@ -57,7 +57,7 @@ class IncomingStream {
 
   begin(present: readonly Observation[], atMs: number, begunUs: number | null): void {
     this.#clock = createClusterClock();
-    this.replace(createPageRecording(begunUs));
+    this.replace(createUiRecording(begunUs));
     this.#shownUs = 0;
     this.push(present, atMs);
     this.since = begunUs === null ? null : [];
@@ -66,21 +66,21 @@ class IncomingStream {
   push(observations: readonly Observation[], atMs: number): void {
     this.ended = false;
     for (const observation of observations) {
-      this.#clock.heard(observation.timeUs, atMs);
+      this.#clock.observe(observation.timeUs, atMs);
       this.recording.append(observation);
       this.since?.push(observation);
     }
-    if (this.since !== null && this.since.length > SINCE_MAX) this.since = null;
+    if (this.since !== null && this.since.length > BUFFERED_OBSERVATIONS_MAX) this.since = null;
     this.onPush();
   }
 
-  replace(recording: PageRecording): void {
+  replace(recording: UiRecording): void {
     this.since = null;
     this.recording = recording;
   }
 
   /** Loads a complete recording, after which no stream follows. */
-  open(recorded: PageRecording): void {
+  open(recorded: UiRecording): void {
     this.replace(recorded);
     this.ended = true;
     this.#shownUs = 0;
@@ -96,19 +96,19 @@ class IncomingStream {
 }
 
 /** Returns the current state of the timeline for the notifier. */
-function lookAt(
+function sampleState(
   { recording, nowUs, since }: IncomingStream,
-  past: Projector,
-  viewed: typeof atOneMoment,
+  player: Player,
+  alignView: typeof atOneMoment,
 ) {
-  const shown = past.shown();
+  const shown = player.shown();
   return {
-    view: viewed(shown?.view ?? recording.view()),
+    view: alignView(shown?.view ?? recording.view()),
     live: shown === null,
-    soughtUs: shown?.timeUs ?? null,
-    playing: past.isPlaying(),
+    seekUs: shown?.timeUs ?? null,
+    playing: player.isPlaying(),
     nowUs,
-    pastIsComing: since !== null,
+    isLoadingHistory: since !== null,
     flightUs: recording.flightUs(),
     firstUs: recording.firstUs(),
   };
@@ -116,23 +116,23 @@ function lookAt(
 
 export function createTimeline() {
   const incoming = new IncomingStream();
-  const past = createProjector(incoming.recording.playback());
+  const player = createPlayer(incoming.recording.playback());
   /**
    * True while a past moment is displayed from the recording that preceded a reconnect, until the
    * history has been reloaded.
    */
   let isHeld = false;
   /** Memoized `atOneMoment`, which aligns all nodes of a view to the same moment. */
-  const viewed = keepsLatest(atOneMoment);
-  const notifier = createNotifier(() => lookAt(incoming, past, viewed));
+  const alignView = keepsLatest(atOneMoment);
+  const notifier = createNotifier(() => sampleState(incoming, player, alignView));
   incoming.onPush = () => {
-    if (past.shown() === null) notifier.stir();
+    if (player.shown() === null) notifier.emitInput();
   };
   /** Wraps a function so that listeners are notified immediately after it runs. */
   const notifying =
-    <Arguments extends readonly unknown[]>(act: (...given: Arguments) => void) =>
-    (...given: Arguments): void => {
-      act(...given);
+    <Arguments extends readonly unknown[]>(act: (...args: Arguments) => void) =>
+    (...args: Arguments): void => {
+      act(...args);
       notifier.notify();
     };
 
@@ -147,10 +147,10 @@ export function createTimeline() {
      */
     begin: notifying((present: readonly Observation[], atMs: number, begunUs: number | null) => {
       const isSameRun = begunUs !== null && begunUs === incoming.recording.startUs();
-      isHeld = isSameRun && past.shown() !== null;
-      if (!isHeld) past.leave();
+      isHeld = isSameRun && player.shown() !== null;
+      if (!isHeld) player.leave();
       incoming.begin(present, atMs, begunUs);
-      if (!isHeld) past.load(incoming.recording.playback());
+      if (!isHeld) player.load(incoming.recording.playback());
     }),
     /** Appends observations from the stream. */
     push: (observations: readonly Observation[], atMs: number) => incoming.push(observations, atMs),
@@ -162,10 +162,10 @@ export function createTimeline() {
      * Displays a complete recording at `timeUs`. `rate` is the playback rate, where 1 is the
      * original speed.
      */
-    open: notifying((recorded: PageRecording, timeUs: number, pace?: number) => {
+    open: notifying((recorded: UiRecording, timeUs: number, rate?: number) => {
       incoming.open(recorded);
-      past.load(recorded.playback(), pace);
-      past.seek(timeUs);
+      player.load(recorded.playback(), rate);
+      player.seek(timeUs);
     }),
     /**
      * Returns the observations received after the initial state, starting at index `from`. Returns
@@ -176,19 +176,19 @@ export function createTimeline() {
      * Replaces the recording with `joined`, which must contain the history and the first `count`
      * observations of `since`.
      */
-    join: notifying((joined: PageRecording, count: number) => {
+    join: notifying((joined: UiRecording, count: number) => {
       for (const observation of incoming.since?.slice(count) ?? []) joined.append(observation);
       incoming.replace(joined);
       isHeld = false;
-      past.load(joined.playback());
+      player.load(joined.playback());
     }),
     /** Stops waiting for the history, so that the recording starts with the stream. */
-    forgoPast(): void {
+    skipHistory(): void {
       if (incoming.since === null && !isHeld) return;
       incoming.since = null;
-      if (isHeld) past.leave();
+      if (isHeld) player.leave();
       isHeld = false;
-      past.load(incoming.recording.playback());
+      player.load(incoming.recording.playback());
       notifier.notify();
     },
     /** Returns the current recording. */
@@ -197,11 +197,11 @@ export function createTimeline() {
     /** Advances to local time `atMs` and returns the frame to draw. */
     frame(atMs: number): Frame {
       const timeUs = incoming.advance(atMs);
-      past.advance(atMs, incoming.nowUs);
+      player.advance(atMs, incoming.nowUs);
       notifier.refresh(atMs);
-      const flightUs = incoming.recording.flightUs() || FLIGHT_US;
-      const shown = past.shown() ?? { view: incoming.recording.view(), timeUs };
-      return { ...shown, view: viewed(shown.view), flightUs };
+      const flightUs = incoming.recording.flightUs() || DEFAULT_LATENCY_US;
+      const shown = player.shown() ?? { view: incoming.recording.view(), timeUs };
+      return { ...shown, view: alignView(shown.view), flightUs };
     },
     /**
      * Registers a listener for seeks and visible observations, after which the next frame may
@@ -214,10 +214,10 @@ export function createTimeline() {
      */
     subscribe: (listener: () => void) => notifier.subscribe(listener),
     /** Displays a past moment, with playback paused. */
-    seek: notifying((timeUs: number) => past.seek(Math.min(timeUs, incoming.nowUs))),
+    seek: notifying((timeUs: number) => player.seek(Math.min(timeUs, incoming.nowUs))),
     /** Starts playback from the displayed past moment. */
-    play: notifying(() => past.play()),
-    pause: notifying(() => past.pause()),
-    goLive: notifying(() => past.leave()),
+    play: notifying(() => player.play()),
+    pause: notifying(() => player.pause()),
+    goLive: notifying(() => player.leave()),
   };
 }

@@ -11,7 +11,12 @@ import {
   useState,
   useSyncExternalStore,
 } from "react";
-import { copyingCommands, lostCommands, pastCommands, type Commands } from "../commands/types.ts";
+import {
+  copyingCommands,
+  disconnectedCommands,
+  pastCommands,
+  type Commands,
+} from "../commands/types.ts";
 import type { Simulation } from "../sources/simulation.ts";
 import type { Source } from "../sources/source.ts";
 import type { Loop } from "./loop.ts";
@@ -51,17 +56,17 @@ export function useServices(): Services {
 export function useCommands(): Commands {
   const { source, simulation } = useServices();
   const { commands } = source;
-  const soughtUs = useTimeline((state) => state.soughtUs);
+  const seekUs = useTimeline((state) => state.seekUs);
   const lost = useTimeline((state) => state.connection.state === "lost");
-  const copying = usePart(ui, (state) => state.copying);
+  const copying = useSelector(ui, (state) => state.copying);
   const inPast = useMemo(
-    () => (soughtUs === null ? null : (simulation?.commandsAt(soughtUs) ?? pastCommands)),
-    [simulation, soughtUs],
+    () => (seekUs === null ? null : (simulation?.commandsAt(seekUs) ?? pastCommands)),
+    [simulation, seekUs],
   );
   if (commands.unavailable !== null) return commands;
   if (copying) return copyingCommands;
   if (inPast !== null) return inPast;
-  return lost ? lostCommands : commands;
+  return lost ? disconnectedCommands : commands;
 }
 
 /** Compares two values by their JSON serialization. */
@@ -69,17 +74,17 @@ export function isSame(a: unknown, b: unknown): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
-type Watched<T> = Pick<Store<T>, "get" | "subscribe">;
-type Same<T> = (a: T, b: T) => boolean;
+type ReadableStore<T> = Pick<Store<T>, "get" | "subscribe">;
+type EqualityFn<T> = (a: T, b: T) => boolean;
 
 /**
  * Selects part of a store and re-renders only when that part changes. `select` may return a new
  * object each time if `same` compares by value.
  */
-export function usePart<T, Part>(
-  { get, subscribe }: Watched<T>,
+export function useSelector<T, Part>(
+  { get, subscribe }: ReadableStore<T>,
   select: (value: T) => Part,
-  same: Same<Part> = Object.is,
+  same: EqualityFn<Part> = Object.is,
 ): Part {
   const last = useRef<{ readonly part: Part } | null>(null);
   const read = () => {
@@ -91,34 +96,37 @@ export function usePart<T, Part>(
 }
 
 /** Returns a store's whole value and re-renders whenever it changes. */
-export function useStore<T>({ get, subscribe }: Watched<T>): T {
+export function useStore<T>({ get, subscribe }: ReadableStore<T>): T {
   return useSyncExternalStore(subscribe, get, get);
 }
 
 /** Selects part of the timeline state, in the same way as `useSelector`. */
-export function useTimeline<Part>(select: (state: TimelineState) => Part, same?: Same<Part>): Part {
+export function useTimeline<Part>(
+  select: (state: TimelineState) => Part,
+  same?: EqualityFn<Part>,
+): Part {
   const { getState, subscribe } = useServices().timeline;
-  return usePart({ get: getState, subscribe }, select, same);
+  return useSelector({ get: getState, subscribe }, select, same);
 }
 
-export interface CalmView extends Pick<TimelineState, "view" | "live" | "busy"> {}
+export interface ThrottledView extends Pick<TimelineState, "view" | "live" | "busy"> {}
 
 /** Update interval for panels under load, when faster updates would be unreadable and expensive. */
 const BUSY_MS = 1000;
 /**
  * Longest time that a low-priority render may be deferred. Under load, React may never become idle.
  */
-const PATIENCE_MS = 1000;
-const PLACES = 4;
+const DEFER_MS_MAX = 1000;
+const STAGGER_SLOTS = 4;
 let panelCount = 0;
 
 /**
  * Returns the cluster view for a panel. Under load, updates are throttled, and staggered so that
  * panels render in different frames.
  */
-export function useCalmView(): CalmView {
+export function useThrottledView(): ThrottledView {
   const { timeline } = useServices();
-  const [shown, setShown] = useState<CalmView>(timeline.getState);
+  const [shown, setShown] = useState<ThrottledView>(timeline.getState);
   const waitingSince = useRef(Infinity);
   // Any deferred update has now been rendered.
   useEffect(() => {
@@ -126,20 +134,21 @@ export function useCalmView(): CalmView {
   });
   useEffect(() => {
     panelCount += 1;
-    const place = (panelCount % PLACES) / PLACES;
+    const phase = (panelCount % STAGGER_SLOTS) / STAGGER_SLOTS;
     let isEmpty = true;
     let period = 0;
     const read = () => {
       const state = timeline.getState();
-      const now = Math.floor(performance.now() / BUSY_MS + place);
+      const now = Math.floor(performance.now() / BUSY_MS + phase);
       if (state.busy && now === period) return;
       period = now;
-      const isSame = (before: CalmView) => before.view === state.view && before.live === state.live;
+      const isSame = (before: ThrottledView) =>
+        before.view === state.view && before.live === state.live;
       const show = () => setShown((before) => (isSame(before) ? before : state));
       // Render in a transition so that tables do not block the animation. The first non-empty view
       // and overdue updates render immediately.
       const nowMs = performance.now();
-      if (isEmpty || nowMs - waitingSince.current > PATIENCE_MS) show();
+      if (isEmpty || nowMs - waitingSince.current > DEFER_MS_MAX) show();
       else {
         waitingSince.current = Math.min(waitingSince.current, nowMs);
         startTransition(show);
@@ -160,7 +169,7 @@ export function useFrame(draw: (frame: Frame, atMs: number) => boolean): void {
   const onFrame = useEffectEvent(draw);
   useEffect(() => loop.onFrame((frame, atMs) => onFrame(frame, atMs)), [loop]);
   // A React render may change what `draw` paints, so request a frame.
-  useEffect(() => loop.stir());
+  useEffect(() => loop.invalidate());
 }
 
 /** Returns true while the media query matches. */

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 const css = readFileSync(new URL("tokens.css", import.meta.url), "utf8");
 
 /** Returns one theme's colour variables. Term colours are named like `term-1` and `term-1-ink`. */
-function block(theme: "dark" | "light"): Map<string, string> {
+function themeVariables(theme: "dark" | "light"): Map<string, string> {
   const terms = css.replaceAll(
     /\[data-hue="(\d)"\] \{([^}]*)\}/g,
     (_, term: string, rule: string) => rule.replaceAll("--hue", `--term-${term}`),
@@ -27,7 +27,7 @@ function weighted(rows: readonly Triple[], [x, y, z]: Triple): Triple {
 }
 
 /** Converts an sRGB hex colour to linear RGB in the range 0 to 1. */
-function light(colour: string): Triple {
+function linearRgb(colour: string): Triple {
   return [1, 3, 5].map((at) => {
     const value = Number.parseInt(colour.slice(at, at + 2), 16) / 255;
     return value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4;
@@ -36,7 +36,7 @@ function light(colour: string): Triple {
 
 /** Returns the relative luminance as defined by WCAG 2.2. */
 function luminance(colour: string): number {
-  const [red, green, blue] = light(colour);
+  const [red, green, blue] = linearRgb(colour);
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
 }
 
@@ -44,7 +44,7 @@ function luminance(colour: string): number {
  * Matrices that simulate colour vision deficiencies (Machado, Oliveira and Fernandes 2009, severity
  * 1).
  */
-const SIGHTS: Readonly<Record<string, readonly Triple[]>> = {
+const VISION_MATRICES: Readonly<Record<string, readonly Triple[]>> = {
   "normal vision": [
     [1, 0, 0],
     [0, 1, 0],
@@ -70,8 +70,10 @@ const SIGHTS: Readonly<Record<string, readonly Triple[]>> = {
 /**
  * Converts a colour, as perceived with the given vision, to the perceptually uniform Oklab space.
  */
-function seen(colour: string, sight: readonly Triple[]): Triple {
-  const clamped = weighted(sight, light(colour)).map((value) => Math.min(1, Math.max(0, value)));
+function toOklab(colour: string, vision: readonly Triple[]): Triple {
+  const clamped = weighted(vision, linearRgb(colour)).map((value) =>
+    Math.min(1, Math.max(0, value)),
+  );
   const cones = weighted(
     [
       [0.4122214708, 0.5363325363, 0.0514459929],
@@ -94,8 +96,8 @@ function seen(colour: string, sight: readonly Triple[]): Triple {
  * Returns the Oklab distance, where black to white is 100. Adjacent colours are distinguishable
  * from about 2.
  */
-function distance(a: string, b: string, sight: readonly Triple[]): number {
-  const [one, other] = [seen(a, sight), seen(b, sight)];
+function distance(a: string, b: string, vision: readonly Triple[]): number {
+  const [one, other] = [toOklab(a, vision), toOklab(b, vision)];
   return 100 * Math.hypot(...one.map((value, at) => value - (other[at] ?? 0)));
 }
 
@@ -111,7 +113,7 @@ const themes: readonly (readonly ["dark" | "light", Palette])[] = [
 
 for (const [theme, palette] of themes) {
   test(`${theme} theme: the CSS variables match the scene's palette`, () => {
-    const variables = block(theme);
+    const variables = themeVariables(theme);
     for (const name of ["ground", "raised", "hairline", "text", "muted", "broken"] as const) {
       expect(variables.get(name), name).toBe(palette[name]);
     }
@@ -122,7 +124,7 @@ for (const [theme, palette] of themes) {
   });
 
   test(`${theme} theme: text colours meet WCAG AA contrast on both backgrounds`, () => {
-    const variables = block(theme);
+    const variables = themeVariables(theme);
     const inks = ["text", "muted", "broken", ...palette.terms.map((_, at) => `term-${at + 1}-ink`)];
     for (const ink of inks) {
       for (const ground of [palette.ground, palette.raised]) {
@@ -131,13 +133,13 @@ for (const [theme, palette] of themes) {
     }
   });
 
-  for (const [kind, sight] of Object.entries(SIGHTS)) {
+  for (const [kind, vision] of Object.entries(VISION_MATRICES)) {
     test(`${theme} theme: term colours differ from each other and from the violation colour with ${kind}`, () => {
       for (const [at, term] of palette.terms.entries()) {
         for (const other of palette.terms.slice(at + 1)) {
-          expect(distance(term, other, sight), `${term} ${other}`).toBeGreaterThan(9);
+          expect(distance(term, other, vision), `${term} ${other}`).toBeGreaterThan(9);
         }
-        expect(distance(term, palette.broken, sight), term).toBeGreaterThan(5);
+        expect(distance(term, palette.broken, vision), term).toBeGreaterThan(5);
       }
     });
   }

@@ -1,8 +1,8 @@
 /** A button that explains why it is disabled. */
-import { notice } from "../state/ui.ts";
+import { showNotice } from "../state/ui.ts";
 import { Button } from "./button.tsx";
 
-interface ActionProps {
+interface ActionButtonProps {
   readonly label: string;
   readonly title: string;
   /** The reason why the action is disabled, or null if it is enabled. */
@@ -11,12 +11,12 @@ interface ActionProps {
 }
 
 /** Renders an action button. When disabled, it stays focusable and shows the reason on click. */
-export function Action({ label, title, reason, onClick }: ActionProps) {
+export function ActionButton({ label, title, reason, onClick }: ActionButtonProps) {
   return (
     <Button
       aria-disabled={reason !== null}
       title={reason ?? title}
-      onClick={() => (reason === null ? onClick() : notice(reason))}
+      onClick={() => (reason === null ? onClick() : showNotice(reason))}
     >
       {label}
     </Button>

@@ -2,30 +2,30 @@
 import { Component, type ReactNode } from "react";
 import { Button } from "./button.tsx";
 
-interface FailedProps {
+interface ErrorFallbackProps {
   readonly children: ReactNode;
-  readonly onAgain: () => void;
+  readonly onRetry: () => void;
 }
 
 /** The fallback for a component that failed to load or render. */
-export function Failed({ children, onAgain }: FailedProps) {
+export function ErrorFallback({ children, onRetry }: ErrorFallbackProps) {
   return (
     <div className="failed" role="alert">
       <p>{children}</p>
-      <Button onClick={onAgain}>Try again</Button>{" "}
+      <Button onClick={onRetry}>Try again</Button>{" "}
       <Button onClick={() => location.reload()}>Reload the page</Button>
     </div>
   );
 }
 
-interface BoundaryState {
+interface ErrorBoundaryState {
   readonly problem: string | null;
 }
 
-export class Boundary extends Component<{ readonly children: ReactNode }, BoundaryState> {
-  override state: BoundaryState = { problem: null };
+export class ErrorBoundary extends Component<{ readonly children: ReactNode }, ErrorBoundaryState> {
+  override state: ErrorBoundaryState = { problem: null };
 
-  static getDerivedStateFromError(error: unknown): BoundaryState {
+  static getDerivedStateFromError(error: unknown): ErrorBoundaryState {
     return { problem: error instanceof Error ? error.message : String(error) };
   }
 
@@ -33,9 +33,9 @@ export class Boundary extends Component<{ readonly children: ReactNode }, Bounda
     const { problem } = this.state;
     if (problem === null) return this.props.children;
     return (
-      <Failed onAgain={() => this.setState({ problem: null })}>
+      <ErrorFallback onRetry={() => this.setState({ problem: null })}>
         This part of the page failed: {problem}
-      </Failed>
+      </ErrorFallback>
     );
   }
 }

@@ -1,24 +1,24 @@
 /** Tests for the display formats of times, sizes and ranges. */
 import { expect, test } from "vitest";
 import {
-  agoWords,
-  bytesWords,
-  clockWords,
-  durationWords,
-  stretchWords,
-  syncWords,
+  formatAge,
+  formatBytes,
+  formatClock,
+  formatDuration,
+  formatIndexRange,
+  formatFsyncLatency,
 } from "./format.ts";
 
 test("elapsed time is formatted as minutes, seconds and tenths, and is never negative", () => {
-  expect(clockWords(0)).toBe("00:00.0");
-  expect(clockWords(84_850_000)).toBe("01:24.8");
-  expect(clockWords(59_999_999)).toBe("00:59.9");
-  expect(clockWords(6_000_000_000)).toBe("100:00.0");
-  expect(clockWords(-5_000_000)).toBe("00:00.0");
+  expect(formatClock(0)).toBe("00:00.0");
+  expect(formatClock(84_850_000)).toBe("01:24.8");
+  expect(formatClock(59_999_999)).toBe("00:59.9");
+  expect(formatClock(6_000_000_000)).toBe("100:00.0");
+  expect(formatClock(-5_000_000)).toBe("00:00.0");
 });
 
 test("the precision of a formatted duration depends on its magnitude", () => {
-  expect([0.42, 41.3, 410, 9_999, 12_345].map(durationWords)).toEqual([
+  expect([0.42, 41.3, 410, 9_999, 12_345].map(formatDuration)).toEqual([
     "0.4 ms",
     "41 ms",
     "0.41 s",
@@ -28,7 +28,7 @@ test("the precision of a formatted duration depends on its magnitude", () => {
 });
 
 test("an age is rounded to seconds, minutes or hours", () => {
-  expect([0, 14_200_000, 99_000_000, 180_000_000, 7_200_000_000].map(agoWords)).toEqual([
+  expect([0, 14_200_000, 99_000_000, 180_000_000, 7_200_000_000].map(formatAge)).toEqual([
     "0 s",
     "14 s",
     "99 s",
@@ -38,7 +38,7 @@ test("an age is rounded to seconds, minutes or hours", () => {
 });
 
 test("byte sizes are formatted in decimal units", () => {
-  expect([0, 999, 1_200, 41_000, 34_603_008, 5e12].map(bytesWords)).toEqual([
+  expect([0, 999, 1_200, 41_000, 34_603_008, 5e12].map(formatBytes)).toEqual([
     "0 B",
     "999 B",
     "1.2 kB",
@@ -49,11 +49,11 @@ test("byte sizes are formatted in decimal units", () => {
 });
 
 test("an fsync latency is formatted in milliseconds, or as 'none yet' before the first fsync", () => {
-  expect([0, 442, 11_164].map(syncWords)).toEqual(["none yet", "0.4 ms", "11 ms"]);
+  expect([0, 442, 11_164].map(formatFsyncLatency)).toEqual(["none yet", "0.4 ms", "11 ms"]);
 });
 
 test("a log index range is formatted as empty, a single index, or first to last", () => {
-  expect(stretchWords(1, 0)).toBe("empty");
-  expect(stretchWords(4, 4)).toBe("4");
-  expect(stretchWords(1, 9)).toBe("1 to 9");
+  expect(formatIndexRange(1, 0)).toBe("empty");
+  expect(formatIndexRange(4, 4)).toBe("4");
+  expect(formatIndexRange(1, 9)).toBe("1 to 9");
 });

@@ -4,7 +4,7 @@
  * Formats elapsed time as minutes, seconds and tenths, such as "01:24.8". Negative values are shown
  * as zero.
  */
-export function clockWords(us: number): string {
+export function formatClock(us: number): string {
   const tenths = Math.max(0, Math.floor(us / 100_000));
   const minutes = Math.floor(tenths / 600);
   const seconds = ((tenths % 600) / 10).toFixed(1).padStart(4, "0");
@@ -12,7 +12,7 @@ export function clockWords(us: number): string {
 }
 
 /** Formats a duration, such as "3.0 ms", "0.41 s" or "12.3 s". */
-export function durationWords(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 100) return `${Math.round(ms)} ms`;
   if (ms < 10_000) return `${(ms / 1000).toFixed(2)} s`;
@@ -20,7 +20,7 @@ export function durationWords(ms: number): string {
 }
 
 /** Formats an approximate age, such as "14 s", "3 min" or "2 h". */
-export function agoWords(us: number): string {
+export function formatAge(us: number): string {
   const seconds = Math.max(0, us / 1_000_000);
   if (seconds < 100) return `${Math.round(seconds)} s`;
   if (seconds < 6000) return `${Math.round(seconds / 60)} min`;
@@ -28,7 +28,7 @@ export function agoWords(us: number): string {
 }
 
 /** Formats a size in decimal units, such as "41 kB" or "1.2 MB". */
-export function bytesWords(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const units = ["B", "kB", "MB", "GB", "TB"];
   let value = bytes;
   let unit = 0;
@@ -41,13 +41,13 @@ export function bytesWords(bytes: number): string {
 }
 
 /** Formats an fsync latency, such as "0.6 ms" or "12 ms". */
-export function syncWords(us: number): string {
+export function formatFsyncLatency(us: number): string {
   if (us <= 0) return "none yet";
   return us < 10_000 ? `${(us / 1000).toFixed(1)} ms` : `${Math.round(us / 1000)} ms`;
 }
 
 /** Formats a range of log indexes as "1 to 9", a single index, or "empty". */
-export function stretchWords(first: number, last: number): string {
+export function formatIndexRange(first: number, last: number): string {
   if (last < first) return "empty";
   return first === last ? String(last) : `${first} to ${last}`;
 }

@@ -17,7 +17,7 @@ export function hasModifier(event: Pick<KeyboardEvent, "ctrlKey" | "metaKey" | "
  * Registers a global shortcut handler.
  * @param onKey returns true if it handled the key.
  */
-export function useKeys(onKey: (event: KeyboardEvent) => boolean): void {
+export function useShortcuts(onKey: (event: KeyboardEvent) => boolean): void {
   const press = useEffectEvent((event: KeyboardEvent) => {
     if (hasModifier(event) || isTyping(event.target) || !onKey(event)) return;
     event.preventDefault();

@@ -29,13 +29,13 @@ interface MenuProps<Item extends MenuItem> {
 export function moveFocus(event: KeyboardEvent<HTMLElement>): void {
   const items = [...event.currentTarget.querySelectorAll<HTMLElement>("[role=menuitem]")];
   const at = items.indexOf(document.activeElement as HTMLElement);
-  const places: Record<string, number> = {
+  const indexByKey: Record<string, number> = {
     ArrowDown: (at + 1) % items.length,
     ArrowUp: Math.max(at, 0) - 1,
     Home: 0,
     End: -1,
   };
-  const next = places[event.key];
+  const next = indexByKey[event.key];
   if (next === undefined) return;
   event.preventDefault();
   items.at(next)?.focus();

@@ -1,28 +1,28 @@
 /** Transient notices, mainly for rejected commands. */
 import type { CommandResult } from "../commands/types.ts";
-import { dismiss, notice, ui } from "../state/ui.ts";
-import { usePart } from "../state/use.ts";
+import { dismissNotice, showNotice, ui } from "../state/ui.ts";
+import { useSelector } from "../state/use.ts";
 
 /**
  * Shows a notice if a command fails. Success is normally visible on the stage and needs none.
- * @param afterwards an optional notice to show on success.
+ * @param successNotice an optional notice to show on success.
  */
-export function report(asked: Promise<CommandResult>, afterwards = ""): void {
+export function reportResult(pending: Promise<CommandResult>, successNotice = ""): void {
   // Commands never reject, so no catch handler is needed.
-  void asked.then((result) => {
-    if (!result.ok) notice(result.message);
-    else if (afterwards !== "") notice(afterwards);
+  void pending.then((result) => {
+    if (!result.ok) showNotice(result.message);
+    else if (successNotice !== "") showNotice(successNotice);
   });
 }
 
 export function Notices() {
-  const notices = usePart(ui, (state) => state.notices);
+  const notices = useSelector(ui, (state) => state.notices);
   return (
     <div className="notices" role="status" aria-live="polite">
       {notices.map((notice) => (
         <div key={notice.id} className="notice">
           <span>{notice.text}</span>
-          <button type="button" aria-label="Dismiss" onClick={() => dismiss(notice.id)}>
+          <button type="button" aria-label="Dismiss" onClick={() => dismissNotice(notice.id)}>
             ×
           </button>
         </div>

@@ -7,14 +7,14 @@ interface NumberSelectProps {
   readonly values: readonly number[];
   /** The current value, or null if the targets have mixed values. */
   readonly value: number | null;
-  readonly words: (value: number) => string;
+  readonly format: (value: number) => string;
   readonly onChange: (value: number) => void;
 }
 
 /** Renders a dropdown of preset values, adding the current value if it is not among them. */
-export function NumberSelect({ label, name, values, value, words, onChange }: NumberSelectProps) {
-  const isUsual = value === null || values.includes(value);
-  const choices = isUsual ? values : [...values, value].toSorted((a, b) => a - b);
+export function NumberSelect({ label, name, values, value, format, onChange }: NumberSelectProps) {
+  const isPreset = value === null || values.includes(value);
+  const choices = isPreset ? values : [...values, value].toSorted((a, b) => a - b);
   return (
     <label className="control">
       {label}
@@ -30,7 +30,7 @@ export function NumberSelect({ label, name, values, value, words, onChange }: Nu
         ) : null}
         {choices.map((choice) => (
           <option key={choice} value={choice}>
-            {words(choice)}
+            {format(choice)}
           </option>
         ))}
       </select>
@@ -38,5 +38,5 @@ export function NumberSelect({ label, name, values, value, words, onChange }: Nu
   );
 }
 
-export const delayWords = (ms: number) => (ms === 0 ? "none" : `+${ms} ms`);
-export const rateWords = (rate: number) => (rate === 0 ? "none" : `${Math.round(rate * 100)} %`);
+export const formatDelay = (ms: number) => (ms === 0 ? "none" : `+${ms} ms`);
+export const formatRate = (rate: number) => (rate === 0 ? "none" : `${Math.round(rate * 100)} %`);

@@ -5,11 +5,18 @@ interface PanelProps extends Omit<ComponentProps<"section">, "title"> {
   readonly name: string;
   readonly title: ReactNode;
   /** Content shown at the far end of the title row. */
-  readonly beside?: ReactNode;
+  readonly headerExtra?: ReactNode;
 }
 
 /** Renders a section with a title row. */
-export function Panel({ name, title, beside, className = name, children, ...rest }: PanelProps) {
+export function Panel({
+  name,
+  title,
+  headerExtra,
+  className = name,
+  children,
+  ...rest
+}: PanelProps) {
   const titleId = `${name}-title`;
   return (
     <section className={`panel ${className}`} aria-labelledby={titleId} {...rest}>
@@ -17,7 +24,7 @@ export function Panel({ name, title, beside, className = name, children, ...rest
         <h2 className="panel-title" id={titleId}>
           {title}
         </h2>
-        {beside}
+        {headerExtra}
       </header>
       {children}
     </section>

@@ -2,28 +2,28 @@
 import { useLayoutEffect, useRef } from "react";
 import { createPortal } from "react-dom";
 
-interface TipProps {
+interface TooltipProps {
   readonly id?: string;
   readonly lines: readonly string[];
   /**
    * Returns the tooltip's top-left corner in window pixels for a given size, or null to leave it
    * unpositioned.
    */
-  readonly placeFor: (size: DOMRect) => { readonly left: number; readonly top: number } | null;
+  readonly positionFor: (size: DOMRect) => { readonly left: number; readonly top: number } | null;
 }
 
 /** Minimum distance between a tooltip and the edge of the window, in pixels. */
 const MARGIN = 8;
 
-export function Tip({ id, lines, placeFor }: TipProps) {
+export function Tooltip({ id, lines, positionFor }: TooltipProps) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const size = box.current?.getBoundingClientRect();
-    const place = size === undefined ? null : placeFor(size);
-    if (box.current === null || size === undefined || place === null) return;
-    const left = Math.min(place.left, innerWidth - size.width - MARGIN);
+    const position = size === undefined ? null : positionFor(size);
+    if (box.current === null || size === undefined || position === null) return;
+    const left = Math.min(position.left, innerWidth - size.width - MARGIN);
     box.current.style.left = `${Math.max(MARGIN, left)}px`;
-    box.current.style.top = `${Math.max(MARGIN, place.top)}px`;
+    box.current.style.top = `${Math.max(MARGIN, position.top)}px`;
   });
   // Render in a portal, because the parent panel would clip the tooltip.
   return createPortal(

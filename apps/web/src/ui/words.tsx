@@ -8,19 +8,19 @@ export function hueOf(term: number): number | undefined {
   return hue < 0 ? undefined : hue + 1;
 }
 
-interface Piece extends Words {
+interface StyledSpan extends Words {
   readonly strong?: boolean;
   readonly code?: boolean;
 }
 
 /** Renders a sequence of text spans, colouring those that refer to a term. */
-export function WordsLine({ words }: { readonly words: readonly Piece[] }) {
-  return words.map(({ text, term, strong, code }, at) => {
+export function RichText({ spans }: { readonly spans: readonly StyledSpan[] }) {
+  return spans.map(({ text, term, strong, code }, at) => {
     const Name = strong === true ? "b" : code === true ? "code" : "span";
-    const worn = term === null ? {} : { className: "term-ink", "data-hue": hueOf(term) };
+    const termProps = term === null ? {} : { className: "term-ink", "data-hue": hueOf(term) };
     return (
       // oxlint-disable-next-line react/no-array-index-key -- spans are identified only by their position
-      <Name key={at} {...worn}>
+      <Name key={at} {...termProps}>
         {text}
       </Name>
     );

@@ -1,12 +1,12 @@
 /** Inline dropdowns for the client's target node, read consistency and retry mode. */
 import { leaderOf } from "@raftarium/observer";
 import { useTimeline } from "../../state/use.ts";
-import type { Choice } from "./use-requests.ts";
+import type { RequestSettings } from "./use-requests.ts";
 
 /** A dropdown option. The short label is shown inline and the description in the open list. */
 type Option = readonly [value: string, word: string, meaning: string];
 
-interface PickProps {
+interface InlineSelectProps {
   readonly verb: string;
   /** The accessible name of the dropdown. */
   readonly name: string;
@@ -16,15 +16,15 @@ interface PickProps {
 }
 
 /** An inline dropdown: a transparent native `select` covers the visible label. */
-function Pick({ verb, name, options, value, onPick }: PickProps) {
-  const [, word, meaning] = options.find(([each]) => each === value) ?? [];
+function InlineSelect({ verb, name, options, value, onPick }: InlineSelectProps) {
+  const [, label, description] = options.find(([each]) => each === value) ?? [];
   return (
-    <span className="pick" title={meaning}>
-      {verb} <b>{word}</b>
+    <span className="pick" title={description}>
+      {verb} <b>{label}</b>
       <select aria-label={name} value={value} onChange={({ target }) => onPick(target.value)}>
-        {options.map(([each, , means]) => (
+        {options.map(([each, , optionText]) => (
           <option key={each} value={each}>
-            {means}
+            {optionText}
           </option>
         ))}
       </select>
@@ -46,12 +46,12 @@ const WRITES: readonly Option[] = [
   ],
 ];
 
-interface ChoicesProps {
-  readonly choice: Choice;
-  readonly onChange: (choice: Choice) => void;
+interface RequestOptionsProps {
+  readonly choice: RequestSettings;
+  readonly onChange: (choice: RequestSettings) => void;
 }
 
-export function Choices({ choice, onChange }: ChoicesProps) {
+export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
   const nodeIds = useTimeline((state) => state.view.nodes.map((node) => node.nodeId).join(" "));
   const leaderId = useTimeline((state) => leaderOf(state.view)?.nodeId ?? null);
   const nodes = (nodeIds.match(/\d+/g) ?? []).map((id): Option => {
@@ -59,21 +59,21 @@ export function Choices({ choice, onChange }: ChoicesProps) {
   });
   return (
     <p className="picks">
-      <Pick
+      <InlineSelect
         verb="Ask"
         name="Which node to ask"
         options={[["", "any node", "any node"], ...nodes]}
         value={String(choice.nodeId ?? "")}
         onPick={(id) => onChange({ ...choice, nodeId: id === "" ? null : Number(id) })}
       />
-      <Pick
+      <InlineSelect
         verb="Read"
         name="How to read"
         options={READS}
         value={choice.serializable ? "local" : "latest"}
         onPick={(value) => onChange({ ...choice, serializable: value === "local" })}
       />
-      <Pick
+      <InlineSelect
         verb="Write"
         name="How to write"
         options={WRITES}

@@ -1,25 +1,25 @@
 /** Tests for the client panel's validation, concurrency limit and result text. */
 import { describe, expect, test } from "vitest";
 import type { ObservationBody } from "@raftarium/observer";
-import type { Answer } from "../../commands/types.ts";
+import type { ClientResponse } from "../../commands/types.ts";
 import {
   REQUEST_BYTES_MAX,
-  askedWords,
-  fateWords,
-  isAnsweredLater,
-  isAskedBy,
-  remark,
-  roomFor,
-  valueWords,
-  particulars,
-  problemOf,
-  staleWords,
-  waitMs,
-  type Asked,
+  formatRequest,
+  formatLateOutcome,
+  wasPendingAt,
+  wasSentBy,
+  formatRemark,
+  admitRequest,
+  formatValue,
+  formatResponseDetails,
+  validateRequest,
+  formatStaleRead,
+  requestTimeoutMs,
+  type TrackedRequest,
 } from "./client-model.ts";
 import { clusterOf, entries, type Said } from "@raftarium/observer/testing";
 
-const asked: Asked = {
+const tracked: TrackedRequest = {
   requestId: "r1",
   operation: "put",
   key: "fruit",
@@ -27,11 +27,11 @@ const asked: Asked = {
   nodeId: null,
   serializable: false,
   startedMs: 0,
-  answer: null,
-  askedAtUs: 5,
-  futureId: 1,
+  response: null,
+  sentAtUs: 5,
+  branchId: 1,
 };
-const answer: Answer = {
+const response: ClientResponse = {
   outcome: "ok",
   message: "",
   tookMs: 412,
@@ -55,17 +55,17 @@ const proposed = (index: number, term: number): ObservationBody => ({
 });
 
 test("a request is hidden before the moment it was sent and in other simulation branches", () => {
-  const empty = { view: clusterOf([{}]), soughtUs: null, futureId: 1 };
-  expect(isAskedBy(asked, empty)).toBe(true);
-  expect(isAskedBy(asked, { ...empty, soughtUs: 5 })).toBe(true);
-  expect(isAskedBy(asked, { ...empty, soughtUs: 4 })).toBe(false);
-  expect(isAskedBy(asked, { ...empty, futureId: 2 })).toBe(false);
+  const empty = { view: clusterOf([{}]), seekUs: null, branchId: 1 };
+  expect(wasSentBy(tracked, empty)).toBe(true);
+  expect(wasSentBy(tracked, { ...empty, seekUs: 5 })).toBe(true);
+  expect(wasSentBy(tracked, { ...empty, seekUs: 4 })).toBe(false);
+  expect(wasSentBy(tracked, { ...empty, branchId: 2 })).toBe(false);
   // The other branch diverged after the request was sent, so it contains the request.
   const view = clusterOf([{}], [[1, started]]);
-  const past = { view, soughtUs: 6, futureId: 2 };
-  expect(isAskedBy(asked, past)).toBe(true);
-  expect(isAnsweredLater({ ...asked, answer }, past)).toBe(true);
-  expect(isAnsweredLater({ ...asked, answer }, { ...past, soughtUs: null })).toBe(false);
+  const past = { view, seekUs: 6, branchId: 2 };
+  expect(wasSentBy(tracked, past)).toBe(true);
+  expect(wasPendingAt({ ...tracked, response }, past)).toBe(true);
+  expect(wasPendingAt({ ...tracked, response }, { ...past, seekUs: null })).toBe(false);
 });
 
 test("a stale serializable read is reported with the value that was committed at the time", () => {
@@ -81,7 +81,7 @@ test("a stale serializable read is reported with the value that was committed at
       [2, { kind: "request-finished", requestId: "r1", ...finished }],
       [1, stored(9, "fig")],
     ]);
-    return staleWords(view.requests.get("r1"));
+    return formatStaleRead(view.requests.get("r1"));
   };
   expect(viewAfter([1, stored(7, "pear")], [2, stored(7, "pear")])).toBe("");
   expect(viewAfter([1, stored(8, "plum")], [2, stored(7, "pear")])).toContain("plum is committed");
@@ -89,69 +89,74 @@ test("a stale serializable read is reported with the value that was committed at
 
 describe("request validation", () => {
   test("a request without a key is invalid, but an empty value is allowed", () => {
-    expect(problemOf("get", "", "")).toBe("To get, name a key.");
-    expect(problemOf("put", "", "pear")).toBe("To put, name a key.");
-    expect(problemOf("put", "fruit", "")).toBe(null);
+    expect(validateRequest("get", "", "")).toBe("To get, name a key.");
+    expect(validateRequest("put", "", "pear")).toBe("To put, name a key.");
+    expect(validateRequest("put", "fruit", "")).toBe(null);
   });
 
   test("a request above the size limit is invalid, measured in UTF-8 bytes", () => {
-    const room = REQUEST_BYTES_MAX - 2 - 1;
-    expect(problemOf("put", "k", "v".repeat(room))).toBe(null);
-    expect(problemOf("put", "k", "v".repeat(room + 1))).toContain("1.5 MiB");
-    expect(problemOf("put", "k", "ü".repeat(room / 2 + 1))).toContain("1.5 MiB");
-    expect(problemOf("get", "k", "v".repeat(room + 1))).toBe(null);
+    const valueBytesMax = REQUEST_BYTES_MAX - 2 - 1;
+    expect(validateRequest("put", "k", "v".repeat(valueBytesMax))).toBe(null);
+    expect(validateRequest("put", "k", "v".repeat(valueBytesMax + 1))).toContain("1.5 MiB");
+    expect(validateRequest("put", "k", "ü".repeat(valueBytesMax / 2 + 1))).toContain("1.5 MiB");
+    expect(validateRequest("get", "k", "v".repeat(valueBytesMax + 1))).toBe(null);
   });
 });
 
 describe("request admission", () => {
-  const get = (key: string): Asked => ({ ...asked, operation: "get", key });
-  const put = (key: string): Asked => ({ ...asked, key });
+  const get = (key: string): TrackedRequest => ({ ...tracked, operation: "get", key });
+  const put = (key: string): TrackedRequest => ({ ...tracked, key });
 
   test("a request is admitted below the limit, and completed requests do not count", () => {
-    expect(roomFor(put("d"), [put("a"), get("b")])).toEqual({ kind: "free" });
-    const answered = [put("a"), put("b"), put("c")].map((request) => ({ ...request, answer }));
-    expect(roomFor(put("d"), answered)).toEqual({ kind: "free" });
+    expect(admitRequest(put("d"), [put("a"), get("b")])).toEqual({ kind: "free" });
+    const answered = [put("a"), put("b"), put("c")].map((request) => ({ ...request, response }));
+    expect(admitRequest(put("d"), answered)).toEqual({ kind: "free" });
   });
 
   test("an identical pending read is reused, but an identical write is sent again", () => {
     const open = get("a");
-    expect(roomFor(get("a"), [put("b"), open])).toEqual({ kind: "again", asked: open });
-    expect(roomFor({ ...get("a"), nodeId: 2 }, [open])).toEqual({ kind: "free" });
-    expect(roomFor({ ...get("a"), serializable: true }, [open])).toEqual({ kind: "free" });
-    expect(roomFor(put("a"), [put("a")])).toEqual({ kind: "free" });
+    expect(admitRequest(get("a"), [put("b"), open])).toEqual({ kind: "again", asked: open });
+    expect(admitRequest({ ...get("a"), nodeId: 2 }, [open])).toEqual({ kind: "free" });
+    expect(admitRequest({ ...get("a"), serializable: true }, [open])).toEqual({ kind: "free" });
+    expect(admitRequest(put("a"), [put("a")])).toEqual({ kind: "free" });
   });
 
   test("at the limit, the oldest read is cancelled, and a request is rejected if only writes are pending", () => {
     const [newer, older] = [get("a"), get("b")];
-    expect(roomFor(put("d"), [newer, put("c"), older])).toEqual({ kind: "giveUp", asked: older });
-    expect(roomFor(get("d"), [put("a"), put("b"), put("c")])).toMatchObject({ kind: "refused" });
+    expect(admitRequest(put("d"), [newer, put("c"), older])).toEqual({
+      kind: "giveUp",
+      asked: older,
+    });
+    expect(admitRequest(get("d"), [put("a"), put("b"), put("c")])).toMatchObject({
+      kind: "refused",
+    });
   });
 });
 
 test("the request timeout grows as the cluster slows down, within fixed bounds", () => {
-  expect(waitMs(1)).toBe(8000);
-  expect(waitMs(0.05)).toBe(100_000);
-  expect(waitMs(0.001)).toBe(120_000);
+  expect(requestTimeoutMs(1)).toBe(8000);
+  expect(requestTimeoutMs(0.05)).toBe(100_000);
+  expect(requestTimeoutMs(0.001)).toBe(120_000);
 });
 
 test("requests, values and missing keys are formatted for the client panel", () => {
-  expect(askedWords(asked)).toBe("put fruit = pear");
-  expect(askedWords({ ...asked, operation: "get" })).toBe("get fruit");
-  const get: Asked = { ...asked, operation: "get" };
-  expect(askedWords({ ...get, serializable: true })).toBe("get fruit, serializable");
-  expect(valueWords(get, { ...answer, value: "pear" })).toBe("pear");
-  expect(remark(get, { ...answer, value: "pear" })).toBe("");
-  expect(valueWords(get, answer)).toBe(null);
-  expect(remark(get, answer)).toBe("no such key");
-  const del: Asked = { ...asked, operation: "delete" };
-  expect(remark(del, answer)).toBe("no such key");
-  expect(remark(del, { ...answer, count: 1 })).toBe("deleted");
+  expect(formatRequest(tracked)).toBe("put fruit = pear");
+  expect(formatRequest({ ...tracked, operation: "get" })).toBe("get fruit");
+  const get: TrackedRequest = { ...tracked, operation: "get" };
+  expect(formatRequest({ ...get, serializable: true })).toBe("get fruit, serializable");
+  expect(formatValue(get, { ...response, value: "pear" })).toBe("pear");
+  expect(formatRemark(get, { ...response, value: "pear" })).toBe("");
+  expect(formatValue(get, response)).toBe(null);
+  expect(formatRemark(get, response)).toBe("no such key");
+  const del: TrackedRequest = { ...tracked, operation: "delete" };
+  expect(formatRemark(del, response)).toBe("no such key");
+  expect(formatRemark(del, { ...response, count: 1 })).toBe("deleted");
 });
 
 test("a long value is truncated and shown with its full length", () => {
-  const words = askedWords({ ...asked, value: "v".repeat(5000) });
-  expect(words.length).toBeLessThan(250);
-  expect(words).toMatch(/v… \(5000 characters\)$/);
+  const text = formatRequest({ ...tracked, value: "v".repeat(5000) });
+  expect(text.length).toBeLessThan(250);
+  expect(text).toMatch(/v… \(5000 characters\)$/);
 });
 
 test("response details list the revision, durable copies, request path, session and duration", () => {
@@ -168,21 +173,27 @@ test("response details list the revision, durable copies, request path, session 
     ],
   );
   const request = view.requests.get("r1");
-  expect(particulars(asked, answer, request, view)).toBe(
+  expect(formatResponseDetails(tracked, response, request, view)).toBe(
     "revision 12, 2 of 3 on disk, node 2 via node 3, 0.41 s",
   );
-  expect(particulars(asked, { ...answer, nodeId: null }, undefined, view)).toBe(
+  expect(formatResponseDetails(tracked, { ...response, nodeId: null }, undefined, view)).toBe(
     "revision 12, 0.41 s",
   );
-  const sent = (attempts: number) => ({ ...answer, nodeId: null, once: { session: 7, attempts } });
-  expect(particulars(asked, sent(1), undefined, view)).toBe("revision 12, session 7, 0.41 s");
-  expect(particulars(asked, sent(3), undefined, view)).toBe(
+  const sent = (attempts: number) => ({
+    ...response,
+    nodeId: null,
+    once: { session: 7, attempts },
+  });
+  expect(formatResponseDetails(tracked, sent(1), undefined, view)).toBe(
+    "revision 12, session 7, 0.41 s",
+  );
+  expect(formatResponseDetails(tracked, sent(3), undefined, view)).toBe(
     "revision 12, session 7, sent 3 times, 0.41 s",
   );
 });
 
 describe("write with an unknown outcome", () => {
-  const fate = (commitIndex: number, term: number) => {
+  const lateOutcome = (commitIndex: number, term: number) => {
     const view = clusterOf(
       [{ role: "leader", entries: entries(1, 5, term), commitIndex }],
       [
@@ -190,26 +201,26 @@ describe("write with an unknown outcome", () => {
         [1, proposed(5, 1)],
       ],
     );
-    return fateWords(view.requests.get("r1"), view);
+    return formatLateOutcome(view.requests.get("r1"), view);
   };
 
   test("a write with an unknown outcome is reported as uncommitted while it is only in a log", () => {
-    expect(fate(4, 1)).toBe("It is in a log at index 5, not committed yet.");
+    expect(lateOutcome(4, 1)).toBe("It is in a log at index 5, not committed yet.");
   });
 
   test("a write with an unknown outcome is reported as effective once it is committed", () => {
-    expect(fate(5, 1)).toBe("Seen since: it did take effect, index 5 is committed.");
+    expect(lateOutcome(5, 1)).toBe("Seen since: it did take effect, index 5 is committed.");
   });
 
   test("a write with an unknown outcome is reported as lost if another entry commits at its index", () => {
-    expect(fate(5, 2)).toBe(
+    expect(lateOutcome(5, 2)).toBe(
       "Seen since: it did not take effect, another entry was committed at index 5.",
     );
   });
 
   test("nothing is reported about a write with an unknown outcome that is in no log", () => {
     const view = clusterOf([{}], [[1, started]]);
-    expect(fateWords(view.requests.get("r1"), view)).toBe("");
-    expect(fateWords(undefined, view)).toBe("");
+    expect(formatLateOutcome(view.requests.get("r1"), view)).toBe("");
+    expect(formatLateOutcome(undefined, view)).toBe("");
   });
 });

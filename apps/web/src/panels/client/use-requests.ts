@@ -2,17 +2,17 @@
 import { createPatience } from "@raftarium/client/patience";
 import type { ClientRequest } from "@raftarium/faults";
 import { useRef, useState } from "react";
-import { ANY_REQUEST } from "../../commands/types.ts";
+import { REQUEST_DEFAULTS } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import { useCommands, useServices } from "../../state/use.ts";
-import { waitMs, type Asked } from "./client-model.ts";
+import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
 
 const REMEMBERED_MAX = 6;
 
 /** The user's choice of target node, read consistency and retry mode. */
-export type Choice = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
+export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
 
-type Wanted = Choice & Pick<ClientRequest, "operation" | "key" | "value">;
+type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value">;
 
 /** Returns this tab's requests, newest first, and functions to send and cancel them. */
 export function useRequests() {
@@ -23,44 +23,49 @@ export function useRequests() {
    * Returns the time and branch of a new request. A request sent in the past belongs to the new
    * branch that it starts.
    */
-  const place = (): Pick<Asked, "askedAtUs" | "futureId"> => {
-    const { soughtUs, nowUs } = timeline.getState();
-    const { hereId = 0, futures = [] } = simulation?.state.get() ?? {};
-    return soughtUs === null
-      ? { askedAtUs: nowUs, futureId: hereId }
-      : { askedAtUs: soughtUs, futureId: futures.length + 1 };
+  const currentPosition = (): Pick<TrackedRequest, "sentAtUs" | "branchId"> => {
+    const { seekUs, nowUs } = timeline.getState();
+    const { currentBranchId = 0, branches = [] } = simulation?.state.get() ?? {};
+    return seekUs === null
+      ? { sentAtUs: nowUs, branchId: currentBranchId }
+      : { sentAtUs: seekUs, branchId: branches.length + 1 };
   };
-  const [requests, setRequests] = useState<readonly Asked[]>([]);
-  const stops = useRef(new Map<string, AbortController>());
+  const [requests, setRequests] = useState<readonly TrackedRequest[]>([]);
+  const abortControllers = useRef(new Map<string, AbortController>());
 
-  const ask = async ({ operation, key, value, nodeId, serializable, once }: Wanted) => {
+  const send = async ({ operation, key, value, nodeId, serializable, once }: RequestInput) => {
     const requestId = nextRequestId();
     const stop = new AbortController();
-    stops.current.set(requestId, stop);
-    const wanted = { operation, key, value, nodeId, serializable, requestId };
-    const asked: Asked = { ...wanted, ...place(), startedMs: performance.now(), answer: null };
+    abortControllers.current.set(requestId, stop);
+    const fields = { operation, key, value, nodeId, serializable, requestId };
+    const tracked: TrackedRequest = {
+      ...fields,
+      ...currentPosition(),
+      startedMs: performance.now(),
+      response: null,
+    };
     setRequests((before) =>
-      [asked, ...before].filter((other, at) => at < REMEMBERED_MAX || other.answer === null),
+      [tracked, ...before].filter((other, at) => at < REMEMBERED_MAX || other.response === null),
     );
-    const patience = createPatience(waitMs(view().speed), () => view().frozen);
-    const signal = AbortSignal.any([stop.signal, patience.signal]);
-    const answer = await commands.ask({ ...ANY_REQUEST, ...wanted, once }, signal);
-    patience.end();
-    stops.current.delete(requestId);
+    const timeout = createPatience(requestTimeoutMs(view().speed), () => view().frozen);
+    const signal = AbortSignal.any([stop.signal, timeout.signal]);
+    const response = await commands.sendRequest({ ...REQUEST_DEFAULTS, ...fields, once }, signal);
+    timeout.end();
+    abortControllers.current.delete(requestId);
     const message = stop.signal.aborted
       ? "you stopped waiting"
-      : patience.signal.aborted
+      : timeout.signal.aborted
         ? "no answer came in time"
-        : answer.message;
-    const answered = { ...asked, answer: { ...answer, message } };
-    setRequests((before) => before.map((other) => (other === asked ? answered : other)));
+        : response.message;
+    const completed = { ...tracked, response: { ...response, message } };
+    setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
   return {
     requests,
-    ask,
-    stop: (requestId: string) => stops.current.get(requestId)?.abort(),
+    send,
+    stop: (requestId: string) => abortControllers.current.get(requestId)?.abort(),
     /** Moves a request to the top of the list. */
-    raise: (asked: Asked) =>
-      setRequests((before) => [asked, ...before.filter((other) => other !== asked)]),
+    moveToTop: (tracked: TrackedRequest) =>
+      setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]),
   };
 }

@@ -9,18 +9,18 @@ export interface Member {
   readonly clientURLs?: readonly string[];
 }
 
-const MEMBERS = "/etcdserverpb.Cluster/MemberList";
+const MEMBER_LIST_PATH = "/etcdserverpb.Cluster/MemberList";
 
 /**
  * Fetches the member list from any node through the playground. Returns an empty list on an error
  * response.
  */
-export async function askMembers(signal: AbortSignal): Promise<readonly Member[]> {
+export async function fetchMembers(signal: AbortSignal): Promise<readonly Member[]> {
   // The request id marks this call as coming from the web UI.
   const headers = { "content-type": "application/json", [REQUEST_ID_HEADER]: nextRequestId() };
-  const answer = await fetch(MEMBERS, { method: "POST", headers, body: "{}", signal });
-  if (!answer.ok) return [];
-  const { members = [] } = (await answer.json()) as { readonly members?: readonly Member[] };
+  const response = await fetch(MEMBER_LIST_PATH, { method: "POST", headers, body: "{}", signal });
+  if (!response.ok) return [];
+  const { members = [] } = (await response.json()) as { readonly members?: readonly Member[] };
   return members;
 }
 

@@ -4,37 +4,37 @@ import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
 import { CrashLeader } from "../../shell/crash-leader.tsx";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
-import { report } from "../../ui/notices.tsx";
+import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { WayToRealOnes } from "../../shell/real-ones.tsx";
+import { RealClusterLink } from "../../shell/real-ones.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/use.ts";
 import { sheets } from "../sheets.ts";
-import { Unknown } from "../unknown.tsx";
-import { askMembers, clientAddresses, type Member } from "./client-addresses.ts";
+import { NoClusterData } from "../unknown.tsx";
+import { fetchMembers, clientAddresses, type Member } from "./client-addresses.ts";
 import "./connect.css";
-import { LINES, PROGRAMS, type Offer } from "./offers.ts";
+import { SNIPPETS, EXAMPLE_PROGRAMS, type Snippet } from "./offers.ts";
 
-interface ChoicesProps {
+interface SnippetPickerProps {
   readonly title: string;
-  readonly offers: readonly Offer[];
-  readonly chosen: Offer;
-  readonly onChoose: (offer: Offer) => void;
+  readonly snippets: readonly Snippet[];
+  readonly chosen: Snippet;
+  readonly onChoose: (snippet: Snippet) => void;
 }
 
 /** A row of snippet choices. Radio buttons provide arrow-key navigation. */
-function Choices({ title, offers, chosen, onChoose }: ChoicesProps) {
+function SnippetPicker({ title, snippets, chosen, onChoose }: SnippetPickerProps) {
   return (
     <p className="offers">
       <span>{title}</span>
-      {offers.map((offer) => (
-        <label key={offer.name}>
+      {snippets.map((snippet) => (
+        <label key={snippet.name}>
           <input
             type="radio"
             name="offer"
-            checked={offer === chosen}
-            onChange={() => onChoose(offer)}
+            checked={snippet === chosen}
+            onChange={() => onChoose(snippet)}
           />
-          {offer.name}
+          {snippet.name}
         </label>
       ))}
     </p>
@@ -44,19 +44,19 @@ function Choices({ title, offers, chosen, onChoose }: ChoicesProps) {
 /**
  * Warns that leases count cluster time, so in slow motion they outlive their holders by minutes.
  */
-function SlowMotion() {
+function SlowMotionWarning() {
   const commands = useCommands();
   const speed = useTimeline(({ view }) => view.speed);
   if (speed >= 1) return null;
   return (
     <p>
       Leases count the cluster's time, which runs at {speedText(speed)} here.{" "}
-      <TextButton onClick={() => report(commands.setSpeed(1))}>Use real time</TextButton>
+      <TextButton onClick={() => reportResult(commands.setSpeed(1))}>Use real time</TextButton>
     </p>
   );
 }
 
-function Trying({ file, run }: { readonly file: string; readonly run: string }) {
+function RunInstructions({ file, run }: { readonly file: string; readonly run: string }) {
   return (
     <>
       <p>
@@ -65,7 +65,7 @@ function Trying({ file, run }: { readonly file: string; readonly run: string }) 
       <p>
         <CrashLeader label="Now crash the leader here" /> and see it go on.
       </p>
-      <SlowMotion />
+      <SlowMotionWarning />
     </>
   );
 }
@@ -73,15 +73,20 @@ function Trying({ file, run }: { readonly file: string; readonly run: string }) 
 /** Matches the position after each address in a list, where a line break is preferred. */
 const AFTER_ADDRESS = /(?<=:\d+"?,)/;
 
-function Offers({ addresses }: { readonly addresses: readonly string[] }) {
-  const [chosen, setChosen] = useState<Offer>(LINES[0] as Offer);
+function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
+  const [chosen, setChosen] = useState<Snippet>(SNIPPETS[0] as Snippet);
   const text = chosen.text(addresses);
   const code = useRef<HTMLPreElement>(null);
-  const isElsewhere = !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
+  const isRemoteHost = !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
   return (
     <>
-      <Choices title="To paste" offers={LINES} chosen={chosen} onChoose={setChosen} />
-      <Choices title="To try" offers={PROGRAMS} chosen={chosen} onChoose={setChosen} />
+      <SnippetPicker title="To paste" snippets={SNIPPETS} chosen={chosen} onChoose={setChosen} />
+      <SnippetPicker
+        title="To try"
+        snippets={EXAMPLE_PROGRAMS}
+        chosen={chosen}
+        onChoose={setChosen}
+      />
       <div className="code">
         <pre ref={code} tabIndex={0} role="region" aria-label={`${chosen.name}: what to paste`}>
           {text.split(AFTER_ADDRESS).map((part, at) => (
@@ -94,13 +99,13 @@ function Offers({ addresses }: { readonly addresses: readonly string[] }) {
         </pre>
         <TextButton onClick={() => void copyText(text, code.current)}>copy</TextButton>
       </div>
-      {chosen.first === "" ? null : (
+      {chosen.prerequisite === "" ? null : (
         <p>
-          It needs <code>{chosen.first}</code>
+          It needs <code>{chosen.prerequisite}</code>
         </p>
       )}
-      {isElsewhere ? <p>The nodes answer only on the machine that they run on.</p> : null}
-      {chosen.saved === undefined ? null : <Trying {...chosen.saved} />}
+      {isRemoteHost ? <p>The nodes answer only on the machine that they run on.</p> : null}
+      {chosen.saved === undefined ? null : <RunInstructions {...chosen.saved} />}
     </>
   );
 }
@@ -110,10 +115,10 @@ function useMembers(isLive: boolean, nodes: string): readonly Member[] {
   const [members, setMembers] = useState<readonly Member[]>([]);
   useEffect(() => {
     if (!isLive || nodes === "") return;
-    const leaving = new AbortController();
+    const controller = new AbortController();
     // Errors are ignored, because the panel falls back to the addresses that the playground uses.
-    askMembers(leaving.signal).then(setMembers, () => {});
-    return () => leaving.abort();
+    fetchMembers(controller.signal).then(setMembers, () => {});
+    return () => controller.abort();
   }, [isLive, nodes]);
   return members;
 }
@@ -128,7 +133,7 @@ export default function ConnectPanel() {
     <Panel
       name="connect"
       title="Connect your program"
-      beside={
+      headerExtra={
         <CloseButton
           onClick={() => {
             sheets.change({ connectOpen: false });
@@ -142,12 +147,12 @@ export default function ConnectPanel() {
           {isSimulated
             ? "This cluster lives in your browser, where no other program can reach it. "
             : "This is a recording: there is nothing to connect to. "}
-          <WayToRealOnes />
+          <RealClusterLink />
         </p>
       ) : addresses === "" ? (
-        <Unknown />
+        <NoClusterData />
       ) : (
-        <Offers addresses={addresses.split(" ")} />
+        <Snippets addresses={addresses.split(" ")} />
       )}
     </Panel>
   );

@@ -4,10 +4,10 @@ import election from "../../../../../examples/your-own-program/election.go?raw";
 import lock from "../../../../../examples/your-own-program/lock.ts?raw";
 import watch from "../../../../../examples/your-own-program/watch.py?raw";
 
-export interface Offer {
+export interface Snippet {
   readonly name: string;
   /** The setup command or dependency that the snippet requires. Empty if none needs to be shown. */
-  readonly first: string;
+  readonly prerequisite: string;
   /** Returns the snippet's text for the given `host:port` addresses. */
   readonly text: (addresses: readonly string[]) => string;
   /** The file to save the snippet in, and the command to run it. Omitted for shell commands. */
@@ -94,40 +94,40 @@ public class Main {
 }
 `;
 
-export const LINES: readonly Offer[] = [
+export const SNIPPETS: readonly Snippet[] = [
   {
     name: "etcdctl",
-    first: "",
+    prerequisite: "",
     text: (addresses) => `export ETCDCTL_ENDPOINTS=${addresses.join(",")}\netcdctl put fruit pear`,
   },
   {
     name: "Go",
-    first: "go mod init fruit && go get go.etcd.io/etcd/client/v3",
+    prerequisite: "go mod init fruit && go get go.etcd.io/etcd/client/v3",
     text: go,
     saved: { file: "main.go", run: "go run main.go" },
   },
   {
     name: "Python",
-    first: "pip install aetcd",
+    prerequisite: "pip install aetcd",
     text: python,
     saved: { file: "main.py", run: "python3 main.py" },
   },
   {
     name: "Node.js",
-    first: "npm install etcd3",
+    prerequisite: "npm install etcd3",
     text: nodeJs,
     // Use .mjs, because .js and .ts default to CommonJS in a new package.
     saved: { file: "main.mjs", run: "node main.mjs" },
   },
   {
     name: "Java",
-    first: "io.etcd:jetcd-core:0.8.5",
+    prerequisite: "io.etcd:jetcd-core:0.8.5",
     text: java,
     saved: { file: "Main.java", run: "java -cp 'lib/*' Main.java" },
   },
   {
     name: "HTTP",
-    first: "",
+    prerequisite: "",
     // The JSON gateway takes base64. These values encode "fruit" and "pear".
     text: ([first = ""]) =>
       `curl http://${first}/v3/kv/put --data '{"key": "ZnJ1aXQ=", "value": "cGVhcg=="}'`,
@@ -135,28 +135,28 @@ export const LINES: readonly Offer[] = [
 ];
 
 /** Matches the default `pnpm dev` addresses in the source of an example. */
-const USUAL = /"127\.0\.0\.1:7101"(?:, "127\.0\.0\.1:\d+")+/;
+const DEFAULT_ADDRESSES = /"127\.0\.0\.1:7101"(?:, "127\.0\.0\.1:\d+")+/;
 
-const here = (source: string) => (addresses: readonly string[]) =>
-  source.replace(USUAL, () => quoted(addresses));
+const withAddresses = (source: string) => (addresses: readonly string[]) =>
+  source.replace(DEFAULT_ADDRESSES, () => quoted(addresses));
 
-export const PROGRAMS: readonly Offer[] = [
+export const EXAMPLE_PROGRAMS: readonly Snippet[] = [
   {
     name: "election",
-    first: "go mod init election && go get go.etcd.io/etcd/client/v3",
-    text: here(election),
+    prerequisite: "go mod init election && go get go.etcd.io/etcd/client/v3",
+    text: withAddresses(election),
     saved: { file: "election.go", run: "go run election.go" },
   },
   {
     name: "watch",
-    first: "pip install aetcd",
-    text: here(watch),
+    prerequisite: "pip install aetcd",
+    text: withAddresses(watch),
     saved: { file: "watch.py", run: "python3 watch.py" },
   },
   {
     name: "lock",
-    first: "",
-    text: here(lock),
+    prerequisite: "",
+    text: withAddresses(lock),
     saved: { file: "lock.mts", run: "node lock.mts" },
   },
 ];

@@ -6,9 +6,9 @@ import type { Step } from "@raftarium/faults";
 import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
 import { dueText } from "@raftarium/words";
 import { useEffect, useRef, useState } from "react";
-import { diary } from "../../commands/diary.ts";
+import { actionRecorder } from "../../commands/diary.ts";
 import { Button, TextButton } from "../../ui/button.tsx";
-import { report } from "../../ui/notices.tsx";
+import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { stepsFor } from "../../stage/message-popover.tsx";
 import { useCommands, useTimeline } from "../../state/use.ts";
@@ -25,7 +25,7 @@ const CONDITIONS: Record<RunCondition, string> = {
 const SHOWN_MAX = 40;
 
 /** Formats the time until an event, such as "+41 ms". Returns an empty string if it is due now. */
-function waitWords(leftUs: number | null): string {
+function formatTimeLeft(leftUs: number | null): string {
   if (leftUs === null) return "on hold";
   return leftUs < 500 ? "" : `+${Math.round(leftUs / 1000)} ms`;
 }
@@ -60,7 +60,7 @@ function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
       >
         {text}
       </button>
-      <span className="wait">{waitWords(due.leftUs)}</span>
+      <span className="wait">{formatTimeLeft(due.leftUs)}</span>
       {isOpen ? (
         <span className="choices" role="group" aria-label={text}>
           {choicesOf(due).map(([name, step]) => (
@@ -78,7 +78,7 @@ function keyOf(due: Due): string {
   return due.kind === "timer" ? `timer ${due.node.nodeId}` : due.flight.key;
 }
 
-function Waiting() {
+function PendingEvents() {
   const commands = useCommands();
   const view = useTimeline((state) => state.view);
   const stepping = useStepping();
@@ -88,13 +88,13 @@ function Waiting() {
   const isChosen = due.some((each) => keyOf(each) === chosen);
   const list = useRef<HTMLOListElement>(null);
   const onStep = (step: Step) => {
-    report(commands.act({ kind: "step", step }));
+    reportResult(commands.act({ kind: "step", step }));
     // The clicked button disappears with its row, so move the focus to the list.
     list.current?.focus();
   };
   const controls = (
     <>
-      {stepping.runs ? (
+      {stepping.isRunning ? (
         <TextButton onClick={stepping.stop}>stop here</TextButton>
       ) : (
         <select
@@ -126,7 +126,7 @@ function Waiting() {
     </>
   );
   return (
-    <Panel name="due" title="Due next" beside={controls}>
+    <Panel name="due" title="Due next" headerExtra={controls}>
       {due.length === 0 ? (
         <p className="empty">Nothing waits: no node runs.</p>
       ) : (
@@ -152,6 +152,6 @@ export function DuePanel() {
   const frozen = useTimeline((state) => state.view.frozen && state.view.nodes.length > 0);
   const speed = useTimeline((state) => state.view.speed);
   // Tell the action recorder how fast cluster time now passes.
-  useEffect(() => diary.pace(frozen ? 0 : speed, performance.now()), [frozen, speed]);
-  return frozen ? <Waiting /> : null;
+  useEffect(() => actionRecorder.setSpeed(frozen ? 0 : speed, performance.now()), [frozen, speed]);
+  return frozen ? <PendingEvents /> : null;
 }

@@ -3,32 +3,32 @@
  */
 import type { RunCondition } from "@raftarium/observer";
 import { useEffect, useRef, useState } from "react";
-import { lessonsPlace } from "../../state/lessons-place.ts";
-import { useKeys } from "../../ui/keys.ts";
-import { report } from "../../ui/notices.tsx";
+import { lessonNavigation } from "../../state/lessons-place.ts";
+import { useShortcuts } from "../../ui/keys.ts";
+import { reportResult } from "../../ui/notices.tsx";
 import { useCommands } from "../../state/use.ts";
 
 export function useStepping() {
   const commands = useCommands();
   const isBusy = useRef(false);
   const running = useRef<AbortController | null>(null);
-  const [runs, setRuns] = useState(false);
+  const [isRunning, setRunning] = useState(false);
   /** The number of completed lesson steps when the N key was first pressed. */
-  const happened = useRef(0);
+  const completedAtKeyDown = useRef(0);
 
   /** Processes the earliest pending event, unless a step or run is already in progress. */
   const next = () => {
     if (isBusy.current || running.current !== null) return;
     isBusy.current = true;
     const stepped = commands.act({ kind: "step", step: { what: "next" } });
-    report(stepped);
+    reportResult(stepped);
     void stepped.finally(() => (isBusy.current = false));
   };
   // Holding N steps repeatedly, one step at a time, and stops when a lesson step completes.
-  useKeys(({ key, repeat }) => {
+  useShortcuts(({ key, repeat }) => {
     if (key !== "n" && key !== "N") return false;
-    if (!repeat) happened.current = lessonsPlace.get().happened;
-    if (happened.current === lessonsPlace.get().happened) next();
+    if (!repeat) completedAtKeyDown.current = lessonNavigation.get().completedSteps;
+    if (completedAtKeyDown.current === lessonNavigation.get().completedSteps) next();
     return true;
   });
   useEffect(() => () => running.current?.abort(), []);
@@ -37,13 +37,13 @@ export function useStepping() {
     if (running.current !== null) return;
     const stop = new AbortController();
     running.current = stop;
-    setRuns(true);
-    const ran = commands.runUntil(condition, stop.signal);
-    report(ran);
-    void ran.finally(() => {
+    setRunning(true);
+    const result = commands.runUntil(condition, stop.signal);
+    reportResult(result);
+    void result.finally(() => {
       running.current = null;
-      setRuns(false);
+      setRunning(false);
     });
   };
-  return { next, runs, runUntil, stop: () => running.current?.abort() };
+  return { next, isRunning, runUntil, stop: () => running.current?.abort() };
 }

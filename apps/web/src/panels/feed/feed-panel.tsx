@@ -3,46 +3,46 @@ import { wordsText, type FeedLine } from "@raftarium/words";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { WordsLine } from "../../ui/words.tsx";
-import { nextEvent, showMoment } from "../../state/show-moment.ts";
-import { useCalmView, useServices, useTimeline } from "../../state/use.ts";
+import { RichText } from "../../ui/words.tsx";
+import { nextEvent, seekTo } from "../../state/show-moment.ts";
+import { useThrottledView, useServices, useTimeline } from "../../state/use.ts";
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
-import { Unknown } from "../unknown.tsx";
+import { NoClusterData } from "../unknown.tsx";
 
 const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   return (
     <MomentLine atUs={line.atUs} className={line.tone} tabIndex={-1}>
-      <WordsLine words={line.words} />
+      <RichText spans={line.words} />
       {line.count > 1 ? <span className="times"> × {line.count}</span> : null}
     </MomentLine>
   );
 });
 
 /** Number of lines shown until the user asks for the earlier ones. */
-const LINES_AT_FIRST = 120;
+const INITIAL_LINES = 120;
 
 export function FeedPanel() {
   const { timeline } = useServices();
   const recording = timeline.recording();
   // Each new view triggers a render, which rereads the lines.
-  const { view, live } = useCalmView();
+  const { view, live } = useThrottledView();
   const lines = recording.lines();
   const untilUs = live ? Infinity : view.timeUs;
   const [heartbeats, setHeartbeats] = useState(false);
   const [all, setAll] = useState(false);
-  const pastIsComing = useTimeline((state) => state.pastIsComing);
-  const [said, setSaid] = useState("");
+  const pastIsComing = useTimeline((state) => state.isLoadingHistory);
+  const [announcement, setAnnouncement] = useState("");
   const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
   const past = ofKind.filter((line) => line.atUs <= untilUs);
-  const shown = all ? past : past.slice(0, LINES_AT_FIRST);
+  const shown = all ? past : past.slice(0, INITIAL_LINES);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "ArrowUp" && event.key !== "ArrowDown") return;
     event.preventDefault();
     const line = nextEvent(timeline, ofKind, event.key === "ArrowUp");
     if (line === null) return;
-    showMoment(timeline, line.atUs);
-    setSaid(wordsText(line.words));
+    seekTo(timeline, line.atUs);
+    setAnnouncement(wordsText(line.words));
   };
   const controls = (
     <p>
@@ -63,9 +63,9 @@ export function FeedPanel() {
     </p>
   );
   return (
-    <Panel name="feed" title="What happened" beside={controls}>
+    <Panel name="feed" title="What happened" headerExtra={controls}>
       {view.nodes.length === 0 || (shown.length === 0 && pastIsComing) ? (
-        <Unknown />
+        <NoClusterData />
       ) : shown.length === 0 ? (
         <p className="empty">
           {live ? "Nothing yet. Put a key, or crash a node." : "Nothing had happened yet."}
@@ -91,7 +91,7 @@ export function FeedPanel() {
         </ol>
       )}
       <p className="visually-hidden" role="status">
-        {said}
+        {announcement}
       </p>
     </Panel>
   );

@@ -3,32 +3,32 @@ import { differencesBetween, type ClusterView } from "@raftarium/observer";
 import type { Future } from "@raftarium/simulator/cluster";
 import { useState } from "react";
 import { useServices, useTimeline } from "../../state/use.ts";
-import { clockWords } from "../../ui/format.ts";
-import { partedAtUs, rowOf } from "./futures-model.ts";
+import { formatClock } from "../../ui/format.ts";
+import { divergedAtUs, formatDifference } from "./futures-model.ts";
 
 /** Maximum number of differences listed. */
 const ROWS_MAX = 12;
 
-export interface ComparedProps {
+export interface BranchComparisonProps {
   readonly futures: readonly Future[];
   readonly hereId: number;
   readonly other: Future;
   /** The display names of the two branches. */
   readonly names: readonly [here: string, other: string];
   /** The last cluster view of the other branch. */
-  readonly left: ClusterView;
+  readonly otherView: ClusterView;
 }
 
-function Table({ futures, hereId, other, names, left }: ComparedProps) {
+function DifferenceTable({ futures, hereId, other, names, otherView }: BranchComparisonProps) {
   const view = useTimeline((state) => state.view);
   const startUs = useServices().timeline.recording().startUs();
-  const differences = differencesBetween(view, left);
-  const parted = clockWords(partedAtUs(futures, hereId, other.id) - startUs);
+  const differences = differencesBetween(view, otherView);
+  const divergedAt = formatClock(divergedAtUs(futures, hereId, other.id) - startUs);
   const more = differences.length - ROWS_MAX;
   return (
     <>
       <p>
-        The same until <b>{parted}</b>.{" "}
+        The same until <b>{divergedAt}</b>.{" "}
         {differences.length === 0 ? "Nothing differs now." : "What differs now:"}
       </p>
       {differences.length === 0 ? null : (
@@ -43,10 +43,10 @@ function Table({ futures, hereId, other, names, left }: ComparedProps) {
           <tbody>
             {differences
               .slice(0, ROWS_MAX)
-              .map(rowOf)
-              .map(([what, here, there]) => (
-                <tr key={what}>
-                  <th scope="row">{what}</th>
+              .map(formatDifference)
+              .map(([label, here, there]) => (
+                <tr key={label}>
+                  <th scope="row">{label}</th>
                   <td>{here}</td>
                   <td>{there}</td>
                 </tr>
@@ -59,7 +59,7 @@ function Table({ futures, hereId, other, names, left }: ComparedProps) {
   );
 }
 
-export function Compared(props: ComparedProps) {
+export function BranchComparison(props: BranchComparisonProps) {
   const [open, setOpen] = useState(false);
   const id = `future-${props.other.id}`;
   return (
@@ -75,7 +75,7 @@ export function Compared(props: ComparedProps) {
         aria-label={`${props.names[0]}, and ${props.names[1]}`}
         onToggle={(event) => setOpen(event.newState === "open")}
       >
-        {open ? <Table {...props} /> : null}
+        {open ? <DifferenceTable {...props} /> : null}
       </div>
     </>
   );

@@ -6,10 +6,10 @@ import { actionWords } from "@raftarium/faults";
 import { sentenceOf } from "@raftarium/words";
 import type { Future } from "@raftarium/simulator/cluster";
 import type { CSSProperties } from "react";
-import { WordsLine } from "../../ui/words.tsx";
+import { RichText } from "../../ui/words.tsx";
 import type { Simulation, SimulationState } from "../../sources/simulation.ts";
 import { useServices, useStore } from "../../state/use.ts";
-import { Compared } from "./futures-compared.tsx";
+import { BranchComparison } from "./futures-compared.tsx";
 
 interface TimeScale {
   /** Maps a time to a horizontal pixel position. */
@@ -24,49 +24,49 @@ function nameOf({ parentId, begunBy }: Future): string {
 }
 
 /** Positions a label after the fork point, or before it if there is too little space. */
-function besides(at: number, width: number): CSSProperties {
+function labelPosition(at: number, width: number): CSSProperties {
   return at < width * 0.6
     ? { left: at + 8, maxWidth: width - at - 8 }
     : { right: width - at + 8, maxWidth: at - 8 };
 }
 
-interface FutureLineProps extends TimeScale {
-  readonly future: Future;
+interface BranchLineProps extends TimeScale {
+  readonly branch: Future;
   readonly state: SimulationState;
-  readonly onGo: (futureId: number) => void;
+  readonly onSwitch: (branchId: number) => void;
 }
 
-function FutureLine({ future, state, onGo, x, width, nowUs }: FutureLineProps) {
-  const isHere = future.id === state.hereId;
-  const from = x(future.partedUs);
-  const to = Math.max(from + 4, x(isHere ? nowUs : future.endUs));
-  const left = state.left.get(future.id);
-  const here = state.futures.find(({ id }) => id === state.hereId);
+function BranchLine({ branch, state, onSwitch, x, width, nowUs }: BranchLineProps) {
+  const isHere = branch.id === state.currentBranchId;
+  const from = x(branch.partedUs);
+  const to = Math.max(from + 4, x(isHere ? nowUs : branch.endUs));
+  const left = state.lastViews.get(branch.id);
+  const here = state.branches.find(({ id }) => id === state.currentBranchId);
   return (
     <li aria-current={isHere ? "true" : undefined}>
       <i className="future-span" style={{ left: from, width: to - from }} />
-      <span className="future-name" style={besides(from, width)}>
+      <span className="future-name" style={labelPosition(from, width)}>
         <button
           type="button"
           aria-disabled={isHere}
           title={isHere ? "This future is shown" : "Go on with this future, where it was left"}
-          onClick={() => (isHere ? undefined : onGo(future.id))}
+          onClick={() => (isHere ? undefined : onSwitch(branch.id))}
         >
-          <b>{nameOf(future)}</b>
+          <b>{nameOf(branch)}</b>
           {isHere || left === undefined ? null : (
             <span>
               {" "}
-              <WordsLine words={sentenceOf(left)} />
+              <RichText spans={sentenceOf(left)} />
             </span>
           )}
         </button>
         {isHere || left === undefined || here === undefined ? null : (
-          <Compared
-            futures={state.futures}
+          <BranchComparison
+            futures={state.branches}
             hereId={here.id}
-            other={future}
-            names={[nameOf(here), nameOf(future)]}
-            left={left}
+            other={branch}
+            names={[nameOf(here), nameOf(branch)]}
+            otherView={left}
           />
         )}
       </span>
@@ -74,25 +74,25 @@ function FutureLine({ future, state, onGo, x, width, nowUs }: FutureLineProps) {
   );
 }
 
-function Lines({ simulation, ...place }: TimeScale & { readonly simulation: Simulation }) {
+function BranchList({ simulation, ...scale }: TimeScale & { readonly simulation: Simulation }) {
   const state = useStore(simulation.state);
-  if (state.futures.length < 2) return null;
+  if (state.branches.length < 2) return null;
   return (
-    <ol className="futures" aria-label="Futures" style={{ width: place.width }}>
-      {state.futures.map((future) => (
-        <FutureLine
-          key={future.id}
-          future={future}
+    <ol className="futures" aria-label="Futures" style={{ width: scale.width }}>
+      {state.branches.map((branch) => (
+        <BranchLine
+          key={branch.id}
+          branch={branch}
           state={state}
-          onGo={(futureId) => simulation.go(futureId)}
-          {...place}
+          onSwitch={(branchId) => simulation.switchBranch(branchId)}
+          {...scale}
         />
       ))}
     </ol>
   );
 }
 
-export function Futures(place: TimeScale) {
+export function Branches(scale: TimeScale) {
   const { simulation } = useServices();
-  return simulation === null ? null : <Lines simulation={simulation} {...place} />;
+  return simulation === null ? null : <BranchList simulation={simulation} {...scale} />;
 }

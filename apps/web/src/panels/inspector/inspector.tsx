@@ -12,16 +12,22 @@ import {
 import { exclusionWords, membersWords, nodeWord, whyText } from "@raftarium/words";
 import { useState, type ComponentProps } from "react";
 import { Button } from "../../ui/button.tsx";
-import { report } from "../../ui/notices.tsx";
+import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { hueOf, WordsLine } from "../../ui/words.tsx";
+import { hueOf, RichText } from "../../ui/words.tsx";
 import { nodeActionsOf } from "../../stage/node-actions.ts";
 import { ui } from "../../state/ui.ts";
-import { useCalmView, useCommands, usePart, useServices, useTimeline } from "../../state/use.ts";
+import {
+  useThrottledView,
+  useCommands,
+  useSelector,
+  useServices,
+  useTimeline,
+} from "../../state/use.ts";
 import { nodeSentences } from "./node-sentences.ts";
-import { agoWords, bytesWords, stretchWords, syncWords } from "../../ui/format.ts";
+import { formatAge, formatBytes, formatIndexRange, formatFsyncLatency } from "../../ui/format.ts";
 
-const SIGNAL_NUMBERS: Record<string, string> = {
+const SIGNAL_TEXTS: Record<string, string> = {
   SIGKILL: "killed %, signal 9",
   SIGTERM: "ended % by signal 15",
   SIGINT: "ended % by signal 2",
@@ -33,14 +39,14 @@ const SIGNAL_NUMBERS: Record<string, string> = {
  * Formats a process's status, such as "pid 48217, up 3 min" or "killed 14 s ago, signal 9". A
  * simulated process has no pid.
  */
-function processWords(node: ClusterNode, nowUs: number): string {
+function formatProcessStatus(node: ClusterNode, nowUs: number): string {
   const pid = node.pid === 0 ? "" : `pid ${node.pid}, `;
   const sinceUs = node.healthAtUs === 0 ? 0 : nowUs - node.healthAtUs;
-  const ago = `${agoWords(sinceUs)} ago`;
+  const ago = `${formatAge(sinceUs)} ago`;
   const cause = node.cause === "" ? "" : `, ${node.cause}`;
   switch (node.health) {
     case "crashed":
-      return SIGNAL_NUMBERS[node.cause]?.replace("%", ago) ?? `ended ${ago}${cause}`;
+      return SIGNAL_TEXTS[node.cause]?.replace("%", ago) ?? `ended ${ago}${cause}`;
     case "stopped":
       return `left ${ago}${cause}`;
     case "paused":
@@ -48,17 +54,17 @@ function processWords(node: ClusterNode, nowUs: number): string {
     case "starting":
       return `${pid}starting`;
     case "silent":
-      return `no answer for ${agoWords(sinceUs)}`;
+      return `no answer for ${formatAge(sinceUs)}`;
     case "running":
       // An attached node may have been running long before it was first observed.
-      return `${pid}${node.clockErrorUs === undefined ? "up" : "seen for"} ${agoWords(sinceUs)}`;
+      return `${pid}${node.clockErrorUs === undefined ? "up" : "seen for"} ${formatAge(sinceUs)}`;
   }
 }
 
 /** Shows the process status. It subscribes to the clock, so the age advances without new events. */
-function Process({ node }: { readonly node: ClusterNode }) {
-  const words = useTimeline(({ soughtUs, nowUs }) => processWords(node, soughtUs ?? nowUs));
-  return <p>{words}</p>;
+function ProcessStatus({ node }: { readonly node: ClusterNode }) {
+  const spans = useTimeline(({ seekUs, nowUs }) => formatProcessStatus(node, seekUs ?? nowUs));
+  return <p>{spans}</p>;
 }
 
 interface FactProps extends ComponentProps<"dd"> {
@@ -76,17 +82,19 @@ function Fact({ name, wide = false, ...value }: FactProps) {
 
 /** Lists a node's Raft state. For a node without a process, this is the last known state. */
 function Facts({ node }: { readonly node: ClusterNode }) {
-  const isThere = hasProcess(node);
-  const who = (nodeId: number) => (nodeId === node.nodeId ? "itself" : nodeId);
-  const inside = (fact: string | number) => (node.program ? "etcd doesn't say" : fact);
+  const isAlive = hasProcess(node);
+  const nodeRef = (nodeId: number) => (nodeId === node.nodeId ? "itself" : nodeId);
+  const internalFact = (fact: string | number) => (node.program ? "etcd doesn't say" : fact);
   return (
-    <dl className={isThere ? "facts" : "facts past"}>
-      <Fact name="role">{isThere ? node.role : `was ${node.role}`}</Fact>
+    <dl className={isAlive ? "facts" : "facts past"}>
+      <Fact name="role">{isAlive ? node.role : `was ${node.role}`}</Fact>
       <Fact name="term" className="term-ink" data-hue={hueOf(node.term)}>
         {node.term}
       </Fact>
-      <Fact name="leader">{node.leaderId === null ? "unknown" : who(node.leaderId)}</Fact>
-      <Fact name="voted for">{inside(node.votedFor === null ? "no one" : who(node.votedFor))}</Fact>
+      <Fact name="leader">{node.leaderId === null ? "unknown" : nodeRef(node.leaderId)}</Fact>
+      <Fact name="voted for">
+        {internalFact(node.votedFor === null ? "no one" : nodeRef(node.votedFor))}
+      </Fact>
       <Fact
         name={node.configurationCommitted ? "members" : "members to be"}
         wide
@@ -94,12 +102,12 @@ function Facts({ node }: { readonly node: ClusterNode }) {
       >
         {membersWords(node.configuration)}
       </Fact>
-      <Fact name="log">{inside(stretchWords(node.firstIndex, node.lastIndex))}</Fact>
-      <Fact name="on disk to">{inside(node.durableIndex)}</Fact>
+      <Fact name="log">{internalFact(formatIndexRange(node.firstIndex, node.lastIndex))}</Fact>
+      <Fact name="on disk to">{internalFact(node.durableIndex)}</Fact>
       <Fact name="committed">{node.commitIndex}</Fact>
       <Fact name="applied">{node.appliedIndex}</Fact>
-      <Fact name="disk">{bytesWords(node.diskBytes)}</Fact>
-      <Fact name="last fsync">{inside(syncWords(node.lastSyncUs))}</Fact>
+      <Fact name="disk">{formatBytes(node.diskBytes)}</Fact>
+      <Fact name="last fsync">{internalFact(formatFsyncLatency(node.lastSyncUs))}</Fact>
       <Fact name="at">{node.address === "" ? "unknown" : node.address}</Fact>
       <Fact name="incarnation">{node.incarnation}</Fact>
     </dl>
@@ -142,7 +150,7 @@ function Followers({ node }: { readonly node: ClusterNode }) {
 /**
  * The collapsible section with the full Raft state. It stays open when another node is selected.
  */
-function More({ node }: { readonly node: ClusterNode }) {
+function Details({ node }: { readonly node: ClusterNode }) {
   const [open, setOpen] = useState(false);
   return (
     <details className="more" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -187,7 +195,7 @@ function FrequentActions({ view, node }: Readonly<{ view: ClusterView; node: Clu
       onClick={() => {
         // Pin the selection, so that the inspector stays on this node if the leader changes.
         ui.change({ selectedNodeId: node.nodeId });
-        report(action.run(), action.afterwards);
+        reportResult(action.run(), action.successNotice);
       }}
     >
       {action.name}
@@ -197,17 +205,17 @@ function FrequentActions({ view, node }: Readonly<{ view: ClusterView; node: Clu
 
 export function Inspector() {
   const recording = useServices().timeline.recording();
-  const { view } = useCalmView();
-  const selectedId = usePart(ui, (state) => state.selectedNodeId);
+  const { view } = useThrottledView();
+  const selectedId = useSelector(ui, (state) => state.selectedNodeId);
   const chosen = selectedId === null ? undefined : nodeById(view, selectedId);
   // Without a selection or a current leader, show the most recent leader.
   const lastId = recording.tape().bands.at(-1)?.leaderId ?? 0;
   const node = chosen ?? leaderOf(view) ?? nodeById(view, lastId) ?? view.nodes[0];
   if (node === undefined) return null;
   // Omit the stderr tail after SIGKILL, because it is unrelated to the exit.
-  const lastWords = node.health === "crashed" && node.cause !== "SIGKILL" ? node.lastWords : "";
+  const stderrTail = node.health === "crashed" && node.cause !== "SIGKILL" ? node.lastWords : "";
   // Only liveness problems are shown. A kill or pause is already visible elsewhere in the UI.
-  const why = whyOfNode(view, node.nodeId);
+  const diagnosis = whyOfNode(view, node.nodeId);
   const excluded = exclusionWords(node);
   const title = (
     <>
@@ -216,26 +224,26 @@ export function Inspector() {
     </>
   );
   return (
-    <Panel name="inspector" title={title} beside={<Process node={node} />}>
+    <Panel name="inspector" title={title} headerExtra={<ProcessStatus node={node} />}>
       {excluded === null ? null : <p className="excluded">It {excluded}.</p>}
       {node.trouble ? <p className="excluded">It complains: {node.trouble}.</p> : null}
       {node.bug === undefined ? null : (
         <p className="excluded">It was started with a bug, to see it caught: {node.bug}.</p>
       )}
-      {why === null || weightOf(why) !== "trouble" ? null : (
-        <p className="why">{whyText(why, view.timeUs)}.</p>
+      {diagnosis === null || weightOf(diagnosis) !== "trouble" ? null : (
+        <p className="why">{whyText(diagnosis, view.timeUs)}.</p>
       )}
       <ul className="sentences">
-        {nodeSentences(view, node).map((words) => (
-          <li key={words[0]?.text}>
-            <WordsLine words={words} />
+        {nodeSentences(view, node).map((spans) => (
+          <li key={spans[0]?.text}>
+            <RichText spans={spans} />
           </li>
         ))}
       </ul>
-      {lastWords === "" ? null : <p className="last-words">Its last output: {lastWords}</p>}
+      {stderrTail === "" ? null : <p className="last-words">Its last output: {stderrTail}</p>}
       <div className="action-row">
         <FrequentActions view={view} node={node} />
-        <More node={node} />
+        <Details node={node} />
       </div>
     </Panel>
   );

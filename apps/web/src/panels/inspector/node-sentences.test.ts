@@ -21,37 +21,37 @@ const LEADER: Partial<NodeView> = {
 };
 const FOLLOWER: Partial<NodeView> = { term: 4, leaderId: 1, votedFor: 1, entries: entries(1, 3) };
 
-function saidOf(nodeId: number, ...more: readonly Said[]) {
+function summaryOf(nodeId: number, ...more: readonly Said[]) {
   const view = clusterOf([LEADER, FOLLOWER, { term: 3 }], more);
   const node = view.nodes[nodeId - 1]!;
-  return nodeSentences(view, node).map((words) => words.map(({ text }) => text).join(""));
+  return nodeSentences(view, node).map((spans) => spans.map(({ text }) => text).join(""));
 }
 
 test("the summary of a node describes its role, log and peers", () => {
-  expect(saidOf(1)).toEqual([
+  expect(summaryOf(1)).toEqual([
     "Leads term 4: nodes 2 and 3 voted for it.",
     "Has 3 entries, 2 of them committed.",
     "Is heard by nodes 2 and 3.",
   ]);
-  expect(saidOf(2)).toEqual([
+  expect(summaryOf(2)).toEqual([
     "Follows node 1 in term 4.",
     "Has 3 entries, not committed yet.",
     "Voted for node 1.",
   ]);
-  expect(saidOf(3)).toEqual(["Knows no leader in term 3.", "Its log is empty."]);
+  expect(summaryOf(3)).toEqual(["Knows no leader in term 3.", "Its log is empty."]);
 });
 
 test("the summary of a leader omits unreachable followers, and uses the past tense after a crash", () => {
-  expect(saidOf(1, [0, links(cut(1, 2))]).at(-1)).toBe("Is heard by node 3.");
-  expect(saidOf(1, [2, killed], [3, killed]).at(-1)).toBe("Is heard by no other node.");
+  expect(summaryOf(1, [0, links(cut(1, 2))]).at(-1)).toBe("Is heard by node 3.");
+  expect(summaryOf(1, [2, killed], [3, killed]).at(-1)).toBe("Is heard by no other node.");
   // The followers are attached nodes, and node 3 does not know a leader yet.
-  const elsewhere = { kind: "attached", clockErrorUs: 800 } as const;
-  expect(saidOf(1, [2, elsewhere], [3, elsewhere]).at(-1)).toBe("Is heard by node 2.");
-  expect(saidOf(1, [1, killed])[0]).toBe("Was leader in term 4.");
+  const attached = { kind: "attached", clockErrorUs: 800 } as const;
+  expect(summaryOf(1, [2, attached], [3, attached]).at(-1)).toBe("Is heard by node 2.");
+  expect(summaryOf(1, [1, killed])[0]).toBe("Was leader in term 4.");
 });
 
 test("the summary of a leader says when it is paused or has been superseded", () => {
-  expect(saidOf(1, [1, health("paused")])).toEqual([
+  expect(summaryOf(1, [1, health("paused")])).toEqual([
     "Leads term 4: nodes 2 and 3 voted for it.",
     "Has 3 entries, 2 of them committed.",
     "Says nothing while it is paused.",

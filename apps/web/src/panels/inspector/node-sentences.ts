@@ -11,7 +11,7 @@ import { entriesWords, nodesWords, plainTerm, say, type Words } from "@raftarium
 export type Sentence = readonly Words[];
 
 /** Formats a set of peers, such as "node 1", "nodes 1 and 4" or "all 4 others". */
-function peopleWords(nodeIds: readonly number[], others: number): string {
+function formatPeers(nodeIds: readonly number[], others: number): string {
   return nodeIds.length === others && others > 2 ? `all ${others} others` : nodesWords(nodeIds);
 }
 
@@ -56,7 +56,7 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
   if (role === "leader") {
     if (node.health === "paused") return say`Says nothing while it is paused.`;
     const others = view.nodes.filter((other) => other !== node);
-    const hearing = others
+    const reachable = others
       .filter(({ health }) => health === "running")
       // Partitions between attached hosts are not visible to the playground, so use the leader that
       // each node reports.
@@ -64,8 +64,8 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
       .map((other) => other.nodeId)
       .filter((other) => passes(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
-    const who = hearing.length === 0 ? "no other node" : peopleWords(hearing, others.length);
-    return say`Is heard by ${who}.`;
+    const peers = reachable.length === 0 ? "no other node" : formatPeers(reachable, others.length);
+    return say`Is heard by ${peers}.`;
   }
   if (votedFor === null) return null;
   return say`Voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}.`;
@@ -73,8 +73,11 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
 
 export function nodeSentences(view: ClusterView, node: ClusterNode): readonly Sentence[] {
   const isSilent = node.health === "silent";
-  const heard = isSilent ? say`Gives no answer: this is what was last heard.` : null;
-  return [heard, roleSentence(view, node), logSentence(node), othersSentence(view, node)].filter(
-    (sentence) => sentence !== null,
-  );
+  const staleNote = isSilent ? say`Gives no answer: this is what was last heard.` : null;
+  return [
+    staleNote,
+    roleSentence(view, node),
+    logSentence(node),
+    othersSentence(view, node),
+  ].filter((sentence) => sentence !== null);
 }

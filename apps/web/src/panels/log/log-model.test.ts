@@ -1,7 +1,7 @@
 /** Tests for the log table's model, cell text and tooltips. */
 import { describe, expect, test } from "vitest";
 import { clusterOf, entries, entry, intentTo, killed } from "@raftarium/observer/testing";
-import { cellText, entryWords, logTableOf } from "./log-model.ts";
+import { cellText, describeEntry, logTableOf } from "./log-model.ts";
 
 const progress = (peerId: number, matchIndex: number) => ({
   peerId,
@@ -23,7 +23,7 @@ describe("log table", () => {
       [0, 0],
       [8, 9],
     ]);
-    expect(table.rows.map((row) => row.word)).toEqual(["leader", "follower"]);
+    expect(table.rows.map((row) => row.status)).toEqual(["leader", "follower"]);
   });
 
   test("a log row shows the replication state only while probing or sending a snapshot", () => {
@@ -117,20 +117,20 @@ test("an entry's tooltip lists the nodes that store it durably with the same ter
     { entries: entries(1, 2), durableIndex: 1 },
     { entries: [...entries(1, 1), ...entries(2, 2, 3)] },
   ]);
-  expect(entryWords(view, 1, 2)).toEqual([
+  expect(describeEntry(view, 1, 2)).toEqual([
     "Index 2, term 1",
     "k2=v",
     "not committed yet, on its disk",
     "On the disks of 1 of 3: 1.",
   ]);
-  expect(entryWords(view, 2, 1)[3]).toBe("On the disks of 3 of 3: 1, 2, 3.");
-  expect(entryWords(view, 2, 9)).toEqual([]);
+  expect(describeEntry(view, 2, 1)[3]).toBe("On the disks of 3 of 3: 1, 2, 3.");
+  expect(describeEntry(view, 2, 9)).toEqual([]);
 });
 
 test("an entry's tooltip counts only voters and lists learners separately", () => {
   const configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], addresses: {} };
   const rows = [1, 2, 3, 4].map(() => ({ configuration, entries: entries(1, 1) }));
-  expect(entryWords(clusterOf(rows), 1, 1)[3]).toBe(
+  expect(describeEntry(clusterOf(rows), 1, 1)[3]).toBe(
     "On the disks of 3 of 3: 1, 2, 3. Without a vote on it: 4.",
   );
 });
@@ -142,7 +142,7 @@ test("the tooltip explains why an older term's entry on a majority is not commit
     { term: 4, entries: old, commitIndex: 1 },
     { term: 4, entries: old, commitIndex: 1 },
   ]);
-  expect(entryWords(view, 2, 2).at(-1)).toBe(
+  expect(describeEntry(view, 2, 2).at(-1)).toBe(
     "Index 2, an entry of an older term, waits for one of the leader's own term (5.4.2).",
   );
 });

@@ -14,23 +14,23 @@ import {
 } from "react";
 import { Button } from "../../ui/button.tsx";
 import { isSlide } from "../../state/framed.ts";
-import { Tip } from "../../ui/tip.tsx";
-import { ui, type EntryPlace } from "../../state/ui.ts";
-import { useCalmView, useMedia, usePart } from "../../state/use.ts";
-import { entryWords, logTableOf, type LogTable } from "./log-model.ts";
-import { ACTIVE_ID, Head, Row, TIP_ID, type Sight } from "./log-row.tsx";
+import { Tooltip } from "../../ui/tip.tsx";
+import { ui, type EntryRef } from "../../state/ui.ts";
+import { useThrottledView, useMedia, useSelector } from "../../state/use.ts";
+import { describeEntry, logTableOf, type LogTable } from "./log-model.ts";
+import { ACTIVE_ID, Head, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
 import { cellWidthFor, hasLegend, sizesFor, type LogSizes } from "./log-sizes.ts";
-import { Unknown } from "../unknown.tsx";
+import { NoClusterData } from "../unknown.tsx";
 import { useLogScrolling } from "./use-log-scrolling.ts";
 
-function placeOf(target: EventTarget): EntryPlace | null {
+function entryRefOf(target: EventTarget): EntryRef | null {
   const cell = target instanceof Element ? target.closest<HTMLElement>("[data-index]") : null;
   if (cell === null) return null;
   const row = cell.closest<HTMLElement>("[data-node]");
   return { nodeId: Number(row?.dataset["node"]), index: Number(cell.dataset["index"]) };
 }
 
-function same(a: EntryPlace | null, b: EntryPlace | null): boolean {
+function isSameEntry(a: EntryRef | null, b: EntryRef | null): boolean {
   return a?.nodeId === b?.nodeId && a?.index === b?.index;
 }
 
@@ -46,8 +46,8 @@ const MOVES: Record<string, readonly [rows: number, columns: number]> = {
 };
 
 /** Returns the cell that a navigation key moves to, or null if the key has no effect. */
-function moved(table: LogTable, place: EntryPlace, key: string): EntryPlace | null {
-  const rowAt = table.rows.findIndex(({ node }) => node.nodeId === place.nodeId);
+function moveSelection(table: LogTable, cell: EntryRef, key: string): EntryRef | null {
+  const rowAt = table.rows.findIndex(({ node }) => node.nodeId === cell.nodeId);
   const [rows = 0, columns = 0] = MOVES[key] ?? [];
   const node = table.rows[Math.max(0, Math.min(table.rows.length - 1, rowAt + rows))]?.node;
   const first = node?.entries[0]?.index;
@@ -55,46 +55,49 @@ function moved(table: LogTable, place: EntryPlace, key: string): EntryPlace | nu
   if (key === "Home") return { nodeId: node.nodeId, index: Math.max(first, table.firstIndex) };
   if (key === "End") return { nodeId: node.nodeId, index: node.lastIndex };
   if (rows === 0 && columns === 0) return null;
-  const index = Math.max(first, Math.min(node.lastIndex, place.index + columns));
+  const index = Math.max(first, Math.min(node.lastIndex, cell.index + columns));
   return { nodeId: node.nodeId, index };
 }
 
 /** Returns the initial keyboard selection: the last entry of the first non-empty log. */
-function newestOf(table: LogTable): EntryPlace | null {
+function newestOf(table: LogTable): EntryRef | null {
   const row = table.rows.find(({ node }) => node.entries.length > 0);
   return row === undefined ? null : { nodeId: row.node.nodeId, index: row.node.lastIndex };
 }
 
 interface EntryTipProps {
   readonly view: ClusterView;
-  readonly place: EntryPlace;
+  readonly entry: EntryRef;
   readonly scroller: RefObject<HTMLElement | null>;
 }
 
 /** Shows an entry's details above its cell, or below it if there is no space. */
-function EntryTip({ view, place: { nodeId, index }, scroller }: EntryTipProps) {
-  const placeFor = ({ height }: DOMRect) => {
+function EntryTip({ view, entry: { nodeId, index }, scroller }: EntryTipProps) {
+  const positionFor = ({ height }: DOMRect) => {
     const row = scroller.current?.querySelector(`[data-node="${nodeId}"]`);
     const cell = row?.querySelector(`[data-index="${index}"]`)?.getBoundingClientRect();
     if (cell === undefined) return null;
     const above = cell.top - height - TIP_GAP;
     return { left: cell.left, top: above < TIP_GAP ? cell.bottom + TIP_GAP : above };
   };
-  const lines = entryWords(view, nodeId, index);
-  return lines.length === 0 ? null : <Tip id={TIP_ID} lines={lines} placeFor={placeFor} />;
+  const lines = describeEntry(view, nodeId, index);
+  return lines.length === 0 ? null : (
+    <Tooltip id={TIP_ID} lines={lines} positionFor={positionFor} />
+  );
 }
 
 interface CommitLineProps {
   readonly table: LogTable;
-  readonly sight: Sight;
+  readonly visibleRange: VisibleRange;
   readonly sizes: LogSizes;
   readonly cellWidth: number;
 }
 
 /** Renders the vertical line at the leader's commit index. */
-function CommitLine({ table, sight, sizes, cellWidth }: CommitLineProps) {
+function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) {
   const { commitIndex, firstIndex, rows } = table;
-  if (commitIndex === null || commitIndex < sight.from - 1 || commitIndex > sight.to) return null;
+  if (commitIndex === null || commitIndex < visibleRange.from - 1 || commitIndex > visibleRange.to)
+    return null;
   const left = `${(commitIndex - firstIndex + 1) * cellWidth}px`;
   const height = rows.length * sizes.rowHeight;
   return (
@@ -129,58 +132,58 @@ function variables(
 }
 
 /** The width available to the columns when printing, in pixels. print.css fits the rest. */
-const SHEET_WIDTH = 800;
+const PRINT_WIDTH = 800;
 
 /** Limits the table to the latest ten entries, because a printout cannot scroll. */
-function onPaper(table: LogTable): LogTable {
+function printableTable(table: LogTable): LogTable {
   return { ...table, firstIndex: Math.max(table.firstIndex, table.lastIndex - 9) };
 }
 
-function sheetOf({ firstIndex, lastIndex }: LogTable) {
+function printLayout({ firstIndex, lastIndex }: LogTable) {
   const columns = lastIndex - firstIndex + 1;
-  const cellWidth = cellWidthFor(columns, SHEET_WIDTH);
-  return { sight: { from: firstIndex, to: lastIndex }, columns, cellWidth };
+  const cellWidth = cellWidthFor(columns, PRINT_WIDTH);
+  return { visibleRange: { from: firstIndex, to: lastIndex }, columns, cellWidth };
 }
 
 /** Tracks the cell that is selected by keyboard and the cell whose tooltip is shown. */
-function useLooking(table: LogTable, reveal: (index: number) => void) {
+function useCellSelection(table: LogTable, reveal: (index: number) => void) {
   // Start with the entry that was selected in the time diagram, if any.
-  const [active, setActive] = useState(() => ui.get().chosenEntry);
-  const [looked, setLooked] = useState(active);
-  const look = (place: EntryPlace | null) =>
-    setLooked((before) => (same(before, place) ? before : place));
-  const go = (place: EntryPlace | null) => {
-    setActive(place);
-    look(place);
-    if (place !== null) reveal(place.index);
+  const [active, setActive] = useState(() => ui.get().selectedEntry);
+  const [hovered, setHovered] = useState(active);
+  const hover = (cell: EntryRef | null) =>
+    setHovered((before) => (isSameEntry(before, cell) ? before : cell));
+  const select = (cell: EntryRef | null) => {
+    setActive(cell);
+    hover(cell);
+    if (cell !== null) reveal(cell.index);
   };
   const begin = useEffectEvent(() => {
     if (active !== null) reveal(active.index);
-    ui.change({ chosenEntry: null });
+    ui.change({ selectedEntry: null });
   });
   useEffect(() => begin(), []);
   return {
     active,
-    looked,
+    hovered,
     handlers: {
       onKeyDown(event: KeyboardEvent) {
-        if (event.key === "Escape") look(null);
-        const next = active === null ? null : moved(table, active, event.key);
+        if (event.key === "Escape") hover(null);
+        const next = active === null ? null : moveSelection(table, active, event.key);
         if (next === null) return;
         event.preventDefault();
-        go(next);
-        ui.change({ chosenEntry: next });
+        select(next);
+        ui.change({ selectedEntry: next });
       },
-      onPointerOver: (event: PointerEvent) => look(placeOf(event.target)),
-      onPointerLeave: () => look(null),
+      onPointerOver: (event: PointerEvent) => hover(entryRefOf(event.target)),
+      onPointerLeave: () => hover(null),
       onPointerDown: (event: PointerEvent) => {
-        const place = placeOf(event.target);
-        if (place === null) return;
-        setActive(place);
-        ui.change({ chosenEntry: place });
+        const cell = entryRefOf(event.target);
+        if (cell === null) return;
+        setActive(cell);
+        ui.change({ selectedEntry: cell });
       },
-      onFocus: () => (active === null ? go(newestOf(table)) : look(active)),
-      onBlur: () => look(null),
+      onFocus: () => (active === null ? select(newestOf(table)) : hover(active)),
+      onBlur: () => hover(null),
     },
   };
 }
@@ -191,21 +194,22 @@ function useIsSheet(): boolean {
 }
 
 export function LogGrid() {
-  const { view, busy } = useCalmView();
-  const printing = usePart(ui, (state) => state.printing);
+  const { view, busy } = useThrottledView();
+  const printing = useSelector(ui, (state) => state.printing);
   const table = useMemo(() => {
     const whole = logTableOf(view);
-    return printing ? onPaper(whole) : whole;
+    return printing ? printableTable(whole) : whole;
   }, [view, printing]);
-  const { scroller, watch, onScroll, goNewest, reveal, ...scrolled } = useLogScrolling(table);
+  const { scroller, attachScroller, onScroll, goNewest, reveal, ...scrolled } =
+    useLogScrolling(table);
   const { following, nameWidth, height } = scrolled;
-  const { sight, columns, cellWidth } = printing ? sheetOf(table) : scrolled;
-  const { active, looked, handlers } = useLooking(table, reveal);
+  const { visibleRange, columns, cellWidth } = printing ? printLayout(table) : scrolled;
+  const { active, hovered, handlers } = useCellSelection(table, reveal);
   const rowCount = table.rows.length;
   const isSheet = useIsSheet();
-  const place = isSheet || printing ? null : height;
-  const sizes = sizesFor(rowCount, place);
-  if (view.nodes.length === 0) return <Unknown />;
+  const availableHeight = isSheet || printing ? null : height;
+  const sizes = sizesFor(rowCount, availableHeight);
+  if (view.nodes.length === 0) return <NoClusterData />;
   if (table.lastIndex === 0) {
     return (
       <p className="empty">
@@ -215,19 +219,20 @@ export function LogGrid() {
     );
   }
   const { firstIndex } = table;
-  const left = (sight.from - firstIndex) * cellWidth;
-  const inSight = active !== null && active.index >= sight.from && active.index <= sight.to;
+  const left = (visibleRange.from - firstIndex) * cellWidth;
+  const isActiveVisible =
+    active !== null && active.index >= visibleRange.from && active.index <= visibleRange.to;
   return (
     <>
       <div
-        ref={watch}
+        ref={attachScroller}
         className="log-scroll scrolls"
         role="grid"
         tabIndex={0}
         aria-label="Logs of all nodes"
         aria-rowcount={table.rows.length + 1}
         aria-colcount={firstIndex + columns}
-        aria-activedescendant={inSight ? ACTIVE_ID : undefined}
+        aria-activedescendant={isActiveVisible ? ACTIVE_ID : undefined}
         onScroll={onScroll}
         {...handlers}
       >
@@ -238,7 +243,7 @@ export function LogGrid() {
         >
           <Head
             left={left}
-            sight={sight}
+            visibleRange={visibleRange}
             commitIndex={table.commitIndex ?? 0}
             cellWidth={cellWidth}
           />
@@ -248,16 +253,21 @@ export function LogGrid() {
               row={row}
               rowIndex={at + 2}
               firstIndex={firstIndex}
-              sight={sight}
+              visibleRange={visibleRange}
               activeIndex={active?.nodeId === row.node.nodeId ? active.index : 0}
               flashing={!busy}
               cellWidth={cellWidth}
             />
           ))}
-          <CommitLine table={table} sight={sight} sizes={sizes} cellWidth={cellWidth} />
+          <CommitLine
+            table={table}
+            visibleRange={visibleRange}
+            sizes={sizes}
+            cellWidth={cellWidth}
+          />
         </div>
       </div>
-      {hasLegend(rowCount, place, sizes) ? (
+      {hasLegend(rowCount, availableHeight, sizes) ? (
         <Legend isProbing={table.rows.some(({ sending }) => sending === "probe")} />
       ) : null}
       {following ? null : (
@@ -265,7 +275,7 @@ export function LogGrid() {
           Newest
         </Button>
       )}
-      {looked === null ? null : <EntryTip view={view} place={looked} scroller={scroller} />}
+      {hovered === null ? null : <EntryTip view={view} entry={hovered} scroller={scroller} />}
     </>
   );
 }

@@ -1,5 +1,5 @@
 /** The tabbed area below the stage, with the log table, the store table and the time diagram. */
-import { lazily } from "../../ui/lazily.tsx";
+import { lazyComponent } from "../../ui/lazily.tsx";
 import { Tabs } from "../../ui/tabs.tsx";
 import { useStore } from "../../state/use.ts";
 import { LogGrid } from "./log-table.tsx";
@@ -9,12 +9,12 @@ import { StoreGrid } from "../store/store-table.tsx";
 const PANELS = {
   log: LogGrid,
   store: StoreGrid,
-  time: lazily(() => import("../time/time-panel.tsx")),
+  time: lazyComponent(() => import("../time/time-panel.tsx")),
 };
 
-export function LogPanel() {
+export function BottomPanels() {
   const { tab } = useStore(sheets);
-  const Shown = PANELS[tab];
+  const ActivePanel = PANELS[tab];
   return (
     <Tabs
       label="Logs, stores or time"
@@ -22,7 +22,7 @@ export function LogPanel() {
       shown={tab}
       onShow={(next) => sheets.change({ tab: next })}
     >
-      <Shown />
+      <ActivePanel />
     </Tabs>
   );
 }

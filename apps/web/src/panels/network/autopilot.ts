@@ -4,46 +4,46 @@
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
-import { hasDiskFault, reviving } from "../../commands/healing.ts";
+import { hasDiskFault, reviveAction } from "../../commands/healing.ts";
 
 /** A random number generator that returns values in [0, 1). */
-export type Chance = () => number;
+export type Rng = () => number;
 
-function pick<T>(chance: Chance, some: readonly T[]): T | undefined {
-  return some[Math.floor(chance() * some.length)];
+function pick<T>(rng: Rng, items: readonly T[]): T | undefined {
+  return items[Math.floor(rng() * items.length)];
 }
 
-function isSound(node: ClusterNode, view: ClusterView): boolean {
+function isHealthy(node: ClusterNode, view: ClusterView): boolean {
   const isCut = cutLinksOf(view, node.nodeId).length > 0;
   return node.health === "running" && !hasDiskFault(node) && !isCut;
 }
 
 /** Returns the action that repairs a node, or null if it is healthy or only partitioned. */
-function mending(node: ClusterNode): ClusterAction | null {
+function repairAction(node: ClusterNode): ClusterAction | null {
   const { nodeId } = node;
-  const mended = { kind: "disk", nodeId, disk: NO_DISK_FAULT } as const;
-  return reviving(node) ?? (hasDiskFault(node) ? mended : null);
+  const repairDisk = { kind: "disk", nodeId, disk: NO_DISK_FAULT } as const;
+  return reviveAction(node) ?? (hasDiskFault(node) ? repairDisk : null);
 }
 
 /** Chooses the next fault or repair. The result is deterministic for a given view and RNG state. */
-export function nextAction(view: ClusterView, chance: Chance): ClusterAction | null {
-  const broken = view.nodes.filter((node) => !isSound(node, view));
+export function nextAction(view: ClusterView, rng: Rng): ClusterAction | null {
+  const broken = view.nodes.filter((node) => !isHealthy(node, view));
   const voters = votersOf(view);
-  const soundVoters = view.nodes.filter(
-    (node) => voters.includes(node.nodeId) && isSound(node, view),
+  const healthyVoters = view.nodes.filter(
+    (node) => voters.includes(node.nodeId) && isHealthy(node, view),
   );
-  const mayBreak = (soundVoters.length - 1) * 2 > voters.length && leaderOf(view) !== undefined;
-  if (broken.length > 0 && (!mayBreak || chance() < 0.5)) {
-    const node = pick(chance, broken);
-    return (node && mending(node)) ?? { kind: "heal" };
+  const mayBreak = (healthyVoters.length - 1) * 2 > voters.length && leaderOf(view) !== undefined;
+  if (broken.length > 0 && (!mayBreak || rng() < 0.5)) {
+    const node = pick(rng, broken);
+    return (node && repairAction(node)) ?? { kind: "heal" };
   }
-  const victim = mayBreak ? pick(chance, soundVoters) : undefined;
+  const victim = mayBreak ? pick(rng, healthyVoters) : undefined;
   if (victim === undefined) return null;
   const { nodeId } = victim;
   const others = view.nodes.filter((node) => node !== victim).map((node) => node.nodeId);
   const oneWay = others.map((source) => ({ ...CUT, source, target: nodeId }));
   return (
-    pick<ClusterAction>(chance, [
+    pick<ClusterAction>(rng, [
       { kind: "crash", nodeId },
       { kind: "crash", nodeId },
       { kind: "pause", nodeId },

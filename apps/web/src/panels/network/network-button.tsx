@@ -2,14 +2,14 @@
 import { faultOfAll } from "@raftarium/scene";
 import { useStore, useTimeline } from "../../state/use.ts";
 import { sheets } from "../sheets.ts";
-import { undoingAll } from "../../commands/healing.ts";
+import { resetAllActions } from "../../commands/healing.ts";
 
 export function NetworkButton() {
   const { networkOpen } = useStore(sheets);
   const state = useTimeline(({ view }) => {
     const everywhere = faultOfAll(view);
     if (everywhere !== "") return `each link ${everywhere}`;
-    return undoingAll(view).length > 0 ? "changed" : "";
+    return resetAllActions(view).length > 0 ? "changed" : "";
   });
   return (
     <button

@@ -4,27 +4,27 @@
  */
 import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/faults";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
-import { NumberSelect, delayWords, rateWords } from "../../ui/number-select.tsx";
+import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/use.ts";
 import { sheets } from "../sheets.ts";
-import { ByHand } from "./by-hand.tsx";
+import { AutomationGroup } from "./by-hand.tsx";
 import { Group, useActions } from "./fields.tsx";
 import { timingOf } from "../../commands/healing.ts";
-import { SHAPES, amountOf, cutInto, setAmount, type Shape } from "./shapes.ts";
-import { longestWayMs, stabilityWords } from "./stability.ts";
+import { SHAPES, uniformSetting, partitionInto, setOnAllLinks, type Shape } from "./shapes.ts";
+import { maxLatencyMs, describeStability } from "./stability.ts";
 
 const DELAYS_MS = [0, 5, 20, 50, 100, 200, 500];
 const RATES = [0, 0.01, 0.05, 0.1, 0.2, 0.5];
 
-const AMOUNTS = [
-  ["delayMs", "Delay", DELAYS_MS, delayWords],
-  ["jitterMs", "Jitter", DELAYS_MS, delayWords],
-  ["dropRate", "Loss", RATES, rateWords],
-  ["duplicateRate", "Duplicates", RATES, rateWords],
+const LINK_SETTINGS = [
+  ["delayMs", "Delay", DELAYS_MS, formatDelay],
+  ["jitterMs", "Jitter", DELAYS_MS, formatDelay],
+  ["dropRate", "Loss", RATES, formatRate],
+  ["duplicateRate", "Duplicates", RATES, formatRate],
 ] as const;
 
-const SHAPE_WORDS: Record<Shape, readonly [string, string]> = {
+const SHAPE_LABELS: Record<Shape, readonly [string, string]> = {
   halves: ["halves", "Two groups that don't hear each other"],
   ring: ["ring", "Each node hears only its two neighbours"],
   bridge: ["bridge", "Two groups, and one node that hears both"],
@@ -40,16 +40,16 @@ function Network() {
   );
   const act = useActions();
   return (
-    <Group title="All links" parts={["network"]}>
+    <Group title="All links" categories={["network"]}>
       <div className="control-row four">
-        {AMOUNTS.map(([amount, label, values, words]) => (
+        {LINK_SETTINGS.map(([setting, label, values, format]) => (
           <NumberSelect
-            key={amount}
+            key={setting}
             label={label}
             values={values}
-            value={amountOf(view, amount)}
-            words={words}
-            onChange={(value) => act([setAmount(timeline.getState().view, amount, value)])}
+            value={uniformSetting(view, setting)}
+            format={format}
+            onChange={(value) => act([setOnAllLinks(timeline.getState().view, setting, value)])}
           />
         ))}
       </div>
@@ -58,10 +58,10 @@ function Network() {
         {SHAPES.map((shape) => (
           <TextButton
             key={shape}
-            title={SHAPE_WORDS[shape][1]}
-            onClick={() => act([cutInto(shape, timeline.getState().view)])}
+            title={SHAPE_LABELS[shape][1]}
+            onClick={() => act([partitionInto(shape, timeline.getState().view)])}
           >
-            {SHAPE_WORDS[shape][0]}
+            {SHAPE_LABELS[shape][0]}
           </TextButton>
         ))}
       </p>
@@ -75,7 +75,7 @@ function Network() {
  */
 const [FAILING, FULL] = [-1, -2];
 const DISKS = [0, 20, 100, 500, FULL, FAILING];
-const RATES_OF_CLOCKS = [0.5, 0.9, 1, 1.1, 2, 10];
+const CLOCK_RATES = [0.5, 0.9, 1, 1.1, 2, 10];
 
 function diskNumber({ delayMs, fail, full }: DiskFault): number {
   return fail ? FAILING : full ? FULL : delayMs;
@@ -86,19 +86,19 @@ function diskOf(number: number): DiskFault {
   return number === FULL ? { ...NO_DISK_FAULT, full: true } : { ...NO_DISK_FAULT, delayMs: number };
 }
 
-function diskWords(number: number): string {
+function formatDiskFault(number: number): string {
   if (number === FAILING) return "fails once";
   if (number === FULL) return "full";
   return number === 0 ? "sound" : `+${number} ms a write`;
 }
 
-const clockWords = (rate: number) => (rate === 1 ? "right" : `${rate} × as fast`);
+const formatClockRate = (rate: number) => (rate === 1 ? "right" : `${rate} × as fast`);
 
-function Machines() {
+function DisksAndClocks() {
   const nodes = useTimeline((state) => state.view.nodes);
   const act = useActions();
   return (
-    <Group title="Disks and clocks" parts={["disks", "clocks"]}>
+    <Group title="Disks and clocks" categories={["disks", "clocks"]}>
       {nodes.map(({ nodeId, disk, clockRate }) => (
         <div key={nodeId} className="control-row machine">
           <span>Node {nodeId}</span>
@@ -107,15 +107,15 @@ function Machines() {
             name={`Disk of node ${nodeId}`}
             values={DISKS}
             value={diskNumber(disk)}
-            words={diskWords}
+            format={formatDiskFault}
             onChange={(number) => act([{ kind: "disk", nodeId, disk: diskOf(number) }])}
           />
           <NumberSelect
             label=""
             name={`Clock of node ${nodeId}`}
-            values={RATES_OF_CLOCKS}
+            values={CLOCK_RATES}
             value={clockRate}
-            words={clockWords}
+            format={formatClockRate}
             onChange={(rate) => act([{ kind: "clock", nodeId, clock: { rate } }])}
           />
         </div>
@@ -128,32 +128,32 @@ const HEARTBEATS_MS = [10, 20, 50, 100, 200, 400];
 const TIMEOUTS_MS = [50, 100, 150, 300, 600, 1000, 2000];
 const SPREADS_MS = [0, 10, 50, 150, 300, 600, 1000];
 /** The dropdown values for PreVote, which determine what a node does on election timeout. */
-const [ASKS, STANDS] = [1, 0];
-const msWords = (ms: number) => `${ms} ms`;
+const [PRE_VOTE_ON, PRE_VOTE_OFF] = [1, 0];
+const formatMs = (ms: number) => `${ms} ms`;
 
 function Timing() {
   const timing = useTimeline((state) => timingOf(state.view));
-  const wayMs = useTimeline((state) => longestWayMs(state.view));
+  const latencyMs = useTimeline((state) => maxLatencyMs(state.view));
   const act = useActions();
   const { heartbeatMs, electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
   const { preVote = true, ...rest } = timing;
   const set = (change: Partial<RaftTiming>) =>
     act([{ kind: "timing", timing: { ...timing, ...change } }]);
   return (
-    <Group title="Raft's own times" parts={["timing"]}>
+    <Group title="Raft's own times" categories={["timing"]}>
       <div className="control-row">
         <NumberSelect
           label="Heartbeat"
           values={HEARTBEATS_MS.filter((ms) => ms < shortestMs)}
           value={heartbeatMs}
-          words={msWords}
+          format={formatMs}
           onChange={(ms) => set({ heartbeatMs: ms })}
         />
         <NumberSelect
           label="Election after"
           values={TIMEOUTS_MS.filter((ms) => ms > heartbeatMs)}
           value={shortestMs}
-          words={msWords}
+          format={formatMs}
           onChange={(ms) =>
             set({ electionTimeoutMinMs: ms, electionTimeoutMaxMs: ms + longestMs - shortestMs })
           }
@@ -162,45 +162,48 @@ function Timing() {
           label="Spread"
           values={SPREADS_MS}
           value={longestMs - shortestMs}
-          words={msWords}
+          format={formatMs}
           onChange={(ms) => set({ electionTimeoutMaxMs: shortestMs + ms })}
         />
       </div>
       <div className="control-row">
         <NumberSelect
           label="Before an election"
-          values={[ASKS, STANDS]}
-          value={preVote ? ASKS : STANDS}
-          words={(value) => (value === ASKS ? "ask first (PreVote)" : "don't ask")}
+          values={[PRE_VOTE_ON, PRE_VOTE_OFF]}
+          value={preVote ? PRE_VOTE_ON : PRE_VOTE_OFF}
+          format={(value) => (value === PRE_VOTE_ON ? "ask first (PreVote)" : "don't ask")}
           onChange={(value) =>
             act([
-              { kind: "timing", timing: { ...rest, ...(value === STANDS && { preVote: false }) } },
+              {
+                kind: "timing",
+                timing: { ...rest, ...(value === PRE_VOTE_OFF && { preVote: false }) },
+              },
             ])
           }
         />
       </div>
       <p className="control-words" role="status">
-        {stabilityWords(timing, wayMs)}
+        {describeStability(timing, latencyMs)}
       </p>
     </Group>
   );
 }
 
 const LOADS = [0, 10, 100, 1000, 5000, 20_000];
-const loadWords = (count: number) => (count === 0 ? "none" : `${count} a second`);
+const formatLoad = (count: number) => (count === 0 ? "none" : `${count} a second`);
 
 function Load() {
   const load = useTimeline((state) => state.view.load);
   const act = useActions();
   const { requestsPerSecond = 0, answeredPerSecond = 0, failedPerSecond = 0 } = load ?? {};
   return (
-    <Group title="Load" parts={["load"]}>
+    <Group title="Load" categories={["load"]}>
       <div className="control-row">
         <NumberSelect
           label="Writes"
           values={LOADS}
           value={requestsPerSecond}
-          words={loadWords}
+          format={formatLoad}
           onChange={(count) => act([{ kind: "load", requestsPerSecond: count }])}
         />
         <p className="control-words">
@@ -220,14 +223,14 @@ export default function NetworkPanel() {
     <Panel
       name="network"
       title="Network and time"
-      beside={<CloseButton onClick={() => sheets.change({ networkOpen: false })} />}
+      headerExtra={<CloseButton onClick={() => sheets.change({ networkOpen: false })} />}
     >
       {unavailable === null ? null : <p className="empty">{unavailable}</p>}
       <Network />
-      <Machines />
+      <DisksAndClocks />
       <Timing />
       <Load />
-      <ByHand />
+      <AutomationGroup />
     </Panel>
   );
 }

@@ -3,9 +3,9 @@ import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView, LinkView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { clusterOf, cut, link, links, type Said } from "@raftarium/observer/testing";
-import { undoing, undoingAll } from "../../commands/healing.ts";
-import { amountOf, cutInto, setAmount } from "./shapes.ts";
-import { stabilityWords } from "./stability.ts";
+import { resetActions, resetAllActions } from "../../commands/healing.ts";
+import { uniformSetting, partitionInto, setOnAllLinks } from "./shapes.ts";
+import { describeStability } from "./stability.ts";
 
 const five = (...more: readonly Said[]): ClusterView =>
   clusterOf([{}, {}, { role: "leader", leaderId: 3, term: 1 }, {}, {}], more);
@@ -17,12 +17,12 @@ function linksOf(action: ClusterAction): readonly LinkView[] {
 const withLinks = (all: readonly LinkView[]): ClusterView => five([0, links(...all)]);
 
 /** Lists the senders that can reach each node, such as "1: 2 5". */
-function hearing(view: ClusterView): readonly string[] {
+function connectivity(view: ClusterView): readonly string[] {
   return [1, 2, 3, 4, 5].map((target) => {
-    const heard = [1, 2, 3, 4, 5].filter(
+    const sources = [1, 2, 3, 4, 5].filter(
       (source) => source !== target && view.links.get(`${source}>${target}`)?.cut !== true,
     );
-    return `${target}: ${heard.join(" ")}`;
+    return `${target}: ${sources.join(" ")}`;
   });
 }
 
@@ -34,29 +34,29 @@ describe("partition shapes", () => {
     // The leader can send but cannot receive.
     ["one-way", ["1: 2 3 4 5", "2: 1 3 4 5", "3: ", "4: 1 2 3 5", "5: 1 2 3 4"]],
   ] as const)("the %s partition leaves exactly the expected links connected", (shape, expected) => {
-    expect(hearing(withLinks(linksOf(cutInto(shape, five()))))).toEqual(expected);
+    expect(connectivity(withLinks(linksOf(partitionInto(shape, five()))))).toEqual(expected);
   });
 
   test("switching partition shapes reconnects the required links and keeps their other faults", () => {
     const slow = link(1, 3, { cut: true, delayMs: 40 });
-    const oneWay = linksOf(cutInto("one-way", withLinks([slow])));
+    const oneWay = linksOf(partitionInto("one-way", withLinks([slow])));
     expect(oneWay.filter(({ source }) => source === 1)).toEqual([]);
-    const bridge = linksOf(cutInto("bridge", withLinks([{ ...slow, target: 5 }])));
+    const bridge = linksOf(partitionInto("bridge", withLinks([{ ...slow, target: 5 }])));
     expect(bridge).toContainEqual({ ...slow, target: 5, cut: false });
   });
 });
 
 test("a link setting applies to all links, and reads as null if they differ", () => {
-  const lossy = linksOf(setAmount(five(), "dropRate", 0.2));
+  const lossy = linksOf(setOnAllLinks(five(), "dropRate", 0.2));
   expect(lossy).toHaveLength(20);
-  expect(amountOf(withLinks(lossy), "dropRate")).toBe(0.2);
-  expect(linksOf(setAmount(withLinks(lossy), "dropRate", 0.2))).toEqual([]);
-  expect(amountOf(withLinks(lossy.slice(1)), "dropRate")).toBeNull();
-  expect(amountOf(five(), "dropRate")).toBe(0);
+  expect(uniformSetting(withLinks(lossy), "dropRate")).toBe(0.2);
+  expect(linksOf(setOnAllLinks(withLinks(lossy), "dropRate", 0.2))).toEqual([]);
+  expect(uniformSetting(withLinks(lossy.slice(1)), "dropRate")).toBeNull();
+  expect(uniformSetting(five(), "dropRate")).toBe(0);
 });
 
 test("faults can be reset by category or all at once", () => {
-  expect(undoingAll(five())).toEqual([]);
+  expect(resetAllActions(five())).toEqual([]);
   const timing = { ...DEFAULT_TIMING, heartbeatMs: 100 };
   const load = { requestsPerSecond: 9, answeredPerSecond: 0, failedPerSecond: 0, latencyMs: 0 };
   const broken = five(
@@ -66,8 +66,8 @@ test("faults can be reset by category or all at once", () => {
     [0, { kind: "load-changed", load }],
     [0, links(cut(1, 2))],
   );
-  expect(undoing("disks", broken)).toMatchObject([{ kind: "disk", nodeId: 2 }]);
-  expect(undoingAll(broken).map(({ kind }) => kind)).toEqual([
+  expect(resetActions("disks", broken)).toMatchObject([{ kind: "disk", nodeId: 2 }]);
+  expect(resetAllActions(broken).map(({ kind }) => kind)).toEqual([
     "heal",
     "disk",
     "clock",
@@ -77,11 +77,11 @@ test("faults can be reset by category or all at once", () => {
 });
 
 test("the stability assessment depends on Raft's timeouts and the message latency", () => {
-  expect(stabilityWords(DEFAULT_TIMING, 0)).toMatch(/^Stable: a follower misses 6 heartbeats/);
-  expect(stabilityWords(DEFAULT_TIMING, 160)).toMatch(/can outlive the election timer/);
-  expect(stabilityWords(DEFAULT_TIMING, 250)).toMatch(/heartbeat can come later/);
+  expect(describeStability(DEFAULT_TIMING, 0)).toMatch(/^Stable: a follower misses 6 heartbeats/);
+  expect(describeStability(DEFAULT_TIMING, 160)).toMatch(/can outlive the election timer/);
+  expect(describeStability(DEFAULT_TIMING, 250)).toMatch(/heartbeat can come later/);
   const [electionTimeoutMinMs, heartbeatMs] = [300, 120];
-  expect(stabilityWords({ ...DEFAULT_TIMING, heartbeatMs }, 0)).toMatch(/^Touchy: two lost/);
+  expect(describeStability({ ...DEFAULT_TIMING, heartbeatMs }, 0)).toMatch(/^Touchy: two lost/);
   const narrow = { ...DEFAULT_TIMING, electionTimeoutMinMs, electionTimeoutMaxMs: 310 };
-  expect(stabilityWords(narrow, 15)).toMatch(/often split/);
+  expect(describeStability(narrow, 15)).toMatch(/often split/);
 });

@@ -4,12 +4,12 @@ import type { Commands } from "../../commands/types.ts";
 import { wait } from "../../state/wait.ts";
 
 /** The cluster's current speed and whether it is frozen. */
-export interface Pace {
+export interface ClusterSpeed {
   readonly speed: number;
   readonly frozen: boolean;
 }
 
-const TURN_MS = 20;
+const POLL_MS = 20;
 
 /**
  * Replays actions until the list ends or `signal` aborts, and returns the messages of those that
@@ -18,10 +18,10 @@ const TURN_MS = 20;
 export async function replay(
   actions: readonly TimedAction[],
   commands: Commands,
-  pace: () => Pace,
+  getSpeed: () => ClusterSpeed,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const refused: string[] = [];
+  const rejections: string[] = [];
   let clusterUs = actions[0]?.atUs ?? 0;
   let isStepping = false;
   for (const { atUs, action } of actions) {
@@ -31,8 +31,8 @@ export async function replay(
     }
     while (clusterUs < atUs && !signal.aborted) {
       const sinceMs = performance.now();
-      await wait(TURN_MS);
-      const { speed, frozen } = pace();
+      await wait(POLL_MS);
+      const { speed, frozen } = getSpeed();
       if (!frozen) clusterUs += (performance.now() - sinceMs) * 1000 * speed;
     }
     if (signal.aborted) break;
@@ -44,7 +44,7 @@ export async function replay(
     const done = commands.act(action);
     if (action.kind === "request") continue;
     const { ok, message } = await done;
-    if (!ok) refused.push(message);
+    if (!ok) rejections.push(message);
   }
-  return refused;
+  return rejections;
 }

@@ -8,7 +8,7 @@ import {
 } from "@raftarium/faults";
 import { leaderOf, linkKey, type ClusterView } from "@raftarium/observer";
 
-export type Amount = "delayMs" | "jitterMs" | "dropRate" | "duplicateRate";
+export type LinkSetting = "delayMs" | "jitterMs" | "dropRate" | "duplicateRate";
 
 export const SHAPES = ["halves", "ring", "bridge", "one-way"] as const;
 export type Shape = (typeof SHAPES)[number];
@@ -27,15 +27,19 @@ function linksOf(view: ClusterView): readonly LinkView[] {
 }
 
 /** Returns the value of a setting if all links share it, and otherwise null. */
-export function amountOf(view: ClusterView, amount: Amount): number | null {
-  const found = new Set(linksOf(view).map((link) => link[amount]));
+export function uniformSetting(view: ClusterView, setting: LinkSetting): number | null {
+  const found = new Set(linksOf(view).map((link) => link[setting]));
   return found.size > 1 ? null : ([...found][0] ?? 0);
 }
 
 /** Returns the action that applies a setting to all links and preserves their other faults. */
-export function setAmount(view: ClusterView, amount: Amount, value: number): ClusterAction {
-  const links = linksOf(view).filter((link) => link[amount] !== value);
-  return { kind: "links", links: links.map((link) => ({ ...link, [amount]: value })) };
+export function setOnAllLinks(
+  view: ClusterView,
+  setting: LinkSetting,
+  value: number,
+): ClusterAction {
+  const links = linksOf(view).filter((link) => link[setting] !== value);
+  return { kind: "links", links: links.map((link) => ({ ...link, [setting]: value })) };
 }
 
 /**
@@ -59,7 +63,7 @@ function passes(shape: Shape, count: number, leaderAt: number, from: number, to:
 }
 
 /** Returns the action that cuts and reconnects links to form exactly the given shape. */
-export function cutInto(shape: Shape, view: ClusterView): ClusterAction {
+export function partitionInto(shape: Shape, view: ClusterView): ClusterAction {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const leaderAt = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
   const links = linksOf(view).flatMap((link): readonly LinkView[] => {

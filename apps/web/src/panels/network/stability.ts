@@ -5,17 +5,17 @@ import type { ClusterView, RaftTiming } from "@raftarium/observer";
 const SLOW_MOTION_MS = 15;
 
 /** Returns the maximum one-way latency over all connected links, in cluster time. */
-export function longestWayMs(view: ClusterView): number {
-  const ways = [...view.links.values()].filter(({ cut }) => !cut);
-  const longest = Math.max(0, ...ways.map(({ delayMs, jitterMs }) => delayMs + jitterMs));
+export function maxLatencyMs(view: ClusterView): number {
+  const connected = [...view.links.values()].filter(({ cut }) => !cut);
+  const longest = Math.max(0, ...connected.map(({ delayMs, jitterMs }) => delayMs + jitterMs));
   return longest + (view.speed < 1 ? SLOW_MOTION_MS : 0);
 }
 
 /** Returns a one-sentence assessment, given the maximum one-way latency. */
-export function stabilityWords(timing: RaftTiming, wayMs: number): string {
+export function describeStability(timing: RaftTiming, latencyMs: number): string {
   const { heartbeatMs, electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
-  const roundTripMs = 2 * wayMs;
-  if (heartbeatMs + wayMs >= shortestMs) {
+  const roundTripMs = 2 * latencyMs;
+  if (heartbeatMs + latencyMs >= shortestMs) {
     return "Unstable: a heartbeat can come later than the election timer ends, so leaders fall for no reason.";
   }
   if (roundTripMs >= shortestMs) {
@@ -24,7 +24,7 @@ export function stabilityWords(timing: RaftTiming, wayMs: number): string {
   if (longestMs - shortestMs < roundTripMs || longestMs === shortestMs) {
     return "Votes will often split: the timers end closer together than a vote takes.";
   }
-  const missed = Math.floor((shortestMs - wayMs) / heartbeatMs);
+  const missed = Math.floor((shortestMs - latencyMs) / heartbeatMs);
   if (missed < 3) {
     const count = missed === 1 ? "one lost heartbeat is" : "two lost heartbeats are";
     return `Touchy: ${count} enough for an election.`;

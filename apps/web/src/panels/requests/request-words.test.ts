@@ -13,7 +13,7 @@ import { requestLines } from "./request-words.ts";
 
 const START = { requestId: "r", description: "fruit=pear", write: true } as const;
 
-const linesAfter = (...said: readonly Said[]) => requestLines(viewOf(observed(said)));
+const linesAfter = (...events: readonly Said[]) => requestLines(viewOf(observed(events)));
 
 const committed = (nodeId: number, term: number): readonly Said[] => [
   [nodeId, appended(entry(7, term))],
@@ -32,7 +32,7 @@ test("a request's unknown outcome is resolved by the entry that later commits at
   expect(linesAfter(...UNANSWERED)[0]).toMatchObject({
     path: "node 2 via node 3",
     state: "unknown: request timed out",
-    underWay: false,
+    isPending: false,
   });
   expect(linesAfter(...UNANSWERED, ...committed(3, 1))[0]?.state).toBe(
     "unknown: request timed out. It did happen, at index 7",
@@ -45,7 +45,7 @@ test("a request's unknown outcome is resolved by the entry that later commits at
 test("a retried request is one line that lists the nodes of all attempts", () => {
   const [line, ...more] = linesAfter(...UNANSWERED, [4, { kind: "request-started", ...START }]);
   expect(more).toEqual([]);
-  expect(line).toMatchObject({ path: "node 2 via node 3, then node 4", underWay: true });
+  expect(line).toMatchObject({ path: "node 2 via node 3, then node 4", isPending: true });
 });
 
 test("a request whose node was killed is reported as unanswered until the log resolves it", () => {

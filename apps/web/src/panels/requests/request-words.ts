@@ -6,56 +6,56 @@ import {
   type RequestView,
 } from "@raftarium/observer";
 import { requestText, whyText, withoutServer } from "@raftarium/words";
-import { durationWords } from "../../ui/format.ts";
+import { formatDuration } from "../../ui/format.ts";
 
 /** Returns one line per request: pending ones first, and newest first within each group. */
 export function requestLines(view: ClusterView) {
   const lines = [...view.requests.values()].map((request) => lineOf(view, request)).toReversed();
-  return [...lines.filter((line) => line.underWay), ...lines.filter((line) => !line.underWay)];
+  return [...lines.filter((line) => line.isPending), ...lines.filter((line) => !line.isPending)];
 }
 
 function lineOf(view: ClusterView, request: RequestView) {
   const { requestId, startedAtUs, earlier = [], outcome, abandoned } = request;
-  const underWay = outcome === null && abandoned === undefined;
-  const why = underWay ? whyOfRequest(view, request) : null;
+  const isPending = outcome === null && abandoned === undefined;
+  const diagnosis = isPending ? whyOfRequest(view, request) : null;
   return {
     requestId,
     atUs: startedAtUs,
-    what: requestText(request),
+    description: requestText(request),
     // The node that received each attempt and the node that it forwarded to, in order.
-    path: [...earlier, request].map(pathWords).join(", then "),
-    state: why === null ? outcomeWords(request) : whyText(why, view.timeUs),
-    underWay,
+    path: [...earlier, request].map(formatPath).join(", then "),
+    state: diagnosis === null ? formatOutcome(request) : whyText(diagnosis, view.timeUs),
+    isPending,
   };
 }
 
-export function pathWords({
+export function formatPath({
   nodeId,
   forwardedTo,
 }: Pick<Attempt, "nodeId" | "forwardedTo">): string {
   return forwardedTo === null ? `node ${nodeId}` : `node ${nodeId} via node ${forwardedTo}`;
 }
 
-function outcomeWords(request: RequestView): string {
+function formatOutcome(request: RequestView): string {
   const { outcome, detail, durationUs, index, write, nodeId } = request;
-  const why = detail === "" ? "" : `: ${withoutServer(detail)}`;
-  const took = durationWords(durationUs / 1000);
+  const reason = detail === "" ? "" : `: ${withoutServer(detail)}`;
+  const took = formatDuration(durationUs / 1000);
   switch (outcome) {
     case "ok": {
       const done = write && index !== null ? `done at index ${index}` : "answered";
       return `${done}, ${took}${request.stale === undefined ? "" : ", with an old value"}`;
     }
     case "failed":
-      return `refused${why}`;
+      return `refused${reason}`;
     case "unknown":
-      return `unknown${why}${settledWords(request)}`;
+      return `unknown${reason}${formatLateOutcome(request)}`;
     case null:
-      return `node ${nodeId} ended before it answered${settledWords(request)}`;
+      return `node ${nodeId} ended before it answered${formatLateOutcome(request)}`;
   }
 }
 
 /** Describes what the log later revealed about a request with an unknown outcome. */
-function settledWords({ settled, index }: RequestView): string {
+function formatLateOutcome({ settled, index }: RequestView): string {
   if (settled === undefined) return "";
   if (settled === "done") return `. It did happen, at index ${index}`;
   return `. It did not happen: another entry is committed at index ${index}`;

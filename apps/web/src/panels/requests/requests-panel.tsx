@@ -4,25 +4,25 @@ import { Panel } from "../../ui/panel.tsx";
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
 import { requestLines } from "./request-words.ts";
-import { useCalmView } from "../../state/use.ts";
+import { useThrottledView } from "../../state/use.ts";
 
 export default function RequestsPanel() {
-  const { view } = useCalmView();
+  const { view } = useThrottledView();
   const lines = requestLines(view);
   const { omittedRequestCount: omitted } = view;
   const back = (
     <TextButton onClick={() => sheets.change({ requestsOpen: false })}>What happened</TextButton>
   );
   return (
-    <Panel name="requests" className="feed" title="Requests" beside={back}>
+    <Panel name="requests" className="feed" title="Requests" headerExtra={back}>
       {lines.length === 0 ? (
         <p className="empty">No client has sent a request yet.</p>
       ) : (
         // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
         <ol className="scrolls" aria-labelledby="requests-title" tabIndex={0}>
-          {lines.map(({ requestId, atUs, what, path, state, underWay }) => (
-            <MomentLine key={requestId} atUs={atUs} className={underWay ? "" : "past-request"}>
-              <b>{what}</b> <span className="muted">{path}</span>
+          {lines.map(({ requestId, atUs, description, path, state, isPending }) => (
+            <MomentLine key={requestId} atUs={atUs} className={isPending ? "" : "past-request"}>
+              <b>{description}</b> <span className="muted">{path}</span>
               <span className="request-state">{state}</span>
             </MomentLine>
           ))}

@@ -1,42 +1,44 @@
 /** The store table's prefix search field and pagination controls. */
 import { TextButton } from "../../ui/button.tsx";
-import type { StoreFinding } from "./use-store-finding.ts";
+import type { StoreSearch } from "./use-store-finding.ts";
 
 const number = new Intl.NumberFormat("en");
 
-function said({ page, isAsking, typed }: StoreFinding, isCut: boolean): string {
-  if (isAsking) return "looking…";
-  if (page === null) return isCut ? `${typed === "" ? "" : "of "}the first 100 keys` : "";
-  const { silent, count, place, table } = page;
-  const [first, last] = [place.before + 1, place.before + table.rows.length];
+function statusText({ page, isLoading, prefix }: StoreSearch, isTruncated: boolean): string {
+  if (isLoading) return "looking…";
+  if (page === null) return isTruncated ? `${prefix === "" ? "" : "of "}the first 100 keys` : "";
+  const { unresponsive, count, cursor, table } = page;
+  const [first, last] = [cursor.before + 1, cursor.before + table.rows.length];
   const found =
     count === 0
       ? "no such key"
       : `${number.format(first)} to ${number.format(last)} of ${number.format(count)}`;
-  return silent.length === 0 ? found : `${found}; no answer from node ${silent.join(", ")}`;
+  return unresponsive.length === 0
+    ? found
+    : `${found}; no answer from node ${unresponsive.join(", ")}`;
 }
 
-interface Props extends StoreFinding {
+interface Props extends StoreSearch {
   /** True if the store may have more keys than the observations contain. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
-export function StoreFind({ isCut, ...finding }: Props) {
-  const { typed, page, canAsk, find, turn, look } = finding;
+export function StoreSearchBar({ isTruncated, ...search }: Props) {
+  const { prefix, page, canFetch, find, turnPage, refresh } = search;
   return (
     <div className="store-find">
-      <span role="status">{said(finding, isCut)}</span>
-      {!isCut || !canAsk ? null : page === null ? (
-        <TextButton onClick={look}>all keys</TextButton>
+      <span role="status">{statusText(search, isTruncated)}</span>
+      {!isTruncated || !canFetch ? null : page === null ? (
+        <TextButton onClick={refresh}>all keys</TextButton>
       ) : (
         <>
-          <TextButton aria-disabled={page.place.before === 0} onClick={() => turn(-1)}>
+          <TextButton aria-disabled={page.cursor.before === 0} onClick={() => turnPage(-1)}>
             previous
           </TextButton>
-          <TextButton aria-disabled={page.next === null} onClick={() => turn(1)}>
+          <TextButton aria-disabled={page.next === null} onClick={() => turnPage(1)}>
             next
           </TextButton>
-          <TextButton title="What the stores hold now" onClick={look}>
+          <TextButton title="What the stores hold now" onClick={refresh}>
             look again
           </TextButton>
         </>
@@ -47,7 +49,7 @@ export function StoreFind({ isCut, ...finding }: Props) {
         placeholder="Keys that begin with…"
         spellCheck={false}
         autoCapitalize="none"
-        value={typed}
+        value={prefix}
         onChange={(event) => find(event.currentTarget.value)}
       />
     </div>

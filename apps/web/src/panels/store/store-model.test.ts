@@ -73,8 +73,8 @@ describe("store table", () => {
         ],
       },
     ]);
-    const coming = storeTableOf(view).rows.map(({ key, cells }) => [key, cells[0]?.coming]);
-    expect(coming).toEqual([
+    const pending = storeTableOf(view).rows.map(({ key, cells }) => [key, cells[0]?.pending]);
+    expect(pending).toEqual([
       ["a", null],
       ["b", "9"],
       ["c", undefined],
@@ -89,8 +89,8 @@ describe("store table", () => {
         entries: [command(1, "a b", null), command(2, "a b", "3")],
       },
     ]);
-    const coming = storeTableOf(view).rows.map(({ key, cells }) => [key, cells[0]?.coming]);
-    expect(coming).toEqual([
+    const pending = storeTableOf(view).rows.map(({ key, cells }) => [key, cells[0]?.pending]);
+    expect(pending).toEqual([
       ["a", undefined],
       ["a b", "3"],
     ]);

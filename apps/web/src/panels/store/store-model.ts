@@ -23,7 +23,7 @@ export interface StoreCell {
    * The value after the node applies the rest of its log: null for a deletion, undefined if
    * unchanged.
    */
-  readonly coming: string | null | undefined;
+  readonly pending: string | null | undefined;
 }
 
 export interface StoreRow {
@@ -31,7 +31,7 @@ export interface StoreRow {
   /** The value on the reference node, or null if it does not have the key. */
   readonly value: string | null;
   /** The reference node's pending value, as in `StoreCell`. */
-  readonly coming: string | null | undefined;
+  readonly pending: string | null | undefined;
   readonly cells: readonly StoreCell[];
 }
 
@@ -41,7 +41,7 @@ export interface StoreTable {
 }
 
 /** Returns the unconditional single-key writes in a node's unapplied entries, in log order. */
-function comingTo({ entries, appliedIndex }: ClusterNode): readonly KeyWrite[] {
+function unappliedWrites({ entries, appliedIndex }: ClusterNode): readonly KeyWrite[] {
   return entries.flatMap(({ index, intent }) => {
     if (index <= appliedIndex || intent === undefined || intent.conditional) return [];
     return intent.writes.filter(
@@ -65,12 +65,12 @@ export function storeTableOf(
   const stores = view.nodes.map((node) => ({
     node,
     values: new Map(node.rows.map(({ key, value }) => [key, value])),
-    coming: comingTo(node),
+    pending: unappliedWrites(node),
   }));
   const keys = new Set(
-    stores.flatMap(({ values, coming }) => [
+    stores.flatMap(({ values, pending }) => [
       ...values.keys(),
-      ...coming.filter(({ deletes }) => !deletes).map(({ key }) => key),
+      ...pending.filter(({ deletes }) => !deletes).map(({ key }) => key),
     ]),
   );
   const rows = [...keys]
@@ -79,16 +79,16 @@ export function storeTableOf(
     .slice(0, rowsMax)
     .map((key): StoreRow => {
       const expected = reference.rows.find((row) => row.key === key)?.value ?? null;
-      const cells = stores.map(({ node, values, coming }): StoreCell => {
+      const cells = stores.map(({ node, values, pending }): StoreCell => {
         const value = values.get(key) ?? null;
         const late = value === null ? "missing" : "older";
         const differs = node.appliedIndex >= reference.appliedIndex ? "differs" : late;
         const state = value === expected ? "same" : differs;
-        const write = coming.findLast((other) => other.key === key);
-        return { nodeId: node.nodeId, value, state, coming: write?.value };
+        const write = pending.findLast((other) => other.key === key);
+        return { nodeId: node.nodeId, value, state, pending: write?.value };
       });
-      const coming = cells.find(({ nodeId }) => nodeId === reference.nodeId)?.coming;
-      return { key, value: expected, coming, cells };
+      const pending = cells.find(({ nodeId }) => nodeId === reference.nodeId)?.pending;
+      return { key, value: expected, pending, cells };
     });
   return { nodes: view.nodes, rows };
 }

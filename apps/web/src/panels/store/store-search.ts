@@ -9,28 +9,28 @@ import { storeTableOf, type StoreTable } from "./store-model.ts";
  * The start of a page: `after` is the last key of the previous page, and `before` counts the keys
  * on earlier pages.
  */
-export interface PagePlace {
+export interface PageCursor {
   readonly after: Uint8Array | null;
   readonly before: number;
 }
 
-export const FIRST_PAGE: PagePlace = { after: null, before: 0 };
+export const FIRST_PAGE: PageCursor = { after: null, before: 0 };
 
 export interface StorePage {
   readonly table: StoreTable;
   /** The total number of matching keys on the node with the highest revision. */
   readonly count: number;
   /** The cursor of the next page, or null on the last page. */
-  readonly next: PagePlace | null;
+  readonly next: PageCursor | null;
   /** The ids of the nodes that did not respond, which the table omits. */
-  readonly silent: readonly number[];
+  readonly unresponsive: readonly number[];
 }
 
-type Answers = ReadonlyMap<number, KeysFound>;
+type Responses = ReadonlyMap<number, KeysFound>;
 
 /** Returns the last key that every response covers, or null if all responses are complete. */
-function endOf(answers: Answers): Uint8Array | null {
-  const ends = [...answers.values()].flatMap(({ rows, count }) => {
+function endOf(responses: Responses): Uint8Array | null {
+  const ends = [...responses.values()].flatMap(({ rows, count }) => {
     const last = rows.at(-1);
     return last === undefined || count <= rows.length ? [] : [last.bytes];
   });
@@ -38,10 +38,14 @@ function endOf(answers: Answers): Uint8Array | null {
 }
 
 /** Merges the nodes' responses into one page of the store table. */
-export function storePageOf(view: ClusterView, answers: Answers, place: PagePlace): StorePage {
-  const end = endOf(answers);
+export function storePageOf(
+  view: ClusterView,
+  responses: Responses,
+  cursor: PageCursor,
+): StorePage {
+  const end = endOf(responses);
   const nodes = view.nodes.flatMap((node) => {
-    const found = answers.get(node.nodeId);
+    const found = responses.get(node.nodeId);
     if (found === undefined) return [];
     const rows = found.rows.filter(({ bytes }) => end === null || compareBytes(bytes, end) <= 0);
     // Compare by the revision of the response, because the node may have applied more entries
@@ -50,32 +54,32 @@ export function storePageOf(view: ClusterView, answers: Answers, place: PagePlac
   });
   const table = storeTableOf({ ...view, nodes }, "", Infinity);
   const leaderId = leaderOf(view)?.nodeId;
-  const [furthest] = [...answers].toSorted(
+  const [furthest] = [...responses].toSorted(
     ([a, { revision }], [b, other]) =>
       other.revision - revision || Number(b === leaderId) - Number(a === leaderId),
   );
   const found = nodes.find(({ nodeId }) => nodeId === furthest?.[0])?.rows.length ?? 0;
   return {
-    table: { ...table, nodes: view.nodes.filter(({ nodeId }) => answers.has(nodeId)) },
-    count: place.before + (furthest?.[1].count ?? 0),
-    next: end === null ? null : { after: end, before: place.before + found },
-    silent: view.nodes.map(({ nodeId }) => nodeId).filter((nodeId) => !answers.has(nodeId)),
+    table: { ...table, nodes: view.nodes.filter(({ nodeId }) => responses.has(nodeId)) },
+    count: cursor.before + (furthest?.[1].count ?? 0),
+    next: end === null ? null : { after: end, before: cursor.before + found },
+    unresponsive: view.nodes.map(({ nodeId }) => nodeId).filter((nodeId) => !responses.has(nodeId)),
   };
 }
 
 /** Fetches one page from all running nodes in parallel, omitting those that do not respond. */
-export async function askForPage(
+export async function fetchPage(
   view: ClusterView,
-  { keys }: Pick<Commands, "keys">,
-  wanted: { readonly prefix: string; readonly place: PagePlace },
+  { readKeys }: Pick<Commands, "readKeys">,
+  query: { readonly prefix: string; readonly cursor: PageCursor },
   signal: AbortSignal,
 ): Promise<StorePage> {
-  const { prefix, place } = wanted;
-  const asked = view.nodes
+  const { prefix, cursor } = query;
+  const requests = view.nodes
     .filter(({ health }) => health === "running")
     .map(async ({ nodeId }) => {
-      const found = await keys(nodeId, { prefix, after: place.after }, signal);
+      const found = await readKeys(nodeId, { prefix, after: cursor.after }, signal);
       return found === null ? [] : [[nodeId, found] as const];
     });
-  return storePageOf(view, new Map((await Promise.all(asked)).flat()), place);
+  return storePageOf(view, new Map((await Promise.all(requests)).flat()), cursor);
 }

@@ -2,44 +2,44 @@
 import { shown } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, hasProcess } from "@raftarium/observer";
 import { memo } from "react";
-import { isSame, useCalmView } from "../../state/use.ts";
-import { rowWord } from "../log/log-model.ts";
-import { StoreFind } from "./store-find.tsx";
+import { isSame, useThrottledView } from "../../state/use.ts";
+import { nodeStatus } from "../log/log-model.ts";
+import { StoreSearchBar } from "./store-find.tsx";
 import { storeTableOf, type StoreCell, type StoreRow, type StoreTable } from "./store-model.ts";
-import { Unknown } from "../unknown.tsx";
-import { useStoreFinding } from "./use-store-finding.ts";
+import { NoClusterData } from "../unknown.tsx";
+import { useStoreSearch } from "./use-store-finding.ts";
 
-function Coming({ value }: { readonly value: string | null }) {
+function PendingValue({ value }: { readonly value: string | null }) {
   return <em>{value === null ? "to be deleted" : `→ ${shown(value)}`}</em>;
 }
 
 /** Renders a key's value on the node with the highest applied index. */
-function Value({ value, coming }: Pick<StoreRow, "value" | "coming">) {
+function Value({ value, pending }: Pick<StoreRow, "value" | "pending">) {
   return (
     <td className="value">
       {value === null ? (
         <span className="absent">–</span>
       ) : (
-        <span className={coming === null ? "going" : ""}>{shown(value)}</span>
+        <span className={pending === null ? "going" : ""}>{shown(value)}</span>
       )}
-      {coming === undefined ? null : <Coming value={coming} />}
+      {pending === undefined ? null : <PendingValue value={pending} />}
     </td>
   );
 }
 
-interface MarkProps {
+interface NodeCellProps {
   readonly cell: StoreCell;
   readonly row: StoreRow;
   readonly faint: boolean;
 }
 
 /** Renders one node's cell, which is blank unless it differs from the reference node. */
-function Mark({ cell: { value, state, coming }, row, faint }: MarkProps) {
-  const also = coming !== undefined && (state !== "same" || coming !== row.coming);
+function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps) {
+  const showsPending = pending !== undefined && (state !== "same" || pending !== row.pending);
   return (
     <td className={`${state}${faint ? " faint" : ""}`}>
       {state === "same" ? (
-        also ? null : (
+        showsPending ? null : (
           <span className="visually-hidden">same</span>
         )
       ) : (
@@ -47,7 +47,7 @@ function Mark({ cell: { value, state, coming }, row, faint }: MarkProps) {
           {value === null ? null : <span>{shown(value)}</span>} <small>{state}</small>
         </>
       )}
-      {also ? <Coming value={coming} /> : null}
+      {showsPending ? <PendingValue value={pending} /> : null}
     </td>
   );
 }
@@ -62,21 +62,21 @@ const Row = memo(function Row({ row, faint }: RowProps) {
   return (
     <tr>
       <th scope="row">{shown(row.key)}</th>
-      <Value value={row.value} coming={row.coming} />
+      <Value value={row.value} pending={row.pending} />
       {row.cells.map((cell, at) => (
-        <Mark key={cell.nodeId} cell={cell} row={row} faint={faint[at] === true} />
+        <NodeCell key={cell.nodeId} cell={cell} row={row} faint={faint[at] === true} />
       ))}
     </tr>
   );
 }, isSame);
 
 export function StoreGrid() {
-  const { view } = useCalmView();
-  const isCut = view.nodes.some((node) => node.rows.length >= ROWS_IN_VIEW_MAX);
-  const finding = useStoreFinding(view, isCut);
-  const table = finding.page?.table ?? storeTableOf(view, finding.typed);
-  if (view.nodes.length === 0) return <Unknown />;
-  if (table.rows.length === 0 && finding.typed === "") {
+  const { view } = useThrottledView();
+  const isTruncated = view.nodes.some((node) => node.rows.length >= ROWS_IN_VIEW_MAX);
+  const search = useStoreSearch(view, isTruncated);
+  const table = search.page?.table ?? storeTableOf(view, search.prefix);
+  if (view.nodes.length === 0) return <NoClusterData />;
+  if (table.rows.length === 0 && search.prefix === "") {
     return (
       <p className="empty">
         The stores are empty. Put a key: once it is committed, each node applies it to its own.
@@ -85,7 +85,7 @@ export function StoreGrid() {
   }
   return (
     <>
-      <StoreFind {...finding} isCut={isCut} />
+      <StoreSearchBar {...search} isTruncated={isTruncated} />
       <Stores {...table} />
     </>
   );
@@ -112,7 +112,7 @@ function Stores({ nodes, rows }: StoreTable) {
             </th>
             {nodes.map((node) => (
               <th scope="col" key={node.nodeId} className={!hasProcess(node) ? "faint" : ""}>
-                <b>Node {node.nodeId}</b> <span>{rowWord(node)}</span>
+                <b>Node {node.nodeId}</b> <span>{nodeStatus(node)}</span>
                 <small>applied {node.appliedIndex}</small>
               </th>
             ))}

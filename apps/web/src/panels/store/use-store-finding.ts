@@ -5,72 +5,73 @@
 import type { ClusterView } from "@raftarium/observer";
 import { useEffect, useEffectEvent, useState } from "react";
 import { useCommands } from "../../state/use.ts";
-import { FIRST_PAGE, askForPage, type PagePlace, type StorePage } from "./store-search.ts";
+import { FIRST_PAGE, fetchPage, type PageCursor, type StorePage } from "./store-search.ts";
 
 /** Debounce delay for the search field. */
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 
 export interface ShownPage extends StorePage {
-  readonly place: PagePlace;
+  readonly cursor: PageCursor;
 }
 
-export interface StoreFinding {
-  readonly typed: string;
+export interface StoreSearch {
+  readonly prefix: string;
   /** The fetched page, or null while the observed keys are shown. */
   readonly page: ShownPage | null;
-  readonly isAsking: boolean;
+  readonly isLoading: boolean;
   /** False for a recording or a past moment, where the nodes cannot be queried. */
-  readonly canAsk: boolean;
-  readonly find: (typed: string) => void;
-  readonly turn: (by: 1 | -1) => void;
-  readonly look: () => void;
+  readonly canFetch: boolean;
+  readonly find: (prefix: string) => void;
+  readonly turnPage: (by: 1 | -1) => void;
+  readonly refresh: () => void;
 }
 
-interface Sought {
+interface Query {
   readonly prefix: string;
   /** The cursors of all pages up to and including the displayed one. */
-  readonly places: readonly PagePlace[];
+  readonly cursors: readonly PageCursor[];
 }
 
-const BEGINNING: Sought = { prefix: "", places: [FIRST_PAGE] };
+const INITIAL_QUERY: Query = { prefix: "", cursors: [FIRST_PAGE] };
 
 /**
  * Returns the search state and its actions.
  * @param isTruncated true if the store may have more keys than the observations contain.
  */
-export function useStoreFinding(view: ClusterView, isCut: boolean): StoreFinding {
+export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSearch {
   const commands = useCommands();
-  const [sought, setSought] = useState(BEGINNING);
-  const [found, setFound] = useState<{ sought: Sought; page: ShownPage } | null>(null);
-  const { prefix, places } = sought;
-  const canAsk = commands.unavailable === null;
-  const isKnown = !isCut || !canAsk || sought === BEGINNING;
-  const ask = useEffectEvent(async (wanted: Sought, signal: AbortSignal) => {
-    const place = wanted.places.at(-1) ?? FIRST_PAGE;
-    const page = await askForPage(view, commands, { prefix: wanted.prefix, place }, signal);
-    if (!signal.aborted) setFound({ sought: wanted, page: { ...page, place } });
+  const [query, setQuery] = useState(INITIAL_QUERY);
+  const [found, setFound] = useState<{ query: Query; page: ShownPage } | null>(null);
+  const { prefix, cursors } = query;
+  const canFetch = commands.unavailable === null;
+  const usesObservedKeys = !isTruncated || !canFetch || query === INITIAL_QUERY;
+  const load = useEffectEvent(async (requested: Query, signal: AbortSignal) => {
+    const cursor = requested.cursors.at(-1) ?? FIRST_PAGE;
+    const page = await fetchPage(view, commands, { prefix: requested.prefix, cursor }, signal);
+    if (!signal.aborted) setFound({ query: requested, page: { ...page, cursor } });
   });
   useEffect(() => {
-    if (isKnown) return undefined;
+    if (usesObservedKeys) return undefined;
     const stop = new AbortController();
-    const timer = setTimeout(() => void ask(sought, stop.signal), TYPING_MS);
+    const timer = setTimeout(() => void load(query, stop.signal), DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [sought, isKnown]);
-  const page = isKnown ? null : (found?.page ?? null);
+  }, [query, usesObservedKeys]);
+  const page = usesObservedKeys ? null : (found?.page ?? null);
   return {
-    typed: prefix,
+    prefix,
     page,
-    canAsk,
-    isAsking: !isKnown && found?.sought !== sought,
-    find: (typed) => setSought(typed === "" ? BEGINNING : { prefix: typed, places: [FIRST_PAGE] }),
-    turn(by) {
+    canFetch,
+    isLoading: !usesObservedKeys && found?.query !== query,
+    find: (typed) =>
+      setQuery(typed === "" ? INITIAL_QUERY : { prefix: typed, cursors: [FIRST_PAGE] }),
+    turnPage(by) {
       const next = page?.next ?? null;
-      if (by === -1 && places.length > 1) setSought({ prefix, places: places.slice(0, -1) });
-      else if (by === 1 && next !== null) setSought({ prefix, places: [...places, next] });
+      if (by === -1 && cursors.length > 1) setQuery({ prefix, cursors: cursors.slice(0, -1) });
+      else if (by === 1 && next !== null) setQuery({ prefix, cursors: [...cursors, next] });
     },
-    look: () => setSought({ prefix, places }),
+    refresh: () => setQuery({ prefix, cursors }),
   };
 }

@@ -16,7 +16,7 @@ export interface TapeScale {
 }
 
 /** Drops each mark that is less than `pixels` from the previous retained mark. */
-function apart<Mark>(
+function dropOverlapping<Mark>(
   marks: readonly Mark[],
   pixels: number,
   x: (mark: Mark) => number,
@@ -31,7 +31,7 @@ function apart<Mark>(
 }
 
 function ticksPath({ x, fromUs }: TapeScale, writes: readonly number[]): string {
-  const shown = apart(
+  const shown = dropOverlapping(
     writes.filter((us) => us >= fromUs),
     2,
     (us) => Math.round(x(us)),
@@ -67,13 +67,13 @@ export function TapePainting({ model, scale, cursor }: TapePaintingProps) {
   const lengthOf = ({ fromUs: begunUs, toUs }: Band) => x(toUs ?? scale.nowUs) - x(begunUs);
   const inTime = model.bands.filter(({ toUs }) => toUs === null || toUs > fromUs);
   const brief = new Set(
-    apart(
+    dropOverlapping(
       inTime.filter((band) => lengthOf(band) < 1),
       1,
       (band) => x(band.fromUs),
     ),
   );
-  const kills = apart(
+  const kills = dropOverlapping(
     model.kills.filter(({ atUs }) => atUs >= fromUs),
     2,
     (kill: Kill) => x(kill.atUs),

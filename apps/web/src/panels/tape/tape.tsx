@@ -3,11 +3,11 @@ import { scaleLinear } from "d3";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { Button } from "../../ui/button.tsx";
 import { useSize } from "../../stage/local.ts";
-import { isOwnProgram } from "../../state/node-names.ts";
-import { showMoment } from "../../state/show-moment.ts";
+import { isThirdPartyCluster } from "../../state/node-names.ts";
+import { seekTo } from "../../state/show-moment.ts";
 import { useServices, useTimeline } from "../../state/use.ts";
-import { clockWords } from "../../ui/format.ts";
-import { Futures } from "../futures/futures.tsx";
+import { formatClock } from "../../ui/format.ts";
+import { Branches } from "../futures/futures.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
 import { TapePainting, type TapeScale } from "./tape-painting.tsx";
 
@@ -22,7 +22,7 @@ function useTape(width: number) {
   const { timeline } = useServices();
   const live = useTimeline((state) => state.live);
   const playing = useTimeline((state) => state.playing);
-  const soughtUs = useTimeline((state) => state.soughtUs);
+  const seekUs = useTimeline((state) => state.seekUs);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   // Re-render as soon as a stream starts. Until then the clock is 0 and seeking is impossible.
   const startUs = useTimeline(() => timeline.recording().startUs());
@@ -34,15 +34,15 @@ function useTape(width: number) {
   const toUs = Math.max(nowUs, fromUs + (recorded ? 1 : SPAN_US_MIN));
   const x = scaleLinear([fromUs, toUs], [0, width]).clamp(true);
   const scale: TapeScale = { fromUs, nowUs, toUs, width, x };
-  const show = (us: number) => showMoment(timeline, us);
+  const show = (us: number) => seekTo(timeline, us);
   const toggle = () => {
     if (live) return show(nowUs - 1);
     if (playing) return timeline.pause();
     // Playing at the end of a recording restarts it.
-    if (recorded && soughtUs === nowUs) timeline.seek(fromUs);
+    if (recorded && seekUs === nowUs) timeline.seek(fromUs);
     timeline.play();
   };
-  const shownUs = soughtUs ?? nowUs;
+  const shownUs = seekUs ?? nowUs;
   return { timeline, recording, live, playing, recorded, startUs, shownUs, scale, show, toggle };
 }
 
@@ -51,11 +51,11 @@ type Tape = ReturnType<typeof useTape>;
 /**
  * Returns the time that a key seeks to: Infinity for the end, or null if the key is not handled.
  */
-function keyed(key: string, shift: boolean, { shownUs, scale }: Tape): number | null {
+function seekTargetForKey(key: string, shift: boolean, { shownUs, scale }: Tape): number | null {
   if (key === "Home") return scale.fromUs;
   if (key === "End") return Infinity;
   // Scale the step to the recording's length, because a third-party test run lasts only seconds.
-  const unit = isOwnProgram() ? (scale.toUs - scale.fromUs) / 100 / STEP_US : 1;
+  const unit = isThirdPartyCluster() ? (scale.toUs - scale.fromUs) / 100 / STEP_US : 1;
   const stepUs = unit * (shift || key.startsWith("Page") ? LEAP_US : STEP_US);
   if (["ArrowLeft", "ArrowDown", "PageDown"].includes(key)) return shownUs - stepUs;
   if (["ArrowRight", "ArrowUp", "PageUp"].includes(key)) return shownUs + stepUs;
@@ -105,10 +105,10 @@ function LiveButton({ live, timeline }: Tape) {
   );
 }
 
-function momentWords({ live, recorded, shownUs, startUs, scale }: Tape): string {
+function formatMoment({ live, recorded, shownUs, startUs, scale }: Tape): string {
   if (live) return "now, live";
-  const clock = clockWords(shownUs - startUs);
-  return recorded ? `${clock} of ${clockWords(scale.nowUs - startUs)}` : `${clock}, in the past`;
+  const clock = formatClock(shownUs - startUs);
+  return recorded ? `${clock} of ${formatClock(scale.nowUs - startUs)}` : `${clock}, in the past`;
 }
 
 export function TapePanel() {
@@ -118,7 +118,7 @@ export function TapePanel() {
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
 
   const onKeyDown = (event: KeyboardEvent) => {
-    const us = keyed(event.key, event.shiftKey, tape);
+    const us = seekTargetForKey(event.key, event.shiftKey, tape);
     if (event.key === " ") toggle();
     else if (us !== null) show(us);
     else return;
@@ -134,7 +134,7 @@ export function TapePanel() {
       <SheetBar />
       <div className="tape-line">
         <PlayButton {...tape} />
-        <time className="tape-clock">{clockWords(shownUs - startUs)}</time>
+        <time className="tape-clock">{formatClock(shownUs - startUs)}</time>
         <div
           ref={track}
           className="tape-track"
@@ -144,7 +144,7 @@ export function TapePanel() {
           aria-valuemin={0}
           aria-valuemax={seconds(scale.nowUs)}
           aria-valuenow={seconds(shownUs)}
-          aria-valuetext={momentWords(tape)}
+          aria-valuetext={formatMoment(tape)}
           onKeyDown={onKeyDown}
           onPointerDown={(event) => {
             if (startUs === 0) return;
@@ -158,12 +158,12 @@ export function TapePanel() {
           <TapePainting model={recording.tape()} scale={scale} cursor={scale.x(shownUs)} />
         </div>
         {recorded ? (
-          <time className="tape-clock">{clockWords(scale.nowUs - startUs)}</time>
+          <time className="tape-clock">{formatClock(scale.nowUs - startUs)}</time>
         ) : (
           <LiveButton {...tape} />
         )}
       </div>
-      <Futures x={scale.x} width={width} nowUs={scale.nowUs} />
+      <Branches x={scale.x} width={width} nowUs={scale.nowUs} />
     </div>
   );
 }

@@ -3,17 +3,17 @@ import type { TimeWindow } from "@raftarium/scene/time";
 import { scaleLinear } from "d3";
 
 /** The target distance between axis labels, in pixels. */
-const APART = 110;
+const TICK_SPACING = 110;
 
 /** Formats an axis label, such as "01:24.8", with as many decimals as the tick interval needs. */
-function tickWords(seconds: number, stepSeconds: number): string {
+function formatTick(seconds: number, stepSeconds: number): string {
   const digits = stepSeconds >= 1 ? 0 : Math.min(6, Math.ceil(-Math.log10(stepSeconds) - 1e-9));
   const minutes = Math.floor(seconds / 60 + 1e-9);
   const rest = Math.max(0, seconds - minutes * 60).toFixed(digits);
   return `${String(minutes).padStart(2, "0")}:${rest.padStart(digits === 0 ? 2 : digits + 3, "0")}`;
 }
 
-function place(element: HTMLElement, x: number): void {
+function moveTo(element: HTMLElement, x: number): void {
   element.style.transform = `translateX(${Math.round(x * 10) / 10}px)`;
 }
 
@@ -26,7 +26,7 @@ export function writeAxis(
 ): void {
   const seconds = (us: number) => (us - startUs) / 1_000_000;
   const scale = scaleLinear([seconds(fromUs), seconds(toUs)], [0, width]);
-  const ticks = scale.ticks(Math.max(2, width / APART)).filter((tick) => tick >= 0);
+  const ticks = scale.ticks(Math.max(2, width / TICK_SPACING)).filter((tick) => tick >= 0);
   const step = (ticks[1] ?? 1) - (ticks[0] ?? 0);
   while (axis.children.length < ticks.length) axis.append(document.createElement("span"));
   for (const [at, child] of [...axis.children].entries()) {
@@ -34,18 +34,18 @@ export function writeAxis(
     const element = child as HTMLElement;
     element.hidden = tick === undefined;
     if (tick === undefined) continue;
-    const words = tickWords(tick, step);
-    if (element.textContent !== words) element.textContent = words;
-    place(element, scale(tick));
+    const label = formatTick(tick, step);
+    if (element.textContent !== label) element.textContent = label;
+    moveTo(element, scale(tick));
   }
 }
 
 /** Positions each child of `within` at the time in its `data-us` attribute. */
-export function placeMoments(within: HTMLElement, xOf: (us: number) => number): void {
+export function positionByTime(within: HTMLElement, xOf: (us: number) => number): void {
   for (const child of within.children) {
     const element = child as HTMLElement;
     const x = xOf(Number(element.dataset["us"]));
     element.hidden = x < 0;
-    place(element, x);
+    moveTo(element, x);
   }
 }

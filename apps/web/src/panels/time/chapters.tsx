@@ -3,56 +3,59 @@
  */
 import { wordsText, type FeedLine } from "@raftarium/words";
 import { useEffect, useEffectEvent, useState } from "react";
-import { showMoment } from "../../state/show-moment.ts";
+import { seekTo } from "../../state/show-moment.ts";
 import { useServices } from "../../state/use.ts";
-import type { Look } from "./time-view.ts";
+import type { Extent } from "./time-view.ts";
 
 const RENDER_MS = 250;
 /** Minimum width for a marker's label, in pixels. Narrower markers have no label. */
-const WORDS_MIN = 60;
+const LABEL_WIDTH_MIN = 60;
 /** Markers closer than this many pixels are collapsed into one. */
-const APART = 7;
+const MARKER_SPACING_MIN = 7;
 
 /** Returns true if a feed line is notable enough to get a marker. */
 export function isChapter({ tone, routine }: FeedLine): boolean {
   return (tone === "plain" || tone === "broken") && routine !== true;
 }
 
-interface Placed {
+interface Marker {
   readonly line: FeedLine;
   /** The width available before the next marker, in pixels. */
-  readonly room: number;
+  readonly widthMax: number;
 }
 
-function placed(lines: readonly FeedLine[], { window: { fromUs, toUs }, width }: Look): Placed[] {
+function layOutMarkers(
+  lines: readonly FeedLine[],
+  { window: { fromUs, toUs }, width }: Extent,
+): Marker[] {
   const spanUs = toUs - fromUs;
   const near = lines
     .filter(isChapter)
     .filter(({ atUs }) => atUs > fromUs - spanUs / 2 && atUs < toUs + spanUs / 2);
-  const chapters: Placed[] = [];
+  const chapters: Marker[] = [];
   let nextUs = Infinity;
   // The lines are ordered newest first, so the following marker's position is already known.
   for (const line of near) {
-    const room = ((nextUs - line.atUs) / spanUs) * width;
-    if (room < APART) continue;
-    chapters.push({ line, room: Math.min(room, 320) - 6 });
+    const widthMax = ((nextUs - line.atUs) / spanUs) * width;
+    if (widthMax < MARKER_SPACING_MIN) continue;
+    chapters.push({ line, widthMax: Math.min(widthMax, 320) - 6 });
     nextUs = line.atUs;
   }
   return chapters.toReversed();
 }
 
-export function Chapters({ look }: { readonly look: () => Look | null }) {
+export function Chapters({ getExtent }: { readonly getExtent: () => Extent | null }) {
   const { timeline } = useServices();
-  const [shown, setShown] = useState<readonly Placed[]>([]);
-  const place = useEffectEvent(() => {
-    const seen = look();
-    if (seen !== null) setShown(placed(timeline.recording().lines(), seen));
+  const [shown, setShown] = useState<readonly Marker[]>([]);
+  const updateMarkers = useEffectEvent(() => {
+    const extent = getExtent();
+    if (extent !== null) setShown(layOutMarkers(timeline.recording().lines(), extent));
   });
   useEffect(() => {
-    const placing = setInterval(() => place(), RENDER_MS);
-    return () => clearInterval(placing);
+    const timer = setInterval(() => updateMarkers(), RENDER_MS);
+    return () => clearInterval(timer);
   }, []);
-  return shown.map(({ line, room }) => (
+  return shown.map(({ line, widthMax }) => (
     <button
       key={line.id}
       type="button"
@@ -60,14 +63,14 @@ export function Chapters({ look }: { readonly look: () => Look | null }) {
       tabIndex={-1}
       data-us={line.atUs}
       className={line.tone === "broken" ? "broken" : undefined}
-      style={{ maxWidth: Math.max(APART, room) }}
+      style={{ maxWidth: Math.max(MARKER_SPACING_MIN, widthMax) }}
       title={wordsText(line.words)}
       onClick={(event) => {
         event.stopPropagation();
-        showMoment(timeline, line.atUs);
+        seekTo(timeline, line.atUs);
       }}
     >
-      {room >= WORDS_MIN ? wordsText(line.words) : ""}
+      {widthMax >= LABEL_WIDTH_MIN ? wordsText(line.words) : ""}
     </button>
   ));
 }

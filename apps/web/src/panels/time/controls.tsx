@@ -8,7 +8,7 @@ export interface Filter {
   readonly families: ReadonlySet<Family>;
   readonly nodeId: number | null;
   /** The text in the search field. */
-  readonly typed: string;
+  readonly query: string;
 }
 
 interface ControlsProps {
@@ -18,7 +18,7 @@ interface ControlsProps {
   /** Seeks to the next message that matches the search. */
   readonly onNext: () => void;
   /** The search progress in percent, or null if no search is running. */
-  readonly searched: number | null;
+  readonly searchPercent: number | null;
   readonly tall: boolean;
   readonly onTall: (tall: boolean) => void;
 }
@@ -32,7 +32,7 @@ function toggled(families: ReadonlySet<Family>, family: Family): ReadonlySet<Fam
 }
 
 export function Controls(props: ControlsProps) {
-  const { filter, onFilter, view, onNext, searched, tall, onTall } = props;
+  const { filter, onFilter, view, onNext, searchPercent, tall, onTall } = props;
   return (
     <div className="time-controls">
       <div role="group" aria-label="Messages drawn as arrows">
@@ -52,28 +52,28 @@ export function Controls(props: ControlsProps) {
           aria-label="Find messages"
           placeholder="Find: vote, term 3, cut…"
           title="Enter: the next one"
-          value={filter.typed}
+          value={filter.query}
           onKeyDown={(event) => {
             if (event.key === "Enter") onNext();
           }}
-          onChange={(event) => onFilter({ ...filter, typed: event.currentTarget.value })}
+          onChange={(event) => onFilter({ ...filter, query: event.currentTarget.value })}
         />
-        {searched === null ? null : (
-          <progress aria-label="Looked through" max={100} value={searched} />
+        {searchPercent === null ? null : (
+          <progress aria-label="Looked through" max={100} value={searchPercent} />
         )}
       </span>
       <div role="group" aria-label="Zoom">
         <TextButton
           aria-label="More time"
           title="More time (minus)"
-          onClick={() => view.current?.sight.zoomBy(1 / ZOOM)}
+          onClick={() => view.current?.viewport.zoomBy(1 / ZOOM)}
         >
           −
         </TextButton>
         <TextButton
           aria-label="Nearer"
           title="Nearer (plus, or the wheel)"
-          onClick={() => view.current?.sight.zoomBy(ZOOM)}
+          onClick={() => view.current?.viewport.zoomBy(ZOOM)}
         >
           +
         </TextButton>

@@ -4,7 +4,7 @@
 import type { MessageFlight } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/words";
 import type { Point } from "@raftarium/scene";
-import { nextEvent, showMoment } from "../../state/show-moment.ts";
+import { nextEvent, seekTo } from "../../state/show-moment.ts";
 import type { Timeline } from "../../state/timeline.ts";
 import { isChapter } from "./chapters.tsx";
 import type { TimeView } from "./time-view.ts";
@@ -18,45 +18,45 @@ export interface KeyEffect {
   readonly at?: Point;
 }
 
-const NOTHING: KeyEffect = {};
+const NO_EFFECT: KeyEffect = {};
 const ZOOM = 1.5;
 const PAN = 0.2;
 
 function goToEvent(timeline: Timeline, forward: boolean): KeyEffect {
   const line = nextEvent(timeline, timeline.recording().lines().filter(isChapter), forward);
-  if (line === null) return NOTHING;
-  showMoment(timeline, line.atUs);
+  if (line === null) return NO_EFFECT;
+  seekTo(timeline, line.atUs);
   return { line };
 }
 
 function goToMessage(view: TimeView, from: MessageFlight | null, forward: boolean): KeyEffect {
   const { arrows, size } = view.diagram() ?? { arrows: [], size: { width: 0, height: 0 } };
-  const inSight = arrows
+  const visible = arrows
     .filter(({ faint, from: { x } }) => !faint && x >= 0 && x <= size.width)
     .toSorted((a, b) => a.flight.sentAtUs - b.flight.sentAtUs);
-  const at = inSight.findIndex(({ flight }) => flight.key === from?.key);
-  const next = at === -1 ? (forward ? 0 : inSight.length - 1) : at + (forward ? 1 : -1);
-  const arrow = inSight[next];
-  if (arrow === undefined) return NOTHING;
+  const at = visible.findIndex(({ flight }) => flight.key === from?.key);
+  const next = at === -1 ? (forward ? 0 : visible.length - 1) : at + (forward ? 1 : -1);
+  const arrow = visible[next];
+  if (arrow === undefined) return NO_EFFECT;
   const { from: start, to } = arrow;
   return { flight: arrow.flight, at: { x: (start.x + to.x) / 2, y: (start.y + to.y) / 2 } };
 }
 
 /** Handles a key press and returns its effect, or null if the key is not handled. */
-export function keyed(
+export function handleKey(
   { key, shiftKey }: Pick<KeyboardEvent, "key" | "shiftKey">,
   view: TimeView,
   timeline: Timeline,
   flight: MessageFlight | null,
 ): KeyEffect | null {
-  const { sight } = view;
+  const { viewport } = view;
   switch (key) {
     case "ArrowLeft":
     case "ArrowRight": {
       const forward = key === "ArrowRight";
       if (!shiftKey) return goToEvent(timeline, forward);
-      sight.pan(forward ? PAN : -PAN);
-      return NOTHING;
+      viewport.pan(forward ? PAN : -PAN);
+      return NO_EFFECT;
     }
     case "ArrowUp":
     case "ArrowDown":
@@ -64,19 +64,19 @@ export function keyed(
     case "Enter":
     case " ":
       if (flight !== null)
-        showMoment(timeline, (flight.sentAtUs + (flight.endedAtUs ?? flight.sentAtUs)) / 2);
-      return NOTHING;
+        seekTo(timeline, (flight.sentAtUs + (flight.endedAtUs ?? flight.sentAtUs)) / 2);
+      return NO_EFFECT;
     case "+":
     case "=":
     case "-":
-      sight.zoomBy(key === "-" ? 1 / ZOOM : ZOOM);
-      return NOTHING;
+      viewport.zoomBy(key === "-" ? 1 / ZOOM : ZOOM);
+      return NO_EFFECT;
     case "Home":
-      showMoment(timeline, 0);
-      return NOTHING;
+      seekTo(timeline, 0);
+      return NO_EFFECT;
     case "End":
-      showMoment(timeline, timeline.getState().nowUs);
-      return NOTHING;
+      seekTo(timeline, timeline.getState().nowUs);
+      return NO_EFFECT;
     case "Escape":
       return { flight: null };
     default:

@@ -2,10 +2,10 @@
 import { BLANK_SUMMARY, createChunker, type Chunk } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
 import { expect, test, vi } from "vitest";
-import { createPageRecording, type PageRecording } from "../../state/recording.ts";
+import { createUiRecording, type UiRecording } from "../../state/recording.ts";
 import { viewAt } from "../../state/show-moment.ts";
 import { createTimeline } from "../../state/timeline.ts";
-import { createKnownStretches } from "./known-stretches.ts";
+import { createDiagramCache } from "./known-stretches.ts";
 import { searchFor } from "./search.ts";
 
 /** The send and receive times of a message, in seconds. */
@@ -19,7 +19,7 @@ interface Message {
  * Builds a recording with one compressed chunk per message. Each message's term equals its send
  * time in seconds.
  */
-async function recordingOf(messages: readonly Message[], thinnedCount = 0): Promise<PageRecording> {
+async function recordingOf(messages: readonly Message[], sampledCount = 0): Promise<UiRecording> {
   const chunks: Chunk[] = [];
   const chunker = createChunker({ chunkSize: 1, onChunk: (chunk) => chunks.push(chunk) });
   for (const [at, { sentAt, receivedAt }] of [...messages, { sentAt: 1000 }].entries()) {
@@ -35,35 +35,36 @@ async function recordingOf(messages: readonly Message[], thinnedCount = 0): Prom
   }
   const packed = await Promise.all(chunks.map((chunk) => packChunk(chunk)));
   const kept = packed.map(({ summary, bytes }, at) => {
-    return { summary: at < thinnedCount ? { ...summary, thinnedTimes: 1 } : summary, bytes };
+    return { summary: at < sampledCount ? { ...summary, thinnedTimes: 1 } : summary, bytes };
   });
-  return createPageRecording(null, { chunks: kept, start: chunker.current().keyframe });
+  return createUiRecording(null, { chunks: kept, start: chunker.current().keyframe });
 }
 
 function received(count: number): readonly Message[] {
   return Array.from({ length: count }, (_, at) => ({ sentAt: at + 1, receivedAt: at + 1 }));
 }
 
-async function found(recording: PageRecording, terms: readonly number[], afterSeconds: number) {
+async function found(recording: UiRecording, terms: readonly number[], afterSeconds: number) {
   const isFound = ({ message }: { readonly message: { readonly term: number } }) =>
     terms.includes(message.term);
   const search = searchFor(recording, isFound, afterSeconds * 1_000_000);
   for (;;) {
     const { done, value } = search.next();
-    if (done) return { term: value.flight?.message.term, keptFrom: value.keptUs / 1_000_000 };
+    if (done)
+      return { term: value.flight?.message.term, keptFrom: value.retainedFromUs / 1_000_000 };
     await new Promise(setImmediate);
   }
 }
 
 test("each chunk in a wide viewport is decompressed only once", async () => {
   const recording = await recordingOf(received(30));
-  const unpacked = vi.spyOn(globalThis, "DecompressionStream");
-  const known = createKnownStretches();
-  const frame = () => known.between(recording, 0, Infinity);
-  await expect.poll(() => frame().isComing, { interval: 1 }).toBe(false);
+  const decompressions = vi.spyOn(globalThis, "DecompressionStream");
+  const cache = createDiagramCache();
+  const frame = () => cache.between(recording, 0, Infinity);
+  await expect.poll(() => frame().isLoading, { interval: 1 }).toBe(false);
   expect(frame().stretches).toHaveLength(31);
-  expect(unpacked).toHaveBeenCalledTimes(30);
-  unpacked.mockRestore();
+  expect(decompressions).toHaveBeenCalledTimes(30);
+  decompressions.mockRestore();
 });
 
 test("a message search covers the whole recording, starting at a given time and wrapping around", async () => {

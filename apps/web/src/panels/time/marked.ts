@@ -4,7 +4,7 @@
  */
 import { createStore } from "../../state/store.ts";
 
-export interface Marked {
+export interface Annotations {
   /** Maps a message's flight key to its letter. */
   readonly letters: ReadonlyMap<string, string>;
   /**
@@ -16,4 +16,4 @@ export interface Marked {
 }
 
 /** The current annotations, or null if no explanation is displayed. */
-export const marked = createStore<Marked | null>(null);
+export const annotations = createStore<Annotations | null>(null);

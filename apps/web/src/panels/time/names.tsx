@@ -6,19 +6,19 @@ import { nodeName } from "../../state/node-names.ts";
 import { useTimeline } from "../../state/use.ts";
 import type { Filter } from "./controls.tsx";
 
-interface NamesProps {
+interface LaneLabelsProps {
   readonly nodeIds: readonly number[];
   readonly filter: Filter;
   readonly onFilter: (filter: Filter) => void;
 }
 
-function Name({ nodeId, filter, onFilter }: NamesProps & { readonly nodeId: number }) {
-  const isThere = useTimeline(({ view }) => nodeById(view, nodeId) !== undefined);
+function LaneLabel({ nodeId, filter, onFilter }: LaneLabelsProps & { readonly nodeId: number }) {
+  const isPresent = useTimeline(({ view }) => nodeById(view, nodeId) !== undefined);
   const pressed = filter.nodeId === nodeId;
   return (
     <button
       type="button"
-      className={isThere ? undefined : "faint"}
+      className={isPresent ? undefined : "faint"}
       aria-pressed={pressed}
       aria-label={`Only messages of Node ${nodeName(nodeId)}`}
       title={pressed ? "Show all messages" : "Show only its messages"}
@@ -29,14 +29,14 @@ function Name({ nodeId, filter, onFilter }: NamesProps & { readonly nodeId: numb
   );
 }
 
-export function Names(props: NamesProps) {
+export function LaneLabels(props: LaneLabelsProps) {
   return (
     <div className="time-names" role="group" aria-label="Whose messages are shown">
       {props.nodeIds.map((nodeId) =>
         nodeId === 0 ? (
           <span key={0}>Clients</span>
         ) : (
-          <Name key={nodeId} {...props} nodeId={nodeId} />
+          <LaneLabel key={nodeId} {...props} nodeId={nodeId} />
         ),
       )}
     </div>

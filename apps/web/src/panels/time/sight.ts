@@ -11,13 +11,13 @@ const PIXEL_US = 10_000;
 const SCALE_MAX = 1000;
 const SCALE_MIN = 0.001;
 /** The position of the current time, as a fraction of the width. */
-const NOW_AT = 0.94;
+const NOW_POSITION = 0.94;
 /** Panning always leaves at least this fraction of the width covered by the recording. */
-const FILLED = 0.2;
+const FILLED_MIN = 0.2;
 /** A drag shorter than this many pixels counts as a click. */
-const CLICK = 4;
+const CLICK_DISTANCE = 4;
 
-export type Sight = ReturnType<typeof createSight>;
+export type Viewport = ReturnType<typeof createViewport>;
 
 /** Returns true for a horizontal wheel gesture, which pans instead of zooming. */
 function isSideways(event: WheelEvent): boolean {
@@ -25,22 +25,23 @@ function isSideways(event: WheelEvent): boolean {
 }
 
 /** Creates a viewport whose initial time span is `spanUs`. */
-export function createSight(element: HTMLElement, spanUs: number) {
+export function createViewport(element: HTMLElement, spanUs: number) {
   let width = 1000;
   let startUs = 0;
   let followedUs = 0;
   let nowUs = 0;
   let isLive = true;
   let following = true;
-  let at: ZoomTransform = zoomIdentity.scale((PIXEL_US * width) / spanUs);
-  const placeOf = (us: number): number => (us - startUs) / PIXEL_US;
+  let current: ZoomTransform = zoomIdentity.scale((PIXEL_US * width) / spanUs);
+  const toDomain = (us: number): number => (us - startUs) / PIXEL_US;
   const selection = select(element);
   const gestures = zoom<HTMLElement, unknown>()
     .scaleExtent([SCALE_MIN, SCALE_MAX])
-    .clickDistance(CLICK)
+    .clickDistance(CLICK_DISTANCE)
     .constrain((transform) => {
-      const [left, right] = [transform.applyX(0), transform.applyX(placeOf(nowUs))];
-      const x = Math.min(0, width * (1 - FILLED) - left) + Math.max(0, width * FILLED - right);
+      const [left, right] = [transform.applyX(0), transform.applyX(toDomain(nowUs))];
+      const x =
+        Math.min(0, width * (1 - FILLED_MIN) - left) + Math.max(0, width * FILLED_MIN - right);
       return transform.translate(x / transform.k, 0);
     })
     .filter((event: MouseEvent | WheelEvent) => {
@@ -49,9 +50,10 @@ export function createSight(element: HTMLElement, spanUs: number) {
     .on("zoom", ({ transform, sourceEvent }: D3ZoomEvent<HTMLElement, unknown>) => {
       // Zooming keeps following the current time. Panning stops following, unless it returns to the
       // present.
-      const isMoved = transform.k === at.k || !(sourceEvent instanceof WheelEvent);
-      at = transform;
-      if (isMoved) following = isLive && at.applyX(placeOf(followedUs)) <= width * NOW_AT + 1;
+      const isMoved = transform.k === current.k || !(sourceEvent instanceof WheelEvent);
+      current = transform;
+      if (isMoved)
+        following = isLive && current.applyX(toDomain(followedUs)) <= width * NOW_POSITION + 1;
     });
   selection.call(gestures).on("dblclick.zoom", null);
   const set = (transform: ZoomTransform): void => {
@@ -59,11 +61,11 @@ export function createSight(element: HTMLElement, spanUs: number) {
   };
   const onWheel = (event: WheelEvent): void => {
     event.preventDefault();
-    if (isSideways(event)) set(at.translate(-(event.deltaX || event.deltaY) / at.k, 0));
+    if (isSideways(event)) set(current.translate(-(event.deltaX || event.deltaY) / current.k, 0));
   };
   element.addEventListener("wheel", onWheel, { passive: false });
 
-  const usAt = (x: number): number => startUs + at.invertX(x) * PIXEL_US;
+  const usAt = (x: number): number => startUs + current.invertX(x) * PIXEL_US;
   return {
     /**
      * Returns the visible time range for this frame.
@@ -77,11 +79,11 @@ export function createSight(element: HTMLElement, spanUs: number) {
       followedUs = shownUs;
       isLive = live;
       if (following) {
-        const x = width * NOW_AT - placeOf(shownUs) * at.k;
-        at = zoomIdentity.translate(x, 0).scale(at.k);
+        const x = width * NOW_POSITION - toDomain(shownUs) * current.k;
+        current = zoomIdentity.translate(x, 0).scale(current.k);
         // Set D3's zoom state directly, because calling `transform` would end a gesture in
         // progress.
-        Object.assign(element, { __zoom: at });
+        Object.assign(element, { __zoom: current });
       }
       return { fromUs: usAt(0), toUs: usAt(width) };
     },
@@ -89,23 +91,25 @@ export function createSight(element: HTMLElement, spanUs: number) {
       following = true;
     },
     /** Pans by a fraction of the viewport's width. */
-    pan: (part: number) => set(at.translate((-part * width) / at.k, 0)),
+    pan: (fraction: number) => set(current.translate((-fraction * width) / current.k, 0)),
     /** Zooms around the displayed moment if it is visible, and otherwise around the centre. */
     zoomBy(factor: number): void {
-      const x = at.applyX(placeOf(followedUs));
+      const x = current.applyX(toDomain(followedUs));
       gestures.scaleBy(selection, factor, [x >= 0 && x <= width ? x : width / 2, 0]);
     },
     /** Stops following, and centres the given moment if it is outside the viewport. */
     reveal(us: number): void {
       following = false;
-      const x = at.applyX(placeOf(us));
+      const x = current.applyX(toDomain(us));
       if (x >= 0 && x <= width) return;
-      set(at.translate((width / 2 - x) / at.k, 0));
+      set(current.translate((width / 2 - x) / current.k, 0));
     },
     setWidth(next: number): void {
       // Rescale, so that the visible time range stays the same.
-      at = zoomIdentity.translate((at.x * next) / width, 0).scale((at.k * next) / width);
-      Object.assign(element, { __zoom: at });
+      current = zoomIdentity
+        .translate((current.x * next) / width, 0)
+        .scale((current.k * next) / width);
+      Object.assign(element, { __zoom: current });
       width = next;
     },
     /** Sets the time origin, which keeps the transform's numbers small. */

@@ -4,51 +4,57 @@
  */
 import type { Family } from "@raftarium/scene/time";
 import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
-import { Tip } from "../../ui/tip.tsx";
+import { Tooltip } from "../../ui/tip.tsx";
 import { usePalette } from "../../stage/drawn.tsx";
 import { ui } from "../../state/ui.ts";
-import { useFrame, usePart, useServices, useStore } from "../../state/use.ts";
+import { useFrame, useSelector, useServices, useStore } from "../../state/use.ts";
 import { Chapters } from "./chapters.tsx";
 import { Controls, type Filter } from "./controls.tsx";
-import { marked } from "./marked.ts";
-import { Names } from "./names.tsx";
-import { createTimeView, type Choice, type TimeView } from "./time-view.ts";
-import { entryFinder, finderOf, flightWords } from "./time-words.ts";
-import { usePointing, type Pointed } from "./use-pointing.ts";
+import { annotations } from "./marked.ts";
+import { LaneLabels } from "./names.tsx";
+import { createTimeView, type DiagramOptions, type TimeView } from "./time-view.ts";
+import { entryQuery, createMatcher, describeFlight } from "./time-words.ts";
+import { useMessageSelection, type HoveredMessage } from "./use-pointing.ts";
 import "./time.css";
 
-const SHOWN_AT_FIRST: ReadonlySet<Family> = new Set(["votes", "entries"]);
+const DEFAULT_FAMILIES: ReadonlySet<Family> = new Set(["votes", "entries"]);
 
 /** Returns the initial filter, which searches for the entry selected in the log table, if any. */
-function firstFilter(): Filter {
-  const { chosenEntry } = ui.get();
-  const typed = chosenEntry === null ? "" : entryFinder(chosenEntry.index);
-  return { families: SHOWN_AT_FIRST, nodeId: null, typed };
+function initialFilter(): Filter {
+  const { selectedEntry } = ui.get();
+  const query = selectedEntry === null ? "" : entryQuery(selectedEntry.index);
+  return { families: DEFAULT_FAMILIES, nodeId: null, query };
 }
 
-function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, typed }: Filter) {
-  const chosenKey = usePart(ui, (state) => state.markedMessage?.key ?? null);
-  const spoken = useStore(marked);
+function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, query }: Filter) {
+  const chosenKey = useSelector(ui, (state) => state.markedMessage?.key ?? null);
+  const currentAnnotations = useStore(annotations);
   const { timeline } = useServices();
   const palette = usePalette();
   const view = useRef<TimeView | null>(null);
   const [nodeIds, setNodeIds] = useState<readonly number[]>([]);
-  const choice = useMemo(
-    (): Choice => ({ families, nodeId, isFound: finderOf(typed), chosenKey, marked: spoken }),
-    [families, nodeId, typed, chosenKey, spoken],
+  const options = useMemo(
+    (): DiagramOptions => ({
+      families,
+      nodeId,
+      isFound: createMatcher(query),
+      chosenKey,
+      annotations: currentAnnotations,
+    }),
+    [families, nodeId, query, chosenKey, currentAnnotations],
   );
   useEffect(() => {
     if (field.current === null) return undefined;
-    const made = createTimeView(field.current, timeline, marked.get()?.spanUs ?? null);
-    view.current = made;
-    return () => made.stop();
+    const created = createTimeView(field.current, timeline, annotations.get()?.spanUs ?? null);
+    view.current = created;
+    return () => created.stop();
   }, [field, timeline]);
   useFrame((frame) => {
-    const moves = view.current?.draw(frame, choice, palette) ?? false;
+    const moves = view.current?.draw(frame, options, palette) ?? false;
     const lanes = view.current?.diagram()?.lanes ?? [];
-    const isOther =
+    const lanesChanged =
       lanes.length !== nodeIds.length || lanes.some((lane, at) => lane.nodeId !== nodeIds[at]);
-    if (isOther) setNodeIds(lanes.map((lane) => lane.nodeId));
+    if (lanesChanged) setNodeIds(lanes.map((lane) => lane.nodeId));
     return moves;
   });
   return { view, nodeIds };
@@ -57,35 +63,35 @@ function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, t
 const TIP_GAP = 14;
 
 /** Positions the tooltip above the pointer, on the side that has space. */
-function besides({ x, y }: Pointed, { width, height }: DOMRect) {
+function tooltipPosition({ x, y }: HoveredMessage, { width, height }: DOMRect) {
   const right = x + TIP_GAP;
   const left = right + width + 8 > innerWidth ? x - TIP_GAP - width : right;
   return { left, top: y - TIP_GAP - height };
 }
 
 export default function TimePanel() {
-  const [filter, setFilter] = useState<Filter>(firstFilter);
+  const [filter, setFilter] = useState<Filter>(initialFilter);
   const [tall, setTall] = useState(false);
   const field = useRef<HTMLDivElement>(null);
   const { view, nodeIds } = useTimeView(field, filter);
-  const pointing = usePointing(view, filter.typed);
-  const { pointed, said, searched, handlers, goToNext, stopSearch } = pointing;
-  const typeOrChoose = (next: Filter) => {
-    if (next.typed !== filter.typed) stopSearch();
+  const selection = useMessageSelection(view, filter.query);
+  const { hovered, announcement, searchPercent, handlers, goToNext, stopSearch } = selection;
+  const changeFilter = (next: Filter) => {
+    if (next.query !== filter.query) stopSearch();
     setFilter(next);
   };
   return (
     <div className="time-diagram" data-tall={tall ? "" : undefined}>
       <Controls
         filter={filter}
-        onFilter={typeOrChoose}
+        onFilter={changeFilter}
         view={view}
         onNext={goToNext}
-        searched={searched}
+        searchPercent={searchPercent}
         tall={tall}
         onTall={setTall}
       />
-      <Names nodeIds={nodeIds} filter={filter} onFilter={setFilter} />
+      <LaneLabels nodeIds={nodeIds} filter={filter} onFilter={setFilter} />
       <div
         ref={field}
         className="time-field"
@@ -99,17 +105,20 @@ export default function TimePanel() {
         {...handlers}
       >
         <div className="time-chapters" aria-hidden="true">
-          <Chapters look={() => view.current?.look() ?? null} />
+          <Chapters getExtent={() => view.current?.extent() ?? null} />
         </div>
         <canvas aria-hidden="true" />
         <div className="time-axis" aria-hidden="true" />
         <div className="time-playhead" aria-hidden="true" />
       </div>
       <p className="visually-hidden" role="status">
-        {said}
+        {announcement}
       </p>
-      {pointed === null ? null : (
-        <Tip lines={flightWords(pointed.flight)} placeFor={(size) => besides(pointed, size)} />
+      {hovered === null ? null : (
+        <Tooltip
+          lines={describeFlight(hovered.flight)}
+          positionFor={(size) => tooltipPosition(hovered, size)}
+        />
       )}
     </div>
   );

@@ -16,26 +16,26 @@ import {
 import { contextOf, createCanvasPen } from "../../stage/canvas-pen.ts";
 import { scaleOf } from "../../stage/local.ts";
 import type { Frame, Timeline } from "../../state/timeline.ts";
-import { placeMoments, writeAxis } from "./axis.ts";
-import { createKnownStretches, type InSight } from "./known-stretches.ts";
-import type { Marked } from "./marked.ts";
-import { createSearching, type Finder } from "./search.ts";
-import { createSight, type Sight } from "./sight.ts";
+import { positionByTime, writeAxis } from "./axis.ts";
+import { createDiagramCache, type VisibleData } from "./known-stretches.ts";
+import type { Annotations } from "./marked.ts";
+import { createSearchRunner, type MessageMatcher } from "./search.ts";
+import { createViewport, type Viewport } from "./sight.ts";
 
 /** The user's filter and highlight settings for the diagram. */
-export interface Choice {
+export interface DiagramOptions {
   readonly families: ReadonlySet<Family>;
   /** The node whose messages are shown, or null for all nodes. */
   readonly nodeId: number | null;
-  readonly isFound: Finder | null;
+  readonly isFound: MessageMatcher | null;
   /** The key of the highlighted message, or null if there is none. */
   readonly chosenKey: string | null;
   /** The annotations of the displayed explanation, or null if there is none. */
-  readonly marked: Marked | null;
+  readonly annotations: Annotations | null;
 }
 
 /** The visible time range and its width in pixels. */
-export interface Look {
+export interface Extent {
   readonly window: TimeWindow;
   readonly width: number;
 }
@@ -43,38 +43,38 @@ export interface Look {
 export type TimeView = ReturnType<typeof createTimeView>;
 
 /** The initial time span covers about this many consecutive messages. */
-const FLIGHTS_IN_SIGHT = 30;
+const INITIAL_FLIGHTS = 30;
 const SPAN_US_MIN = 2_000_000;
 const SPAN_US_MAX = 15_000_000;
 /**
  * During playback, the viewport starts following once the playhead passes this fraction of the
  * width.
  */
-const EDGE = 0.94;
+const FOLLOW_EDGE = 0.94;
 
 function spanOf(flightUs: number): number {
-  return Math.max(SPAN_US_MIN, Math.min(SPAN_US_MAX, flightUs * FLIGHTS_IN_SIGHT));
+  return Math.max(SPAN_US_MIN, Math.min(SPAN_US_MAX, flightUs * INITIAL_FLIGHTS));
 }
 
 /** Returns a function that keeps the displayed moment in the viewport during seeks and playback. */
-function createKeeper(timeline: Timeline, sight: Sight) {
+function createFollower(timeline: Timeline, viewport: Viewport) {
   let wasLive = true;
-  let keptUs = -1;
+  let lastShownUs = -1;
   return (shownUs: number, width: number): TimeWindow => {
     const { live, playing, nowUs } = timeline.getState();
-    if (live && !wasLive) sight.follow();
-    const isMoved = keptUs !== -1 && shownUs !== keptUs;
-    if (!live && !playing && isMoved) sight.reveal(shownUs);
-    [wasLive, keptUs] = [live, shownUs];
-    const window = sight.window(shownUs, live, nowUs);
-    if (!playing || xOf(window, width, shownUs) <= width * EDGE) return window;
-    sight.follow();
-    return sight.window(shownUs, live, nowUs);
+    if (live && !wasLive) viewport.follow();
+    const isMoved = lastShownUs !== -1 && shownUs !== lastShownUs;
+    if (!live && !playing && isMoved) viewport.reveal(shownUs);
+    [wasLive, lastShownUs] = [live, shownUs];
+    const window = viewport.window(shownUs, live, nowUs);
+    if (!playing || xOf(window, width, shownUs) <= width * FOLLOW_EDGE) return window;
+    viewport.follow();
+    return viewport.window(shownUs, live, nowUs);
   };
 }
 
 /** Returns the sorted ids of all nodes that exist now or appear in the visible range. */
-function nodeIdsOf({ stretches }: InSight, { view }: Frame): readonly number[] {
+function nodeIdsOf({ stretches }: VisibleData, { view }: Frame): readonly number[] {
   const ids = new Set(view.nodes.map(({ nodeId }) => nodeId));
   for (const { spans } of stretches) for (const nodeId of spans.keys()) ids.add(nodeId);
   return [...ids].toSorted((a, b) => a - b);
@@ -100,15 +100,15 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
   const [chapters, canvas, axis, playhead] = [...field.children] as Parts;
   const context = contextOf(canvas);
   const pen = createCanvasPen(context);
-  const known = createKnownStretches();
-  const sight = createSight(field, spanUs ?? spanOf(timeline.recording().flightUs()));
-  const keep = createKeeper(timeline, sight);
-  const searching = createSearching(timeline);
+  const cache = createDiagramCache();
+  const viewport = createViewport(field, spanUs ?? spanOf(timeline.recording().flightUs()));
+  const follow = createFollower(timeline, viewport);
+  const searchRunner = createSearchRunner(timeline);
   let size: Size = { width: 0, height: 0 };
   let window: TimeWindow = { fromUs: 0, toUs: 1 };
   let diagram: Diagram | null = null;
-  let isComing = true;
-  let drawn: readonly unknown[] = [];
+  let isLoading = true;
+  let lastInputs: readonly unknown[] = [];
 
   function fit(): void {
     size = { width: canvas.clientWidth, height: canvas.clientHeight };
@@ -116,73 +116,77 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     canvas.width = Math.round(size.width * pixelRatio);
     canvas.height = Math.round(size.height * pixelRatio);
     pen.fit(pixelRatio, 0);
-    if (size.width > 0) sight.setWidth(size.width);
-    drawn = [];
+    if (size.width > 0) viewport.setWidth(size.width);
+    lastInputs = [];
   }
   const observer = new ResizeObserver(fit);
   observer.observe(canvas);
 
-  function paint(input: Parameters<typeof diagramOf>[0], choice: Choice, palette: Palette): void {
+  function paint(
+    input: Parameters<typeof diagramOf>[0],
+    options: DiagramOptions,
+    palette: Palette,
+  ): void {
     diagram = diagramOf(input);
     context.clearRect(0, 0, size.width, size.height);
     drawDiagram(pen, diagram, palette);
-    const chosen = diagram.arrows.find(({ flight }) => flight.key === choice.chosenKey);
+    const chosen = diagram.arrows.find(({ flight }) => flight.key === options.chosenKey);
     if (chosen !== undefined) drawChosen(pen, chosen, palette);
-    for (const arrow of choice.marked?.letters.size ? diagram.arrows : []) {
-      const letter = choice.marked?.letters.get(arrow.flight.key);
+    for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
+      const letter = options.annotations?.letters.get(arrow.flight.key);
       if (letter !== undefined) drawLettered(pen, arrow, letter, palette);
     }
   }
 
   return {
-    sight,
+    viewport,
     canvas,
-    searching,
+    searchRunner,
     /** Returns the diagram drawn last, or null before the first frame. */
     diagram: () => diagram,
-    look: (): Look | null => (diagram === null ? null : { window, width: size.width }),
+    extent: (): Extent | null => (diagram === null ? null : { window, width: size.width }),
     /** Returns the time at a horizontal pixel position. */
     momentAt: (x: number) => window.fromUs + (x / size.width) * (window.toUs - window.fromUs),
     /**
      * Draws one frame and returns true if the next will differ. Nothing moves while the cluster is
      * frozen.
      */
-    draw(frame: Frame, choice: Choice, palette: Palette): boolean {
+    draw(frame: Frame, options: DiagramOptions, palette: Palette): boolean {
       if (size.width === 0 || size.height === 0) return false;
       const recording = timeline.recording();
-      const isSearching = searching.goOn();
-      sight.setStart(recording.startUs());
-      window = keep(frame.timeUs, size.width);
+      const isSearching = searchRunner.advance();
+      viewport.setStart(recording.startUs());
+      window = follow(frame.timeUs, size.width);
       const { fromUs, toUs } = window;
       const { live, nowUs } = timeline.getState();
-      const inSight = known.between(recording, fromUs, toUs);
-      if (inSight.isComing !== isComing) field.ariaBusy = String(inSight.isComing);
-      ({ isComing } = inSight);
-      const place = (us: number): number => xOf(window, size.width, us);
-      placeMoments(chapters, place);
-      playhead.style.transform = `translateX(${place(frame.timeUs)}px)`;
+      const visible = cache.between(recording, fromUs, toUs);
+      if (visible.isLoading !== isLoading) field.ariaBusy = String(visible.isLoading);
+      ({ isLoading } = visible);
+      const xAt = (us: number): number => xOf(window, size.width, us);
+      positionByTime(chapters, xAt);
+      playhead.style.transform = `translateX(${xAt(frame.timeUs)}px)`;
       // Clamp to the viewport, so that time passing beyond it causes no redraw.
       const untilUs = Math.min(live ? frame.timeUs : nowUs, toUs);
       const fonts = document.fonts.status;
-      const now = [fromUs, toUs, untilUs, inSight.version, choice, palette, fonts];
-      const isWaiting = isComing || isSearching;
-      if (now.every((value, at) => value === drawn[at])) return isWaiting;
-      drawn = now;
+      const inputs = [fromUs, toUs, untilUs, visible.version, options, palette, fonts];
+      const isWaiting = isLoading || isSearching;
+      if (inputs.every((value, at) => value === lastInputs[at])) return isWaiting;
+      lastInputs = inputs;
       writeAxis(axis, window, size.width, recording.startUs());
-      const nodeIds = nodeIdsOf(inSight, frame);
-      const { stretches } = inSight;
+      const nodeIds = nodeIdsOf(visible, frame);
+      const { stretches } = visible;
       const { bands } = recording.tape();
-      const hasClients = choice.marked?.hasClients !== false;
+      const hasClients = options.annotations?.hasClients !== false;
       paint(
-        { stretches, bands, window, nowUs: untilUs, size, nodeIds, ...choice, hasClients },
-        choice,
+        { stretches, bands, window, nowUs: untilUs, size, nodeIds, ...options, hasClients },
+        options,
         palette,
       );
       return isWaiting || !live || !frame.view.frozen;
     },
     stop(): void {
       observer.disconnect();
-      sight.stop();
+      viewport.stop();
     },
   };
 }

@@ -1,7 +1,7 @@
 /** Tests for message search queries in the time diagram. */
 import type { MessageFlight } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { finderOf, flightWords } from "./time-words.ts";
+import { createMatcher, describeFlight } from "./time-words.ts";
 
 const REPLY = {
   source: 2,
@@ -18,6 +18,6 @@ test.each([
   ["term 3", false],
   ["term 7", false],
   ["node 7", false],
-])("the query '%s' matches an AppendEntries reply of term 30 for index 7: %s", (typed, isFound) => {
-  expect(finderOf(typed)?.(REPLY), flightWords(REPLY).join(" ")).toBe(isFound);
+])("the query '%s' matches an AppendEntries reply of term 30 for index 7: %s", (query, isFound) => {
+  expect(createMatcher(query)?.(REPLY), describeFlight(REPLY).join(" ")).toBe(isFound);
 });

@@ -4,14 +4,14 @@ import { wordsText } from "@raftarium/words";
 import { arrowAt, type ArrowMark } from "@raftarium/scene/time";
 import { useEffect, useState, type KeyboardEvent, type MouseEvent, type RefObject } from "react";
 import { pointIn } from "../../stage/local.ts";
-import { showMoment } from "../../state/show-moment.ts";
-import { notice, ui } from "../../state/ui.ts";
+import { seekTo } from "../../state/show-moment.ts";
+import { showNotice, ui } from "../../state/ui.ts";
 import { useServices } from "../../state/use.ts";
-import { keyed } from "./keys.ts";
+import { handleKey } from "./keys.ts";
 import type { TimeView } from "./time-view.ts";
-import { carriedBy, finderOf, flightWords, noneWords } from "./time-words.ts";
+import { lastCarriedEntry, createMatcher, describeFlight, noMatchText } from "./time-words.ts";
 
-export interface Pointed {
+export interface HoveredMessage {
   readonly flight: MessageFlight;
   /** The tooltip's anchor, in window coordinates. */
   readonly x: number;
@@ -19,17 +19,17 @@ export interface Pointed {
 }
 
 /** Returns the diagram's event handlers and selection state for the given search query. */
-export function usePointing(view: RefObject<TimeView | null>, typed: string) {
+export function useMessageSelection(view: RefObject<TimeView | null>, query: string) {
   const { timeline } = useServices();
-  const [said, setSaid] = useState("");
-  const [searched, setSearched] = useState<number | null>(null);
-  const [pointed, setPointed] = useState<Pointed | null>(null);
-  const mark = (next: Pointed | null): void => {
-    setPointed(next);
+  const [announcement, setAnnouncement] = useState("");
+  const [searchPercent, setSearchPercent] = useState<number | null>(null);
+  const [hovered, setHovered] = useState<HoveredMessage | null>(null);
+  const mark = (next: HoveredMessage | null): void => {
+    setHovered(next);
     ui.change({ markedMessage: next?.flight ?? null });
   };
   useEffect(() => {
-    ui.change({ chosenEntry: null });
+    ui.change({ selectedEntry: null });
     return () => ui.change({ markedMessage: null });
   }, []);
   const arrowUnder = (event: MouseEvent): ArrowMark | null => {
@@ -39,54 +39,55 @@ export function usePointing(view: RefObject<TimeView | null>, typed: string) {
   };
   const point = (event: MouseEvent) => {
     const flight = event.buttons === 0 ? arrowUnder(event)?.flight : undefined;
-    if (flight?.key === pointed?.flight.key) return;
+    if (flight?.key === hovered?.flight.key) return;
     mark(flight === undefined ? null : { flight, x: event.clientX, y: event.clientY });
   };
   const press = (event: MouseEvent) => {
     if (view.current === null) return;
-    ui.change({ chosenEntry: carriedBy(arrowUnder(event)?.flight ?? null) });
-    showMoment(timeline, view.current.momentAt(pointIn(view.current.canvas, event.nativeEvent).x));
+    ui.change({ selectedEntry: lastCarriedEntry(arrowUnder(event)?.flight ?? null) });
+    seekTo(timeline, view.current.momentAt(pointIn(view.current.canvas, event.nativeEvent).x));
   };
   const onKeyDown = (event: KeyboardEvent<HTMLDivElement>) => {
     if (view.current === null || event.target !== event.currentTarget) return;
-    const done = keyed(event, view.current, timeline, pointed?.flight ?? null);
-    if (done === null) return;
+    const effect = handleKey(event, view.current, timeline, hovered?.flight ?? null);
+    if (effect === null) return;
     event.preventDefault();
-    if (done.line !== undefined) setSaid(wordsText(done.line.words));
-    if (done.flight === undefined) return;
+    if (effect.line !== undefined) setAnnouncement(wordsText(effect.line.words));
+    if (effect.flight === undefined) return;
     const { left, top } = view.current.canvas.getBoundingClientRect();
-    const { flight, at } = done;
+    const { flight, at } = effect;
     if (flight === null) return mark(null);
     mark({ flight, x: left + (at?.x ?? 0), y: top + (at?.y ?? 0) });
-    ui.change({ chosenEntry: carriedBy(flight) });
-    setSaid(flightWords(flight).join(". "));
+    ui.change({ selectedEntry: lastCarriedEntry(flight) });
+    setAnnouncement(describeFlight(flight).join(". "));
   };
 
   const stopSearch = () => {
-    view.current?.searching.stop();
-    setSearched(null);
+    view.current?.searchRunner.stop();
+    setSearchPercent(null);
   };
   const goToNext = () => {
-    const isFound = finderOf(typed);
-    const { soughtUs, nowUs } = timeline.getState();
-    if (isFound === null || searched !== null) return;
-    view.current?.searching.begin(isFound, soughtUs ?? nowUs, ({ done, value }) => {
-      setSearched(done ? null : Math.round(value * 100));
+    const isFound = createMatcher(query);
+    const { seekUs, nowUs } = timeline.getState();
+    if (isFound === null || searchPercent !== null) return;
+    view.current?.searchRunner.begin(isFound, seekUs ?? nowUs, ({ done, value }) => {
+      setSearchPercent(done ? null : Math.round(value * 100));
       if (!done) return;
-      const { flight, keptUs } = value;
-      if (flight === null) return notice(noneWords(keptUs - timeline.recording().startUs()));
-      setSaid(flightWords(flight).join(". "));
+      const { flight, retainedFromUs } = value;
+      if (flight === null)
+        return showNotice(noMatchText(retainedFromUs - timeline.recording().startUs()));
+      setAnnouncement(describeFlight(flight).join(". "));
       ui.change({ markedMessage: flight });
-      showMoment(timeline, flight.sentAtUs);
+      seekTo(timeline, flight.sentAtUs);
     });
   };
 
   return {
-    pointed,
+    hovered,
     /** The result of the last key press, announced to screen readers. */
-    said,
+    announcement,
     /** The search progress in percent, or null if no search is running. */
-    searched,
+    searchPercent,
     handlers: {
       onKeyDown,
       onPointerMove: point,
