@@ -1,15 +1,15 @@
 /** The root component: a grid that holds the top bar, the stage and the panels. */
 import { NetworkButton } from "./panels/network/network-button.tsx";
-import { BottomPanels } from "./panels/log/log.tsx";
+import { BottomPanels } from "./panels/bottom.tsx";
 import { SidePanels } from "./panels/side.tsx";
 import { TapePanel } from "./panels/tape/tape.tsx";
-import { ErrorBoundary } from "./ui/boundary.tsx";
+import { ErrorBoundary } from "./ui/error-boundary.tsx";
 import { FRAMED } from "./state/framed.ts";
 import { Help } from "./shell/help.tsx";
 import { Notices } from "./ui/notices.tsx";
 import { SourceLine } from "./shell/source-line.tsx";
 import { TopBar } from "./shell/top-bar.tsx";
-import { useTimeline } from "./state/use.ts";
+import { useTimeline } from "./state/hooks.ts";
 import { Stage } from "./stage/stage.tsx";
 
 export function App() {

@@ -12,8 +12,8 @@ import {
 } from "@raftarium/client";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { NO_RESPONSE, type Commands } from "./types.ts";
-import { formatRpcError } from "./refusal-words.ts";
-import { withConcurrencyLimit, tabFrozenSignal } from "./turns.ts";
+import { formatRpcError } from "./rpc-error.ts";
+import { withConcurrencyLimit, tabFrozenSignal } from "./concurrency-limit.ts";
 
 const RETRY_MS = 300;
 

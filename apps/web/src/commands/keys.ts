@@ -5,7 +5,7 @@ import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Commands } from "./types.ts";
 import { nextRequestId } from "./request-id.ts";
-import { withConcurrencyLimit } from "./turns.ts";
+import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
 /** A timeout is required because a paused node never responds. */
 const TIMEOUT_MS = 4000;

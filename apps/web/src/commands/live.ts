@@ -10,9 +10,9 @@ import { PlaygroundService } from "@raftarium/protocol/playground";
 import { createRequestSender } from "./client.ts";
 import { createKeyReader } from "./keys.ts";
 import { DONE, type CommandResult, type Commands } from "./types.ts";
-import { actionRecorder, withRecording } from "./diary.ts";
-import { formatRpcError } from "./refusal-words.ts";
-import { withConcurrencyLimit } from "./turns.ts";
+import { actionRecorder, withRecording } from "./action-recorder.ts";
+import { formatRpcError } from "./rpc-error.ts";
+import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
 const CALL_OPTIONS = { timeoutMs: 15_000 };
 /**

@@ -1,7 +1,7 @@
 /** A one-line banner that offers the first lesson to first-time visitors. */
 import { useState } from "react";
-import { readLocalStorage, writeLocalStorage } from "../state/memory.ts";
-import { useCommands } from "../state/use.ts";
+import { readLocalStorage, writeLocalStorage } from "../state/browser-storage.ts";
+import { useCommands } from "../state/hooks.ts";
 import { LessonLink } from "./lesson-link.tsx";
 
 const KEY = "raftarium.visited";

@@ -4,9 +4,9 @@
  */
 import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";
-import { useServices } from "../state/use.ts";
+import { useServices } from "../state/hooks.ts";
 import { ui } from "../state/ui.ts";
-import { lessonUrl, openLesson } from "../state/lessons-place.ts";
+import { lessonUrl, openLesson } from "../state/lesson-navigation.ts";
 import { loadLessonRun } from "./run.ts";
 
 interface LessonLinkProps {

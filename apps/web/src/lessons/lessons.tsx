@@ -2,11 +2,11 @@
 import { LESSONS, type Lesson } from "@raftarium/lessons";
 import { useMemo } from "react";
 import "../styles/lessons.css";
-import { useServices, useStore, type Services } from "../state/use.ts";
-import { LessonController } from "./conductor.ts";
+import { useServices, useStore, type Services } from "../state/hooks.ts";
+import { LessonController } from "./controller.ts";
 import { LessonList } from "./list.tsx";
 import { LessonPage } from "./page.tsx";
-import { lessonNavigation } from "../state/lessons-place.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 
 /**
  * The controller outlives the panel, so reopening a lesson resumes it. Switching to another cluster

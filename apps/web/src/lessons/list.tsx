@@ -3,9 +3,9 @@ import { LESSONS } from "@raftarium/lessons";
 import { useEffect, useRef } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
-import { useStore } from "../state/use.ts";
+import { useStore } from "../state/hooks.ts";
 import { LessonLink } from "./lesson-link.tsx";
-import { lessonNavigation } from "../state/lessons-place.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 
 export function LessonList() {
   const { name } = useStore(lessonNavigation);

@@ -1,5 +1,5 @@
 /** Builds the initial simulation run for a lesson. */
-import type { SharedRun } from "../sources/simulation-address.ts";
+import type { SharedRun } from "../sources/simulation-url.ts";
 
 /**
  * Returns the initial run of the named lesson. Rejects with a user-facing message if the name is

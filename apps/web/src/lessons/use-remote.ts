@@ -3,8 +3,8 @@
  * focus.
  */
 import { useEffect } from "react";
-import { hasModifier, isTyping } from "../ui/keys.ts";
-import type { LessonController } from "./conductor.ts";
+import { hasModifier, isTyping } from "../ui/shortcuts.ts";
+import type { LessonController } from "./controller.ts";
 import { remoteActionOf } from "./remote.ts";
 
 const OVERLAY_SELECTOR = "[role=menu], [role=dialog], dialog, [popover]";

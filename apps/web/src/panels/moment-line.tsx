@@ -1,7 +1,7 @@
 /** A timestamped list item, shared by the event feed and the request list. */
 import type { ReactNode } from "react";
-import { seekTo } from "../state/show-moment.ts";
-import { useServices } from "../state/use.ts";
+import { seekTo } from "../state/seek.ts";
+import { useServices } from "../state/hooks.ts";
 import { formatClock } from "../ui/format.ts";
 
 interface MomentLineProps {

@@ -1,6 +1,6 @@
 /** The bar of buttons that open bottom sheets over the stage on narrow screens. */
 import { Button } from "../ui/button.tsx";
-import { useStore } from "../state/use.ts";
+import { useStore } from "../state/hooks.ts";
 import { LOG_TABS, sheets } from "./sheets.ts";
 
 export function SheetBar() {

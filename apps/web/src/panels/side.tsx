@@ -3,9 +3,9 @@
  * network panels.
  */
 import { FirstVisit } from "../lessons/first-visit.tsx";
-import { lessonNavigation } from "../state/lessons-place.ts";
-import { lazyComponent } from "../ui/lazily.tsx";
-import { useStore } from "../state/use.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
+import { lazyComponent } from "../ui/lazy-component.tsx";
+import { useStore } from "../state/hooks.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
 import { DuePanel } from "./due/due-panel.tsx";
 import { FeedPanel } from "./feed/feed-panel.tsx";

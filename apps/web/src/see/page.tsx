@@ -4,19 +4,19 @@
  */
 import { useEffect } from "react";
 import { TapePanel } from "../panels/tape/tape.tsx";
-import { ErrorBoundary } from "../ui/boundary.tsx";
+import { ErrorBoundary } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { Share } from "../shell/share.tsx";
 import { ThemeToggle } from "../shell/top-bar.tsx";
 import { ui } from "../state/ui.ts";
-import { BottomTabs } from "./below.tsx";
-import { GettingStarted } from "./how.tsx";
-import type { OutputController } from "./output.ts";
+import { BottomTabs } from "./bottom-tabs.tsx";
+import { GettingStarted } from "./getting-started.tsx";
+import type { OutputController } from "./output-controller.ts";
 import { RunsPanel } from "./runs-panel.tsx";
-import { OutputHeadline } from "./sentence.tsx";
-import { OutputContext, useOutput } from "./shown.ts";
+import { OutputHeadline } from "./headline.tsx";
+import { OutputContext, useOutput } from "./context.ts";
 import { OutputStage } from "./stage.tsx";
-import { TracePanel } from "./story-panel.tsx";
+import { TracePanel } from "./trace-panel.tsx";
 import "./output.css";
 
 function Caption() {

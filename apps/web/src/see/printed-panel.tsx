@@ -6,10 +6,10 @@ import { useMemo, useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { nodeName } from "../state/node-names.ts";
 import { ui } from "../state/ui.ts";
-import { useSelector, useServices, useTimeline } from "../state/use.ts";
-import { lowerBound } from "./beside.ts";
-import type { RunDetails } from "./opened-run.ts";
-import { formatRunTime } from "./words.ts";
+import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { lowerBound } from "./related-lines.ts";
+import type { RunDetails } from "./run-collector.ts";
+import { formatRunTime } from "./format.ts";
 
 const PAGE_SIZE = 300;
 

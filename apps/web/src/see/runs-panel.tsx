@@ -5,8 +5,8 @@
 import { mainFinding, type Run } from "@raftarium/any-raft";
 import { useState } from "react";
 import { TextButton } from "../ui/button.tsx";
-import { useOutput } from "./shown.ts";
-import { countsOf, formatRunTime } from "./words.ts";
+import { useOutput } from "./context.ts";
+import { countsOf, formatRunTime } from "./format.ts";
 
 /** With more runs than this, those without a finding or failure are hidden until requested. */
 const ALL_MAX = 40;

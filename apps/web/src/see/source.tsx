@@ -1,9 +1,9 @@
 /** The `Source` for the output of a third-party Raft implementation. */
 import { recordedCommands } from "../commands/types.ts";
 import type { Source } from "../sources/source.ts";
-import { OutputController, type InitialSelection } from "./output.ts";
+import { OutputController, type InitialSelection } from "./output-controller.ts";
 import { OutputPage } from "./page.tsx";
-import { outputFromUrls, type ProgramOutput } from "./printed.ts";
+import { outputFromUrls, type ProgramOutput } from "./program-output.ts";
 
 const NO_SELECTION: InitialSelection = { runId: null, atSeconds: null };
 

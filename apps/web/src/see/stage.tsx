@@ -6,17 +6,17 @@ import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
 import { nodeWord } from "@raftarium/words";
 import { useRef, useState } from "react";
-import { annotations } from "../panels/time/marked.ts";
+import { annotations } from "../panels/time/annotations.ts";
 import { Drawing } from "../stage/drawing.tsx";
-import { usePalette } from "../stage/drawn.tsx";
-import { useSize } from "../stage/local.ts";
+import { usePalette } from "../stage/scene-mark.tsx";
+import { useSize } from "../stage/measure.ts";
 import { usePainter } from "../stage/stage.tsx";
 import { createStageFor, useStage } from "../stage/use-stage.ts";
 import { nodeName, withNames } from "../state/node-names.ts";
 import { ui } from "../state/ui.ts";
-import { useSelector, useStore, useTimeline } from "../state/use.ts";
-import { useOutput } from "./shown.ts";
-import { messageLabel } from "./words.ts";
+import { useSelector, useStore, useTimeline } from "../state/hooks.ts";
+import { useOutput } from "./context.ts";
+import { messageLabel } from "./format.ts";
 
 /**
  * Draws an arrow for each lettered message. Of several messages on one lane, only the last is

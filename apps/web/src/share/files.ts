@@ -1,7 +1,7 @@
 /** Saves recordings and pictures to files, and opens the file picker. */
 import { sceneOf, toSvg, type Scene } from "@raftarium/scene";
 import { RECORDING_NAME, recordingFile } from "@raftarium/recording/file";
-import { currentPalette } from "../stage/drawn.tsx";
+import { currentPalette } from "../stage/scene-mark.tsx";
 import { MARKS_MAX } from "../stage/painter.ts";
 import { withNames } from "../state/node-names.ts";
 import type { Frame, Timeline } from "../state/timeline.ts";

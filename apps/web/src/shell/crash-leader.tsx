@@ -1,7 +1,7 @@
 /** The 'Crash the leader' button. */
 import { leaderOf } from "@raftarium/observer";
-import { useCommands, useTimeline } from "../state/use.ts";
-import { ActionButton } from "../ui/action.tsx";
+import { useCommands, useTimeline } from "../state/hooks.ts";
+import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 
 export function CrashLeader({ label = "Crash the leader" }: { readonly label?: string }) {

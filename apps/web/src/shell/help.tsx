@@ -1,10 +1,10 @@
 /** The help dialog, which explains the stage's symbols and the controls. */
 import { useEffect, useRef } from "react";
 import { ui } from "../state/ui.ts";
-import { useSelector, useServices } from "../state/use.ts";
+import { useSelector, useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { Glyphs, type GlyphMeaning } from "../stage/glyphs.tsx";
-import { lazyComponent } from "../ui/lazily.tsx";
+import { lazyComponent } from "../ui/lazy-component.tsx";
 
 const HelpLessons = lazyComponent(() => import("../lessons/help-lessons.tsx"));
 

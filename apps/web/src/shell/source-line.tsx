@@ -5,15 +5,15 @@
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { useState } from "react";
-import { useCommands, useSelector, useServices, useStore, useTimeline } from "../state/use.ts";
+import { useCommands, useSelector, useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { copyLink } from "../share/link.ts";
-import { parseSeededRun } from "../sources/life.ts";
+import { parseSeededRun } from "../sources/seeded-run.ts";
 import type { Origin, Simulation, SimulationState } from "../sources/simulation.ts";
-import { LiveSourceLabel } from "./attached.tsx";
+import { LiveSourceLabel } from "./live-source-label.tsx";
 import { showNotice, showError, ui } from "../state/ui.ts";
 import { reportResult } from "../ui/notices.tsx";
-import { InvariantStatus } from "./promises.tsx";
-import { IS_STATIC_BUILD, RealClusterLink } from "./real-ones.tsx";
+import { InvariantStatus } from "./invariant-status.tsx";
+import { IS_STATIC_BUILD, RealClusterLink } from "./real-cluster-link.tsx";
 
 function Simulated({ simulation }: { readonly simulation: Simulation }) {
   const { seed, nodeCount, isLoading, isOfAnotherVersion } = useStore(simulation.state);

@@ -1,7 +1,7 @@
 /** The dropdown for the cluster's speed, from 1/1000 to real time. */
 import { speedText } from "@raftarium/words";
 import { useState } from "react";
-import { useCommands, useTimeline } from "../state/use.ts";
+import { useCommands, useTimeline } from "../state/hooks.ts";
 import { reportResult } from "../ui/notices.tsx";
 
 const DIVISORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];

@@ -1,13 +1,13 @@
 /** The top bar, with the logo, the headline and the cluster-wide controls. */
-import { lessonNavigation, toggleLessons } from "../state/lessons-place.ts";
+import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
 import { chooseTheme, ui } from "../state/ui.ts";
-import { useCommands, useSelector, useStore, useTimeline } from "../state/use.ts";
-import { ActionButton } from "../ui/action.tsx";
-import { FaultButtons } from "./breaking.tsx";
+import { useCommands, useSelector, useStore, useTimeline } from "../state/hooks.ts";
+import { ActionButton } from "../ui/action-button.tsx";
+import { FaultButtons } from "./fault-buttons.tsx";
 import { Button } from "../ui/button.tsx";
-import { useShortcuts } from "../ui/keys.ts";
+import { useShortcuts } from "../ui/shortcuts.ts";
 import { reportResult } from "../ui/notices.tsx";
-import { Headline } from "./sentence.tsx";
+import { Headline } from "./headline.tsx";
 import { Share } from "./share.tsx";
 import { Speed } from "./speed.tsx";
 

@@ -9,8 +9,8 @@ import {
   drawClientsTitle,
   type ClientsMark,
 } from "@raftarium/scene/clients";
-import { isSame, useTimeline } from "../state/use.ts";
-import { SceneMark } from "./drawn.tsx";
+import { isSame, useTimeline } from "../state/hooks.ts";
+import { SceneMark } from "./scene-mark.tsx";
 
 export function useClients(layout: Layout): ClientsMark {
   return useTimeline(({ view, nowUs }) => clientsOf(view, nowUs, layout), isSame);

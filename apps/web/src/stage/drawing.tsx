@@ -10,7 +10,7 @@ import {
   type Stage,
 } from "@raftarium/scene";
 import { ClientColumn } from "./clients.tsx";
-import { SceneMark } from "./drawn.tsx";
+import { SceneMark } from "./scene-mark.tsx";
 
 function describeLink({ a, b, cutAb, cutBa, labels }: LinkMark): string {
   const parts = labels.map((label) => label.text);

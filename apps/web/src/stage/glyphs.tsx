@@ -1,7 +1,7 @@
 /** Small, uncoloured icons of the message shapes, for the legend and the help dialog. */
 import { drawShape, shapeOf } from "@raftarium/scene";
 import { BLANK_SUMMARY, type MessageKind } from "@raftarium/observer";
-import { drawToElements, usePalette } from "./drawn.tsx";
+import { drawToElements, usePalette } from "./scene-mark.tsx";
 
 interface GlyphProps {
   readonly kind: MessageKind;

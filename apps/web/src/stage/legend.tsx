@@ -1,9 +1,9 @@
 /** The legend of colours and message shapes, shown on the stage when it fits. */
 import { latencyWords, type Layout } from "@raftarium/scene";
 import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
-import { useCommands, useTimeline } from "../state/use.ts";
+import { useCommands, useTimeline } from "../state/hooks.ts";
 import { useClients } from "./clients.tsx";
-import { legendVariant } from "./legend-room.ts";
+import { legendVariant } from "./legend-layout.ts";
 
 const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "append", entries: 2 }, "append, with entries"],

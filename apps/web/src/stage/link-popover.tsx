@@ -5,7 +5,7 @@ import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../ui/number-select.tsx";
-import { useCommands, useTimeline } from "../state/use.ts";
+import { useCommands, useTimeline } from "../state/hooks.ts";
 import { Floating, type Anchor } from "../ui/floating.tsx";
 
 interface LinkPopoverProps {

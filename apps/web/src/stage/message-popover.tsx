@@ -4,8 +4,8 @@ import { capitalised } from "@raftarium/words";
 import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
 import { reportResult } from "../ui/notices.tsx";
-import { useCommands, useTimeline } from "../state/use.ts";
-import { formatDeliveryStatus } from "./fate.ts";
+import { useCommands, useTimeline } from "../state/hooks.ts";
+import { formatDeliveryStatus } from "./delivery-status.ts";
 import { Floating, type Anchor } from "../ui/floating.tsx";
 import { moveFocus } from "../ui/menu.tsx";
 

@@ -2,7 +2,7 @@
 import { nodeById } from "@raftarium/observer";
 import { reportResult } from "../ui/notices.tsx";
 import { showNotice } from "../state/ui.ts";
-import { useCommands, useTimeline } from "../state/use.ts";
+import { useCommands, useTimeline } from "../state/hooks.ts";
 import type { Anchor } from "../ui/floating.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { nodeActionsOf, type NodeAction } from "./node-actions.ts";

@@ -6,7 +6,7 @@ import { weightOf, whyOfNode, type Why } from "@raftarium/observer";
 import { whyNote, whyText, type WhyNote } from "@raftarium/words";
 import { noteHalfWidth, type Layout, type NodeMark, type Stage } from "@raftarium/scene";
 import { useEffect, useState, type CSSProperties } from "react";
-import { useTimeline } from "../state/use.ts";
+import { useTimeline } from "../state/hooks.ts";
 
 /**
  * A problem must last this long to be shown. Shorter ones usually mean that a message was in

@@ -1,7 +1,7 @@
 /** Notes on the stage about the active tool and about events that were not drawn. */
 import { useEffect, useState, type ReactNode } from "react";
 import { ui } from "../state/ui.ts";
-import { useSelector, useServices, useTimeline } from "../state/use.ts";
+import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 
 /** How long a note stays after its counter stops growing, in milliseconds. */
 const RECENT_MS = 5000;

@@ -22,12 +22,12 @@ import {
   useSelector,
   useServices,
   useTimeline,
-} from "../state/use.ts";
+} from "../state/hooks.ts";
 import { crashOrRestart, cutBetween } from "./node-actions.ts";
 import { Drawing } from "./drawing.tsx";
-import { usePalette } from "./drawn.tsx";
+import { usePalette } from "./scene-mark.tsx";
 import { Legend } from "./legend.tsx";
-import { pointIn, scaleOf, useSize } from "./local.ts";
+import { pointIn, scaleOf, useSize } from "./measure.ts";
 import { LinkPopover } from "./link-popover.tsx";
 import { MessagePopover } from "./message-popover.tsx";
 import { NodeMenu } from "./node-menu.tsx";

@@ -1,7 +1,7 @@
 /** A hook for the drag gesture that cuts every link that the pointer crosses. */
 import type { LinkMark, Point } from "@raftarium/scene";
 import { pairs, sum } from "d3";
-import { pointIn } from "./local.ts";
+import { pointIn } from "./measure.ts";
 import { useRef, useState, type PointerEvent, type RefObject } from "react";
 
 /** Minimum stroke length in pixels. A shorter stroke counts as a click. */

@@ -1,7 +1,7 @@
 /** Computes the static part of the scene once per view, for both React and the canvas. */
 import type { ClusterView } from "@raftarium/observer";
 import { stageOf, type Size, type Stage } from "@raftarium/scene";
-import { isSame, useTimeline } from "../state/use.ts";
+import { isSame, useTimeline } from "../state/hooks.ts";
 
 export type StageFor = (view: ClusterView, size: Size) => Stage;
 

@@ -9,7 +9,7 @@ import { keepsLatest } from "@raftarium/bytes";
 import { atOneMoment, type ClusterView, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
-import { createPlayer, type Player } from "./projector.ts";
+import { createPlayer, type Player } from "./player.ts";
 import { createNotifier, type Connection } from "./notifier.ts";
 
 export type { Connection, TimelineState } from "./notifier.ts";

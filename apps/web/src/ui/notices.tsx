@@ -1,7 +1,7 @@
 /** Transient notices, mainly for rejected commands. */
 import type { CommandResult } from "../commands/types.ts";
 import { dismissNotice, showNotice, ui } from "../state/ui.ts";
-import { useSelector } from "../state/use.ts";
+import { useSelector } from "../state/hooks.ts";
 
 /**
  * Shows a notice if a command fails. Success is normally visible on the stage and needs none.

@@ -4,7 +4,7 @@ import type { ClientRequest } from "@raftarium/faults";
 import { useRef, useState } from "react";
 import { REQUEST_DEFAULTS } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
-import { useCommands, useServices } from "../../state/use.ts";
+import { useCommands, useServices } from "../../state/hooks.ts";
 import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
 
 const REMEMBERED_MAX = 6;

@@ -6,13 +6,13 @@ import { CrashLeader } from "../../shell/crash-leader.tsx";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { RealClusterLink } from "../../shell/real-ones.tsx";
-import { useCommands, useServices, useTimeline } from "../../state/use.ts";
+import { RealClusterLink } from "../../shell/real-cluster-link.tsx";
+import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
-import { NoClusterData } from "../unknown.tsx";
+import { NoClusterData } from "../no-cluster-data.tsx";
 import { fetchMembers, clientAddresses, type Member } from "./client-addresses.ts";
 import "./connect.css";
-import { SNIPPETS, EXAMPLE_PROGRAMS, type Snippet } from "./offers.ts";
+import { SNIPPETS, EXAMPLE_PROGRAMS, type Snippet } from "./snippets.ts";
 
 interface SnippetPickerProps {
   readonly title: string;

@@ -6,12 +6,12 @@ import type { Step } from "@raftarium/faults";
 import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
 import { dueText } from "@raftarium/words";
 import { useEffect, useRef, useState } from "react";
-import { actionRecorder } from "../../commands/diary.ts";
+import { actionRecorder } from "../../commands/action-recorder.ts";
 import { Button, TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { stepsFor } from "../../stage/message-popover.tsx";
-import { useCommands, useTimeline } from "../../state/use.ts";
+import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { useStepping } from "./use-stepping.ts";
 
 const CONDITIONS: Record<RunCondition, string> = {

@@ -3,10 +3,10 @@
  */
 import type { RunCondition } from "@raftarium/observer";
 import { useEffect, useRef, useState } from "react";
-import { lessonNavigation } from "../../state/lessons-place.ts";
-import { useShortcuts } from "../../ui/keys.ts";
+import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { useShortcuts } from "../../ui/shortcuts.ts";
 import { reportResult } from "../../ui/notices.tsx";
-import { useCommands } from "../../state/use.ts";
+import { useCommands } from "../../state/hooks.ts";
 
 export function useStepping() {
   const commands = useCommands();

@@ -3,12 +3,12 @@ import { wordsText, type FeedLine } from "@raftarium/words";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { RichText } from "../../ui/words.tsx";
-import { nextEvent, seekTo } from "../../state/show-moment.ts";
-import { useThrottledView, useServices, useTimeline } from "../../state/use.ts";
+import { RichText } from "../../ui/rich-text.tsx";
+import { nextEvent, seekTo } from "../../state/seek.ts";
+import { useThrottledView, useServices, useTimeline } from "../../state/hooks.ts";
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
-import { NoClusterData } from "../unknown.tsx";
+import { NoClusterData } from "../no-cluster-data.tsx";
 
 const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   return (

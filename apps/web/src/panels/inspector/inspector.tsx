@@ -14,7 +14,7 @@ import { useState, type ComponentProps } from "react";
 import { Button } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { hueOf, RichText } from "../../ui/words.tsx";
+import { hueOf, RichText } from "../../ui/rich-text.tsx";
 import { nodeActionsOf } from "../../stage/node-actions.ts";
 import { ui } from "../../state/ui.ts";
 import {
@@ -23,7 +23,7 @@ import {
   useSelector,
   useServices,
   useTimeline,
-} from "../../state/use.ts";
+} from "../../state/hooks.ts";
 import { nodeSentences } from "./node-sentences.ts";
 import { formatAge, formatBytes, formatIndexRange, formatFsyncLatency } from "../../ui/format.ts";
 

@@ -14,13 +14,13 @@ import {
 } from "react";
 import { Button } from "../../ui/button.tsx";
 import { isSlide } from "../../state/framed.ts";
-import { Tooltip } from "../../ui/tip.tsx";
+import { Tooltip } from "../../ui/tooltip.tsx";
 import { ui, type EntryRef } from "../../state/ui.ts";
-import { useThrottledView, useMedia, useSelector } from "../../state/use.ts";
+import { useThrottledView, useMedia, useSelector } from "../../state/hooks.ts";
 import { describeEntry, logTableOf, type LogTable } from "./log-model.ts";
 import { ACTIVE_ID, Head, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
 import { cellWidthFor, hasLegend, sizesFor, type LogSizes } from "./log-sizes.ts";
-import { NoClusterData } from "../unknown.tsx";
+import { NoClusterData } from "../no-cluster-data.tsx";
 import { useLogScrolling } from "./use-log-scrolling.ts";
 
 function entryRefOf(target: EventTarget): EntryRef | null {

@@ -4,7 +4,7 @@
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
-import { hasDiskFault, reviveAction } from "../../commands/healing.ts";
+import { hasDiskFault, reviveAction } from "../../commands/reset-faults.ts";
 
 /** A random number generator that returns values in [0, 1). */
 export type Rng = () => number;

@@ -4,8 +4,8 @@ import type { ReactNode } from "react";
 import { combineResults } from "../../commands/types.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
-import { useCommands, useServices, useTimeline } from "../../state/use.ts";
-import { resetActions, type FaultCategory } from "../../commands/healing.ts";
+import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
+import { resetActions, type FaultCategory } from "../../commands/reset-faults.ts";
 
 /** Returns a function that applies several actions and reports the first rejection. */
 export function useActions(): (actions: readonly ClusterAction[]) => void {

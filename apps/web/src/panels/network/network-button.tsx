@@ -1,8 +1,8 @@
 /** The button that opens 'Network and time' and indicates whether any setting there is changed. */
 import { faultOfAll } from "@raftarium/scene";
-import { useStore, useTimeline } from "../../state/use.ts";
+import { useStore, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
-import { resetAllActions } from "../../commands/healing.ts";
+import { resetAllActions } from "../../commands/reset-faults.ts";
 
 export function NetworkButton() {
   const { networkOpen } = useStore(sheets);

@@ -6,11 +6,11 @@ import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/fault
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { useCommands, useServices, useTimeline } from "../../state/use.ts";
+import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
-import { AutomationGroup } from "./by-hand.tsx";
+import { AutomationGroup } from "./automation.tsx";
 import { Group, useActions } from "./fields.tsx";
-import { timingOf } from "../../commands/healing.ts";
+import { timingOf } from "../../commands/reset-faults.ts";
 import { SHAPES, uniformSetting, partitionInto, setOnAllLinks, type Shape } from "./shapes.ts";
 import { maxLatencyMs, describeStability } from "./stability.ts";
 

@@ -3,7 +3,7 @@ import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView, LinkView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { clusterOf, cut, link, links, type Said } from "@raftarium/observer/testing";
-import { resetActions, resetAllActions } from "../../commands/healing.ts";
+import { resetActions, resetAllActions } from "../../commands/reset-faults.ts";
 import { uniformSetting, partitionInto, setOnAllLinks } from "./shapes.ts";
 import { describeStability } from "./stability.ts";
 

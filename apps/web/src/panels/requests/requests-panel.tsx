@@ -3,8 +3,8 @@ import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
-import { requestLines } from "./request-words.ts";
-import { useThrottledView } from "../../state/use.ts";
+import { requestLines } from "./request-lines.ts";
+import { useThrottledView } from "../../state/hooks.ts";
 
 export default function RequestsPanel() {
   const { view } = useThrottledView();

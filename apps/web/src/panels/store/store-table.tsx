@@ -2,12 +2,12 @@
 import { shown } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, hasProcess } from "@raftarium/observer";
 import { memo } from "react";
-import { isSame, useThrottledView } from "../../state/use.ts";
+import { isSame, useThrottledView } from "../../state/hooks.ts";
 import { nodeStatus } from "../log/log-model.ts";
-import { StoreSearchBar } from "./store-find.tsx";
+import { StoreSearchBar } from "./store-search-bar.tsx";
 import { storeTableOf, type StoreCell, type StoreRow, type StoreTable } from "./store-model.ts";
-import { NoClusterData } from "../unknown.tsx";
-import { useStoreSearch } from "./use-store-finding.ts";
+import { NoClusterData } from "../no-cluster-data.tsx";
+import { useStoreSearch } from "./use-store-search.ts";
 
 function PendingValue({ value }: { readonly value: string | null }) {
   return <em>{value === null ? "to be deleted" : `→ ${shown(value)}`}</em>;

@@ -4,7 +4,7 @@
  */
 import type { Band, Kill, TapeModel } from "@raftarium/observer";
 import type { ScaleLinear } from "d3";
-import { hueOf } from "../../ui/words.tsx";
+import { hueOf } from "../../ui/rich-text.tsx";
 
 export interface TapeScale {
   readonly fromUs: number;

@@ -2,12 +2,12 @@
 import { scaleLinear } from "d3";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { Button } from "../../ui/button.tsx";
-import { useSize } from "../../stage/local.ts";
+import { useSize } from "../../stage/measure.ts";
 import { isThirdPartyCluster } from "../../state/node-names.ts";
-import { seekTo } from "../../state/show-moment.ts";
-import { useServices, useTimeline } from "../../state/use.ts";
+import { seekTo } from "../../state/seek.ts";
+import { useServices, useTimeline } from "../../state/hooks.ts";
 import { formatClock } from "../../ui/format.ts";
-import { Branches } from "../futures/futures.tsx";
+import { Branches } from "../branches/branches.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
 import { TapePainting, type TapeScale } from "./tape-painting.tsx";
 

@@ -3,8 +3,8 @@
  */
 import { wordsText, type FeedLine } from "@raftarium/words";
 import { useEffect, useEffectEvent, useState } from "react";
-import { seekTo } from "../../state/show-moment.ts";
-import { useServices } from "../../state/use.ts";
+import { seekTo } from "../../state/seek.ts";
+import { useServices } from "../../state/hooks.ts";
 import type { Extent } from "./time-view.ts";
 
 const RENDER_MS = 250;

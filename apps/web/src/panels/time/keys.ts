@@ -4,7 +4,7 @@
 import type { MessageFlight } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/words";
 import type { Point } from "@raftarium/scene";
-import { nextEvent, seekTo } from "../../state/show-moment.ts";
+import { nextEvent, seekTo } from "../../state/seek.ts";
 import type { Timeline } from "../../state/timeline.ts";
 import { isChapter } from "./chapters.tsx";
 import type { TimeView } from "./time-view.ts";

@@ -3,9 +3,9 @@ import { BLANK_SUMMARY, createChunker, type Chunk } from "@raftarium/observer";
 import { packChunk } from "@raftarium/recording";
 import { expect, test, vi } from "vitest";
 import { createUiRecording, type UiRecording } from "../../state/recording.ts";
-import { viewAt } from "../../state/show-moment.ts";
+import { viewAt } from "../../state/seek.ts";
 import { createTimeline } from "../../state/timeline.ts";
-import { createDiagramCache } from "./known-stretches.ts";
+import { createDiagramCache } from "./diagram-cache.ts";
 import { searchFor } from "./search.ts";
 
 /** The send and receive times of a message, in seconds. */

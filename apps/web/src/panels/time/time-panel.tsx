@@ -4,17 +4,17 @@
  */
 import type { Family } from "@raftarium/scene/time";
 import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
-import { Tooltip } from "../../ui/tip.tsx";
-import { usePalette } from "../../stage/drawn.tsx";
+import { Tooltip } from "../../ui/tooltip.tsx";
+import { usePalette } from "../../stage/scene-mark.tsx";
 import { ui } from "../../state/ui.ts";
-import { useFrame, useSelector, useServices, useStore } from "../../state/use.ts";
+import { useFrame, useSelector, useServices, useStore } from "../../state/hooks.ts";
 import { Chapters } from "./chapters.tsx";
 import { Controls, type Filter } from "./controls.tsx";
-import { annotations } from "./marked.ts";
-import { LaneLabels } from "./names.tsx";
+import { annotations } from "./annotations.ts";
+import { LaneLabels } from "./lane-labels.tsx";
 import { createTimeView, type DiagramOptions, type TimeView } from "./time-view.ts";
-import { entryQuery, createMatcher, describeFlight } from "./time-words.ts";
-import { useMessageSelection, type HoveredMessage } from "./use-pointing.ts";
+import { entryQuery, createMatcher, describeFlight } from "./message-search.ts";
+import { useMessageSelection, type HoveredMessage } from "./use-message-selection.ts";
 import "./time.css";
 
 const DEFAULT_FAMILIES: ReadonlySet<Family> = new Set(["votes", "entries"]);

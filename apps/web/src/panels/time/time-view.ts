@@ -14,13 +14,13 @@ import {
   type TimeWindow,
 } from "@raftarium/scene/time";
 import { contextOf, createCanvasPen } from "../../stage/canvas-pen.ts";
-import { scaleOf } from "../../stage/local.ts";
+import { scaleOf } from "../../stage/measure.ts";
 import type { Frame, Timeline } from "../../state/timeline.ts";
 import { positionByTime, writeAxis } from "./axis.ts";
-import { createDiagramCache, type VisibleData } from "./known-stretches.ts";
-import type { Annotations } from "./marked.ts";
+import { createDiagramCache, type VisibleData } from "./diagram-cache.ts";
+import type { Annotations } from "./annotations.ts";
 import { createSearchRunner, type MessageMatcher } from "./search.ts";
-import { createViewport, type Viewport } from "./sight.ts";
+import { createViewport, type Viewport } from "./viewport.ts";
 
 /** The user's filter and highlight settings for the diagram. */
 export interface DiagramOptions {

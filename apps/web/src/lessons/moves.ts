@@ -1,0 +1,101 @@
+/** Executes a lesson's moves on the displayed cluster, slowly enough for the user to follow. */
+import type { ClusterAction } from "@raftarium/faults";
+import type { Move } from "@raftarium/lessons";
+import type { ClusterView } from "@raftarium/observer";
+import type { Commands } from "../commands/types.ts";
+import { submitViaClientForm } from "../state/client-form.ts";
+import type { Timeline } from "../state/timeline.ts";
+import { wait } from "../state/wait.ts";
+
+/**
+ * How long to wait for an observation after a move before assuming that it had no visible effect.
+ */
+const OBSERVATION_TIMEOUT_MS = 400;
+/**
+ * The pause between steps at speed 1/20. It shrinks after `FULL_PAUSE_STEPS` steps, so that long
+ * sequences finish sooner.
+ */
+const STEP_MS = 130;
+const FULL_PAUSE_STEPS = 40;
+const DEFAULT_SPEED = 1 / 20;
+/** Pauses shorter than this are imperceptible and are skipped. */
+const PAUSE_MS_MIN = 10;
+
+/** Long-running actions. The next move does not wait for them to finish. */
+const LONG_RUNNING_ACTIONS: readonly ClusterAction["kind"][] = [
+  "request",
+  "add-node",
+  "remove-node",
+  "wipe",
+  "set-voters",
+  "transfer-leadership",
+];
+
+export interface LessonCluster {
+  readonly timeline: Timeline;
+  /** Returns the commands for the displayed moment. */
+  readonly commands: () => Commands;
+  /** True if an action's effects are in the view as soon as it resolves, as in a simulation. */
+  readonly isSynchronous: boolean;
+  /** Seeks to the start of the current step. Throws if the cluster cannot go back in time. */
+  readonly back: () => void;
+  readonly signal: AbortSignal;
+  readonly onRejected: (message: string) => void;
+}
+
+export function viewOf({ timeline }: Pick<LessonCluster, "timeline">): ClusterView {
+  return timeline.recording().view();
+}
+
+async function waitForViewChange(cluster: LessonCluster, before: ClusterView): Promise<void> {
+  if (cluster.isSynchronous && viewOf(cluster) !== before) return;
+  const untilMs = performance.now() + OBSERVATION_TIMEOUT_MS;
+  while (viewOf(cluster) === before && performance.now() < untilMs) await wait(4);
+}
+
+async function act(cluster: LessonCluster, action: ClusterAction): Promise<void> {
+  if (action.kind === "request" && submitViaClientForm(action.request)) return;
+  const acted = cluster.commands().act(action);
+  void acted.then(({ ok, message }) => {
+    // A failed client request is part of the lesson and is not reported as an error.
+    if (!ok && action.kind !== "request") cluster.onRejected(message);
+  });
+  if (!LONG_RUNNING_ACTIONS.includes(action.kind)) await acted;
+}
+
+async function executeMove(cluster: LessonCluster, move: Move): Promise<void> {
+  const { timeline, commands } = cluster;
+  if (move.kind === "act") return act(cluster, move.action);
+  if (move.kind === "back") return cluster.back();
+  if (move.kind !== "time") {
+    await commands()[move.kind]();
+    return;
+  }
+  const isPast = timeline.getState().seekUs !== null;
+  if (viewOf(cluster).frozen || isPast)
+    await act(cluster, { kind: "step", step: { what: "next" } });
+}
+
+/**
+ * Executes all moves and returns the generator's result, or null if aborted.
+ * @param isQuick skips the pauses between moves, for use during setup.
+ */
+export async function executeMoves<Result>(
+  cluster: LessonCluster,
+  moves: Generator<Move, Result, ClusterView>,
+  isQuick: boolean,
+): Promise<Result | null> {
+  let move = moves.next();
+  for (let count = 0; move.done !== true; count += 1) {
+    const before = viewOf(cluster);
+    await executeMove(cluster, move.value);
+    await waitForViewChange(cluster, before);
+    const pauseFactor = Math.min(1, FULL_PAUSE_STEPS / (count + 1)) ** 2;
+    const { speed, frozen } = viewOf(cluster);
+    const pauseMs = STEP_MS * pauseFactor * Math.min(1, DEFAULT_SPEED / speed);
+    if (!isQuick && frozen && pauseMs > PAUSE_MS_MIN) await wait(pauseMs);
+    if (cluster.signal.aborted) return null;
+    move = moves.next(viewOf(cluster));
+  }
+  return move.value;
+}

@@ -1,0 +1,56 @@
+/** Saves lesson progress in session storage, so that it survives a reload. */
+import type { Lesson, Progress } from "@raftarium/lessons";
+import { isReload } from "../sources/saved-run.ts";
+import { whenReady, type Simulation } from "../sources/simulation.ts";
+import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
+import { viewAt } from "../state/seek.ts";
+import type { LessonCluster } from "./moves.ts";
+
+const KEY = "raftarium.lesson";
+
+/**
+ * Serialized lesson progress. Cluster views are stored as timestamps and rebuilt from the timeline.
+ */
+interface SavedProgress extends Pick<Progress, "at" | "names"> {
+  readonly address: string;
+  readonly begunUs: number;
+  readonly startUs: number;
+  readonly seen: readonly (Pick<Progress["seen"][number], "text" | "pieces"> & {
+    readonly atUs: number;
+  })[];
+}
+
+/** Progress saved before the reload. Only the first lesson opened afterwards resumes from it. */
+let savedJson = isReload() ? readSessionStorage(KEY) : null;
+
+export function saveProgress({ at, names, begun, start, seen }: Progress): void {
+  const saved: SavedProgress = {
+    address: location.href,
+    at,
+    names,
+    begunUs: begun.timeUs,
+    startUs: start.timeUs,
+    seen: seen.map(({ text, pieces, view }) => ({ text, pieces, atUs: view.timeUs })),
+  };
+  writeSessionStorage(KEY, JSON.stringify(saved));
+}
+
+/** Restores the saved progress, or returns null if none was saved for the current URL. */
+export async function restoreProgress(
+  lesson: Lesson,
+  { timeline }: Pick<LessonCluster, "timeline">,
+  simulation: Simulation | null,
+): Promise<Progress | null> {
+  const text = savedJson;
+  savedJson = null;
+  const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
+  if (saved?.address !== location.href) return null;
+  if (simulation !== null) await whenReady(simulation);
+  const { at, names, begunUs, startUs } = saved;
+  const [begun, start] = [await viewAt(timeline, begunUs), await viewAt(timeline, startUs)];
+  const seen = [];
+  for (const { text: seenText, pieces, atUs } of saved.seen) {
+    seen.push({ text: seenText, pieces, view: await viewAt(timeline, atUs) });
+  }
+  return { lesson, at, names, begun, start, seen };
+}

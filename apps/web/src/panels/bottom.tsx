@@ -1,0 +1,28 @@
+/** The tabbed area below the stage, with the log table, the store table and the time diagram. */
+import { lazyComponent } from "../ui/lazy-component.tsx";
+import { Tabs } from "../ui/tabs.tsx";
+import { useStore } from "../state/hooks.ts";
+import { LogGrid } from "./log/log-table.tsx";
+import { LOG_TABS, sheets } from "./sheets.ts";
+import { StoreGrid } from "./store/store-table.tsx";
+
+const PANELS = {
+  log: LogGrid,
+  store: StoreGrid,
+  time: lazyComponent(() => import("./time/time-panel.tsx")),
+};
+
+export function BottomPanels() {
+  const { tab } = useStore(sheets);
+  const ActivePanel = PANELS[tab];
+  return (
+    <Tabs
+      label="Logs, stores or time"
+      tabs={LOG_TABS}
+      shown={tab}
+      onShow={(next) => sheets.change({ tab: next })}
+    >
+      <ActivePanel />
+    </Tabs>
+  );
+}

@@ -1,0 +1,98 @@
+/**
+ * Shows the branches ("futures" in the UI) of a simulation below the tape. Each is a line from its
+ * fork point, labelled with the action that started it and its last state.
+ */
+import { actionWords } from "@raftarium/faults";
+import { sentenceOf } from "@raftarium/words";
+import type { Future } from "@raftarium/simulator/cluster";
+import type { CSSProperties } from "react";
+import { RichText } from "../../ui/rich-text.tsx";
+import type { Simulation, SimulationState } from "../../sources/simulation.ts";
+import { useServices, useStore } from "../../state/hooks.ts";
+import { BranchComparison } from "./branch-comparison.tsx";
+
+interface TimeScale {
+  /** Maps a time to a horizontal pixel position. */
+  readonly x: (us: number) => number;
+  readonly width: number;
+  readonly nowUs: number;
+}
+
+function nameOf({ parentId, begunBy }: Future): string {
+  if (begunBy !== null) return actionWords(begunBy);
+  return parentId === null ? "left alone" : "left alone from here";
+}
+
+/** Positions a label after the fork point, or before it if there is too little space. */
+function labelPosition(at: number, width: number): CSSProperties {
+  return at < width * 0.6
+    ? { left: at + 8, maxWidth: width - at - 8 }
+    : { right: width - at + 8, maxWidth: at - 8 };
+}
+
+interface BranchLineProps extends TimeScale {
+  readonly branch: Future;
+  readonly state: SimulationState;
+  readonly onSwitch: (branchId: number) => void;
+}
+
+function BranchLine({ branch, state, onSwitch, x, width, nowUs }: BranchLineProps) {
+  const isHere = branch.id === state.currentBranchId;
+  const from = x(branch.partedUs);
+  const to = Math.max(from + 4, x(isHere ? nowUs : branch.endUs));
+  const left = state.lastViews.get(branch.id);
+  const here = state.branches.find(({ id }) => id === state.currentBranchId);
+  return (
+    <li aria-current={isHere ? "true" : undefined}>
+      <i className="future-span" style={{ left: from, width: to - from }} />
+      <span className="future-name" style={labelPosition(from, width)}>
+        <button
+          type="button"
+          aria-disabled={isHere}
+          title={isHere ? "This future is shown" : "Go on with this future, where it was left"}
+          onClick={() => (isHere ? undefined : onSwitch(branch.id))}
+        >
+          <b>{nameOf(branch)}</b>
+          {isHere || left === undefined ? null : (
+            <span>
+              {" "}
+              <RichText spans={sentenceOf(left)} />
+            </span>
+          )}
+        </button>
+        {isHere || left === undefined || here === undefined ? null : (
+          <BranchComparison
+            futures={state.branches}
+            hereId={here.id}
+            other={branch}
+            names={[nameOf(here), nameOf(branch)]}
+            otherView={left}
+          />
+        )}
+      </span>
+    </li>
+  );
+}
+
+function BranchList({ simulation, ...scale }: TimeScale & { readonly simulation: Simulation }) {
+  const state = useStore(simulation.state);
+  if (state.branches.length < 2) return null;
+  return (
+    <ol className="futures" aria-label="Futures" style={{ width: scale.width }}>
+      {state.branches.map((branch) => (
+        <BranchLine
+          key={branch.id}
+          branch={branch}
+          state={state}
+          onSwitch={(branchId) => simulation.switchBranch(branchId)}
+          {...scale}
+        />
+      ))}
+    </ol>
+  );
+}
+
+export function Branches(scale: TimeScale) {
+  const { simulation } = useServices();
+  return simulation === null ? null : <BranchList simulation={simulation} {...scale} />;
+}

@@ -1,0 +1,157 @@
+/** Controls for the autopilot and for saving, simulating and replaying recorded actions. */
+import type { TimedAction } from "@raftarium/faults";
+import { randomLcg } from "d3";
+import { useEffect, useEffectEvent, useRef, useState } from "react";
+import { Button, TextButton } from "../../ui/button.tsx";
+import { downloadFile } from "../../share/save.ts";
+import { showNotice, showError } from "../../state/ui.ts";
+import { useCommands, useServices, useStore } from "../../state/hooks.ts";
+import { nextAction, type Rng } from "./autopilot.ts";
+import { actionRecorder } from "../../commands/action-recorder.ts";
+import { Group } from "./fields.tsx";
+import { replay } from "./replay.ts";
+
+/** The interval between autopilot actions, long enough to watch the effect of each. */
+const PAUSE_MS = 4000;
+
+function Autopilot() {
+  const commands = useCommands();
+  const { timeline } = useServices();
+  const [seed, setSeed] = useState("42");
+  const [isActive, setActive] = useState(false);
+  const onTick = useEffectEvent((rng: Rng) => {
+    const { view } = timeline.getState();
+    const action = view.frozen ? null : nextAction(view, rng);
+    // Rejections are ignored, because the autopilot tries again on its next tick.
+    if (action !== null) void commands.act(action);
+  });
+  useEffect(() => {
+    if (!isActive) return undefined;
+    const rng = randomLcg(Number(seed));
+    onTick(rng);
+    const timer = setInterval(() => onTick(rng), PAUSE_MS);
+    return () => clearInterval(timer);
+  }, [isActive, seed]);
+  return (
+    <div className="control-row">
+      <label className="control">
+        Seed
+        <input
+          className="field"
+          inputMode="numeric"
+          pattern="[0-9]*"
+          value={seed}
+          disabled={isActive}
+          onChange={(event) => setSeed(event.target.value.replaceAll(/\D/g, "").slice(0, 9))}
+        />
+      </label>
+      <Button onClick={() => setActive(!isActive)}>
+        {isActive ? "Stop the autopilot" : "Autopilot"}
+      </Button>
+    </div>
+  );
+}
+
+/** Lazily loads the code that reads and validates action files. */
+const loadFileCodecs = async () => ({
+  ...(await import("@raftarium/faults/action-file")),
+  ...(await import("@raftarium/protocol/file-text")),
+});
+
+/** Delay before the first action, so that the simulated cluster can elect a leader. */
+const BEFORE_US = 1_500_000;
+/** Time simulated after the last action, so that its effect is visible. */
+const AFTER_US = 1_000_000;
+
+/** Opens a simulation with the same number of nodes and the same recorded actions. */
+async function simulate(recorded: readonly TimedAction[], nodeCount: number): Promise<void> {
+  // Drop step actions: they refer to message ids, which differ in the simulation.
+  const actions = recorded
+    .filter(({ action }) => action.kind !== "step")
+    .map(({ atUs, action }) => ({ atUs: atUs + BEFORE_US, action }));
+  const last = actions.at(-1);
+  if (last === undefined) return showNotice("Nothing was done yet.");
+  const { encodeRunUrl } = await import("../../sources/simulation-url.ts");
+  const run = { seed: 42, nodeCount, actions };
+  const shared = { run, atUs: last.atUs + AFTER_US, traceHash: null };
+  const address = await encodeRunUrl(shared, location.href);
+  if (address === null) showNotice("Too much was done for a simulation: save the list.");
+  else location.assign(address);
+}
+
+function RecordedActions() {
+  const commands = useCommands();
+  const { timeline, simulation } = useServices();
+  const recorded = useStore(actionRecorder.actions);
+  const replayController = useRef<AbortController | null>(null);
+  const [isReplaying, setReplaying] = useState(false);
+
+  const saveAll = async () => {
+    // A simulation has its own exact record of the actions and their times.
+    const actions = simulation === null ? recorded : (await simulation.moment(null)).run.actions;
+    if (actions.length === 0) showNotice("Nothing was done yet.");
+    else {
+      const { actionFileText } = await loadFileCodecs();
+      downloadFile([actionFileText(actions)], "application/json", "raftarium-actions.json");
+    }
+  };
+  const run = async (file: File) => {
+    try {
+      const { readActionFile, textOfFile } = await loadFileCodecs();
+      const actions = readActionFile(textOfFile(new Uint8Array(await file.arrayBuffer())));
+      const stop = new AbortController();
+      replayController.current = stop;
+      setReplaying(true);
+      const rejections = await replay(
+        actions,
+        commands,
+        () => timeline.getState().view,
+        stop.signal,
+      );
+      const done = `${actions.length - rejections.length} of ${actions.length} actions were done again.`;
+      showNotice(rejections.length === 0 ? done : `${done} ${rejections[0]}`);
+    } catch (error) {
+      showError(error);
+    } finally {
+      setReplaying(false);
+    }
+  };
+  return (
+    <p className="control-line">
+      What was done here: <TextButton onClick={() => void saveAll()}>save the list</TextButton>
+      {simulation === null ? (
+        <TextButton onClick={() => void simulate(recorded, timeline.getState().view.nodes.length)}>
+          simulate it
+        </TextButton>
+      ) : null}
+      {isReplaying ? (
+        <TextButton onClick={() => replayController.current?.abort()}>
+          stop doing it again
+        </TextButton>
+      ) : (
+        <label className="text-button">
+          do a list again
+          <input
+            type="file"
+            accept="application/json,.json"
+            className="visually-hidden"
+            onChange={(event) => {
+              const [file] = event.target.files ?? [];
+              event.target.value = "";
+              if (file !== undefined) void run(file);
+            }}
+          />
+        </label>
+      )}
+    </p>
+  );
+}
+
+export function AutomationGroup() {
+  return (
+    <Group title="By itself, and again" categories={[]}>
+      <Autopilot />
+      <RecordedActions />
+    </Group>
+  );
+}

@@ -1,0 +1,77 @@
+/**
+ * Search and pagination state of the store table. Observations contain the first 100 keys. Further
+ * keys are fetched once per page, so a fetched page does not update live.
+ */
+import type { ClusterView } from "@raftarium/observer";
+import { useEffect, useEffectEvent, useState } from "react";
+import { useCommands } from "../../state/hooks.ts";
+import { FIRST_PAGE, fetchPage, type PageCursor, type StorePage } from "./store-search.ts";
+
+/** Debounce delay for the search field. */
+const DEBOUNCE_MS = 250;
+
+export interface ShownPage extends StorePage {
+  readonly cursor: PageCursor;
+}
+
+export interface StoreSearch {
+  readonly prefix: string;
+  /** The fetched page, or null while the observed keys are shown. */
+  readonly page: ShownPage | null;
+  readonly isLoading: boolean;
+  /** False for a recording or a past moment, where the nodes cannot be queried. */
+  readonly canFetch: boolean;
+  readonly find: (prefix: string) => void;
+  readonly turnPage: (by: 1 | -1) => void;
+  readonly refresh: () => void;
+}
+
+interface Query {
+  readonly prefix: string;
+  /** The cursors of all pages up to and including the displayed one. */
+  readonly cursors: readonly PageCursor[];
+}
+
+const INITIAL_QUERY: Query = { prefix: "", cursors: [FIRST_PAGE] };
+
+/**
+ * Returns the search state and its actions.
+ * @param isTruncated true if the store may have more keys than the observations contain.
+ */
+export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSearch {
+  const commands = useCommands();
+  const [query, setQuery] = useState(INITIAL_QUERY);
+  const [found, setFound] = useState<{ query: Query; page: ShownPage } | null>(null);
+  const { prefix, cursors } = query;
+  const canFetch = commands.unavailable === null;
+  const usesObservedKeys = !isTruncated || !canFetch || query === INITIAL_QUERY;
+  const load = useEffectEvent(async (requested: Query, signal: AbortSignal) => {
+    const cursor = requested.cursors.at(-1) ?? FIRST_PAGE;
+    const page = await fetchPage(view, commands, { prefix: requested.prefix, cursor }, signal);
+    if (!signal.aborted) setFound({ query: requested, page: { ...page, cursor } });
+  });
+  useEffect(() => {
+    if (usesObservedKeys) return undefined;
+    const stop = new AbortController();
+    const timer = setTimeout(() => void load(query, stop.signal), DEBOUNCE_MS);
+    return () => {
+      clearTimeout(timer);
+      stop.abort();
+    };
+  }, [query, usesObservedKeys]);
+  const page = usesObservedKeys ? null : (found?.page ?? null);
+  return {
+    prefix,
+    page,
+    canFetch,
+    isLoading: !usesObservedKeys && found?.query !== query,
+    find: (typed) =>
+      setQuery(typed === "" ? INITIAL_QUERY : { prefix: typed, cursors: [FIRST_PAGE] }),
+    turnPage(by) {
+      const next = page?.next ?? null;
+      if (by === -1 && cursors.length > 1) setQuery({ prefix, cursors: cursors.slice(0, -1) });
+      else if (by === 1 && next !== null) setQuery({ prefix, cursors: [...cursors, next] });
+    },
+    refresh: () => setQuery({ prefix, cursors }),
+  };
+}

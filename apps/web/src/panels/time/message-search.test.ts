@@ -1,0 +1,23 @@
+/** Tests for message search queries in the time diagram. */
+import type { MessageFlight } from "@raftarium/observer";
+import { expect, test } from "vitest";
+import { createMatcher, describeFlight } from "./message-search.ts";
+
+const REPLY = {
+  source: 2,
+  target: 3,
+  message: { kind: "append", reply: true, term: 30, success: true, matchIndex: 7 },
+  end: null,
+} as MessageFlight;
+
+test.each([
+  ["term 30", true],
+  ["Reply  TERM  30", true],
+  ["node 3 app", true],
+  ["7", true],
+  ["term 3", false],
+  ["term 7", false],
+  ["node 7", false],
+])("the query '%s' matches an AppendEntries reply of term 30 for index 7: %s", (query, isFound) => {
+  expect(createMatcher(query)?.(REPLY), describeFlight(REPLY).join(" ")).toBe(isFound);
+});

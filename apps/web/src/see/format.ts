@@ -1,0 +1,33 @@
+/** Formats times, counts, findings and messages for `raftarium see`. */
+import type { Finding, Run } from "@raftarium/any-raft";
+import { capitalised } from "@raftarium/words";
+import type { ReferencedMessage } from "./run-collector.ts";
+import { hasViolation } from "./output-controller.ts";
+
+/** Formats a time since the start of the run, such as "1.143 s". */
+export function formatRunTime(us: number): string {
+  return `${(Math.max(0, us) / 1_000_000).toFixed(3)} s`;
+}
+
+export function findingTitle({ kind, name }: Finding): string {
+  return kind === "promise" ? `${capitalised(name)} is broken` : capitalised(name);
+}
+
+export function countsOf(runs: readonly Run[]) {
+  const count = (predicate: (run: Run) => boolean): number => runs.filter(predicate).length;
+  return {
+    passed: count(({ outcome }) => outcome === "passed"),
+    failed: count(({ outcome }) => outcome === "failed"),
+    broken: count(hasViolation),
+  };
+}
+
+/** Returns the short label of a message's arrow. */
+export function messageLabel({ message }: ReferencedMessage): string {
+  const { kind, reply, success, entryCount, prevLogIndex } = message;
+  if (reply) return success ? "yes" : "no";
+  if (kind === "vote" || kind === "pre-vote") return "vote?";
+  if (kind !== "append") return kind;
+  const [first, last] = [prevLogIndex + 1, prevLogIndex + entryCount];
+  return first === last ? `index ${last}` : `index ${first} to ${last}`;
+}

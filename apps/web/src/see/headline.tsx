@@ -1,0 +1,39 @@
+/**
+ * The headline for the open run. A violation is shown in red, and its suspected cause in the normal
+ * text colour.
+ */
+import { mainFinding } from "@raftarium/any-raft";
+import { wordsText } from "@raftarium/words";
+import { RichText } from "../ui/rich-text.tsx";
+import { useOutput } from "./context.ts";
+import { findingTitle, formatRunTime } from "./format.ts";
+
+export function OutputHeadline() {
+  const [{ runs, runId, isReading, problem }] = useOutput();
+  const run = runId === null ? undefined : runs[runId - 1];
+  const finding = run === undefined ? null : mainFinding(run);
+  if (run === undefined || finding === null) {
+    return (
+      <p className="output-sentence" role="status">
+        {problem ?? headlineWithoutFinding(runs.length, isReading, run?.name ?? "")}
+      </p>
+    );
+  }
+  const { kind, atUs, sentence, cause } = finding;
+  const isBroken = kind === "promise";
+  return (
+    <p className={isBroken ? "output-sentence broken" : "output-sentence"} role="status">
+      {findingTitle(finding)} at {formatRunTime(atUs - run.firstUs)}:{" "}
+      {isBroken ? wordsText(sentence) : <RichText spans={sentence} />}{" "}
+      {cause === "" ? null : <i>{cause}</i>}
+    </p>
+  );
+}
+
+function headlineWithoutFinding(runCount: number, isReading: boolean, name: string): string {
+  if (runCount === 0) {
+    return isReading ? "Reading what was printed…" : "See your own Raft, in any language.";
+  }
+  const where = name === "" ? "" : ` in ${name}`;
+  return `No Raft invariant was violated${where}${isReading ? " so far" : ""}.`;
+}

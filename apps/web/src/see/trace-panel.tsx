@@ -1,0 +1,227 @@
+/**
+ * The trace panel, which lists a run's events next to the lines printed at the time. Clicking an
+ * event seeks to it.
+ */
+import { mainFinding, type Finding, type PrintedLine, type Step } from "@raftarium/any-raft";
+import { messageKey } from "@raftarium/observer";
+import { useEffect, useState, type ReactNode } from "react";
+import { LessonLink } from "../lessons/lesson-link.tsx";
+import { annotations } from "../panels/time/annotations.ts";
+import { TextButton } from "../ui/button.tsx";
+import { RichText } from "../ui/rich-text.tsx";
+import { ui } from "../state/ui.ts";
+import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { linesBetween, linesNear } from "./related-lines.ts";
+import type { RunDetails } from "./run-collector.ts";
+import { PrintedPanel } from "./printed-panel.tsx";
+import { lettersOf, useOutput } from "./context.ts";
+import { findingTitle, formatRunTime } from "./format.ts";
+
+interface TraceEventProps {
+  readonly atUs: number;
+  readonly content: ReactNode;
+  readonly letter?: string | undefined;
+  readonly isBroken?: boolean;
+  /** The printed lines to show next to the event, or null if they are hidden. */
+  readonly lines: readonly PrintedLine[] | null;
+}
+
+function TraceEvent({ atUs, content, letter, isBroken = false, lines }: TraceEventProps) {
+  const { timeline } = useServices();
+  const isShown = useTimeline(({ seekUs }) => seekUs === atUs);
+  return (
+    <li className={isBroken ? "broken" : undefined} aria-current={isShown ? "true" : undefined}>
+      <button type="button" title="Show this moment" onClick={() => timeline.seek(atUs)}>
+        <time>{formatRunTime(atUs - timeline.recording().startUs())}</time>
+        <b className="letter">{letter}</b>
+        <span>{content}</span>
+      </button>
+      {lines === null ? null : <pre>{lines.map(({ text }) => text).join("\n")}</pre>}
+    </li>
+  );
+}
+
+/**
+ * Explains a finding with the invariant, its section in the Raft paper, the suspected cause and a
+ * related lesson.
+ */
+function Explanation({ finding }: { readonly finding: Finding }) {
+  const { promise, section, cause, lessonId } = finding;
+  return (
+    <div className="why">
+      {promise === "" ? null : <p>{promise}</p>}
+      <p>
+        {section === null ? null : <b>Section {section}. </b>}
+        {cause}
+      </p>
+      {lessonId === null ? null : (
+        <p>
+          <LessonLink name={lessonId}>See how it should go, in a lesson</LessonLink>
+        </p>
+      )}
+    </div>
+  );
+}
+
+function Steps({ opened, finding, showsPrinted }: ViewProps & { readonly finding: Finding }) {
+  const { steps, atUs, sentence, nodeIds, kind } = finding;
+  const letters = lettersOf(steps);
+  const printedNear = (at: number, nodeId: number) =>
+    showsPrinted ? linesNear(opened.printed, at, nodeId) : null;
+  const lastId = nodeIds.at(-1) ?? 0;
+  return (
+    <>
+      <ol className="story">
+        {steps.map((step, at) => (
+          <TraceEvent
+            // oxlint-disable-next-line react/no-array-index-key -- the steps of a finding never change
+            key={at}
+            atUs={step.atUs}
+            letter={step.messageId && letters.get(messageKey(step.messageId))}
+            content={<RichText spans={step.words} />}
+            lines={printedNear(step.atUs, step.nodeId)}
+          />
+        ))}
+        <TraceEvent
+          atUs={atUs}
+          content={<RichText spans={sentence} />}
+          isBroken={kind === "promise"}
+          lines={printedNear(atUs, lastId)}
+        />
+      </ol>
+      <Explanation finding={finding} />
+      <OtherFindings opened={opened} finding={finding} />
+    </>
+  );
+}
+
+function OtherFindings({
+  opened,
+  finding,
+}: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
+  const { timeline } = useServices();
+  const others = opened.run.findings.filter((other) => other !== finding).slice(0, 20);
+  if (others.length === 0) return null;
+  return (
+    <div className="others">
+      <h3 className="panel-title">Also in this run</h3>
+      <ul>
+        {others.map((other) => (
+          <li key={`${other.name} ${other.atUs} ${other.line}`}>
+            <TextButton onClick={() => timeline.seek(other.atUs)}>
+              {findingTitle(other)} at {formatRunTime(other.atUs - opened.run.firstUs)}
+            </TextButton>{" "}
+            <RichText spans={other.sentence} />
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+interface ViewProps {
+  readonly opened: RunDetails;
+  readonly showsPrinted: boolean;
+}
+
+const EVENTS_MAX = 500;
+
+function AllEvents({ opened, showsPrinted }: ViewProps) {
+  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
+  const events = opened.trace.filter(
+    ({ nodeIds }) => selected === null || nodeIds.includes(selected),
+  );
+  const between = (fromUs: number, toUs = Infinity, nodeId = 0) =>
+    linesBetween(opened.printed, fromUs, toUs, nodeId);
+  if (events.length === 0) return <p className="empty">Nothing has happened yet.</p>;
+  return (
+    <>
+      <ol className="story">
+        {events.slice(0, EVENTS_MAX).map(({ id, atUs, nodeIds, words: content, tone }, at) => (
+          <TraceEvent
+            key={id}
+            atUs={atUs}
+            content={<RichText spans={content} />}
+            isBroken={tone === "broken"}
+            lines={showsPrinted ? between(atUs, events[at + 1]?.atUs, nodeIds.at(-1)) : null}
+          />
+        ))}
+      </ol>
+      {events.length > EVENTS_MAX ? (
+        <p className="empty">Only the first {EVENTS_MAX} events are listed.</p>
+      ) : null}
+    </>
+  );
+}
+
+const VIEWS = { why: "How it came to this", all: "All that happened", printed: "Printed" } as const;
+type ViewName = keyof typeof VIEWS;
+
+/**
+ * Returns a time span that covers the last burst of messages before a finding, such as an election.
+ * Earlier steps may be much older.
+ */
+function spanOf(steps: readonly Step[], atUs: number): number {
+  const ago = steps.flatMap((step) => (step.messageId === undefined ? [] : [atUs - step.atUs]));
+  const last = Math.min(...ago);
+  return Math.max(SPAN_US_MIN, 1.4 * Math.max(...ago.filter((us) => us <= 10 * last + 1000), 0));
+}
+const SPAN_US_MIN = 2000;
+
+/** The time span for a run without a finding, which covers a few heartbeats. */
+const DEFAULT_SPAN_US = 300_000;
+
+/** Publishes the finding's message letters to the stage and the time diagram. */
+function useLetters(finding: Finding | null, hasClients: boolean): void {
+  useEffect(() => {
+    const { steps, atUs } = finding ?? { steps: [], atUs: 0 };
+    const spanUs = finding === null ? DEFAULT_SPAN_US : spanOf(steps, atUs);
+    annotations.set({ letters: lettersOf(steps), spanUs, hasClients });
+    return () => annotations.set(null);
+  }, [finding, hasClients]);
+}
+
+export function TracePanel() {
+  const [{ opened }] = useOutput();
+  const finding = opened === null ? null : mainFinding(opened.run);
+  const [chosen, setChosen] = useState<ViewName | null>(null);
+  const [wantsPrinted, setWantsPrinted] = useState(true);
+  useLetters(finding, opened?.hasClients === true);
+  if (opened === null) return <p className="empty">Being read…</p>;
+  const showsPrinted = wantsPrinted && opened.printed.length > 0;
+  const view = chosen === null || (chosen === "why" && finding === null) ? null : chosen;
+  const shown = view ?? (finding === null ? "all" : "why");
+  const names = (Object.keys(VIEWS) as ViewName[]).filter(
+    (name) => name !== "why" || finding !== null,
+  );
+  return (
+    <section className="happened" aria-label="What happened">
+      <div className="happened-head">
+        {names.map((name) => (
+          <TextButton key={name} aria-pressed={name === shown} onClick={() => setChosen(name)}>
+            {VIEWS[name]}
+            {name === "printed" ? ` (${opened.printed.length})` : ""}
+          </TextButton>
+        ))}
+        {shown === "printed" || opened.printed.length === 0 ? null : (
+          <TextButton
+            className="beside"
+            aria-pressed={showsPrinted}
+            onClick={() => setWantsPrinted(!showsPrinted)}
+          >
+            {showsPrinted ? "hide what it printed" : "show what it printed"}
+          </TextButton>
+        )}
+      </div>
+      <div className="happened-body scrolls" data-beside={showsPrinted}>
+        {shown === "printed" ? (
+          <PrintedPanel opened={opened} />
+        ) : shown === "why" && finding !== null ? (
+          <Steps opened={opened} finding={finding} showsPrinted={showsPrinted} />
+        ) : (
+          <AllEvents opened={opened} showsPrinted={showsPrinted} />
+        )}
+      </div>
+    </section>
+  );
+}

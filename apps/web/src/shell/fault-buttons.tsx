@@ -1,0 +1,90 @@
+/** One-click buttons for the most common faults, and for healing them. */
+import { leaderOf, type ClusterView } from "@raftarium/observer";
+import { combineResults } from "../commands/types.ts";
+import { resetAllActions } from "../commands/reset-faults.ts";
+import { ui } from "../state/ui.ts";
+import { useCommands, useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { ActionButton } from "../ui/action-button.tsx";
+import { Button } from "../ui/button.tsx";
+import { CrashLeader } from "./crash-leader.tsx";
+import { useShortcuts } from "../ui/shortcuts.ts";
+import { reportResult } from "../ui/notices.tsx";
+
+/**
+ * Splits the nodes into two groups with the leader in the minority, so that it cannot commit and
+ * the majority elects a new leader.
+ */
+export function halvesOf(view: ClusterView): readonly (readonly number[])[] {
+  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
+  const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
+  // Group nodes that are adjacent on the stage, so that a single line separates the groups.
+  const fromLeader = [...nodeIds.slice(first), ...nodeIds.slice(0, first)];
+  const half = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
+  return [fromLeader.slice(0, half), fromLeader.slice(half)];
+}
+
+function CutInTwo() {
+  const commands = useCommands();
+  const { timeline } = useServices();
+  const isAlone = useTimeline(({ view }) => view.nodes.length < 2);
+  return (
+    <ActionButton
+      label="Cut in two"
+      title="Cuts the network in two, with the leader on the smaller side"
+      reason={commands.unavailable ?? (isAlone ? "It takes two nodes." : null)}
+      onClick={() => {
+        const groups = halvesOf(timeline.getState().view);
+        reportResult(commands.act({ kind: "partition", groups }));
+      }}
+    />
+  );
+}
+
+function Hammer() {
+  const hammer = useSelector(ui, (state) => state.hammer);
+  useShortcuts(({ key }) => {
+    const isHandled = key === "k" || key === "K" || (key === "Escape" && hammer);
+    if (isHandled) ui.change({ hammer: !hammer });
+    return isHandled;
+  });
+  return (
+    <Button
+      aria-pressed={hammer}
+      aria-keyshortcuts="K"
+      title="With the hammer, one click on a node crashes it, one more restarts it"
+      onClick={() => ui.change({ hammer: !hammer })}
+    >
+      Hammer <kbd>K</kbd>
+    </Button>
+  );
+}
+
+/** The 'Heal all' button, which appears only while there is a fault to heal. */
+function HealAll() {
+  const commands = useCommands();
+  const { timeline } = useServices();
+  const faulty = useTimeline(({ view }) => resetAllActions(view).length > 0);
+  if (!faulty) return null;
+  return (
+    <ActionButton
+      label="Heal all"
+      title="Links, disks and clocks are sound again; Raft's times are the usual ones; no load"
+      reason={commands.unavailable}
+      onClick={() => {
+        const { view } = timeline.getState();
+        reportResult(combineResults(resetAllActions(view).map((action) => commands.act(action))));
+      }}
+    />
+  );
+}
+
+export function FaultButtons() {
+  return (
+    <div className="together" role="group" aria-label="Break and heal">
+      <CrashLeader />
+      <CutInTwo />
+      <Hammer />
+      <HealAll />
+    </div>
+  );
+}

@@ -1,0 +1,58 @@
+/**
+ * The headline that summarizes the cluster in at most two lines. Truncated text expands on hover,
+ * tap or focus.
+ */
+import { headlineOf, sentenceOf, wordsText } from "@raftarium/words";
+import { useRef, useState } from "react";
+import { useThrottledView, useServices, useTimeline } from "../state/hooks.ts";
+import { RichText } from "../ui/rich-text.tsx";
+
+/**
+ * Renders the headline. Its numbers are throttled, but a change such as a new leader appears
+ * immediately.
+ */
+export function Headline() {
+  const { timeline } = useServices();
+  const lost = useTimeline((state) =>
+    state.connection.state === "lost" ? state.connection.detail : "",
+  );
+  const broken = useTimeline((state) => state.view.violations.length > 0);
+  const headline = useTimeline((state) => wordsText(headlineOf(state.view)));
+  const { view } = useThrottledView();
+  const spans = sentenceOf(
+    wordsText(headlineOf(view)) === headline ? view : timeline.getState().view,
+  );
+  // The past is marked without a timestamp, which is on the tape and would truncate the headline.
+  const isPast = useTimeline(
+    ({ seekUs, connection }) => seekUs !== null && connection.state !== "recorded",
+  );
+  const line = useRef<HTMLParagraphElement>(null);
+  const [whole, setWhole] = useState(false);
+  /** Expands the headline if it is truncated. */
+  const open = () => {
+    const { scrollWidth = 0, clientWidth = 0 } = line.current ?? {};
+    const { scrollHeight = 0, clientHeight = 0 } = line.current ?? {};
+    setWhole(scrollWidth > clientWidth || scrollHeight > clientHeight + 4);
+  };
+  const close = () => setWhole(false);
+  return (
+    <div className="sentence-place" onPointerEnter={open} onPointerLeave={close}>
+      <p
+        ref={line}
+        className={broken ? "sentence broken" : "sentence"}
+        data-whole={whole ? "" : undefined}
+        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- focusing it reveals the full text
+        tabIndex={0}
+        onFocus={open}
+        onBlur={close}
+      >
+        {isPast ? <i className="past-mark">The past. </i> : null}
+        {lost === "" ? <RichText spans={spans} /> : lost}
+      </p>
+      <p className="visually-hidden" role="status">
+        {isPast ? "The past. " : ""}
+        {lost === "" ? headline : lost}
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,35 @@
+/** The status indicator for the invariant checks, which turns red on a violation. */
+import { useState } from "react";
+import { useTimeline } from "../state/hooks.ts";
+import { lazyComponent } from "../ui/lazy-component.tsx";
+
+const InvariantList = lazyComponent(() => import("./invariant-list.tsx"));
+
+export function InvariantStatus() {
+  const broken = useTimeline(({ view }) => view.violations[0]?.invariant ?? null);
+  // Hide the indicator for other programs, such as etcd, which report too little to be checked.
+  const isCheckable = useTimeline(({ view }) =>
+    view.nodes.some((node) => node.known && !node.program),
+  );
+  const [opened, setOpened] = useState(false);
+  const label = broken === null ? "promises hold" : `broken: ${broken}`;
+  if (!isCheckable) return null;
+  return (
+    <>
+      {" · "}
+      <button
+        type="button"
+        popoverTarget="promises"
+        className={broken === null ? "promises" : "promises broken"}
+        aria-label={label}
+        onClick={() => setOpened(true)}
+      >
+        <span className="wide">{label}</span>
+        <span className="narrow">{broken === null ? "✓" : "broken"}</span>
+      </button>
+      <div id="promises" className="source-more promises-list" popover="auto">
+        {opened ? <InvariantList /> : null}
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,68 @@
+/**
+ * The source for `?life=42&nodes=5&seconds=20`. It replays a seeded run of `pnpm simulate` and
+ * shows its last moment, which is the invariant violation if there was one.
+ */
+import { NODES_MAX } from "@raftarium/faults";
+import type { Observation } from "@raftarium/observer";
+import { recordedCommands } from "../commands/types.ts";
+import type { Source } from "./source.ts";
+
+export interface SeededRun {
+  readonly seed: number;
+  readonly nodeCount: number;
+  readonly seconds: number;
+}
+
+export type SeededRunMessage =
+  | { readonly observations: readonly Observation[] }
+  | { readonly simulatedUs: number };
+
+/** Parses the run's parameters from the URL, or returns null if the URL specifies no seeded run. */
+export function parseSeededRun(parameters: URLSearchParams): SeededRun | null {
+  const seed = parameters.get("life");
+  if (seed === null) return null;
+  return {
+    seed: Number(seed),
+    nodeCount: Number(parameters.get("nodes") ?? 5),
+    seconds: Number(parameters.get("seconds") ?? 20),
+  };
+}
+
+function validateRun({ seed, nodeCount, seconds }: SeededRun): string | null {
+  if (!Number.isSafeInteger(seed)) return `expected 'life' to be a seed, got ${seed}`;
+  if (!(Number.isInteger(nodeCount) && nodeCount >= 1 && nodeCount <= NODES_MAX)) {
+    return `expected 'nodes' to be from 1 to ${NODES_MAX}, got ${nodeCount}`;
+  }
+  if (seconds > 0 && seconds <= 600) return null;
+  return `expected 'seconds' to be from 0 to 600, got ${seconds}`;
+}
+
+export function createSeededRunSource(run: SeededRun): Source {
+  return {
+    commands: recordedCommands,
+    start(timeline) {
+      const problem = validateRun(run);
+      if (problem !== null) {
+        timeline.setConnection({ state: "lost", detail: `This link is damaged: ${problem}.` });
+        return () => undefined;
+      }
+      const worker = new Worker(new URL("./seeded-run-worker.ts", import.meta.url), {
+        type: "module",
+      });
+      timeline.begin([], performance.now(), null);
+      worker.addEventListener("message", ({ data }: MessageEvent<SeededRunMessage>) => {
+        if ("observations" in data) {
+          timeline.push(data.observations, performance.now());
+          return;
+        }
+        worker.terminate();
+        timeline.end();
+        timeline.setConnection({ state: "recorded", detail: "This life is over." });
+        timeline.seek(data.simulatedUs);
+      });
+      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
+      worker.postMessage(run);
+      return () => worker.terminate();
+    },
+  };
+}

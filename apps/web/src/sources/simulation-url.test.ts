@@ -1,0 +1,27 @@
+/** Tests for encoding simulated runs as URLs. */
+import { deflateRawSync } from "node:zlib";
+import { expect, test } from "vitest";
+import { encodeRunUrl, decodeRunUrl } from "./simulation-url.ts";
+
+const read = (search: string) => decodeRunUrl(new URLSearchParams(search));
+const compress = (text: string): string => deflateRawSync(text).toString("base64url");
+
+test("a simulated run survives a round trip through its URL", async () => {
+  const actions = [{ atUs: 1_500_000, action: { kind: "crash", nodeId: 1 } }] as const;
+  const shared = { run: { seed: 7, nodeCount: 3, actions }, atUs: 2_000_000, traceHash: "ab" };
+  const url = (await encodeRunUrl(shared, "http://localhost/")) ?? "";
+  expect(await read(new URL(url).search)).toEqual(shared);
+});
+
+test("a link that would take too much time or memory is rejected immediately", async () => {
+  const late = compress('[{"atUs":1e15,"action":{"kind":"heal"}}]');
+  const many = compress(`[${" ".repeat(2 * 1024 * 1024)}]`);
+  await expect(read("simulate&at=1000000000")).rejects.toThrow(
+    "expected a moment within 21600 seconds, got 1000000000",
+  );
+  await expect(read(`simulate&actions=${late}`)).rejects.toThrow("within 21600 seconds");
+  await expect(read(`simulate&actions=${many}`)).rejects.toThrow("more than 1048576 bytes");
+  await expect(read("simulate&nodes=300000")).rejects.toThrow("from 1 to 9");
+  const run = { seed: 7, nodeCount: 3, actions: [] };
+  expect(await encodeRunUrl({ run, atUs: 1e15, traceHash: null }, "http://localhost/")).toBeNull();
+});

@@ -1,0 +1,24 @@
+/** The worker that compresses recording chunks for `compression.ts`. */
+import { EMPTY_VIEW, createFold, type ClusterView, type Observation } from "@raftarium/observer";
+import { packChunk } from "@raftarium/recording";
+import type { CompressionMessage } from "./compression.ts";
+
+let keyframe: ClusterView = EMPTY_VIEW;
+let observations: Observation[] = [];
+
+/** Returns the cluster view at the end of the current chunk. */
+function viewAfter(): ClusterView {
+  const folding = createFold(keyframe);
+  for (const observation of observations) folding.apply(observation);
+  return folding.snapshot();
+}
+
+addEventListener("message", ({ data }: MessageEvent<CompressionMessage>) => {
+  if (data === "all") {
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
+    void packChunk({ keyframe, observations }).then((compressed) => postMessage(compressed));
+  } else if ("keyframe" in data) {
+    keyframe = data.keyframe ?? viewAfter();
+    observations = [];
+  } else observations.push(...data.observations);
+});

@@ -1,0 +1,88 @@
+/**
+ * Compresses old recording chunks in a worker. Observations are posted in small batches, so that
+ * copying them does not delay a frame.
+ */
+import type { Chunk, ClusterView, Observation } from "@raftarium/observer";
+import { packChunk, type PackedChunk } from "@raftarium/recording";
+import { wait } from "./wait.ts";
+
+/**
+ * Messages to the worker, in this order: the keyframe, batches of observations, then "all". A null
+ * keyframe means the view at the end of the previous chunk, which avoids a copy that would delay a
+ * frame.
+ */
+export type CompressionMessage =
+  | { readonly keyframe: ClusterView | null }
+  | { readonly observations: readonly Observation[] }
+  | "all";
+
+/** Number of observations per message. Copying this many takes one or two milliseconds. */
+const BATCH_SIZE = 200;
+/** The pause between batches is about one frame, so each frame copies at most one batch. */
+const PAUSE_MS = 16;
+
+let worker: Worker | null = null;
+
+/**
+ * Yields to the event loop for one frame. If there is a backlog, or the tab is hidden and its
+ * timers are throttled, yields for a single task instead.
+ */
+function pause(hasBacklog: boolean): Promise<void> {
+  if (!hasBacklog && document.visibilityState === "visible") return wait(PAUSE_MS);
+  return new Promise((resolve) => {
+    const { port1, port2 } = new MessageChannel();
+    port1.addEventListener("message", () => {
+      port1.close();
+      resolve();
+    });
+    port1.start();
+    port2.postMessage(null);
+  });
+}
+
+/** Serializes jobs: the worker handles one chunk at a time, and several recordings may share it. */
+let queue: Promise<unknown> = Promise.resolve();
+/** The recording whose chunk the worker processed last, and the version of the resulting view. */
+let lastChunk: { readonly owner: object; readonly version: number } | null = null;
+let endedMs = -Infinity;
+
+/** Returns a function that compresses the chunks of one recording. */
+export function createCompressor(): (chunk: Chunk) => Promise<PackedChunk> {
+  const owner = {};
+  return (chunk) => {
+    const compressed = queue.then(() => compress(chunk, owner));
+    queue = compressed.catch(() => {});
+    return compressed;
+  };
+}
+
+async function compress(chunk: Chunk, owner: object): Promise<PackedChunk> {
+  if (typeof Worker === "undefined") return packChunk(chunk);
+  const compressor = (worker ??= new Worker(new URL("./compression-worker.ts", import.meta.url), {
+    type: "module",
+    name: "recording compression",
+  }));
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
+  const post = (message: CompressionMessage): void => compressor.postMessage(message);
+  const { keyframe, observations } = chunk;
+  // If this chunk had to wait for the previous one, chunks arrive faster than one batch per frame
+  // can handle.
+  const hasBacklog = performance.now() - endedMs < PAUSE_MS;
+  const continuesLastChunk = lastChunk?.owner === owner && lastChunk.version === keyframe.version;
+  lastChunk = null;
+  post({ keyframe: continuesLastChunk ? null : keyframe });
+  for (let from = 0; from < observations.length; from += BATCH_SIZE) {
+    await pause(hasBacklog);
+    post({ observations: observations.slice(from, from + BATCH_SIZE) });
+  }
+  const compressed = await new Promise<PackedChunk>((resolve, reject) => {
+    compressor.addEventListener("message", ({ data }: MessageEvent<PackedChunk>) => resolve(data), {
+      once: true,
+    });
+    compressor.addEventListener("error", reject, { once: true });
+    post("all");
+  });
+  lastChunk = { owner, version: keyframe.version + observations.length };
+  endedMs = performance.now();
+  return compressed;
+}

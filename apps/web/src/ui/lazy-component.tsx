@@ -1,0 +1,41 @@
+/** Lazy loading of components, with a retry on failure. */
+import { useEffect, useState, type ComponentType } from "react";
+import { ErrorFallback } from "./error-boundary.tsx";
+
+/**
+ * Returns a component that loads its code when first rendered. It avoids Suspense, which reveals
+ * content at low priority and can be starved while the cluster is under load.
+ */
+export function lazyComponent(load: () => Promise<{ readonly default: ComponentType }>) {
+  let loaded: ComponentType | null = null;
+  return function LazyComponent() {
+    const [Loaded, setLoaded] = useState<ComponentType | null>(() => loaded);
+    const [tries, setTries] = useState(1);
+    const [failed, setFailed] = useState(false);
+    useEffect(() => {
+      if (loaded !== null) return undefined;
+      let isMounted = true;
+      load().then(
+        ({ default: part }) => {
+          loaded = part;
+          if (isMounted) setLoaded(() => part);
+        },
+        () => isMounted && setFailed(true),
+      );
+      return () => {
+        isMounted = false;
+      };
+    }, [tries]);
+    if (Loaded !== null) return <Loaded />;
+    if (!failed) return null;
+    const retry = () => {
+      setFailed(false);
+      setTries(tries + 1);
+    };
+    return (
+      <ErrorFallback onRetry={retry}>
+        This part could not be loaded: the server does not respond, or it has a newer version.
+      </ErrorFallback>
+    );
+  };
+}
