@@ -74,14 +74,14 @@ test("chosen and pasted, too; what is neither is refused with a sentence", async
   await page.getByText(/^Cannot open pasted text: expected .* got other text/).waitFor();
   await field.fill(printed("--runs", "1"));
   await page.getByRole("button", { name: "Read it" }).click();
-  await page.getByText(/^No promise of Raft broke/).waitFor();
+  await page.getByText(/^No Raft invariant was violated/).waitFor();
   await page.goto(`${site.url}?output`);
   const path = join(site.directory, "chosen.txt");
   writeFileSync(path, printed("--runs", "1"));
   const asked = page.waitForEvent("filechooser");
   await page.getByRole("button", { name: "Choose a file" }).click();
   await (await asked).setFiles(path);
-  await page.getByText(/^No promise of Raft broke/).waitFor();
+  await page.getByText(/^No Raft invariant was violated/).waitFor();
   expect(complaints).toEqual([]);
   await page.context().close();
 });

@@ -143,7 +143,7 @@ test("an election, and another one in its past: the winner's requests are droppe
     const dead = await leaderName(page);
     await choose(page, dead, "Crash");
     await crashed(page).waitFor();
-    await due.getByLabel("Run until").selectOption({ label: "somebody else leads" });
+    await due.getByLabel("Run until").selectOption({ label: "another node leads" });
     await leader(page).first().waitFor();
     const winner = await leaderName(page);
 

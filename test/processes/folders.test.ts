@@ -42,7 +42,7 @@ mountTest("in folders named 'c#' and '100%25' the page is there, and what it imp
     for (const { running } of playgrounds) expect(running.output()).not.toContain("cannot build");
     const [, dev] = playgrounds;
     // One that imports a package of ours; as a browser resolves it.
-    const module = await (await fetch(`${dev.url}/src/shell/words.tsx`)).text();
+    const module = await (await fetch(`${dev.url}/src/ui/rich-text.tsx`)).text();
     const named = [...module.matchAll(/from "(\/@fs\/[^"]+)"/g)].map(([, path = ""]) => path);
     expect(named).not.toEqual([]);
     const answers = await Promise.all(named.map((path) => fetch(new URL(path, dev.url))));

@@ -2,14 +2,13 @@
  * The root component of `raftarium see`, which lists a program's runs and shows the selected one at
  * its violation.
  */
-import { useEffect } from "react";
+import { useEffect, useState } from "react";
 import { TapePanel } from "../panels/tape/tape.tsx";
 import { ErrorBoundary } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { Share } from "../shell/share.tsx";
 import { ThemeToggle } from "../shell/top-bar.tsx";
 import { ui } from "../state/ui.ts";
-import { BottomTabs } from "./bottom-tabs.tsx";
 import { GettingStarted } from "./getting-started.tsx";
 import type { OutputController } from "./output-controller.ts";
 import { RunsPanel } from "./runs-panel.tsx";
@@ -18,6 +17,9 @@ import { OutputContext, useOutput } from "./context.ts";
 import { OutputStage } from "./stage.tsx";
 import { TracePanel } from "./trace-panel.tsx";
 import "./output.css";
+import { LogGrid } from "../panels/log/log-table.tsx";
+import { lazyComponent } from "../ui/lazy-component.tsx";
+import { Tabs } from "../ui/tabs.tsx";
 
 function Caption() {
   const [{ opened, rate }] = useOutput();
@@ -87,5 +89,28 @@ export function OutputPage({ output }: { readonly output: OutputController }) {
         <Notices />
       </div>
     </OutputContext>
+  );
+}
+
+const TimePanel = lazyComponent(() => import("../panels/time/time-panel.tsx"));
+const TABS = [
+  ["time", "Time"],
+  ["log", "Log"],
+] as const;
+
+/** Renders the tabs below the stage: the time diagram, and the logs if the output reports them. */
+function BottomTabs() {
+  const [{ opened }] = useOutput();
+  const [tab, setTab] = useState<(typeof TABS)[number][0]>("time");
+  return (
+    <Tabs label="Time or logs" tabs={TABS} shown={tab} onShow={setTab}>
+      {opened === null ? null : tab === "time" ? (
+        <TimePanel key={opened.run.id} />
+      ) : opened.run.known.logs ? (
+        <LogGrid key={opened.run.id} />
+      ) : (
+        <p className="empty">What was printed is about elections only: the logs are unknown.</p>
+      )}
+    </Tabs>
   );
 }

@@ -43,7 +43,7 @@ export default function InvariantList() {
   if (violations.length > 0) {
     return (
       <>
-        <h2>A promise is broken</h2>
+        <h2>An invariant is violated</h2>
         <ul>
           {violations.slice(0, 3).map((violation) => (
             <Violation key={`${violation.atUs} ${violation.explanation}`} violation={violation} />
@@ -54,7 +54,7 @@ export default function InvariantList() {
   }
   return (
     <>
-      <h2>All that Raft promises holds</h2>
+      <h2>All Raft invariants hold</h2>
       <p>It is checked with everything that happens here:</p>
       <ul>
         {RAFT_SAFETY_PROPERTIES.map((invariant) => (

@@ -12,7 +12,7 @@ export function InvariantStatus() {
     view.nodes.some((node) => node.known && !node.program),
   );
   const [opened, setOpened] = useState(false);
-  const label = broken === null ? "promises hold" : `broken: ${broken}`;
+  const label = broken === null ? "invariants hold" : `broken: ${broken}`;
   if (!isCheckable) return null;
   return (
     <>

@@ -117,10 +117,7 @@ function sampleState(
 export function createTimeline() {
   const incoming = new IncomingStream();
   const player = createPlayer(incoming.recording.playback());
-  /**
-   * True while a past moment is displayed from the recording that preceded a reconnect, until the
-   * history has been reloaded.
-   */
+  /** True while a past moment from before a reconnect is shown, until the history reloads. */
   let isHeld = false;
   /** Memoized `atOneMoment`, which aligns all nodes of a view to the same moment. */
   const alignView = keepsLatest(atOneMoment);
@@ -158,10 +155,7 @@ export function createTimeline() {
     end(): void {
       incoming.ended = true;
     },
-    /**
-     * Displays a complete recording at `timeUs`. `rate` is the playback rate, where 1 is the
-     * original speed.
-     */
+    /** Displays a complete recording at `timeUs`. A `rate` of 1 plays at the original speed. */
     open: notifying((recorded: UiRecording, timeUs: number, rate?: number) => {
       incoming.open(recorded);
       player.load(recorded.playback(), rate);
@@ -172,10 +166,7 @@ export function createTimeline() {
      * null if no history can be joined.
      */
     since: (from: number): readonly Observation[] | null => incoming.since?.slice(from) ?? null,
-    /**
-     * Replaces the recording with `joined`, which must contain the history and the first `count`
-     * observations of `since`.
-     */
+    /** Installs `joined`, which holds the history and the first `count` items of `since`. */
     join: notifying((joined: UiRecording, count: number) => {
       for (const observation of incoming.since?.slice(count) ?? []) joined.append(observation);
       incoming.replace(joined);

@@ -115,7 +115,7 @@ describe("request admission", () => {
 
   test("an identical pending read is reused, but an identical write is sent again", () => {
     const open = get("a");
-    expect(admitRequest(get("a"), [put("b"), open])).toEqual({ kind: "again", asked: open });
+    expect(admitRequest(get("a"), [put("b"), open])).toEqual({ kind: "again", tracked: open });
     expect(admitRequest({ ...get("a"), nodeId: 2 }, [open])).toEqual({ kind: "free" });
     expect(admitRequest({ ...get("a"), serializable: true }, [open])).toEqual({ kind: "free" });
     expect(admitRequest(put("a"), [put("a")])).toEqual({ kind: "free" });
@@ -125,7 +125,7 @@ describe("request admission", () => {
     const [newer, older] = [get("a"), get("b")];
     expect(admitRequest(put("d"), [newer, put("c"), older])).toEqual({
       kind: "giveUp",
-      asked: older,
+      tracked: older,
     });
     expect(admitRequest(get("d"), [put("a"), put("b"), put("c")])).toMatchObject({
       kind: "refused",

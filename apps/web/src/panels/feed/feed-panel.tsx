@@ -31,7 +31,7 @@ export function FeedPanel() {
   const untilUs = live ? Infinity : view.timeUs;
   const [heartbeats, setHeartbeats] = useState(false);
   const [all, setAll] = useState(false);
-  const pastIsComing = useTimeline((state) => state.isLoadingHistory);
+  const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
   const [announcement, setAnnouncement] = useState("");
   const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
   const past = ofKind.filter((line) => line.atUs <= untilUs);
@@ -64,7 +64,7 @@ export function FeedPanel() {
   );
   return (
     <Panel name="feed" title="What happened" headerExtra={controls}>
-      {view.nodes.length === 0 || (shown.length === 0 && pastIsComing) ? (
+      {view.nodes.length === 0 || (shown.length === 0 && isLoadingHistory) ? (
         <NoClusterData />
       ) : shown.length === 0 ? (
         <p className="empty">

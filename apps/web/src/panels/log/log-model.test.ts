@@ -80,7 +80,7 @@ describe("log table", () => {
 
   test("a killed node's log row is dimmed and labelled as killed", () => {
     const [row] = logTableOf(clusterOf([{ entries: entries(1, 2) }], [[1, killed]])).rows;
-    expect(row).toMatchObject({ faint: true, word: "killed" });
+    expect(row).toMatchObject({ faint: true, status: "killed" });
   });
 
   test("the log table is empty if no node has entries", () => {

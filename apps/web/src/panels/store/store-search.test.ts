@@ -58,5 +58,5 @@ test("a page ends at the shortest truncated response and lists the unresponsive 
   const page = storePageOf(view, responses, FIRST_PAGE);
   expect(page.table.rows.map(({ key }) => key)).toEqual(["a", "b", "c"]);
   expect(page.table.rows[0]?.cells.map(({ state }) => state)).toEqual(["same", "older"]);
-  expect(page).toMatchObject({ count: 9, next: { before: 2 }, silent: [3] });
+  expect(page).toMatchObject({ count: 9, next: { before: 2 }, unresponsive: [3] });
 });

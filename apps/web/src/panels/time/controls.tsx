@@ -1,8 +1,11 @@
-/** The time diagram's toolbar: message filters, search and zoom. */
+/** The time diagram's controls: message filters, search, zoom and lane labels. */
 import { FAMILIES, type Family } from "@raftarium/scene/time";
 import type { RefObject } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import type { TimeView } from "./time-view.ts";
+import { nodeById } from "@raftarium/observer";
+import { nodeName } from "../../state/node-names.ts";
+import { useTimeline } from "../../state/hooks.ts";
 
 export interface Filter {
   readonly families: ReadonlySet<Family>;
@@ -86,6 +89,44 @@ export function Controls(props: ControlsProps) {
       >
         taller
       </TextButton>
+    </div>
+  );
+}
+
+interface LaneLabelsProps {
+  readonly nodeIds: readonly number[];
+  readonly filter: Filter;
+  readonly onFilter: (filter: Filter) => void;
+}
+
+function LaneLabel({ nodeId, filter, onFilter }: LaneLabelsProps & { readonly nodeId: number }) {
+  const isPresent = useTimeline(({ view }) => nodeById(view, nodeId) !== undefined);
+  const pressed = filter.nodeId === nodeId;
+  return (
+    <button
+      type="button"
+      className={isPresent ? undefined : "faint"}
+      aria-pressed={pressed}
+      aria-label={`Only messages of Node ${nodeName(nodeId)}`}
+      title={pressed ? "Show all messages" : "Show only its messages"}
+      onClick={() => onFilter({ ...filter, nodeId: pressed ? null : nodeId })}
+    >
+      Node {nodeName(nodeId)}
+    </button>
+  );
+}
+
+/** Renders the lane labels. Clicking a node's label filters the diagram to its messages. */
+export function LaneLabels(props: LaneLabelsProps) {
+  return (
+    <div className="time-names" role="group" aria-label="Whose messages are shown">
+      {props.nodeIds.map((nodeId) =>
+        nodeId === 0 ? (
+          <span key={0}>Clients</span>
+        ) : (
+          <LaneLabel key={nodeId} {...props} nodeId={nodeId} />
+        ),
+      )}
     </div>
   );
 }

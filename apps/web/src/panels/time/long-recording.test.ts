@@ -51,7 +51,7 @@ async function found(recording: UiRecording, terms: readonly number[], afterSeco
   for (;;) {
     const { done, value } = search.next();
     if (done)
-      return { term: value.flight?.message.term, keptFrom: value.retainedFromUs / 1_000_000 };
+      return { term: value.flight?.message.term, retainedFrom: value.retainedFromUs / 1_000_000 };
     await new Promise(setImmediate);
   }
 }
@@ -69,11 +69,11 @@ test("each chunk in a wide viewport is decompressed only once", async () => {
 
 test("a message search covers the whole recording, starting at a given time and wrapping around", async () => {
   const recording = await recordingOf(received(120), 10);
-  expect(await found(recording, [12], 120)).toEqual({ term: 12, keptFrom: 10 });
+  expect(await found(recording, [12], 120)).toEqual({ term: 12, retainedFrom: 10 });
   expect(await found(recording, [12, 60, 110], 60)).toMatchObject({ term: 110 });
   expect(await found(recording, [12, 60], 60)).toMatchObject({ term: 12 });
   expect(await found(recording, [60], 60)).toMatchObject({ term: 60 });
-  expect(await found(recording, [200], 60)).toEqual({ term: undefined, keptFrom: 10 });
+  expect(await found(recording, [200], 60)).toEqual({ term: undefined, retainedFrom: 10 });
 });
 
 test("a message search finds the message that was sent first even if it arrived last", async () => {
