@@ -57,6 +57,8 @@ export interface PassedAnswer {
   /** As the client gets it. */
   readonly message: Uint8Array;
   readonly headers: readonly Header[];
+  /** The log index at which a successful write was applied. Older versions omit the field. */
+  readonly logIndex?: LogIndex;
 }
 
 export type Frame =

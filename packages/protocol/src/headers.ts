@@ -11,6 +11,8 @@ export const REQUEST_ID_HEADER = "raftarium-request-id";
 export const MEMBER_ID_HEADER = "raftarium-member-id";
 /** Which node forwards this request; set, it is not forwarded again. */
 export const FORWARDED_HEADER = "raftarium-forwarded-by";
+/** A trailer of the response to a forwarded write: the log index at which the write was applied. */
+export const LOG_INDEX_HEADER = "raftarium-log-index";
 /** Whose request is forwarded: its address, a space, its user agent. Not of what is asked all the time. */
 export const CLIENT_HEADER = "raftarium-client";
 /**

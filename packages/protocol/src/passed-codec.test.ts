@@ -7,6 +7,7 @@ import { FrameSchema } from "./gen/raftarium/raft/v1/raft_pb.ts";
 import { decodePassed } from "./passed-codec.ts";
 
 const number = fc.oneof(fc.nat(300), fc.maxSafeNat());
+const logIndex = number.filter((index) => index > 0);
 const text = fc.string({ unit: "grapheme", maxLength: 20 });
 const headers = fc.array(fc.record({ name: text, value: text }), { maxLength: 3 });
 const message = fc.uint8Array({ maxLength: 300 });
@@ -21,7 +22,10 @@ const frames = fc.oneof(
   fc.record({
     kind: fc.constant("answers" as const),
     answers: fc.array(
-      fc.record({ id: number, code: fc.nat(16), details: text, message, headers }),
+      fc.record(
+        { id: number, code: fc.nat(16), details: text, message, headers, logIndex },
+        { requiredKeys: ["id", "code", "details", "message", "headers"] },
+      ),
       { maxLength: 5 },
     ),
   }),

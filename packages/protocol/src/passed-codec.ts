@@ -19,6 +19,8 @@ interface Layout {
 const REQUEST: Layout = { text: 2, message: 3, number: 4 };
 const ANSWER: Layout = { text: 3, message: 4, number: 2 };
 const HEADERS = 5;
+/** Only answers have this field. */
+const LOG_INDEX = 6;
 
 /** Without its message: a usual one. */
 const ITEM_BYTES = 80;
@@ -61,12 +63,14 @@ export function encodePassed(frame: Passed): Uint8Array | null {
 
 function writeItem(
   writer: WireWriter,
-  { id, message, headers }: PassedRequest | PassedAnswer,
+  item: PassedRequest | PassedAnswer,
   layout: Layout,
   text: Uint8Array,
   number: number,
 ): void {
+  const { id, message, headers } = item;
   const { length } = writer;
+  if ("logIndex" in item) writer.number(LOG_INDEX, item.logIndex ?? 0);
   for (const { name, value } of headers.toReversed()) {
     const before = writer.length;
     writer.data(2, encoder.encode(value));
@@ -94,9 +98,10 @@ export function decodePassed(bytes: Uint8Array): Passed | null {
   while (reader.at < end && reader.ok) {
     if (reader.varint() !== lengthTag(1)) return null;
     const layout = isRequests ? REQUEST : ANSWER;
-    const { id, text, message, number, headers } = readItem(reader, end, layout);
+    const { id, text, message, number, headers, logIndex } = readItem(reader, end, layout);
     if (isRequests) requests.push({ id, method: text, message, patienceMs: number, headers });
-    else answers.push({ id, code: number, details: text, message, headers });
+    else if (logIndex === 0) answers.push({ id, code: number, details: text, message, headers });
+    else answers.push({ id, code: number, details: text, message, headers, logIndex });
   }
   if (!reader.ok || reader.at !== end) return null;
   return isRequests ? { kind: "requests", requests } : { kind: "answers", answers };
@@ -106,6 +111,7 @@ function readItem(reader: WireReader, within: number, layout: Layout) {
   const end = reader.lengthEnd(within);
   let id = 0;
   let number = 0;
+  let logIndex = 0;
   let text = "";
   let message: Uint8Array = NOTHING;
   let headers = NO_HEADERS;
@@ -116,10 +122,11 @@ function readItem(reader: WireReader, within: number, layout: Layout) {
     else if (tag === lengthTag(layout.message)) message = reader.data(end);
     else if (tag === varintTag(layout.number)) number = reader.varint();
     else if (tag === lengthTag(HEADERS)) headers = [...headers, readHeader(reader, end)];
+    else if (tag === varintTag(LOG_INDEX) && layout === ANSWER) logIndex = reader.varint();
     else reader.ok = false;
   }
   if (reader.at !== end) reader.ok = false;
-  return { id, text, message, number, headers };
+  return { id, text, message, number, headers, logIndex };
 }
 
 /** The last text and its bytes: most requests call the same method. */

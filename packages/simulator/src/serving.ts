@@ -172,6 +172,7 @@ export class Serving extends OpenRequests<Refusal> {
     if (renews !== undefined) {
       return this.#attempts.write({
         ...write,
+        isIdempotent: true,
         propose: (done) => askAsLeader(node, done),
         answer: ({ index }) => {
           const ttl = this.services.renew(renews, asked.client);

@@ -66,7 +66,7 @@ export function addClientServices(
   const requests = new Requests(host, askers, (body: ObservationBody) => node.observe(body));
   const headers = new ResponseHeaders(host.clusterName, host.nodeId, node);
   const writes = new Writes(requests, node);
-  const reads = new Reads(requests, writes.attempts);
+  const reads = new Reads(requests, writes);
   const parts = { headers, reads, writes };
 
   const passedCalls = new PassedCalls();

@@ -159,6 +159,7 @@ export class LeaseService {
       asks,
       describe: () => `${words} lease ${leaseIdOf(call)}`,
       intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
+      isIdempotent: true,
       propose: (done) => askAsLeader(node, done),
       answer: () => {
         this.#look();

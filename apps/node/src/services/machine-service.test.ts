@@ -36,7 +36,7 @@ function query(question: Uint8Array, serializable: boolean): unknown {
   const writes = new Writes(requests, node);
   const service = machineService(
     hosted as Parameters<typeof machineService>[0],
-    new Reads(requests, writes.attempts),
+    new Reads(requests, writes),
     writes,
   );
   const call = {

@@ -18,7 +18,7 @@ test("says how the node is", async () => {
     raftTerm: 1n,
     dbSize: 12_345n,
     dbSizeQuota: 100_000n,
-    storageVersion: "1",
+    storageVersion: "3.7.0",
     errors: [],
   });
 });

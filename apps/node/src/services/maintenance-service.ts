@@ -5,7 +5,6 @@ import { askAsLeader, type NodeApi } from "@raftarium/node";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
-import { FORMAT_VERSION } from "@raftarium/storage";
 import { nowUs } from "../clock.ts";
 import { alarmTexts, alarmsOf, fullDisks } from "./alarms.ts";
 import { TEXT, failed, kvFailure } from "./failure.ts";
@@ -48,6 +47,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       const kind = {
         method: alarm,
         describe: () => "ask for alarms",
+        isIdempotent: true,
         propose: (outcome) => askAsLeader(node, outcome),
         // The stream between nodes has no such question in earlier versions.
         ownCall: true,
@@ -55,7 +55,8 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
       writes.write(kind, NO_COMMAND, call, done);
     },
-    status: (_call, done) => done(null, statusOf(parts, node)),
+    status: (_call, done) =>
+      writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
     // Space is given back all the time.
     defragment: (_call, done) => done(null, { header: header() }),
     hash: (call, done) => reads.read(hashing(parts, hash, 0), call, done),
@@ -133,7 +134,8 @@ function statusOf(
   return {
     header: headerToWire(revisionOf(hosted), headers.inTerm(term)),
     version: API_VERSION,
-    storageVersion: String(FORMAT_VERSION),
+    // Clients parse this as a semantic version and compare it with the server's.
+    storageVersion: API_VERSION,
     dbSize: BigInt(dbSize),
     // Nobody sets a quota: the disk is the limit.
     dbSizeQuota: BigInt(dbSize + host.diskFreeBytes()),

@@ -1,10 +1,10 @@
 /** A follower's clients, whose requests go to the leader on the stream between the nodes. */
 import { Metadata } from "@grpc/grpc-js";
-import { bytesOf } from "@raftarium/kv";
-import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { bytesOf, encodeCommand, encodePut } from "@raftarium/kv";
+import { KV, Lease, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
+import { callBothWays, callUnary } from "@raftarium/protocol/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { ServiceHost } from "./index.ts";
 import { refusalOf, servePair } from "../testing/scripted-node.ts";
 import type { ServedNode } from "../testing/scripted-node.ts";
@@ -107,4 +107,105 @@ test("over a cut link nothing arrives", async () => {
   expect(await refusalOf(put(nodes.follower, "pear"))).toBe(
     "UNAVAILABLE, unknown: etcdserver: request timed out",
   );
+});
+
+describe("after a follower has acknowledged a write that it has not applied yet", () => {
+  const read = (node: ServedNode) =>
+    callUnary(node.client, KV.method.range, { key, serializable: true });
+  const WITHOUT_TIMEOUT = { requestTimeoutMs: () => 3_600_000 };
+
+  /** Applies the write at the follower once the read has arrived there. */
+  async function readThenApply(follower: ServedNode) {
+    follower.observed.length = 0;
+    const reading = read(follower);
+    await expect.poll(() => follower.observed.length).toBeGreaterThan(0);
+    follower.applyNext(encodePut(key, bytesOf("pear")));
+    return await reading;
+  }
+
+  test("a serializable read waits for a write that was forwarded on the peer stream", async () => {
+    await using nodes = await pair(WITHOUT_TIMEOUT);
+    await put(nodes.follower, "pear");
+    expect((await readThenApply(nodes.follower)).count).toBe(1n);
+  });
+
+  test("Status and a new watch wait for the write", async () => {
+    await using nodes = await pair(WITHOUT_TIMEOUT);
+    const { follower } = nodes;
+    await put(follower, "pear");
+    const status = callUnary(follower.client, Maintenance.method.status, {});
+    const watch = callBothWays(follower.client, Watch.method.watch);
+    const responses: WatchResponse[] = [];
+    watch.on("data", (response: WatchResponse) => responses.push(response));
+    watch.on("error", () => undefined);
+    watch.write({ requestUnion: { case: "createRequest", value: { key } } });
+    watch.write({ requestUnion: { case: "progressRequest", value: {} } });
+    // This round trip on the same connection lets the requests above arrive first.
+    await callUnary(follower.client, KV.method.range, { key });
+    await readThenApply(follower);
+    expect((await status).header?.revision).toBe(2n);
+    await expect
+      .poll(() => responses)
+      .toMatchObject([
+        { created: true, header: { revision: 2n } },
+        { watchId: -1n, header: { revision: 2n }, events: [] },
+      ]);
+    watch.cancel();
+  });
+
+  test("a serializable read returns stale data if the follower never catches up", async () => {
+    let timeoutMs = 3_600_000;
+    await using nodes = await pair({ requestTimeoutMs: () => timeoutMs });
+    // The shorter timeout applies only to the wait, which starts when the write is acknowledged.
+    nodes.leader.onPropose = (command, done) => {
+      timeoutMs = 400;
+      done({
+        kind: "applied",
+        index: 1,
+        term: 1,
+        result: nodes.leader.machine.apply(command, 1).result,
+      });
+    };
+    await put(nodes.follower, "pear");
+    timeoutMs = 3_600_000;
+    expect((await read(nodes.follower)).count).toBe(0n);
+  });
+});
+
+describe("a lease request that a follower has forwarded", () => {
+  const ID = 7n;
+  const grant = (node: ServedNode) =>
+    callUnary(node.client, Lease.method.leaseGrant, { ID, TTL: 60n });
+  const timeToLive = (node: ServedNode) =>
+    callUnary(node.client, Lease.method.leaseTimeToLive, { ID });
+
+  test("is retried if the connection to the leader breaks", async () => {
+    await using nodes = await pair();
+    const { follower, leader, stream } = nodes;
+    await grant(leader);
+    stream.lost = true;
+    const keepAlive = callBothWays(follower.client, Lease.method.leaseKeepAlive);
+    const received: unknown[] = [];
+    keepAlive.on("data", (response) => received.push(response));
+    keepAlive.on("error", (error) => received.push(error));
+    keepAlive.write({ ID });
+    const asking = timeToLive(follower);
+    await expect.poll(() => stream.asked).toBeGreaterThan(2);
+    stream.lost = false;
+    expect((await asking).grantedTTL).toBe(60n);
+    await expect.poll(() => received).toMatchObject([{ ID, TTL: 60n }]);
+    keepAlive.cancel();
+  });
+
+  test("is retried at the new leader if the old leader never responds", async () => {
+    await using nodes = await pair();
+    const { follower, leader, stream } = nodes;
+    await grant(follower);
+    follower.applyNext(encodeCommand({ kind: "lease-grant", id: ID, ttl: 60 }));
+    leader.onRead = () => undefined;
+    const asking = timeToLive(follower);
+    await expect.poll(() => stream.asked).toBe(2);
+    follower.leaderId = 1;
+    expect((await asking).grantedTTL).toBe(60n);
+  });
 });

@@ -44,7 +44,14 @@ export class PassedCalls {
       if (error !== null) refuse(request.id, answers, error);
       else {
         const message = method.write(answer);
-        const ok = { id: request.id, code: Status.OK, details: "", message, headers: [] };
+        const ok = {
+          id: request.id,
+          code: Status.OK,
+          details: "",
+          message,
+          headers: [],
+          logIndex: call.logIndex,
+        };
         answers.add(ok, () => call.end());
       }
     };
@@ -72,6 +79,7 @@ class PassedCall implements Call, Caller {
   readonly certificate = undefined;
   /** The time limit comes in PATIENCE_HEADER. */
   readonly deadlineMs = Infinity;
+  logIndex = 0;
   readonly #source: NodeId;
   readonly #arrived: PassedRequest;
   readonly #answers: Answering;
@@ -82,6 +90,10 @@ class PassedCall implements Call, Caller {
     this.request = request;
     this.#arrived = arrived;
     this.#answers = answers;
+  }
+
+  setLogIndex(index: number): void {
+    this.logIndex = index;
   }
 
   get cancelled(): boolean {

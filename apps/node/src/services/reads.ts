@@ -3,7 +3,8 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import type { Asked } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
 import type { Pieces, StatusError, Call, Respond } from "@raftarium/protocol/grpc";
-import { Request, type Requests, type ServedAttempts } from "./request.ts";
+import { Request, type Requests } from "./request.ts";
+import type { Writes } from "./writes.ts";
 
 type Answer<Response> = Response | Pieces | StatusError | Promise<Response>;
 
@@ -11,7 +12,7 @@ export interface Read<Response> {
   readonly method: DescMethodUnary;
   /** What its client needs the right to, at the moment of the look; null: anybody may. */
   readonly asks: Asked | null;
-  /** From this node's state as it is, however old. */
+  /** True if the read uses local state, and waits only for the writes that this node has acknowledged. */
   readonly serializable: boolean;
   describe(): string;
   /** The one key that is read, as people read it. Left out: another question. */
@@ -22,11 +23,11 @@ export interface Read<Response> {
 
 export class Reads {
   readonly #requests: Requests;
-  readonly #attempts: ServedAttempts;
+  readonly #writes: Pick<Writes, "attempts" | "acknowledged">;
 
-  constructor(requests: Requests, attempts: ServedAttempts) {
+  constructor(requests: Requests, writes: Pick<Writes, "attempts" | "acknowledged">) {
     this.#requests = requests;
-    this.#attempts = attempts;
+    this.#writes = writes;
   }
 
   read<O>(read: Read<O>, call: Call, done: Respond<O>): void {
@@ -37,8 +38,10 @@ export class Reads {
       return read.key === undefined ? facts : { ...facts, key: read.key() };
     });
     if (request.finished) return;
-    if (read.serializable) this.#look(read, request);
-    else this.#attempts.read(request, () => this.#look(read, request));
+    const execute = (): void => this.#look(read, request);
+    if (!read.serializable) return this.#writes.attempts.read(request, execute);
+    // A serializable read may be stale, so it stops waiting well before it would time out.
+    this.#writes.acknowledged.whenApplied(execute, (request.startedMs + request.dueMs) / 2);
   }
 
   /** Waiting is harmless for a read: later it sees a newer state. */

@@ -6,6 +6,7 @@ import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
 import { failureOf, removalOf } from "./failure.ts";
 import type { HostedKv, ServiceHost } from "./host.ts";
 import type { Requests } from "./request.ts";
+import type { Writes } from "./writes.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
 import { WatchCallStream } from "./watch-stream.ts";
 
@@ -18,6 +19,7 @@ export interface WatchServiceParts {
   readonly hosted: HostedKv;
   readonly host: Pick<ServiceHost, "frozen" | "observing" | "lookSoon">;
   readonly headers: ResponseHeaders;
+  readonly writes: Pick<Writes, "acknowledged">;
   readonly requests: Pick<Requests, "turns" | "askers">;
 }
 

@@ -21,12 +21,14 @@ import { clientOf } from "./client.ts";
 import { failed } from "./failure.ts";
 import type { Askers } from "../rights/askers.ts";
 import type { ResponseHeaders } from "./response-headers.ts";
+import type { Writes } from "./writes.ts";
 
 export type WatchAnswerInit = MessageInitShape<typeof WatchResponseSchema>;
 export type WatchCall = BidiStreamCall<WatchRequest, WatchAnswerInit>;
 
 interface StreamParts {
   readonly headers: ResponseHeaders;
+  readonly writes: Pick<Writes, "acknowledged">;
   readonly requests: { readonly askers: Askers };
 }
 
@@ -39,12 +41,13 @@ const LOGIN_REQUIRED = failed(
 export class WatchCallStream extends WatchStream<WatchAnswer> {
   readonly #call: WatchCall;
   readonly #askers: Askers;
+  #isClosed = false;
 
   constructor(
     call: WatchCall,
     watches: Watches,
     answers: WatchAnswers,
-    { headers, requests: { askers } }: StreamParts,
+    { headers, writes, requests: { askers } }: StreamParts,
   ) {
     const sender = {
       ...senderTo(call, headers, answers),
@@ -54,11 +57,20 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
     super(watches, sender, clientOf(call));
     this.#call = call;
     this.#askers = askers;
-    call.onRequest(({ requestUnion: { case: kind, value } }) => {
-      if (kind === "createRequest") this.#createFromWire(value);
-      else if (kind === "cancelRequest") this.cancel(value.watchId);
-      else if (kind === "progressRequest") this.requestProgress();
-    });
+    // A watch that starts now must not report a write that this node has already acknowledged.
+    call.onRequest((request) => writes.acknowledged.whenApplied(() => this.#handle(request)));
+  }
+
+  #handle({ requestUnion: { case: kind, value } }: WatchRequest): void {
+    if (this.#isClosed) return;
+    if (kind === "createRequest") this.#createFromWire(value);
+    else if (kind === "cancelRequest") this.cancel(value.watchId);
+    else if (kind === "progressRequest") this.requestProgress();
+  }
+
+  override close(): void {
+    this.#isClosed = true;
+    super.close();
   }
 
   /** Applies a change of users, roles or the auth status to the open watches. */

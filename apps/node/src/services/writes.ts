@@ -11,6 +11,7 @@ import { Attempts, RETRY_MS, isSessionNotice, loggedCommand, ownedBy } from "@ra
 import type { LogIndex, NodeApi, NodeId, ProposalOutcome, Steps, Term } from "@raftarium/node";
 import type { CommandIntent } from "@raftarium/observer";
 import { StatusError, type Pieces, type Call, type Respond } from "@raftarium/protocol/grpc";
+import { AcknowledgedWrites } from "./acknowledged-writes.ts";
 import { failed, failureOf, kvFailure, removalOf } from "./failure.ts";
 import { Forwarder } from "./forwarder.ts";
 import { positionOf, refusalBySession } from "./session.ts";
@@ -24,6 +25,8 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
   readonly method: DescMethodUnary<I, O>;
   /** Left out: the command is proposed. `isOver`: nobody waits for the answer any more. */
   propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, isOver: () => boolean): void;
+  /** True if the request appends nothing to the log and may be sent again after an unknown outcome. */
+  readonly isIdempotent?: true;
   /** Its commands are about sessions. Left out: they are the state machine's own. */
   readonly isForSessions?: true;
   /** Its commands may belong to a session. Left out: they can't. */
@@ -59,7 +62,7 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
 
 type WriteApi = Pick<
   NodeApi<unknown>,
-  "basicStatus" | "configuration" | "propose" | "read" | "status"
+  "basicStatus" | "configuration" | "follow" | "propose" | "read" | "status"
 >;
 
 export class Writes {
@@ -67,14 +70,17 @@ export class Writes {
   readonly #node: WriteApi;
   readonly #forwarder: Forwarder;
   readonly attempts: ServedAttempts;
+  readonly acknowledged: AcknowledgedWrites;
 
   constructor(requests: Requests, node: WriteApi) {
     this.#requests = requests;
     this.#node = node;
+    this.acknowledged = new AcknowledgedWrites(node, requests.host.requestTimeoutMs);
     const forwarder = new Forwarder(
       requests.host,
       // Of a member that is gone it is "".
       (nodeId) => node.configuration().addresses[nodeId] || undefined,
+      (index) => this.acknowledged.record(index),
     );
     this.#forwarder = forwarder;
     this.attempts = new Attempts(node, {
@@ -115,14 +121,7 @@ export class Writes {
     const isOfSession = kind.isForSessions === true || position !== null;
     const owner = isOfSession && typeof asker === "object" ? asker.name : "";
     const isLarge = kind.isAnswerLarge?.(call.request) === true;
-    const write = this.#writeOf(
-      kind,
-      ownedBy(owner, logged),
-      call.request,
-      request,
-      isLarge,
-      asker,
-    );
+    const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, asker);
     if (isLarge) request.whenRoom(() => this.attempts.write(write));
     else this.attempts.write(write);
   }
@@ -133,21 +132,25 @@ export class Writes {
 
   close(): void {
     this.#forwarder.close();
+    this.acknowledged.close();
   }
 
   #writeOf<I extends DescMessage, O extends DescMessage>(
     kind: WriteKind<I, O>,
     command: Uint8Array,
-    message: MessageShape<I>,
+    call: Call<MessageShape<I>>,
     request: Request,
     isLarge: boolean,
     asker: Asker,
   ): ServedWrite {
+    const message = call.request;
+    const isIdempotent = kind.isIdempotent === true;
     const onAccepted: OnAccepted = (index, term) => request.proposed(index, term);
     return {
       request,
       method: kind.method,
       message,
+      isIdempotent,
       // A large answer would hold up Raft's messages.
       ownCall: kind.ownCall ?? isLarge,
       propose: (done) => {
@@ -168,6 +171,7 @@ export class Writes {
           kind.takesSession === true && isSessionNotice(result)
             ? refusalBySession(result)
             : kind.answer(result, index, term, request.forwardedBy);
+        if (request.forwardedBy !== null && !isIdempotent) call.setLogIndex?.(index);
         request.answer(answer);
       },
       invalid: () => kind.invalid?.() ?? failureOf("invalid"),

@@ -23,6 +23,8 @@ type Accepted = (index: number, term: number) => void;
 export interface ScriptedNode {
   readonly api: NodeApi<Result>;
   readonly machine: KvMachine;
+  /** Applies a command as the next log entry, as a follower does when it learns of the commit. */
+  applyNext(command: Uint8Array): void;
   /** Who leads, as this node knows it. */
   leaderId: number | null;
   term: number;
@@ -82,6 +84,11 @@ export function createScriptedNode(id: number): ScriptedNode {
   };
   const node: ScriptedNode = {
     machine,
+    applyNext(command) {
+      index += 1;
+      replicated.apply(command, index);
+      followers.notify(index);
+    },
     leaderId: id,
     term: 1,
     onPropose: null,

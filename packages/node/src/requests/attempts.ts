@@ -1,7 +1,7 @@
 /**
  * What a node does with a client's request until there is an answer: it reads or proposes here, sends a
  * write on to the leader, tries again while nobody leads, or gives up. A write is tried again only if
- * nothing can have come of the last attempt.
+ * nothing can have come of the last attempt, or if it is idempotent.
  */
 import type { LogIndex, NodeId, ProposalRefusal } from "@raftarium/raft";
 import type { NodeApi, ProposalOutcome } from "../api.ts";
@@ -14,6 +14,8 @@ export interface Write<Failure> {
   readonly request: OpenRequest<Failure>;
   /** Sent on only if this node can't propose it, as a call of its own. */
   readonly ownCall: boolean;
+  /** True if the request may be forwarded again after an unknown outcome, as a lease renewal may. */
+  readonly isIdempotent?: boolean;
   propose(done: (outcome: ProposalOutcome<unknown>) => void): void;
   answer(outcome: Extract<ProposalOutcome<unknown>, { readonly kind: "applied" }>): void;
   /** The answer if the core finds that it makes no sense now. */
@@ -103,7 +105,7 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
 
   #forward(write: Sent, leaderId: NodeId): void {
     const { request } = write;
-    this.#ports.forward(write, leaderId, ({ outcome, failure, isPassing }) => {
+    const ended = ({ outcome, failure, isPassing }: Unanswered<Failure>): void => {
       // It may be in the leader's log: to send it once more could carry it out twice.
       if (outcome === "unknown") return request.fail(failure);
       request.underWay = false;
@@ -112,7 +114,39 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) request.fail(exclusion);
       else this.#again(request, failure, () => this.write(write));
-    });
+    };
+    if (write.isIdempotent === true) this.#forwardIdempotent(write, leaderId, ended);
+    else this.#ports.forward(write, leaderId, ended);
+  }
+
+  /**
+   * Reports an unknown outcome as a retryable failure. It also abandons the attempt when another leader is
+   * elected, because the connection to a paused or unreachable leader may outlast the request.
+   */
+  #forwardIdempotent(
+    write: Sent,
+    leaderId: NodeId,
+    ended: (how: Unanswered<Failure>) => void,
+  ): void {
+    const { request } = write;
+    let isPending = true;
+    const end = (how: Unanswered<Failure>): void => {
+      if (!isPending) return;
+      isPending = false;
+      ended(how.outcome === "unknown" ? { ...how, outcome: "failed", isPassing: true } : how);
+    };
+    const checkLeader = (): void => {
+      if (!isPending || request.over) return;
+      const currentId = this.#node.basicStatus().leaderId;
+      if (currentId === null || currentId === leaderId) return this.#ports.later(checkLeader);
+      end({
+        outcome: "failed",
+        failure: request.requests.failed("leader-changed"),
+        isPassing: true,
+      });
+    };
+    this.#ports.forward(write, leaderId, end);
+    this.#ports.later(checkLeader);
   }
 
   #again(request: OpenRequest<Failure>, failure: Failure, attempt: () => void): void {

@@ -46,6 +46,11 @@ export interface Call<Request = unknown> {
    * memory. Returns a function that removes the listener.
    */
   onClose(listener: () => void): () => void;
+  /**
+   * Attaches the log index of a forwarded write to its response. Only the transports that followers
+   * forward on implement this method.
+   */
+  setLogIndex?(index: number): void;
 }
 
 /** A call with a stream of responses. */

@@ -1,0 +1,86 @@
+/**
+ * Lets local reads wait until this node has applied the writes that it acknowledged to clients.
+ *
+ * A follower relays the leader's response to a forwarded write without waiting to apply the write itself.
+ * In etcd the follower applies it first, so clients expect a later serializable read or watch at the same
+ * member to reflect it.
+ */
+import { RETRY_MS, type LogIndex, type NodeApi } from "@raftarium/node";
+
+type FollowedNode = Pick<NodeApi<unknown>, "basicStatus" | "follow">;
+
+interface Waiter {
+  readonly index: LogIndex;
+  readonly giveUpMs: number;
+  readonly task: () => void;
+}
+
+export class AcknowledgedWrites {
+  readonly #node: FollowedNode;
+  readonly #requestTimeoutMs: () => number;
+  #highestIndex: LogIndex = 0;
+  /** The wait ends at this time, because a node that is cut off must still serve serializable reads. */
+  #giveUpMs = 0;
+  #waiters: Waiter[] = [];
+  /** Removes the apply listener and the timer, which exist only while there are waiters. */
+  #unsubscribe: (() => void) | null = null;
+
+  constructor(node: FollowedNode, requestTimeoutMs: () => number) {
+    this.#node = node;
+    this.#requestTimeoutMs = requestTimeoutMs;
+  }
+
+  /** Records the log index of a forwarded write before its client receives the response. */
+  record(index: LogIndex): void {
+    if (index <= this.#highestIndex) return;
+    this.#highestIndex = index;
+    this.#giveUpMs = Math.max(this.#giveUpMs, performance.now() + this.#requestTimeoutMs() / 2);
+  }
+
+  /**
+   * Runs `task` once every write recorded so far is applied, or half a request timeout after the last one was
+   * recorded. Tasks without `latestMs` run in the order of the calls.
+   *
+   * @param latestMs the `performance.now()` time at which `task` runs in any case
+   */
+  whenApplied(task: () => void, latestMs: number = Infinity): void {
+    const index = this.#highestIndex;
+    if (this.#appliedIndex() >= index || performance.now() >= this.#giveUpMs) {
+      this.#release(index);
+      task();
+      return;
+    }
+    this.#waiters.push({ index, giveUpMs: Math.min(this.#giveUpMs, latestMs), task });
+    if (this.#unsubscribe !== null) return;
+    const unfollow = this.#node.follow((appliedIndex) => this.#release(appliedIndex));
+    const timer = setInterval(() => this.#release(this.#appliedIndex()), RETRY_MS);
+    this.#unsubscribe = () => {
+      unfollow();
+      clearInterval(timer);
+    };
+  }
+
+  /** Runs all waiting tasks. */
+  close(): void {
+    this.#release(Infinity);
+  }
+
+  #appliedIndex(): LogIndex {
+    return this.#node.basicStatus().appliedIndex;
+  }
+
+  /** Runs the tasks that wait for at most `throughIndex`, and those that have waited long enough. */
+  #release(throughIndex: LogIndex): void {
+    const waiters = this.#waiters;
+    if (waiters.length === 0) return;
+    const nowMs = performance.now();
+    const isDue = ({ index, giveUpMs }: Waiter): boolean =>
+      index <= throughIndex || giveUpMs <= nowMs;
+    this.#waiters = waiters.filter((waiter) => !isDue(waiter));
+    if (this.#waiters.length === 0) {
+      this.#unsubscribe?.();
+      this.#unsubscribe = null;
+    }
+    for (const waiter of waiters) if (isDue(waiter)) waiter.task();
+  }
+}
