@@ -1,6 +1,6 @@
 /** A state machine of a user's own, and clients that send it what it does not expect. */
 import { fromBinary } from "@bufbuild/protobuf";
-import { Metadata, status as Status } from "@grpc/grpc-js";
+import { status as Status } from "@grpc/grpc-js";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
@@ -29,9 +29,10 @@ const touchy: StateMachine = {
 function query(question: Uint8Array, serializable: boolean): unknown {
   const host = { requestTimeoutMs: () => 1000, observing: () => false } as Partial<ServiceHost>;
   const requests = new Requests(host as ServiceHost, new Askers(null), () => undefined);
-  const node = { read: (done) => done({ kind: "ready", index: 1 }) } as NodeApi<
-    Uint8Array | SessionNotice
-  >;
+  const node = {
+    read: (done) => done({ kind: "ready", index: 1 }),
+    basicStatus: () => ({ appliedIndex: 1 }),
+  } as NodeApi<Uint8Array | SessionNotice>;
   const hosted = { kind: "custom", machine: touchy, node, commandBytesMax: 10 } as unknown;
   const writes = new Writes(requests, node);
   const service = machineService(
@@ -41,8 +42,9 @@ function query(question: Uint8Array, serializable: boolean): unknown {
   );
   const call = {
     request: { question, serializable },
-    metadata: new Metadata(),
-    getDeadline: () => Infinity,
+    caller: { peer: "test", header: () => undefined },
+    deadlineMs: Infinity,
+    onClose: () => () => undefined,
     cancelled: false,
   };
   let received: unknown = "nothing";

@@ -68,15 +68,25 @@ const UNSCRIPTED = {
   stop() {},
 } satisfies Partial<NodeApi<Result>>;
 
+const NO_ELECTION = {
+  electionElapsedTicks: 0,
+  electionTimeoutTicks: 10,
+  votesGranted: [],
+  votesRejected: [],
+};
+
 export function createScriptedNode(id: number): ScriptedNode {
   const machine = createKv();
   const replicated = withSessions(machine, { encode: encodeResult, decode: decodeResult });
   const followers = createFollowers();
   let index = 0;
-  const configuration = (): ReturnType<NodeApi<Result>["configuration"]> => {
-    const { voters, learners, addresses } = node;
-    return { voters, votersOutgoing: [], learners, addresses };
+  const applyNext = (command: Uint8Array): Result => {
+    index += 1;
+    const { result } = replicated.apply(command, index);
+    followers.notify(index);
+    return result;
   };
+  const configuration = () => configurationOf(node);
   /** Time passes while somebody looks on. */
   const others = (): number[] => {
     node.ticks += 1;
@@ -84,11 +94,7 @@ export function createScriptedNode(id: number): ScriptedNode {
   };
   const node: ScriptedNode = {
     machine,
-    applyNext(command) {
-      index += 1;
-      replicated.apply(command, index);
-      followers.notify(index);
-    },
+    applyNext,
     leaderId: id,
     term: 1,
     onPropose: null,
@@ -110,11 +116,9 @@ export function createScriptedNode(id: number): ScriptedNode {
           if (node.onPropose !== null) {
             node.onPropose(command, done, (at, term) => onAccepted?.(at, term));
           } else if (node.leaderId === id) {
-            index += 1;
             const { term } = node;
-            onAccepted?.(index, term);
-            const { result } = replicated.apply(command, index);
-            followers.notify(index);
+            onAccepted?.(index + 1, term);
+            const result = applyNext(command);
             done({ kind: "applied", index, term, result });
           } else done({ kind: "refused", reason: "not-leader", leaderId: node.leaderId });
         });
@@ -158,10 +162,7 @@ export function createScriptedNode(id: number): ScriptedNode {
         firstIndex: 1,
         snapshotIndex: 0,
         snapshotTerm: 0,
-        electionElapsedTicks: 0,
-        electionTimeoutTicks: 10,
-        votesGranted: [],
-        votesRejected: [],
+        ...NO_ELECTION,
         configuration: configuration(),
         configurationIndex: 0,
         transferTargetId: null,
@@ -172,6 +173,11 @@ export function createScriptedNode(id: number): ScriptedNode {
     },
   };
   return node;
+}
+
+function configurationOf(node: ScriptedNode): ReturnType<NodeApi<Result>["configuration"]> {
+  const { voters, learners, addresses } = node;
+  return { voters, votersOutgoing: [], learners, addresses };
 }
 
 function createFollowers() {
