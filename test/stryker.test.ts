@@ -1,3 +1,4 @@
+/** Tests of the summary that `pnpm stryker` prints. */
 import { expect, test } from "vitest";
 import { summarize } from "./stryker/summary.ts";
 
@@ -6,7 +7,7 @@ const place = (line: number, from: number, to: number) => ({
   end: { line, column: to },
 });
 
-/** Four changes of `a < b`: one was noticed, one not, one was never reached, one left alone. */
+/** A report with four mutants: one killed, one survived, one without coverage and one ignored. */
 const report = JSON.stringify({
   files: {
     "src/log.ts": {
@@ -23,19 +24,19 @@ const report = JSON.stringify({
 const first = 'log.ts `if (a < b) fail("no");` → `if (a <= b) fail("no");`';
 const second = 'log.ts `if (a < b) fail("no");` → `if (a < b) ;;` (NoCoverage)';
 
-test("what is noticed counts, of all that was not left alone", () => {
+test("the mutation score is the share of killed mutants among those not ignored", () => {
   const { table, survivors, score } = summarize(report, "");
   expect(score).toBeCloseTo(100 / 3);
   expect(table.split("\n").at(-1)).toBe("| all | 1 | 0 | 2 | 1 | 33.3 % |");
   expect(survivors).toEqual([first, second]);
 });
 
-test("lines above a survivor change nothing of how it is known", () => {
+test("a survivor's description does not depend on its line number", () => {
   const moved = report.replace('"source":"', '"source":"\\n').replaceAll('"line":1', '"line":2');
   expect(summarize(moved, "").survivors).toEqual([first, second]);
 });
 
-test("a survivor without a line in the document is reported, and a line without a survivor", () => {
+test("the summary reports undocumented survivors and outdated lines of the document", () => {
   expect(summarize(report, "").unexplained).toEqual([first, second]);
   const document = `Because:\n\n- ${first}\n- log.ts \`x\` → \`y\`\n- core.ts \`x\` → \`y\`\n- just a word\n`;
   const { unexplained, outdated } = summarize(report, document);

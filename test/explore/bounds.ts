@@ -1,34 +1,46 @@
-/** How far a search goes. */
+/** The bounds that limit the state space of the model checker. */
 
-/** In every history from the start on, at most so many… */
+/** Upper limits on the events in any one execution, counted from the initial state. */
 export interface Bounds {
-  /** Elections are begun only up to this term. */
+  /** The highest term in which an election may start. */
   readonly terms: number;
-  /** …commands of clients, */
+  /** The maximum number of client commands. */
   readonly requests: number;
-  /** …linearizable reads, asked of any node that knows a leader, */
+  /** The maximum number of linearizable reads. A read may go to any node that knows a leader. */
   readonly reads: number;
-  /** …crashes, each with a restart at once: staying away is the same as not being scheduled, */
+  /**
+   * The maximum number of crashes. A node restarts immediately, because staying down is equivalent
+   * to not being scheduled.
+   */
   readonly crashes: number;
-  /** …lost messages, */
+  /** The maximum number of dropped messages. */
   readonly drops: number;
-  /** …messages delivered twice, */
+  /** The maximum number of duplicated messages. */
   readonly duplicates: number;
-  /** …rounds of heartbeats, */
+  /** The maximum number of heartbeat rounds. */
   readonly heartbeats: number;
-  /** …changes of the members that a leader is asked for, */
+  /** The maximum number of membership changes requested from a leader. */
   readonly changes: number;
-  /** …transfers of leadership that a leader is asked for, */
+  /** The maximum number of leadership transfers requested from a leader. */
   readonly transfers: number;
-  /** …ticks of a node's clock; the nodes take turns, as clocks of the same rate do. */
+  /**
+   * The maximum number of clock ticks. Nodes tick in round-robin order, which models clocks with
+   * the same rate.
+   */
   readonly ticks: number;
-  /** Messages under way at any time, those that wait for a disk included. */
+  /**
+   * The maximum number of messages in flight at once, including those withheld until a write
+   * completes.
+   */
   readonly inFlight: number;
-  /** Writes take their time, and a crash loses the last of them; if not, each is done at once. */
+  /**
+   * If true, each write completes in a separate step, and a crash may lose the latest ones.
+   * Otherwise writes complete immediately.
+   */
   readonly slowDisks: boolean;
 }
 
-/** A kind of thing that may happen only so often; the order is that of the counters in a state. */
+/** The kinds of event whose number is bounded, in the order of their counters in a state. */
 export const RATIONED = [
   "requests",
   "reads",
@@ -43,10 +55,10 @@ export const RATIONED = [
 
 export type Rationed = (typeof RATIONED)[number];
 
-/** Of each counter in a state: so many may happen, or any number. */
+/** The highest finite bound that an event counter can hold. */
 export const RATION_MAX = 31;
 
-/** Bounds within which nothing but elections happens. */
+/** Bounds that allow no events other than elections. */
 export const STILL: Bounds = {
   terms: 1,
   requests: 0,
@@ -62,12 +74,14 @@ export const STILL: Bounds = {
   slowDisks: false,
 };
 
-/** `2 terms, 1 request, any drops, 4 messages under way, slow disks`. */
+/**
+ * Formats bounds, for example as `2 terms, 1 request, any drops, 4 messages in flight, slow disks`.
+ */
 export function describeBounds(bounds: Bounds): string {
   const parts = [count(bounds.terms, "terms")];
   for (const name of RATIONED) if (bounds[name] > 0) parts.push(count(bounds[name], name));
-  parts.push(`${count(bounds.inFlight, "messages")} under way`);
-  parts.push(bounds.slowDisks ? "slow disks" : "disks that write at once");
+  parts.push(`${count(bounds.inFlight, "messages")} in flight`);
+  parts.push(bounds.slowDisks ? "slow disks" : "instant disks");
   return parts.join(", ");
 }
 

@@ -1,4 +1,4 @@
-/** What one node has on disk, and what is on its way there. */
+/** The model checker's model of a node's disk and its pending writes. */
 import type { Effect, Entry, RecoveredState } from "@raftarium/raft";
 
 export interface Disk {
@@ -13,7 +13,10 @@ export const EMPTY_DISK: Disk = {
   entries: [],
 };
 
-/** Atomic, as storage makes it: entries take the place of what lies from the first of them on. */
+/**
+ * Returns the disk after an atomic write. The new entries replace the log from their first index
+ * onward.
+ */
 export function written(disk: Disk, { hardState, entries }: PendingWrite): Disk {
   const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
   return {

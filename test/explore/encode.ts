@@ -1,23 +1,32 @@
 /**
- * Everything about one node that can matter from now on, as text; two nodes with the same text
- * behave alike for ever. It walks through the real core's fields, whatever they are: a new field
- * counts until it is named here as one that does not.
+ * Encodes a node's state as canonical text: two nodes with the same encoding behave identically
+ * from then on. The encoder walks the real core's fields by reflection, so a new field is part of
+ * the state unless it is listed here as ignored.
  */
 import type { Message } from "@raftarium/raft";
 import type { Disk, PendingWrite } from "./disk.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Hold the id of a node (beside the core's own `id`: elsewhere that is a request's). */
+/**
+ * Fields that hold a node id. The core's own `id` is handled separately, because elsewhere `id` is
+ * a request id.
+ */
 const NODE_FIELDS = new Set(["votedFor", "leaderId", "to", "from", "targetId", "nodeId"]);
-/** Tickets are compared only with the last one persisted: what matters is how far beyond it. */
+/**
+ * Fields that hold a ticket. They are encoded relative to the last persisted ticket, because only
+ * that distance matters.
+ */
 const TICKET_FIELDS = new Set(["ticket", "lastTicket", "hardStateTicket"]);
 
-/** Handed in, or derived from the rest. */
+/** Fields that are supplied by the caller or derived from other fields. */
 const GIVEN = ["options", "observing", "observed", "uncommittedBytes"];
-/** Of the step that is over. */
+/** Fields that belong to the step that has just finished. */
 const OVER = ["effects"];
-/** What of the time matters where leases run: how far it is from now, up to the length of a lease. */
+/**
+ * Time fields that matter with lease reads. They are encoded relative to now, and capped at the
+ * lease duration.
+ */
 const LEASE_TIME = [
   "now",
   "leaderLeaseUntilTick",
@@ -27,7 +36,10 @@ const LEASE_TIME = [
   "leaseTick",
   "leaseVoid",
 ];
-/** Elections begin on demand. Without leases nobody is asked to be loyal, either. */
+/**
+ * Time fields that are ignored without lease reads: the search starts elections explicitly, and
+ * check-quorum is off.
+ */
 const TIME = [
   "now",
   "electionElapsedTicks",
@@ -45,23 +57,23 @@ const TIME = [
   "leaseTick",
   "leaseVoid",
 ];
-/** Nobody changes the configuration. */
+/** Fields that are constant unless the membership changes. */
 const MEMBERSHIP = [
   "configurations",
   "configuration",
   "configurationIndex",
   "configurationIndexReported",
 ];
-/** All nodes are equally good leaders. */
+/** Priority fields, which are ignored because all nodes have the same priority. */
 const PREFERENCES = ["priority"];
-/** Bytes never run short. */
+/** Byte counters, which are ignored because the byte limits are never reached. */
 const BYTES = ["inflightBytesTotal"];
-/** For people. */
+/** Fields that exist only for diagnostics. */
 const WORDS = ["refusal"];
 
 /**
- * The fields that make no difference, wherever in the core they are: without changes of the
- * configuration, and without leases.
+ * The fields that do not affect behaviour, at any depth of the core, provided that membership
+ * changes and lease reads are disabled.
  */
 export const IDLE: ReadonlySet<string> = new Set([
   ...GIVEN,
@@ -74,20 +86,23 @@ export const IDLE: ReadonlySet<string> = new Set([
   "persistedTicket",
 ]);
 
-/** `IDLE` without what matters if the configuration changes, and if leases run. */
+/**
+ * Returns `IGNORED_FIELDS` without the fields that matter for membership changes or lease reads, if
+ * those are enabled.
+ */
 export function idleFields(hasChanges: boolean, hasLeases: boolean): ReadonlySet<string> {
   const matters = [...(hasChanges ? MEMBERSHIP : []), ...(hasLeases ? LEASE_TIME : [])];
   return new Set([...IDLE].filter((name) => !matters.includes(name)));
 }
 
 export interface EncodeOptions {
-  /** The names under which the nodes appear. */
+  /** The permutation to apply to node ids. */
   readonly permutation: readonly number[];
-  /** If nobody ever reads, the counters of reads are of no account. */
+  /** False if no read can occur, in which case the read state is ignored. */
   readonly hasReads: boolean;
-  /** Fields that make no difference: see `idleFields`. */
+  /** The names of the fields to ignore. See `ignoredFields`. */
   readonly idle: ReadonlySet<string>;
-  /** How long a lease runs; null: there are none, and time is of no account. */
+  /** The lease duration, or null if lease reads are disabled and time is ignored. */
   readonly leaseTicks: number | null;
 }
 
@@ -152,7 +167,7 @@ class Encoder {
     if (value instanceof Uint8Array) return `#${value.join(".")}`;
     if (Array.isArray(value)) {
       const items = value.map((item) => this.value(name, item));
-      // What waits for one write goes out at once: the order among it is of no account.
+      // Messages that wait for the same write are sent together, so their order is irrelevant.
       return `[${(name === "withheld" ? items.toSorted() : items).join()}]`;
     }
     if (value instanceof Map) {

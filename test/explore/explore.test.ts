@@ -1,6 +1,6 @@
 /**
- * Every state within bounds, with the real core; and the proof that a broken core would not get
- * through. `pnpm explore` goes further: some millions of states.
+ * Bounded model checking of the real core, and tests that the model checker detects injected bugs.
+ * `pnpm explore` uses larger bounds, with millions of states.
  */
 import type { Raft } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
@@ -23,32 +23,36 @@ const TIMEOUT_MS = 300_000;
 
 const create = await loadWindowedCore();
 
-/** With one loss less Figure 8 would not happen. */
+/** The smallest bounds that reach Figure 8: it needs seven dropped messages. */
 const FIGURE_8: Bounds = { ...ELECTIONS.bounds, drops: 7 };
 
-describe("nothing breaks in any state within the bounds", () => {
+describe("model checking of the correct core", () => {
   test.each([
-    ["elections, as many as Figure 8 takes", FIGURE_8, 450_000],
-    ["everything that may happen", { ...EVERYTHING.bounds, requests: 1, drops: 1 }, 90_000],
-  ] as const)("%s, and there are no more", { timeout: TIMEOUT_MS }, (_name, bounds, statesMin) => {
-    const { story, isExhausted, states } = explore(create, bounds, { statesMax: ALL });
-    expect(story).toEqual([]);
-    expect(isExhausted).toBe(true);
-    expect(states).toBeGreaterThan(statesMin);
-  });
+    ["enough elections for Figure 8", FIGURE_8, 450_000],
+    ["all kinds of fault", { ...EVERYTHING.bounds, requests: 1, drops: 1 }, 90_000],
+  ] as const)(
+    "an exhaustive search with %s finds no violation",
+    { timeout: TIMEOUT_MS },
+    (_name, bounds, statesMin) => {
+      const { story, isExhausted, states } = explore(create, bounds, { statesMax: ALL });
+      expect(story).toEqual([]);
+      expect(isExhausted).toBe(true);
+      expect(states).toBeGreaterThan(statesMin);
+    },
+  );
 
-  test("with reads, as far as a hundred thousand states go", { timeout: TIMEOUT_MS }, () => {
+  test("the first 100,000 states with reads have no violation", { timeout: TIMEOUT_MS }, () => {
     const bounds: Bounds = { ...STILL, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
     expect(explore(create, bounds, { statesMax: 100_000 }).story).toEqual([]);
   });
 
-  test("with pre-votes, as far as a hundred thousand states go", { timeout: TIMEOUT_MS }, () => {
+  test("the first 100,000 states with PreVote have no violation", { timeout: TIMEOUT_MS }, () => {
     const bounds: Bounds = { ...STILL, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
     expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).story).toEqual([]);
   });
 });
 
-/** What a broken promise looks like from the outside, and how far away it is. */
+/** Pairs of a mutant, given by part of its description, and the invariant that it violates. */
 const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
   ["a vote is not on disk", "persist before promise"],
   ["a new term is not written", "persist before promise"],
@@ -65,14 +69,18 @@ const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
   ["reads before it has committed", "linearizability"],
 ];
 
-describe("a bug in the core is found", () => {
-  test.each(KILLED)("%s: %s", { timeout: TIMEOUT_MS }, async (bug, invariant) => {
-    const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-    const { found } = hunt(await loadWindowedCore(mutant.patches), 200_000);
-    expect(found?.found?.violation.invariant).toBe(invariant);
-  });
+describe("model checking of a core with an injected bug", () => {
+  test.each(KILLED)(
+    "the model checker finds the bug '%s' as a violation of %s",
+    { timeout: TIMEOUT_MS },
+    async (bug, invariant) => {
+      const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
+      const { found } = hunt(await loadWindowedCore(mutant.patches), 200_000);
+      expect(found?.found?.violation.invariant).toBe(invariant);
+    },
+  );
 
-  test("and the story of Figure 8 is told from its start to its end", async () => {
+  test("the model checker prints the complete trace of the Figure 8 bug", async () => {
     const mutant = MUTANTS.find(({ bug }) => bug.includes("earlier terms by counting replicas"))!;
     const broken = await loadWindowedCore(mutant.patches);
     const { story } = explore(broken, FIGURE_8, { statesMax: ALL });
@@ -81,12 +89,12 @@ describe("a bug in the core is found", () => {
     expect(text).toContain("leader of term 1");
     expect(text).toMatch(/commits up to index 1[^]*leader of term 4/);
     expect(text).toMatch(
-      /leader completeness: node \d leads term 4 without 1- at index 1, which is committed since/,
+      /leader completeness: node \d leads term 4 without 1- at index 1, which was committed in term/,
     );
   });
 });
 
-/** Bounds that take a second or two; `pnpm explore` has those of the worlds. */
+/** Reduced bounds that take a second or two. `pnpm explore` uses the full bounds of each preset. */
 const SMALLER: readonly (readonly [world: World, bounds: Partial<Bounds>, states: number])[] = [
   [MEMBERS, { changes: 1, drops: 1 }, 30_000],
   [REMOVALS, { terms: 2 }, 8_000],
@@ -107,9 +115,9 @@ const KILLED_FROM_A_START: readonly (readonly [bug: string, world: World, invari
   ["has just restarted votes", LEASES, "linearizability"],
 ];
 
-describe("members and leases", () => {
+describe("model checking of membership changes and leases", () => {
   test.each(SMALLER.map(([world, ...rest]) => [world.name, ...rest, world] as const))(
-    "nothing breaks in any state of %s, with %o",
+    "an exhaustive search of the preset %s with %o finds no violation",
     { timeout: TIMEOUT_MS },
     (_name, smaller, statesMin, { bounds, start }) => {
       const within = { ...bounds, ...smaller };
@@ -121,7 +129,7 @@ describe("members and leases", () => {
   );
 
   test.each(KILLED_FROM_A_START)(
-    "found: %s",
+    "the model checker finds the bug '%s' from a preset's initial state",
     { timeout: TIMEOUT_MS },
     async (bug, { bounds, start }, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
@@ -133,18 +141,22 @@ describe("members and leases", () => {
     },
   );
 
-  test("found: a lease that runs one tick longer", { timeout: TIMEOUT_MS }, async () => {
-    const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
-    const to = "core.now - reads.leaseTick < options.electionTicksMin";
-    const broken = await loadWindowedCore([{ file: "reads.ts", from, to }]);
-    const { start } = LEASES;
-    const bounds = { ...LEASES.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
-    const { found } = explore(broken, bounds, { statesMax: 400_000, start });
-    expect(found?.violation.invariant).toBe("linearizability");
-  });
+  test(
+    "the model checker finds a stale read if the lease lasts one tick too long",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
+      const to = "core.now - reads.leaseTick < options.electionTicksMin";
+      const broken = await loadWindowedCore([{ file: "reads.ts", from, to }]);
+      const { start } = LEASES;
+      const bounds = { ...LEASES.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
+      const { found } = explore(broken, bounds, { statesMax: 400_000, start });
+      expect(found?.violation.invariant).toBe("linearizability");
+    },
+  );
 });
 
-/** A core of three that leads term 1 and is asked to read. */
+/** Creates the leader of term 1 in a three-node cluster, with a pending read. */
 function leaderWithRead(): Raft {
   const settings = { preVote: false, entriesPerAppendMax: 1, inflightAppendsMax: 1 };
   const raft = create(optionsOf(1, EMPTY_DISK, settings));
@@ -156,14 +168,14 @@ function leaderWithRead(): Raft {
   return raft;
 }
 
-describe("the search itself", () => {
+describe("the search algorithm", () => {
   const small: readonly Bounds[] = [
     { ...STILL, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
     { ...STILL, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
     { ...STILL, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
   ];
 
-  test.each(small)("symmetry leaves out only what is the same: %o", (bounds) => {
+  test.each(small)("symmetry reduction skips only equivalent states: %o", (bounds) => {
     const folded = explore(create, bounds, { statesMax: ALL });
     const unfolded = explore(create, bounds, { statesMax: ALL, symmetry: false });
     expect(unfolded.isExhausted).toBe(true);
@@ -173,7 +185,7 @@ describe("the search itself", () => {
     expect(folded.states).toBeLessThan(unfolded.states / 5);
   });
 
-  test("every field of the core that it leaves out is there", () => {
+  test("every field that the state encoding ignores exists in the core", () => {
     const found = new Set<string>();
     const walk = (value: unknown): void => {
       if (value instanceof Map) for (const cell of value.values()) walk(cell);
@@ -192,14 +204,14 @@ describe("the search itself", () => {
     expect([...IDLE].filter((name) => !found.has(name))).toEqual([]);
   });
 
-  test("says so when it did not get to the end", () => {
+  test("a search that reaches its state limit reports that it is not exhaustive", () => {
     const { isExhausted, waiting, states } = explore(create, small[0]!, { statesMax: 100 });
     expect(isExhausted).toBe(false);
     expect(waiting).toBeGreaterThan(0);
     expect(states).toBeGreaterThanOrEqual(100);
   });
 
-  test("more may happen, more states there are", () => {
+  test("raising a bound increases the number of states", () => {
     const [bounds] = small;
     const count = (more: Partial<Bounds>): number =>
       explore(create, { ...bounds!, ...more }, { statesMax: 200_000 }).states;
@@ -213,19 +225,19 @@ describe("the search itself", () => {
 });
 
 describe("options", () => {
-  test("take bounds of one's own", () => {
+  test("bound flags without --world define a custom preset", () => {
     const { worlds } = readOptions(["--terms", "2", "--drops", "any", "--slow-disks"]);
     expect(worlds.map(({ bounds }) => bounds)).toEqual([
       { ...STILL, terms: 2, drops: ALL, slowDisks: true },
     ]);
   });
 
-  test("name a world, or all", () => {
+  test("--world selects one preset, and all presets run by default", () => {
     expect(readOptions([]).worlds.length).toBeGreaterThan(2);
     expect(readOptions(["--world", "reads"]).worlds.map(({ name }) => name)).toEqual(["reads"]);
   });
 
-  test("take bounds in place of a world's", () => {
+  test("bound flags with --world override the bounds of that preset", () => {
     const { worlds } = readOptions(["--world", "leases", "--ticks", "9"]);
     expect(worlds).toEqual([{ ...LEASES, bounds: { ...LEASES.bounds, ticks: 9 } }]);
   });
@@ -236,9 +248,9 @@ describe("options", () => {
     [["--world", "moon"], /expected one of everything, elections, reads/],
     [["--changes", "1"], /add --world members/],
     [["--ticks", "1"], /add --world leases/],
-    [["--mutant", "moon"], /expected part of a sentence .* about a bug of the core, got "moon"/],
-    [["--mutant", "a retry is executed again"], /about a bug of the core/],
-  ])("%o is refused in words", (args, message) => {
+    [["--mutant", "moon"], /expected part of the description of a core bug in .*, got "moon"/],
+    [["--mutant", "a retry is executed again"], /description of a core bug/],
+  ])("the invalid arguments %o are rejected with an explanation", (args, message) => {
     expect(() => readOptions(args)).toThrow(message);
   });
 });

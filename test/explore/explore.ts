@@ -1,4 +1,4 @@
-/** One search with the settings that all of them share. */
+/** Runs one bounded model checking search with the standard core settings. */
 import type { createRaft } from "@raftarium/raft";
 import type { Bounds } from "./bounds.ts";
 import { Nodes } from "./nodes.ts";
@@ -10,16 +10,16 @@ import { storyOf } from "./story.ts";
 
 export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {
   readonly preVote?: boolean;
-  /** Three nodes that were never started before, if nothing else is said. */
+  /** The initial state. Defaults to three new nodes. */
   readonly start?: Start;
 }
 
 export interface Explored extends SearchResult {
-  /** How the promise was broken, line by line; empty if none was. */
+  /** The counterexample trace, line by line. Empty if no invariant was violated. */
   readonly story: readonly string[];
 }
 
-/** `create`: see `window.ts`. */
+/** Explores the states within `bounds`. `create` must come from `inspectable-core.ts`. */
 export function explore(
   create: typeof createRaft,
   bounds: Bounds,
@@ -27,7 +27,7 @@ export function explore(
 ): Explored {
   const nodes = new Nodes(create, {
     preVote,
-    // One entry in each append: more of them are on their way, in more orders.
+    // Send one entry per append, which puts more messages in flight and so covers more orderings.
     entriesPerAppendMax: 1,
     inflightAppendsMax: 2,
     slowDisks: bounds.slowDisks,

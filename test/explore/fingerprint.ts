@@ -1,6 +1,9 @@
-/** 64-bit fingerprints as pairs of 32-bit numbers, and a set of them. */
+/** 64-bit state fingerprints, stored as pairs of 32-bit integers, and a hash set of them. */
 
-/** Two independent hashes of a text (FNV-1a with different primes, finished as Murmur does). */
+/**
+ * Returns two independent hashes of a string: FNV-1a with different primes, followed by Murmur's
+ * finalizer.
+ */
 export function fingerprintOf(text: string): readonly [number, number] {
   let high = 0x811c9dc5;
   let low = 0x9747b28c;
@@ -13,7 +16,7 @@ export function fingerprintOf(text: string): readonly [number, number] {
   return [mixed(high ^ (low << 7)), mixed(low ^ Math.imul(high, 0x85ebca6b))];
 }
 
-/** Spreads every bit over all. */
+/** Murmur's finalizer, which makes every output bit depend on every input bit. */
 export function mixed(word: number): number {
   let value = word | 0;
   value = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
@@ -21,7 +24,10 @@ export function mixed(word: number): number {
   return (value ^ (value >>> 16)) | 0;
 }
 
-/** Fingerprints, numbered in the order in which they came. Open addressing, no object each. */
+/**
+ * A set of fingerprints, numbered in insertion order. It uses open addressing to avoid one object
+ * per element.
+ */
 export class FingerprintSet {
   #highs = new Int32Array(1 << 16);
   #lows = new Int32Array(1 << 16);
@@ -32,7 +38,7 @@ export class FingerprintSet {
     return this.#count;
   }
 
-  /** False if it was there already. */
+  /** Adds a fingerprint. Returns false if it was already in the set. */
   add(high: number, low: number): boolean {
     const place = this.#placeOf(high, low);
     if (this.#table[place] !== -1) return false;
@@ -45,7 +51,7 @@ export class FingerprintSet {
     return true;
   }
 
-  /** Its number; -1 if it is not there. */
+  /** Returns the insertion number of a fingerprint, or -1 if it is not in the set. */
   numberOf(high: number, low: number): number {
     return this.#table[this.#placeOf(high, low)]!;
   }

@@ -1,4 +1,4 @@
-/** All that may happen next in a state, within the bounds. */
+/** Enumerates the events that are enabled in a state, within the bounds. */
 import type { Happening } from "./steps.ts";
 import type { Bounds, Rationed } from "./bounds.ts";
 import { counterOf } from "./layout.ts";
@@ -30,7 +30,7 @@ export class Happenings {
     const count = now[this.#layout.messageCount]!;
     for (let place = 0; place < count; place += 1) {
       const message = now[this.#layout.messages + place]!;
-      // Of equal messages one will do; they lie beside each other.
+      // Skip duplicates: identical messages are adjacent and lead to the same states.
       if (place > 0 && now[this.#layout.messages + place - 1] === message) continue;
       const to = this.#nodes.messages[message]!.to - 1;
       const step: Step = { kind: "deliver", message };
@@ -65,7 +65,7 @@ export class Happenings {
     const isNextToTick =
       counterOf(this.#layout, now, "ticks") % this.#nodes.start.nodeIds.length === place;
     if (isNextToTick && this.#mayStill(now, "ticks")) steps.push({ kind: "tick" });
-    // Only a leader has a lease to read by.
+    // With lease reads, only reads on the leader are explored, because only the leader has a lease.
     const mayRead = this.#nodes.start.leaseTicks === null ? leaderId !== null : role === "leader";
     if (mayRead && this.#mayStill(now, "reads")) {
       const floor = this.#pasts.all[now[this.#layout.past]!]!.committed.length;

@@ -1,4 +1,4 @@
-/** Small worlds that between them show most bugs of a core within seconds. */
+/** Runs a series of small searches that together find most bugs in a core within seconds. */
 import type { createRaft } from "@raftarium/raft";
 import { STILL } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
@@ -10,7 +10,7 @@ import type { World } from "./worlds.ts";
 
 const ANY = Number.POSITIVE_INFINITY;
 const STATES_MAX = 400_000;
-/** The last resort. */
+/** The state limit of the last and largest search. */
 const STATES_MAX_LAST = 3_000_000;
 
 const ALIKE: readonly Bounds[] = [
@@ -40,9 +40,9 @@ const HUNTS: readonly Pick<World, "bounds" | "start">[] = [
 ];
 
 /**
- * The first violation found, or null. `states`: looked at in all.
+ * Returns the first violation found, or null, and the total number of states explored.
  *
- * @param worldStatesMax so many are looked at in each world but the last
+ * @param worldStatesMax the state limit of each search except the last
  */
 export function hunt(
   create: typeof createRaft,

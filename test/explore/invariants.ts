@@ -1,4 +1,7 @@
-/** What must hold in every state (Figure 3 of the paper, and what a crash may not take away). */
+/**
+ * The cluster-wide invariants that must hold in every state: those of the paper's Figure 3, and
+ * durability of committed entries.
+ */
 import type { Violation } from "@raftarium/checker";
 import type { Nodes } from "./nodes.ts";
 import type { NodeState } from "./steps.ts";
@@ -14,7 +17,10 @@ export class Invariants {
     this.#pasts = pasts;
   }
 
-  /** null if all hold. Election safety and state-machine safety are the past's. */
+  /**
+   * Returns the first violated invariant, or null. Election safety and state machine safety are
+   * checked in history.ts.
+   */
   broken(states: readonly NodeState[], past: number): Violation | null {
     for (const [place, state] of states.entries()) {
       const lack = this.#pasts.whatLeaderLacks(past, state);
@@ -24,7 +30,8 @@ export class Invariants {
         if (mismatch !== null) return mismatch;
       }
     }
-    // Where the members change, so does what a majority is; leader completeness is enough.
+    // Skip the durability check if membership can change, because the quorum changes too. Leader
+    // completeness suffices there.
     return this.#nodes.start.changes.length > 0 ? null : this.#notDurable(states, past);
   }
 
@@ -39,7 +46,10 @@ export class Invariants {
     return { invariant: "committed is durable", explanation, nodeIds: this.#nodes.start.nodeIds };
   }
 
-  /** Log matching: the same index and term, so the same up to there. */
+  /**
+   * Checks Log Matching: if two logs have the same term at an index, they are identical up to that
+   * index.
+   */
   #mismatch(left: number, right: number): Violation | null {
     if (left === right) return null;
     const key = left * 67_108_864 + right;
@@ -58,7 +68,7 @@ function mismatchOf(left: readonly string[], right: readonly string[]): Violatio
   for (let before = at; before >= 0; before -= 1) {
     if (left[before] === right[before]) continue;
     const explanation =
-      `two logs have the term of index ${at + 1} in common, but at index ${before + 1} one has ` +
+      `two logs have the same term at index ${at + 1}, but at index ${before + 1} one has ` +
       `${left[before]} and the other ${right[before]}`;
     return { invariant: "log matching", explanation, nodeIds: [] };
   }

@@ -1,8 +1,14 @@
-/** A state as numbers in a row: those of the nodes, of the past, the counters, the messages. */
+/**
+ * The layout of a cluster state as an array of integers: node states, history, event counters and
+ * in-flight messages.
+ */
 import { RATION_MAX, RATIONED } from "./bounds.ts";
 import type { Rationed } from "./bounds.ts";
 
-/** Where in a state the numbers are; the nodes' come first, the messages' last. */
+/**
+ * The offsets of the parts of a state. The node states start at offset 0, and the messages come
+ * last.
+ */
 export interface Layout {
   readonly past: number;
   readonly counters: number;
@@ -15,7 +21,7 @@ export function layoutOf(nodeCount: number): Layout {
   return { past, counters: past + 1, messageCount: past + 3, messages: past + 4 };
 }
 
-/** Of each counter. */
+/** The width of each event counter. */
 const COUNTER_BITS = Math.log2(RATION_MAX + 1);
 const COUNTERS_IN_NUMBER = Math.floor(32 / COUNTER_BITS);
 const COUNTER_PLACES = Object.fromEntries(
@@ -25,13 +31,13 @@ const COUNTER_PLACES = Object.fromEntries(
   }),
 ) as Readonly<Record<Rationed, { readonly offset: number; readonly shift: number }>>;
 
-/** How often it has happened. */
+/** Returns how often an event has occurred in the execution that led to `state`. */
 export function counterOf({ counters }: Layout, state: Int32Array, name: Rationed): number {
   const { offset, shift } = COUNTER_PLACES[name];
   return (state[counters + offset]! >> shift) & RATION_MAX;
 }
 
-/** It happened once more. */
+/** Increments the counter of an event in `state`. */
 export function countOne({ counters }: Layout, state: Int32Array, name: Rationed): void {
   const { offset, shift } = COUNTER_PLACES[name];
   state[counters + offset]! += 1 << shift;

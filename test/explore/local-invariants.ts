@@ -1,10 +1,13 @@
-/** What one node alone can do wrong, seen from its own disk and its own past. */
+/** The invariants that can be checked on a single node, from its disk and its previous state. */
 import type { Violation } from "@raftarium/checker";
 import type { Message } from "@raftarium/raft";
 import type { Disk } from "./disk.ts";
 import type { NodeState } from "./steps.ts";
 
-/** Figure 2: what a granted vote or an acknowledgement rests on is on stable storage before. */
+/**
+ * Checks that a granted vote or an acknowledgement is on stable storage before it is sent (Figure
+ * 2).
+ */
 export function brokenPromise(
   nodeId: number,
   to: number,
@@ -17,7 +20,7 @@ export function brokenPromise(
     if (hardState.term === message.term && hardState.votedFor === to) return null;
     return violation(
       nodeId,
-      `node ${nodeId} answers ${to} that it has its vote in term ${message.term}; on disk is term ` +
+      `node ${nodeId} grants node ${to} its vote in term ${message.term}, but its disk has term ` +
         `${hardState.term}, vote ${hardState.votedFor ?? "for nobody"}`,
     );
   }
@@ -36,16 +39,19 @@ function violation(nodeId: number, explanation: string): Violation {
   return { invariant: "persist before promise", explanation, nodeIds: [nodeId] };
 }
 
-/** `floor`: what was committed when the read came. */
+/**
+ * Checks that a read is not served below `floor`, the highest committed index when the read
+ * arrived.
+ */
 export function staleRead(nodeId: number, floor: number, index: number): Violation | null {
   if (index >= floor) return null;
   const explanation =
-    `node ${nodeId} answers a read as of index ${index}, but index ${floor} was committed ` +
-    "before the read came";
+    `node ${nodeId} serves a read at index ${index}, but index ${floor} was committed ` +
+    "before the read arrived";
   return { invariant: "linearizability", explanation, nodeIds: [nodeId] };
 }
 
-/** From one state to the next, without a crash between them. */
+/** Checks the invariants that relate two consecutive states of a node, with no crash in between. */
 export function brokenStep(before: NodeState, after: NodeState): Violation | null {
   const { nodeId, term } = before;
   const nodeIds = [nodeId];

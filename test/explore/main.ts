@@ -1,4 +1,7 @@
-/** `pnpm explore`: see `options.ts` for what it takes. */
+/**
+ * The entry point of `pnpm explore`, which runs bounded model checking on the core. See
+ * `options.ts` for its options.
+ */
 import { print, runCommand } from "../command.ts";
 import { explore } from "./explore.ts";
 import type { Explored } from "./explore.ts";
@@ -19,7 +22,7 @@ async function main(options: Options): Promise<number> {
     return 0;
   }
   const { mutant } = options;
-  if (mutant !== null && !options.json) print(`the core has a bug: ${mutant.bug}\n`);
+  if (mutant !== null && !options.json) print(`injected bug: ${mutant.bug}\n`);
   const create = await loadWindowedCore(mutant?.patches ?? []);
   let violations = 0;
   for (const world of options.worlds) {
@@ -32,7 +35,7 @@ async function main(options: Options): Promise<number> {
       report: ({ states, depth, waiting }) => {
         if (!isTerminal) return;
         process.stderr.write(
-          `\r${grouped(states)} states, depth ${depth}, ${grouped(waiting)} to go  `,
+          `\r${grouped(states)} states, depth ${depth}, ${grouped(waiting)} queued  `,
         );
       },
     });
@@ -51,7 +54,7 @@ function printResult(world: World, result: Explored, seconds: number): void {
   print(`${world.name}: ${world.about}`);
   print(`  ${describeWorld(world)}`);
   print(
-    `  ${grouped(states)} states (${grouped(namedStates)} with the nodes' names), ` +
+    `  ${grouped(states)} states (${grouped(namedStates)} without symmetry reduction), ` +
       `${grouped(steps)} steps, depth ${depth}; ${seconds.toFixed(1)} s, ${grouped(rate)} states/s`,
   );
   if (found !== null) {
@@ -59,9 +62,9 @@ function printResult(world: World, result: Explored, seconds: number): void {
     print("");
     for (const line of story) print(line);
   } else if (isExhausted) {
-    print(`  no violation: that was all of it (${collisionChance(states)})`);
+    print(`  no violation: the search was exhaustive (${collisionChance(states)})`);
   } else {
-    print(`  no violation so far: ${grouped(waiting)} states were not looked at further`);
+    print(`  no violation so far: stopped with ${grouped(waiting)} states still queued`);
   }
   print("");
 }
@@ -69,17 +72,19 @@ function printResult(world: World, result: Explored, seconds: number): void {
 function printJson(world: World, result: Explored, seconds: number): void {
   const { found, story, ...figures } = result;
   const violation = found?.violation ?? null;
-  // JSON knows no infinity.
+  // JSON cannot represent Infinity.
   const bounds = Object.fromEntries(
     Object.entries(world.bounds).map(([name, bound]) => [name, bound === Infinity ? "any" : bound]),
   );
   print(JSON.stringify({ world: world.name, bounds, ...figures, seconds, violation, story }));
 }
 
-/** Two states with one fingerprint of 64 bits would be taken for one. */
+/**
+ * Describes the probability that two states share a 64-bit fingerprint and are mistaken for one.
+ */
 function collisionChance(states: number): string {
   const chance = (states * (states - 1)) / 2 / 2 ** 64;
-  return `unless two states share a fingerprint: odds of about ${chance.toExponential(0)}`;
+  return `probability of a fingerprint collision: about ${chance.toExponential(0)}`;
 }
 
 function grouped(value: number): string {

@@ -1,8 +1,8 @@
 /**
- * The states of single nodes, each with a number, and what a node in one of them does on an input.
- * A core is a function of what it was started from and the inputs since: a state is reached by
- * playing those again, and every (state, input) is played only once. The search over clusters
- * then only combines numbers.
+ * Interns the states of individual nodes, and memoizes the transitions between them. A core is a
+ * pure function of its initial disk and its inputs, so a state is rebuilt by replaying those
+ * inputs, and each pair of state and input is computed only once. The cluster search then only
+ * combines state numbers.
  */
 import type { NodeState, Step } from "./steps.ts";
 import type { Violation } from "@raftarium/checker";
@@ -21,9 +21,9 @@ import type { WindowedRaft } from "./window.ts";
 export interface Transition {
   readonly to: number;
   readonly sent: readonly number[];
-  /** Indexes that reads were answered with. */
+  /** The read indexes of the reads served in this transition. */
   readonly answered: readonly number[];
-  /** What this one node did wrong. */
+  /** The local invariant that the node violated in this transition, or null. */
   readonly broken: Violation | null;
 }
 
@@ -45,7 +45,7 @@ export interface NodeOptions extends CoreSettings {
   readonly start: Start;
 }
 
-/** How a state was reached: from another one by inputs, or by a start from disk. */
+/** How a node state was reached: by inputs from an earlier state, or by starting from a disk. */
 interface Origin {
   readonly before: number | null;
   readonly inputs: readonly Input[];
@@ -53,7 +53,7 @@ interface Origin {
   readonly pending: readonly PendingWrite[];
 }
 
-/** What a step has come to so far. */
+/** The accumulated results of the step in progress. */
 interface Outcome {
   readonly nodeId: number;
   readonly inputs: Input[];
@@ -68,7 +68,7 @@ export class Nodes {
   readonly states: NodeState[] = [];
   readonly start: Start;
   readonly stateFingerprints: Fingerprints;
-  /** By number. */
+  /** The distinct logs, indexed by log number. */
   readonly logs: (readonly string[])[] = [];
   readonly messages: SentMessage[] = [];
   readonly messageFingerprints: Fingerprints;
@@ -82,7 +82,7 @@ export class Nodes {
   readonly #transitions = new Map<number, Transition>();
   readonly #changes: string[] = [];
 
-  /** `create`: one whose cores can be looked into (see `window.ts`). */
+  /** `create` must return cores whose state can be inspected (see `inspectable-core.ts`). */
   constructor(create: typeof createRaft, options: NodeOptions) {
     this.#createRaft = create;
     this.#options = options;
@@ -92,7 +92,7 @@ export class Nodes {
     this.messageFingerprints = new Fingerprints(options.start.permutations);
   }
 
-  /** A node that was never started before. */
+  /** Returns the state number of a node that starts with an empty disk. */
   first(nodeId: number): number {
     return this.#start(nodeId, EMPTY_DISK);
   }
@@ -152,7 +152,10 @@ export class Nodes {
     return this.#intern(nodeId, raft, { before: null, inputs: [], disk, pending: [] });
   }
 
-  /** A state machine answers at once; a disk that is not slow does, too. */
+  /**
+   * Feeds one input to the core. Applies complete immediately, and so do writes unless `slowDisks`
+   * is set.
+   */
   #take(raft: WindowedRaft, input: Input, outcome: Outcome): void {
     outcome.inputs.push(input);
     let appliedIndex = 0;
@@ -202,7 +205,7 @@ export class Nodes {
     }
   }
 
-  /** The core itself in that state, by playing all that led there since its last start. */
+  /** Rebuilds the core in a given state by replaying all inputs since its last start. */
   #revive(number: number): WindowedRaft {
     const played: (readonly Input[])[] = [];
     let origin = this.#origins[number]!;
@@ -281,7 +284,10 @@ export class Nodes {
     }
   }
 
-  /** Changes differ by what they say: an opening may have others than the search. */
+  /**
+   * Numbers membership changes by content, because the setup may use changes that the search does
+   * not.
+   */
   #changeNumber(change: ConfigurationChange): number {
     const text = JSON.stringify(change);
     if (!this.#changes.includes(text)) this.#changes.push(text);
@@ -304,7 +310,7 @@ function ownCrash(nodeId: number, error: unknown): Violation {
   return { invariant: "no crash of its own", explanation, nodeIds: [nodeId] };
 }
 
-/** Of a node of the cluster that finds `disk` when it starts. */
+/** Returns the options for a node that starts from `disk`. */
 export function optionsOf(
   nodeId: number,
   disk: Disk,
@@ -317,7 +323,8 @@ export function optionsOf(
     initialConfiguration: configuration,
     recovered: { hardState: disk.hardState, snapshot: null, entries: disk.entries },
     random: { integer: (_min, max) => max },
-    // Time never runs out by itself: who times out, and when, is for the search to choose.
+    // Election timeouts never fire by themselves: the search chooses which node times out, and
+    // when.
     electionTicksMin: leaseTicks ?? 1_000_000,
     electionTicksMax: 1_000_000,
     heartbeatTicks: 1,
@@ -337,8 +344,9 @@ export function optionsOf(
 }
 
 /**
- * `2a`: term 2, the first command. `3-`: the no-op that begins term 3. `3{1,2}`: from there on nodes
- * 1 and 2 vote; `3{1,2|1,3}`: jointly with 1 and 3, who did before.
+ * Formats an entry. `2a` is the first command, in term 2. `3-` is the no-op of term 3. `3{1,2}` is
+ * a configuration with voters 1 and 2, and `3{1,2|1,3}` is a joint one whose outgoing voters are 1
+ * and 3.
  */
 export function entryText({ term, kind, data }: Entry): string {
   if (kind === "configuration") {

@@ -1,4 +1,4 @@
-/** Plays what a cluster has been through before a search begins. */
+/** Runs the scripted setup steps that bring a cluster into the initial state of a search. */
 import type { Violation } from "@raftarium/checker";
 import type { Nodes } from "./nodes.ts";
 import type { Step } from "./steps.ts";
@@ -6,11 +6,14 @@ import type { Happening } from "./steps.ts";
 
 export interface Played {
   readonly happenings: readonly Happening[];
-  /** The states that nodes came into, in order, those they began in first. */
+  /** The node states visited during the setup, in order, beginning with the starting states. */
   readonly visited: readonly number[];
-  /** Where each node is in the end. */
+  /** The final state of each node. */
   readonly states: readonly number[];
-  /** A promise that a node broke on the way: nothing happened after that. */
+  /**
+   * The invariant that a node violated during the setup, which stopped there. Null if there is
+   * none.
+   */
   readonly broken: Violation | null;
 }
 

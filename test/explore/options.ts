@@ -1,4 +1,4 @@
-/** The command line of `pnpm explore`. */
+/** The command-line options of `pnpm explore`. */
 import { parseArgs } from "node:util";
 import { MUTANTS } from "../mutants/mutants.ts";
 import type { Mutant } from "../mutants/mutant.ts";
@@ -11,31 +11,36 @@ import { wholeNumber } from "../command.ts";
 
 export const USAGE = `usage: pnpm explore [options]
 
-Looks at every state that a few nodes of the real core can get into within stated bounds, each
-once, whatever is delivered, lost, doubled, written or crashes in whatever order. Prints how many
-there were, how deep they lie and the verdict; on a violation, the shortest way there.
+Runs bounded model checking on the real Raft core. It visits every state that a few nodes can reach
+within the bounds, under every order of message deliveries, drops, duplicates, writes and crashes.
+It prints the number of states, the search depth and the result, and for an invariant violation the
+shortest trace that leads to it.
 
-  --world NAME    only this world (default: all)
-  --list          name the worlds and their bounds
-  --states N      stop after so many states of each world (default: 50,000,000)
-  --mutant TEXT   put the classic bug whose sentence contains TEXT into the core first
-  --json          print one JSON object for each world instead of text
-  --help          this text
+  --world NAME    check only this preset (default: all presets)
+  --list          list the presets and their bounds
+  --states N      stop each preset after N states (default: 50,000,000)
+  --mutant TEXT   first inject the core bug whose description contains TEXT
+  --json          print one JSON object per preset instead of text
+  --help          print this help
 
-Bounds of your own, for three new nodes (default: none of it) or, with --world, in place of that
-world's (N, or "any" for as often as you like):
+Custom bounds apply to three new nodes, where counts default to 0. With --world, they override the
+bounds of that preset. Where shown, "any" removes the bound.
 
-  --terms N       elections up to this term (default 1)
-  --requests N    commands of clients              --drops N|any       lost messages
-  --reads N       linearizable reads               --duplicates N|any  messages that come twice
-  --crashes N     crashes, each with a restart     --heartbeats N|any  rounds of heartbeats
-  --changes N     changes of the members           --transfers N       of leadership
-  --ticks N       of a clock, the nodes in turn: for the world of leases
-  --in-flight N   messages under way at any time (default 4)
-  --slow-disks    writes take their time, and a crash may lose them
-  --pre-vote      nodes ask before they campaign
+  --terms N           highest election term (default: 1)
+  --requests N        client commands
+  --reads N           linearizable reads
+  --crashes N         crashes, each followed by a restart
+  --drops N|any       dropped messages
+  --duplicates N|any  duplicated messages
+  --heartbeats N|any  heartbeat rounds
+  --changes N         membership changes (for example with --world members)
+  --transfers N       leadership transfers
+  --ticks N           clock ticks, one node after the other (with --world leases)
+  --in-flight N       messages in flight at once (default: 4)
+  --slow-disks        complete writes in separate steps, so that a crash can lose them
+  --pre-vote          enable PreVote
 
-Exit code 0: no violation. 1: a violation. 64: bad options.
+Exit code: 0 if no invariant is violated, 1 on a violation, 64 for invalid options.
 `;
 
 export interface Options {
@@ -48,7 +53,11 @@ export interface Options {
   readonly preVote: boolean;
 }
 
-/** @throws Error in words for the user. */
+/**
+ * Parses the command line.
+ *
+ * @throws Error with a message for the user if an option is invalid.
+ */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
@@ -91,7 +100,7 @@ function namedWorlds(name: string | undefined): readonly World[] {
   const found = WORLDS.filter((world) => world.name === name);
   if (found.length > 0) return found;
   const names = WORLDS.map((world) => world.name).join(", ");
-  throw new Error(`cannot explore world "${name}": expected one of ${names}`);
+  throw new Error(`unknown preset "${name}" for --world: expected one of ${names}`);
 }
 
 function mutantOf(text: string): Mutant {
@@ -99,8 +108,8 @@ function mutantOf(text: string): Mutant {
   const mutant = found.find(({ packageName }) => packageName === "raft");
   if (mutant !== undefined) return mutant;
   throw new Error(
-    `cannot find the mutant: expected part of a sentence of docs/proof/mutants.md about a bug ` +
-      `of the core, got "${text}"`,
+    `cannot find the mutant: expected part of the description of a core bug in ` +
+      `docs/proof/mutants.md, got "${text}"`,
   );
 }
 
@@ -116,14 +125,16 @@ function worldsOf(values: Values): readonly World[] {
     });
   }
   const bounds = ownBounds(values, STILL);
-  if (bounds.changes > 0) throw new Error(`cannot take --changes alone: add --world members`);
-  if (bounds.ticks > 0) throw new Error(`cannot take --ticks alone: add --world leases`);
-  return [{ name: "own", about: "bounds of your own", bounds, start: THREE_ALIKE }];
+  if (bounds.changes > 0)
+    throw new Error(`--changes needs a preset with membership changes: add --world members`);
+  if (bounds.ticks > 0)
+    throw new Error(`--ticks needs a preset with lease reads: add --world leases`);
+  return [{ name: "own", about: "custom bounds", bounds, start: THREE_ALIKE }];
 }
 
 const ENDLESS: readonly Rationed[] = ["drops", "duplicates", "heartbeats"];
 
-/** Those that were given, and the others as they are in `rest`. */
+/** Returns `rest` with the bounds that were given on the command line replaced. */
 function ownBounds(values: Values, rest: Bounds): Bounds {
   const number = (name: string, otherwise: number, min: number, max: number): number => {
     const text = values[name] as string | undefined;

@@ -1,15 +1,19 @@
 /**
- * What a search must remember beside the cluster itself, because the promises are about all time:
- * who ever led which term, and what was ever committed. Each such memory has a number.
+ * The history variables of the model checker: which node led each term, and which entries were ever
+ * committed. Raft's safety properties span the whole execution, so they cannot be checked from the
+ * current cluster state alone. Each distinct history is interned as a number.
  */
 import type { Violation } from "@raftarium/checker";
 import type { NodeState } from "./steps.ts";
 import { Fingerprints, UNCHANGED } from "./symmetry.ts";
 
 export interface Past {
-  /** By term: the node that led it; 0: nobody yet. */
+  /** The leader of each term, indexed by term, or 0 if the term has had no leader. */
   readonly leaders: readonly number[];
-  /** Entries that some node knew to be committed, in order, and the term in which it knew first. */
+  /**
+   * The entries that any node has known to be committed, in log order, each with the term in which
+   * that first happened.
+   */
   readonly committed: readonly { readonly entry: string; readonly term: number }[];
 }
 
@@ -36,7 +40,10 @@ export class Pasts {
     return this.#intern(FIRST);
   }
 
-  /** After a node has come into this state. */
+  /**
+   * Returns the history after a node has entered the state `node`, and any violation that this
+   * reveals.
+   */
   see(number: number, node: NodeState): Seen {
     const key = number * 16_777_216 + node.number;
     let seen = this.#seen.get(key);
@@ -47,7 +54,10 @@ export class Pasts {
     return seen;
   }
 
-  /** Leader completeness, for one node: what was committed before its term, it has. */
+  /**
+   * Checks Leader Completeness for one node: a leader has every entry that was committed before its
+   * term.
+   */
   whatLeaderLacks(number: number, node: NodeState): Violation | null {
     if (node.role !== "leader") return null;
     const key = number * 16_777_216 + node.number;
@@ -59,7 +69,7 @@ export class Pasts {
     return broken;
   }
 
-  /** How many of the committed entries, from the first on, the node has on disk. */
+  /** Returns the length of the prefix of committed entries that the node has on disk. */
   durableCount(number: number, node: NodeState): number {
     const key = number * 16_777_216 + node.diskLogNumber;
     let count = this.#durable.get(key);
@@ -108,7 +118,7 @@ export class Pasts {
     const { entry, term: since } = committed[at]!;
     const explanation =
       `node ${nodeId} leads term ${term} without ${entry} at index ${at + 1}, ` +
-      `which is committed since term ${since}; it has ${log[at] ?? "nothing"} there`;
+      `which was committed in term ${since}; it has ${log[at] ?? "nothing"} there`;
     return { invariant: "leader completeness", explanation, nodeIds: [nodeId] };
   }
 

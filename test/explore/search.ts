@@ -1,7 +1,7 @@
 /**
- * Breadth first through all states of a few real cores that can be reached within the bounds, each
- * looked at once. A state is a few numbers: those of its nodes' states, of the memory of what must
- * hold for all time, how often what has happened, and the messages that are under way.
+ * A breadth-first search over all states that a few real cores can reach within the bounds. Each
+ * state is visited once. A state is a short array of integers: the numbers of the node states and
+ * of the history, the event counters, and the messages in flight.
  */
 import type { Violation } from "@raftarium/checker";
 import type { Bounds, Rationed } from "./bounds.ts";
@@ -18,37 +18,41 @@ import { Pasts } from "./past.ts";
 export interface SearchOptions {
   readonly bounds: Bounds;
   readonly statesMax: number;
-  /** Called every so often. */
+  /** Called periodically with the progress of the search. */
   readonly report?: (progress: Progress) => void;
-  /** False: states that differ in the names of the nodes only are looked at one by one. */
+  /**
+   * Set to false to disable symmetry reduction, which merges states that differ only in node ids.
+   */
   readonly symmetry?: boolean;
 }
 
 export interface Progress {
-  /** Distinct, but for the names of the nodes. */
+  /** The number of distinct states after symmetry reduction. */
   readonly states: number;
-  /** Distinct, names and all: so many are settled by looking at `states`. */
+  /** The number of distinct states that `states` represents without symmetry reduction. */
   readonly namedStates: number;
-  /** Steps from the start to the states that are being looked at. */
+  /** The number of steps from the initial state to the states being expanded. */
   readonly depth: number;
-  /** States whose steps have not been taken yet. */
+  /** The number of states that are queued but not yet expanded. */
   readonly waiting: number;
 }
 
 export interface SearchResult extends Progress {
-  /** Nothing within the bounds is left. */
+  /** True if every state within the bounds was explored. */
   readonly isExhausted: boolean;
-  /** Steps from one state to another, those to known states included. */
+  /** The number of transitions taken, including those that led to known states. */
   readonly steps: number;
-  /** Steps that were not taken because too many messages would have been under way. */
+  /**
+   * The number of transitions skipped because they would exceed the bound on messages in flight.
+   */
   readonly stepsBeyond: number;
-  /** The first that was found. */
+  /** The first violation found, or null. */
   readonly found: Found | null;
 }
 
 export interface Found {
   readonly violation: Violation;
-  /** From the start to where the promise is broken; there is no shorter one. */
+  /** A shortest path from the initial state to the violation. */
   readonly path: readonly Happening[];
 }
 
@@ -63,20 +67,23 @@ export class Search {
   readonly #options: SearchOptions;
   readonly #bounds: Bounds;
   readonly #seen = new FingerprintSet();
-  /** So many numbers for each state. */
+  /** The number of integers in each state. */
   readonly #width: number;
   #states: Int32Array<ArrayBuffer>;
   #parents = new Int32Array(1024);
   #depth = 0;
   #steps = 0;
   #stepsBeyond = 0;
-  /** The state whose steps are taken, and what the last step made of it. */
+  /** The state being expanded. `#next` is its successor after the latest event. */
   readonly #now: Int32Array;
   readonly #next: Int32Array;
-  /** The sums of the fingerprints of their parts, for each renaming of the nodes. */
+  /**
+   * The sums of the fingerprints of the parts of `#current` and `#next`, for each permutation of
+   * node ids.
+   */
   readonly #nowSums: Sums;
   readonly #nextSums: Sums;
-  /** The fingerprint of `#next`: the least of all renamings. */
+  /** The canonical fingerprint of `#next`: the minimum over all permutations. */
   #high = 0;
   #low = 0;
   #broken: Violation | null = null;
@@ -152,7 +159,7 @@ export class Search {
     return { ...progress, isExhausted, ...steps, found };
   }
 
-  /** Takes every step from a state. What broke a promise, if one did. */
+  /** Generates all successors of a state. Returns the event that violated an invariant, or null. */
   #expand(at: number): Happening | null {
     this.#load(at);
     for (const happening of this.#happenings.of(this.#now)) {
@@ -188,9 +195,12 @@ export class Search {
     }
   }
 
-  // --- what comes of it -------------------------------------------------------------------
+  // --- successor states -------------------------------------------------------------------
 
-  /** Makes `#next` of `#now`. False: it lies beyond the bounds, or `#broken` says what broke. */
+  /**
+   * Computes `#next` by applying an event to `#current`. Returns false if the result exceeds the
+   * bounds, or if it violates an invariant, which is then stored in `#violation`.
+   */
   #take(happening: Happening): boolean {
     this.#broken = null;
     this.#next.set(this.#now);
@@ -254,7 +264,10 @@ export class Search {
     return true;
   }
 
-  /** What may happen without end is not counted: that it happened makes no difference. */
+  /**
+   * Increments an event's counter. Unbounded events are not counted, so they do not distinguish
+   * states.
+   */
   #count(name: Rationed): void {
     if (this.#bounds[name] === Number.POSITIVE_INFINITY) return;
     countOne(this.#layout, this.#next, name);
@@ -272,7 +285,10 @@ export class Search {
     this.#nodes.messageFingerprints.addTo(...this.#nextSums, message, -1);
   }
 
-  /** Messages lie in the order of their numbers. */
+  /**
+   * Inserts a message into `#next`, keeping the messages sorted by number. Returns false if too
+   * many are in flight.
+   */
   #addMessage(message: number): boolean {
     const next = this.#next;
     const count = next[this.#layout.messageCount]!;
@@ -301,7 +317,10 @@ export class Search {
     }
   }
 
-  /** How many states `#next` is with the nodes renamed, itself included. */
+  /**
+   * Returns the number of distinct states obtained by permuting the node ids of `#next`, including
+   * itself.
+   */
   #namings(): number {
     const [highs, lows] = this.#nextSums;
     let count = 0;
@@ -319,9 +338,9 @@ export class Search {
     return this.#invariants.broken(states, this.#next[this.#layout.past]!);
   }
 
-  // --- where it came from -----------------------------------------------------------------
+  // --- path reconstruction ----------------------------------------------------------------
 
-  /** Keeps `#next`, the latest that was seen. */
+  /** Stores `#next`, the most recently discovered state, with a link to its parent. */
   #keep(parent: number): void {
     const number = this.#seen.size - 1;
     this.#namedStates += this.#namings();
@@ -333,7 +352,10 @@ export class Search {
     this.#parents[number] = parent;
   }
 
-  /** Found again: of the parent's steps the one that leads there. */
+  /**
+   * Reconstructs the path to a state by finding, for each parent, the event that leads to its
+   * child.
+   */
   #pathTo(at: number): Happening[] {
     const path: Happening[] = [];
     const broken = this.#broken;

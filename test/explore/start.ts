@@ -1,29 +1,32 @@
-/** Whom a search has to do with, and what they have been through when it begins. */
+/**
+ * The initial states of the searches: the nodes, their configuration and the setup steps that run
+ * first.
+ */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import type { Opening } from "./steps.ts";
 import { PERMUTATIONS, UNCHANGED } from "./symmetry.ts";
 
 export interface Start {
-  /** From 1 up, without a gap. */
+  /** The node ids, consecutive from 1. */
   readonly nodeIds: readonly number[];
-  /** With which each of them starts for the first time. */
+  /** The initial configuration of every node. */
   readonly configuration: Configuration;
-  /** What a leader may be asked to make of it. */
+  /** The membership changes that the search may request from a leader. */
   readonly changes: readonly ConfigurationChange[];
   /**
-   * Leaders read by leases, and voters are loyal, for so many ticks (the shortest election timeout).
-   * null: no clock ticks.
+   * The duration of leader leases, which equals the minimum election timeout. Null disables lease
+   * reads and clock ticks.
    */
   readonly leaseTicks: number | null;
-  /** Played before the search begins, which then needs few steps to where it is interesting. */
+  /** Steps that run before the search, so that the interesting states are only a few steps away. */
   readonly openings: readonly Opening[];
-  /** Only these begin elections. */
+  /** The nodes that may start elections. */
   readonly candidates: readonly number[];
-  /** The renamings after which everything goes on as before. */
+  /** The permutations of node ids under which this initial state is symmetric. */
   readonly permutations: readonly (readonly number[])[];
 }
 
-/** Three nodes that were never started before. */
+/** Three new nodes with empty disks. */
 export const THREE_ALIKE: Start = {
   nodeIds: [1, 2, 3],
   configuration: configurationOf([1, 2, 3]),
@@ -36,7 +39,7 @@ export const THREE_ALIKE: Start = {
 
 const ALL = [1, 2, 3, 4];
 
-/** Three voters and one that learns: it may join them, and each of them may leave. */
+/** Three voters and a learner. The learner may be promoted, and voters 2 and 3 may be removed. */
 export const THREE_AND_A_LEARNER: Start = {
   ...THREE_ALIKE,
   nodeIds: ALL,
@@ -51,7 +54,7 @@ export const THREE_AND_A_LEARNER: Start = {
   permutations: [UNCHANGED],
 };
 
-/** Four voters. The first leader has removed the fourth, of which nobody else has heard. */
+/** Four voters. The first leader has appended the removal of node 4, but has not replicated it. */
 export const HALF_REMOVED: Start = {
   ...THREE_AND_A_LEARNER,
   configuration: configurationOf(ALL),
@@ -63,7 +66,7 @@ export const HALF_REMOVED: Start = {
   ],
 };
 
-/** The same, and then the second node led: its first entry has taken the removal's place. */
+/** Like `HALF_REMOVED`, after node 2 became the leader and its no-op overwrote the removal. */
 export const REMOVAL_REPLACED: Start = {
   ...HALF_REMOVED,
   openings: [
@@ -80,7 +83,10 @@ const TWO_FOR_TWO: ConfigurationChange = {
   addresses: {},
 };
 
-/** Two of three voters are being replaced at once, of which only the new ones have heard. */
+/**
+ * Two of three voters are being replaced by joint consensus, and only the new voters have received
+ * the change.
+ */
 export const TWO_REPLACED: Start = {
   ...THREE_AND_A_LEARNER,
   nodeIds: [...ALL, 5],
@@ -94,17 +100,17 @@ export const TWO_REPLACED: Start = {
 };
 
 const LEASE_TICKS = 3;
-/** One of each clock. */
+/** One tick of each node's clock. */
 const TICKS: readonly Opening[] = [1, 2, 3].map((nodeId) => {
   return { nodeId, step: { kind: "tick" }, among: [1, 2] };
 });
 
-/** The first node leads, and may read by a lease that the second one has given it. */
+/** Node 1 is the leader and holds a lease granted by node 2. */
 export const LEASED: Start = {
   ...THREE_ALIKE,
   leaseTicks: LEASE_TICKS,
   openings: [
-    // Who has just started votes for nobody.
+    // A node grants no votes during the first lease duration after its start.
     ...Array.from({ length: LEASE_TICKS }, () => TICKS).flat(),
     { nodeId: 1, step: { kind: "time-out" }, among: [1, 2] },
     ...TICKS,

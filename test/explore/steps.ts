@@ -1,4 +1,4 @@
-/** What the search speaks of: states of nodes, and the steps between them. */
+/** The types of the model checker: node states, and the steps and events between them. */
 import type { ConfigurationChange, Role } from "@raftarium/raft";
 
 export interface NodeState {
@@ -9,44 +9,58 @@ export interface NodeState {
   readonly votedFor: number | null;
   readonly leaderId: number | null;
   readonly commitIndex: number;
-  /** In memory: `1- 1a 2-`, the terms and what the entries are. */
+  /** The log in memory, formatted by `entryText`, such as `1- 1a 2-`. */
   readonly log: readonly string[];
-  /** On disk; a write that is on its way is not there. */
+  /** The log on disk, without pending writes. */
   readonly diskLog: readonly string[];
-  /** Numbers that are the same for the same logs. */
+  /** The interned numbers of the two logs. Equal logs have equal numbers. */
   readonly logNumber: number;
   readonly diskLogNumber: number;
   readonly pendingCount: number;
-  /** Promises that wait for a write. */
+  /** The number of messages that are withheld until a write completes. */
   readonly withheldCount: number;
 }
 
-/** What a node is asked to do. */
+/** An input to a single node. */
 export type Step =
   | { readonly kind: "deliver"; readonly message: number }
   | { readonly kind: "time-out" }
-  /** Without a lease time does not matter: this is a tick that makes a leader send heartbeats. */
+  /**
+   * A tick that makes a leader send heartbeats, for searches without leases, in which time is
+   * otherwise ignored.
+   */
   | { readonly kind: "heartbeat" }
   | { readonly kind: "tick" }
   | { readonly kind: "change"; readonly change: ConfigurationChange }
   | { readonly kind: "transfer"; readonly to: number }
   | { readonly kind: "persisted" }
   | { readonly kind: "request"; readonly command: number }
-  /** `floor`: the last index that was known to be committed anywhere when it came. */
+  /**
+   * A linearizable read. `floor` is the highest index that any node knew to be committed when it
+   * arrived.
+   */
   | { readonly kind: "read"; readonly floor: number }
-  /** The first `kept` of its pending writes are on disk all the same. It starts again at once. */
+  /**
+   * A crash and immediate restart. The first `kept` pending writes reach the disk, and the rest are
+   * lost.
+   */
   | { readonly kind: "crash"; readonly kept: number };
 
-/** One thing that happens to a cluster. */
+/** One transition of the cluster: a step of one node, or the loss of a message. */
 export type Happening =
-  /** `place`: the node's, from 0. `keep`: the message that is delivered stays under way. */
+  /**
+   * `position` is the node's zero-based index. With `keep`, the delivered message also stays in
+   * flight as a duplicate.
+   */
   | { readonly kind: "step"; readonly place: number; readonly step: Step; readonly keep: boolean }
   | { readonly kind: "drop"; readonly message: number };
 
-/** Something happens to one node, and all that comes of it happens, too. */
+/** A scripted step of one node, which runs together with all the steps that it causes. */
 export interface Opening {
   readonly nodeId: number;
   readonly step: Step;
-  /** Messages between these nodes arrive, in the order in which they were sent; others are lost. */
+  /**
+   * Messages between these nodes are delivered in the order sent. All other messages are dropped.
+   */
   readonly among: readonly number[];
 }

@@ -1,4 +1,4 @@
-/** A path of a search as text that a person can follow, step by step. */
+/** Formats a counterexample as a readable step-by-step trace. */
 import type { ConfigurationChange, Message } from "@raftarium/raft";
 import type { Nodes, SentMessage, Transition } from "./nodes.ts";
 import type { NodeState, Step } from "./steps.ts";
@@ -7,7 +7,7 @@ import type { Found } from "./search.ts";
 import { entryText } from "./nodes.ts";
 import { play } from "./opening.ts";
 
-/** Lines without line ends. */
+/** Returns the lines of the trace, without line terminators. */
 export function storyOf(nodes: Nodes, { path, violation }: Found): string[] {
   const states = nodes.start.nodeIds.map((nodeId) => nodes.states[nodes.first(nodeId)]!);
   const { happenings: opening } = play(nodes);
@@ -31,11 +31,11 @@ export function storyOf(nodes: Nodes, { path, violation }: Found): string[] {
   lines.push("", `      ${violation.invariant}: ${violation.explanation}`, "");
   for (const state of states) lines.push(`      ${describeNode(state)}`);
   lines.push(LEGEND);
-  if (opening.length > 0) lines.push("      (· happened before the search began)");
+  if (opening.length > 0) lines.push("      (· marks setup steps, which ran before the search)");
   return lines;
 }
 
-const LEGEND = "      (1- is the entry that begins term 1; 2a is client command a in term 2)";
+const LEGEND = "      (1- is the no-op entry of term 1; 2a is client command a in term 2)";
 
 function describe(
   nodes: Nodes,
@@ -52,20 +52,22 @@ function describe(
     case "change":
       return `node ${nodeId} is asked to ${describeChange(step.change)}`;
     case "transfer":
-      return `node ${nodeId} is asked to hand over to ${step.to}`;
+      return `node ${nodeId} is asked to transfer leadership to ${step.to}`;
     case "persisted":
-      return `the disk of node ${nodeId} has written`;
+      return `a write of node ${nodeId} becomes durable`;
     case "request":
       return `a client sends command ${String.fromCharCode(96 + step.command)} to node ${nodeId}`;
     case "read":
       return `a client asks node ${nodeId} to read; index ${step.floor} is committed`;
     case "crash":
       return (
-        `node ${nodeId} crashes and starts again` +
-        (pendingCount === 0 ? "" : `; of ${pendingCount} writes under way ${step.kept} got to disk`)
+        `node ${nodeId} crashes and restarts` +
+        (pendingCount === 0
+          ? ""
+          : `; of ${pendingCount} pending writes, ${step.kept} reached the disk`)
       );
     case "deliver": {
-      const twice = keep ? " (and a copy stays under way)" : "";
+      const twice = keep ? " (a duplicate stays in flight)" : "";
       return `${describeMessage(nodes.messages[step.message]!)}${twice}`;
     }
   }
@@ -76,7 +78,10 @@ function describeChange(change: ConfigurationChange): string {
   return `${change.kind} ${change.nodeId}`;
 }
 
-/** `1 → 2 append-entries, term 3: 1a 2- after index 1 of term 1, commit 1`. */
+/**
+ * Formats a message, for example as `1 → 2 append-entries, term 3: 2- after index 1, term 1; commit
+ * 1`.
+ */
 function describeMessage({ from, to, message }: SentMessage): string {
   return `${from} → ${to} ${message.type}, term ${message.term}${detailsOf(message)}`;
 }
@@ -97,8 +102,8 @@ function detailsOf(message: Message): string {
     }
     case "append-entries-response":
       return message.success
-        ? `: has everything up to index ${message.matchIndex}`
-        : `: refused after index ${message.rejectedIndex}`;
+        ? `: acknowledged up to index ${message.matchIndex}`
+        : `: rejected at prevLogIndex ${message.rejectedIndex}`;
     case "read-index-response":
       return message.index === 0 ? ": no" : `: index ${message.index}`;
     default:
@@ -126,7 +131,7 @@ function resultsOf(
   if (after.commitIndex > before.commitIndex) {
     results.push(`node ${nodeId} commits up to index ${after.commitIndex}`);
   }
-  for (const index of answered) results.push(`node ${nodeId} answers a read as of index ${index}`);
+  for (const index of answered) results.push(`node ${nodeId} serves a read at index ${index}`);
   for (const message of sent) results.push(`sends ${describeMessage(nodes.messages[message]!)}`);
   return results;
 }

@@ -1,13 +1,16 @@
 /**
- * The nodes are alike: a state and the same one with the nodes' names exchanged behave alike, so
- * only one of them need be looked at.
+ * Symmetry reduction. States that differ only by a permutation of node ids behave identically, so
+ * the search explores only one of them.
  */
 import { fingerprintOf } from "./fingerprint.ts";
 
-/** Renames nobody. */
+/** The identity permutation. */
 export const UNCHANGED: readonly number[] = [0, 1, 2, 3, 4, 5];
 
-/** Of three nodes. Each renames node `id` to `permutation[id]`; the first one renames nobody. */
+/**
+ * All permutations of three node ids, starting with the identity. Each maps `id` to
+ * `permutation[id]`.
+ */
 export const PERMUTATIONS: readonly (readonly number[])[] = [
   UNCHANGED,
   [0, 1, 3, 2],
@@ -18,8 +21,9 @@ export const PERMUTATIONS: readonly (readonly number[])[] = [
 ];
 
 /**
- * Things with a number, and for each its fingerprint under every renaming. A state's fingerprint
- * is the sum of those of its parts, so a step changes it by what the step changes.
+ * The fingerprints of numbered items, such as node states or messages, under every permutation. A
+ * cluster state's fingerprint is the sum of those of its parts, so a step can update it
+ * incrementally.
  */
 export class Fingerprints {
   readonly #permutations: readonly (readonly number[])[];
@@ -31,7 +35,10 @@ export class Fingerprints {
     this.#permutations = permutations;
   }
 
-  /** `textOf` describes the new thing under a renaming. Things are numbered from 0 up. */
+  /**
+   * Adds an item, which gets the next number, starting at 0. `textOf` encodes the item under a
+   * permutation.
+   */
   push(textOf: (permutation: readonly number[]) => string): void {
     const start = this.#count * this.#permutations.length;
     if (start + this.#permutations.length > this.#highs.length) this.#grow();
@@ -43,7 +50,7 @@ export class Fingerprints {
     this.#count += 1;
   }
 
-  /** Adds it to the sums (`times` 1), or takes it away (-1). */
+  /** Adds an item's fingerprints to the sums if `times` is 1, or subtracts them if it is -1. */
   addTo(highs: Int32Array, lows: Int32Array, number: number, times: number): void {
     const start = number * this.#permutations.length;
     for (let at = 0; at < this.#permutations.length; at += 1) {

@@ -1,12 +1,12 @@
 /**
- * The real core with a window: the search must tell states apart by all that they hold, which the
- * package's own interface rightly hides. Patches put a bug into the copy.
+ * Loads a copy of the real core that exposes its internal state, which the model checker needs to
+ * tell states apart. Optional patches inject a bug into the copy.
  */
 import type { createRaft, Raft } from "@raftarium/raft";
 import { loadPatched } from "../mutants/load.ts";
 import type { Patch } from "../mutants/mutant.ts";
 
-/** A `Raft` that shows its core, as far as the search needs to know it. */
+/** A `Raft` that exposes its core. Only the fields that the search reads directly are typed. */
 export type WindowedRaft = Raft & { readonly core: { readonly withheld: readonly unknown[] } };
 
 const WINDOW: Patch = {
@@ -16,11 +16,11 @@ const WINDOW: Patch = {
 };
 
 /**
- * What it creates are `WindowedRaft`s.
+ * Returns a `createRaft` whose results are `InspectableRaft`s.
  *
- * @throws Error if a patch does not fit the source any more.
+ * @throws Error if a patch no longer applies to the source.
  */
 export async function loadWindowedCore(patches: readonly Patch[] = []): Promise<typeof createRaft> {
-  using loaded = await loadPatched("raft", [WINDOW, ...patches], "a core to look into");
+  using loaded = await loadPatched("raft", [WINDOW, ...patches], "inspectable core");
   return (loaded.exports as { createRaft: typeof createRaft }).createRaft;
 }

@@ -1,4 +1,7 @@
-/** What `pnpm explore` looks through, world by world: each in full. */
+/**
+ * The presets of `pnpm explore`, selected with `--world`. Each is small enough to be searched
+ * exhaustively.
+ */
 import { describeBounds, STILL } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import {
@@ -13,25 +16,25 @@ import type { Start } from "./start.ts";
 
 export interface World {
   readonly name: string;
-  /** What can go wrong in it. */
+  /** A description of the faults and races that the preset covers. */
   readonly about: string;
   readonly bounds: Bounds;
   readonly start: Start;
 }
 
-/** The bounds, and who of the nodes may campaign if not all. */
+/** Formats a preset's bounds, and lists the candidates if only some nodes may campaign. */
 export function describeWorld({ bounds, start }: World): string {
   const { candidates, nodeIds } = start;
   const all = describeBounds(bounds);
   if (candidates.length === nodeIds.length) return all;
-  return `${all}; of ${nodeIds.length} nodes only ${candidates.join(", ")} may campaign`;
+  return `${all}; of ${nodeIds.length} nodes, only ${candidates.join(", ")} may campaign`;
 }
 
 const ANY = Number.POSITIVE_INFINITY;
 
 export const EVERYTHING: World = {
   name: "everything",
-  about: "commands, crashes that lose writes, lost and doubled messages, late disks",
+  about: "commands, crashes that lose writes, dropped and duplicated messages, slow disks",
   bounds: {
     ...STILL,
     terms: 2,
@@ -48,49 +51,49 @@ export const EVERYTHING: World = {
 
 export const ELECTIONS: World = {
   name: "elections",
-  about: "leaders that follow one another and leave entries behind (Figure 8)",
+  about: "successive leaders that leave uncommitted entries behind (Figure 8)",
   bounds: { ...STILL, terms: 4, drops: ANY, inFlight: 2 },
   start: THREE_ALIKE,
 };
 
 const READS: World = {
   name: "reads",
-  about: "a read and a command while leaders come and go",
+  about: "a read and a command during leader changes",
   bounds: { ...STILL, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },
   start: THREE_ALIKE,
 };
 
 export const MEMBERS: World = {
   name: "members",
-  about: "three voters and a learner, who join and leave while another leader is elected",
+  about: "membership changes among three voters and a learner during a leader change",
   bounds: { ...STILL, terms: 2, changes: 2, drops: 2, inFlight: 3 },
   start: THREE_AND_A_LEARNER,
 };
 
 export const REMOVALS: World = {
   name: "removals",
-  about: "two leaders of four voters remove one each, and the first change has reached nobody",
+  about: "two leaders each remove one of four voters, and the first removal is not replicated",
   bounds: { ...STILL, terms: 3, changes: 1, drops: ANY, inFlight: 3 },
   start: HALF_REMOVED,
 };
 
 export const TRUNCATION: World = {
   name: "truncation",
-  about: "the same, after the second leader has replaced the first one's removal",
+  about: "like removals, after the second leader has overwritten the first removal",
   bounds: REMOVALS.bounds,
   start: REMOVAL_REPLACED,
 };
 
 export const JOINT: World = {
   name: "joint",
-  about: "two of three voters are replaced at once, and the old ones elect a leader",
+  about: "two of three voters are replaced by joint consensus while the old voters elect a leader",
   bounds: { ...STILL, terms: 2, drops: ANY, inFlight: 4 },
   start: TWO_REPLACED,
 };
 
 export const LEASES: World = {
   name: "leases",
-  about: "a read by a lease while the one it rests on restarts, campaigns or is handed over to",
+  about: "a lease read while the voter that granted the lease restarts, campaigns or takes over",
   bounds: {
     ...STILL,
     terms: 2,

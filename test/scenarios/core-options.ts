@@ -1,4 +1,4 @@
-/** How the cores of a scenario are set. */
+/** The options of the cores in a scenario. */
 import type { RaftOptions } from "@raftarium/raft";
 
 export interface WorldOptions {
@@ -6,7 +6,7 @@ export interface WorldOptions {
   readonly preVote: boolean;
   readonly entriesPerAppendMax: number;
   readonly trailingEntries: number;
-  /** The one node with a priority; 0: none. */
+  /** The id of the one node with a higher priority, or 0 if there is none. */
   readonly preferred: number;
   readonly leaseReads: boolean;
   readonly inflightAppendsMax: number;
@@ -31,7 +31,7 @@ export function coreOptions(
       learners: [],
       addresses: {},
     },
-    // Lower ids time out first.
+    // Election timeouts are deterministic: nodes with lower ids time out first.
     random: { integer: (min, max) => Math.min(min + nodeId - 1, max) },
     electionTicksMin: ELECTION_TICKS,
     electionTicksMax: ELECTION_TICKS * 2,

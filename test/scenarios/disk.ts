@@ -1,15 +1,15 @@
-/** What one node has on disk: whatever is written is there at once. */
+/** The in-memory disk of a scenario node. Every write is durable immediately. */
 import type { Effect, Entry, HardState, RecoveredState, SnapshotMetadata } from "@raftarium/raft";
 
 type EffectOf<Kind extends Effect["kind"]> = Extract<Effect, { kind: Kind }>;
 
 export class Disk {
   snapshot: SnapshotMetadata | null = null;
-  /** Null: none was taken. */
+  /** The data of the latest snapshot, or null if there is none. */
   snapshotBytes: Uint8Array | null = null;
   #hardState: HardState = { term: 0, votedFor: null, commitIndex: 0 };
   #entries: readonly Entry[] = [];
-  /** Chunks of a snapshot that is coming in. */
+  /** The bytes received so far of an incoming snapshot. */
   #incoming: readonly number[] = [];
 
   recovered(): RecoveredState {
@@ -18,7 +18,7 @@ export class Disk {
     return { hardState: this.#hardState, snapshot, entries };
   }
 
-  /** A crash loses what was not whole. */
+  /** Simulates a crash, which discards an incomplete incoming snapshot. */
   crash(): void {
     this.#incoming = [];
   }

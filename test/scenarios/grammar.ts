@@ -1,24 +1,28 @@
 /**
- * Scenario files: comments, and blocks of one command with what it led to.
+ * Parses and renders scenario files, which consist of comments, commands and expected output.
  *
- *     # What a reader should know.
+ *     # An explanation for the reader.
  *
  *     campaign 1
  *     ----
  *     1 leader of term 1, with the votes of 1, 2
  *
- * `README.md` lists the commands. What stands below the line is written by the runner.
+ * `README.md` lists the commands. The runner generates the output below each `----` line.
  */
 export interface Block {
-  /** The comment above the command, line by line, as it stands. */
+  /** The lines of the comment above the command, verbatim. */
   readonly comment: readonly string[];
-  /** Its words; empty for a comment at the end of the file. */
+  /** The command and its arguments. Empty for a comment at the end of the file. */
   readonly command: readonly string[];
 }
 
 const LINE = "----";
 
-/** @throws Error naming the line that makes no sense. */
+/**
+ * Parses a scenario file into blocks.
+ *
+ * @throws Error that names the first invalid line.
+ */
 export function parseScenario(text: string): readonly Block[] {
   const blocks: Block[] = [];
   let comment: string[] = [];
@@ -49,7 +53,7 @@ export function renderBlock({ comment, command }: Block, output: readonly string
   return `${lines.join("\n")}\n`;
 }
 
-/** Without empty lines at either end. */
+/** Returns `lines` without leading and trailing empty lines. */
 function trimmed(lines: readonly string[]): readonly string[] {
   const first = lines.findIndex((line) => line !== "");
   const last = lines.findLastIndex((line) => line !== "");

@@ -1,4 +1,7 @@
-/** A node's state machine in a scenario: the commands that were carried out, within sessions. */
+/**
+ * The state machine of a scenario node: a list of the applied commands, with client sessions for
+ * deduplication.
+ */
 import { isSessionNotice, withSessions } from "@raftarium/node";
 import type { SessionNotice, StateMachine } from "@raftarium/node";
 import type { Entry } from "@raftarium/raft";
@@ -15,7 +18,7 @@ export class Replica {
       encode: (result: string): Uint8Array => encoder.encode(result),
       decode: (bytes: Uint8Array): string => decoder.decode(bytes),
     };
-    // So few that a scenario can show what becomes of those that nobody used for long.
+    // The limits are tiny so that a scenario can show the eviction of old sessions and responses.
     const limits = {
       sessionsMax: 2,
       bytesMax: 1 << 20,
@@ -25,7 +28,7 @@ export class Replica {
     this.#machine = withSessions(this.#list(), text, limits);
   }
 
-  /** All that took effect, in order. */
+  /** The commands that took effect, in order. */
   get commands(): readonly string[] {
     return this.#commands;
   }
@@ -34,7 +37,10 @@ export class Replica {
     return this.#machine.describe(command);
   }
 
-  /** What came of a command of a session, in words; null: it was of none. */
+  /**
+   * Applies an entry. Returns a description of the result for a session command, or null for any
+   * other command.
+   */
   apply({ data, index }: Entry): string | null {
     const before = this.#commands.length;
     const { result } = this.#machine.apply(data, index);
@@ -44,7 +50,7 @@ export class Replica {
     const what = this.describe(data);
     if (!what.includes("(session ")) return null;
     const done = this.#commands.length > before;
-    return `${done ? "carries out" : "has carried out before"} ${what}: ${result}`;
+    return `${done ? "applies" : "deduplicates"} ${what}: ${result}`;
   }
 
   snapshot(): Uint8Array {
@@ -80,7 +86,7 @@ export class Replica {
 
 const NOTICES = {
   closed: "closes the session",
-  expired: "knows no such session, and carries out nothing",
-  forgotten: "has let go of that answer, and carries out nothing",
-  malformed: "cannot read that",
+  expired: "rejects the command: its session has expired",
+  forgotten: "rejects the command: its cached response was evicted",
+  malformed: "rejects the command: it is malformed",
 } as const;

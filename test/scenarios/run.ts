@@ -1,10 +1,10 @@
-/** Runs a scenario's commands on the real core and writes down what happened. */
+/** Runs a scenario's commands on the real core and records their output. */
 import { loggedCommand, openSession } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";
 import { parseScenario, renderBlock } from "./grammar.ts";
 import { World } from "./world.ts";
 
-/** The scenario again, with what happened now below each command. */
+/** Runs a scenario and returns its text with the actual output below each command. */
 export function runScenario(text: string): string {
   let world = new World({
     nodeCount: 3,
@@ -33,7 +33,7 @@ function createWorld([count, ...words]: readonly string[]): World {
   };
   return new World({
     nodeCount: whole(count),
-    // A lease rests on check-quorum, which comes with it.
+    // Lease reads require check-quorum, which scenarios enable together with pre-vote.
     preVote: words.includes("pre-vote") || words.includes("lease"),
     leaseReads: words.includes("lease"),
     inflightAppendsMax: after("inflight", 16),
@@ -103,7 +103,10 @@ function command(world: World, name: string, words: readonly string[]): void {
   }
 }
 
-/** `add 4`, `promote 4`, `remove 4`, or `replace 1,4,5`: the voters that shall be. */
+/**
+ * Parses a membership change: `add 4`, `promote 4`, `remove 4`, or `replace 1,4,5` with the new
+ * voters.
+ */
 function changeOf([kind, text]: readonly string[]): ConfigurationChange {
   switch (kind) {
     case "add":
@@ -120,7 +123,7 @@ function changeOf([kind, text]: readonly string[]): ConfigurationChange {
   }
 }
 
-/** `cut 1→2`, or `cut 1,2 | 3,4,5`: the two sides don't hear each other. */
+/** Cuts one direction of a link (`cut 1→2`), or partitions the cluster (`cut 1,2 | 3,4,5`). */
 function cut(world: World, words: readonly string[]): void {
   const text = words.join("");
   const sides = text.split("|").map((side) => side.split(",").map(Number));
@@ -138,7 +141,7 @@ function cut(world: World, words: readonly string[]): void {
   }
 }
 
-/** `1→2`; nothing at all means every link. */
+/** Parses a link such as `1→2`. A missing argument selects all links. */
 function linkOf(text: string | undefined): readonly [source: number | null, target: number | null] {
   if (text === undefined) return [null, null];
   const [source, target] = text.split("→");

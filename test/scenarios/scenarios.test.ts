@@ -1,6 +1,7 @@
 /**
- * Every scenario file, run on the real core; the file must already say what happens. `vitest run
- * test/scenarios -u` rewrites the files: commit the difference only if you can explain it.
+ * Golden tests: runs every scenario file on the real core and compares the output with the file.
+ * `vitest run test/scenarios -u` rewrites the files; commit the difference only if you can explain
+ * it.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -10,14 +11,17 @@ const directory = new URL("./", import.meta.url);
 
 for (const name of readdirSync(directory).toSorted()) {
   if (!name.endsWith(".txt")) continue;
-  test(name.slice(0, -".txt".length).replaceAll("-", " "), async () => {
+  test(`scenario ${name} produces its recorded output`, async () => {
     const path = new URL(name, directory).pathname;
     const happened = runScenario(readFileSync(path, "utf8"));
-    await expect(happened, "commit only what you can explain").toMatchFileSnapshot(path);
+    await expect(
+      happened,
+      "the output differs from the scenario file; update the file only if you can explain why",
+    ).toMatchFileSnapshot(path);
   });
 }
 
-test("a scenario that makes no sense says where", () => {
+test("an invalid scenario fails with an error that names the line, command or node", () => {
   expect(() => runScenario("campaign 1\nnonsense\n")).toThrow(
     "cannot read line 2: expected ---- after a command, got nonsense",
   );

@@ -1,4 +1,4 @@
-/** The words for entries where a whole log is shown: "2:1 fruit=pear". */
+/** Formats log entries for the `log` command, such as "2:1 fruit=pear". */
 import { decodeConfiguration } from "@raftarium/raft";
 import type { Configuration, Entry } from "@raftarium/raft";
 

@@ -1,6 +1,7 @@
 /**
- * Real cores, and a world that does only what it is told: messages are delivered at once and in
- * order (unless held or cut), writes are durable at once (unless held), time passes by `tick`.
+ * A cluster of real cores under the full control of a scenario. Messages are delivered immediately
+ * and in order unless held or cut, writes are durable immediately unless held, and time advances
+ * only through `tick`.
  */
 import { bodyFromCore } from "@raftarium/node";
 import { createFold, summarize } from "@raftarium/observer";
@@ -24,12 +25,12 @@ interface Member {
   readonly nodeId: number;
   readonly disk: Disk;
   raft: Raft | null;
-  /** What the state machine has applied. */
+  /** The node's state machine. */
   replica: Replica;
   appliedIndex: number;
-  /** Writes that wait for `disk N done`; null: they are durable at once. */
+  /** The writes that wait for `disk N done`, or null if writes are durable immediately. */
   heldWrites: (() => void)[] | null;
-  /** How often it was started. */
+  /** The number of times that the node has been started. */
   starts: number;
 }
 
@@ -41,7 +42,10 @@ interface Flight {
 
 const DELIVERIES_MAX = 10_000;
 
-/** Writes are durable at once unless a scenario holds them, and then it says so itself. */
+/**
+ * Observations that are omitted from the output. Writes are durable immediately unless the scenario
+ * holds them explicitly.
+ */
 const LEFT_OUT: ReadonlySet<string> = new Set(["durable-advanced", "read-confirmed"]);
 
 const encoder = new TextEncoder();
@@ -56,7 +60,7 @@ export class World {
   #showsMessages = false;
   #requestId = 0;
   #output: string[] = [];
-  /** What an observer knows: the words for an observation rest on it. */
+  /** The observer's view of the cluster, which is needed to format observations. */
   readonly #fold = createFold();
 
   constructor(options: WorldOptions) {
@@ -64,7 +68,10 @@ export class World {
     for (let nodeId = 1; nodeId <= options.nodeCount; nodeId += 1) this.addNode(nodeId);
   }
 
-  /** A node beyond the first ones belongs to nobody until the log says so. */
+  /**
+   * Adds and starts a node. A node beyond the initial count has an empty configuration until a
+   * leader adds it.
+   */
   addNode(nodeId: number): void {
     const member: Member = {
       nodeId,
@@ -79,7 +86,7 @@ export class World {
     this.#start(member);
   }
 
-  /** What happened since the last call, line by line. */
+  /** Returns the output lines produced since the last call. */
   takeOutput(): readonly string[] {
     const output = this.#output;
     this.#output = [];
@@ -99,7 +106,7 @@ export class World {
     this.proposeBytes(nodeId, encoder.encode(command));
   }
 
-  /** As it shall stand in the log. */
+  /** Proposes a command that is already encoded as the data of a log entry. */
   proposeBytes(nodeId: number, data: Uint8Array): void {
     this.#requestId += 1;
     const proposal = { id: this.#requestId, data };
@@ -116,18 +123,21 @@ export class World {
     this.give(nodeId, { kind: "change-configuration", id: this.#requestId, change });
   }
 
-  /** How a leader sees its peers, a line each. */
+  /** Prints the leader's replication progress, one line per peer. */
   describeProgress(nodeId: number): void {
     for (const peer of this.#running(nodeId).raft!.status().progress) {
       const { state, matchIndex, nextIndex, inflightCount } = peer;
       this.#say(
         `${nodeId} sees ${peer.nodeId}: ${state}, match ${matchIndex}, next ${nextIndex}, ` +
-          `${inflightCount} appends out`,
+          `${inflightCount} appends in flight`,
       );
     }
   }
 
-  /** One after the other, so that ties have an order. */
+  /**
+   * Ticks the nodes `count` times, one node after the other, so that simultaneous timeouts have a
+   * fixed order.
+   */
   tick(nodeIds: readonly number[], count: number): void {
     for (let passed = 0; passed < count; passed += 1) {
       for (const nodeId of nodeIds) {
@@ -149,10 +159,11 @@ export class World {
 
   restart(nodeId: number): void {
     const member = this.#member(nodeId);
-    if (member.raft !== null) throw new Error(`expected node ${nodeId} to be down, it runs`);
+    if (member.raft !== null)
+      throw new Error(`expected node ${nodeId} to be down, but it is running`);
     this.#start(member);
     const { role, term, lastIndex } = member.raft!.status();
-    this.#say(`${nodeId} is back: ${role} of term ${term}, log up to ${lastIndex}`);
+    this.#say(`${nodeId} restarted: ${role} of term ${term}, log up to ${lastIndex}`);
   }
 
   cut(source: number, target: number): void {
@@ -167,7 +178,10 @@ export class World {
     this.#held = true;
   }
 
-  /** Delivers what is held (from `source` to `target`, null: any), and what follows from it. */
+  /**
+   * Delivers the held messages from `source` to `target`, including those sent as a result. Null
+   * matches any node.
+   */
   deliver(source: number | null, target: number | null): void {
     for (let count = 0; count < DELIVERIES_MAX; count += 1) {
       const at = this.#flights.findIndex(
@@ -182,7 +196,7 @@ export class World {
     throw new Error(`expected the messages to end, got more than ${DELIVERIES_MAX}`);
   }
 
-  /** What is held never arrives. */
+  /** Drops the held messages from `source` to `target`. Null matches any node. */
   lose(source: number | null, target: number | null): void {
     this.#flights = this.#flights.filter(
       (flight) =>
@@ -222,7 +236,7 @@ export class World {
     this.give(nodeId, { kind: "snapshot-saved", index: metadata.index });
   }
 
-  /** One line a node: what it is, its log, what it applied. */
+  /** Prints one line per node with its role, log and applied commands. */
   describe(): void {
     for (const { nodeId, raft, replica } of this.#members.values()) {
       if (raft === null) {
@@ -253,7 +267,7 @@ export class World {
     });
   }
 
-  /** One input, and what storage and state machine answer to what follows from it. */
+  /** Processes one input, and then the resulting responses of storage and the state machine. */
   #step(member: Member, input: Input): void {
     this.#carryOutAll(member, input);
     for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift()) next();
@@ -303,15 +317,17 @@ export class World {
         });
         return;
       case "proposal-refused":
-        this.#say(`${nodeId} refuses: ${effect.reason}, leader ${effect.leaderId ?? "unknown"}`);
+        this.#say(
+          `${nodeId} rejects the proposal: ${effect.reason}, leader ${effect.leaderId ?? "unknown"}`,
+        );
         return;
       case "read-ready":
         this.#say(
-          `${nodeId} may read as of ${effect.index}: [${member.replica.commands.join(", ")}]`,
+          `${nodeId} serves the read at index ${effect.index}: [${member.replica.commands.join(", ")}]`,
         );
         return;
       case "read-refused":
-        this.#say(`${nodeId} may not read: ${effect.reason}`);
+        this.#say(`${nodeId} rejects the read: ${effect.reason}`);
         return;
       case "compact":
       case "drop-snapshot":
@@ -334,7 +350,9 @@ export class World {
     else member.heldWrites.push(complete);
   }
 
-  /** For after the step under way, in order. */
+  /**
+   * Queues an input for after the current step. It is discarded if the node has crashed by then.
+   */
   #later(member: Member, life: Raft | null, input: Input): void {
     this.#pending.push(() => {
       if (member.raft === life) this.#carryOutAll(member, input);
@@ -387,7 +405,8 @@ export class World {
 
   #running(nodeId: number): Member {
     const member = this.#member(nodeId);
-    if (member.raft === null) throw new Error(`expected node ${nodeId} to run, it is down`);
+    if (member.raft === null)
+      throw new Error(`expected node ${nodeId} to be running, but it is down`);
     return member;
   }
 }

@@ -1,9 +1,9 @@
 /**
- * What Stryker leaves alone: the words of assertions and of errors. They are for people; what the
- * core does depends on none of them, and a test that compares them would only repeat them.
+ * A Stryker plugin that ignores the message strings of assertions and errors. The core's behaviour
+ * does not depend on them, and a test that compared them would only repeat them.
  */
 
-/** As much of Babel's path to a node as is needed here. */
+/** The subset of Babel's NodePath that this plugin uses. */
 interface Path {
   readonly node: {
     readonly type: string;
@@ -23,10 +23,10 @@ export const strykerPlugins = [
       shouldIgnore(path: Path): string | undefined {
         if (!/^(String|Template)Literal$/.test(path.node.type)) return undefined;
         let parent = path.parentPath;
-        // A long text is put together from several.
+        // A long message is concatenated from several literals.
         while (parent?.node.operator === "+") parent = parent.parentPath;
         const isMessage = WITH_MESSAGE.has(parent?.node.callee?.name ?? "");
-        return isMessage ? "the words of an assertion or an error" : undefined;
+        return isMessage ? "the message of an assertion or error" : undefined;
       },
     },
   },

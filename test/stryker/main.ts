@@ -1,4 +1,7 @@
-/** `pnpm stryker`: see `options.ts` for what it takes. */
+/**
+ * The entry point of `pnpm stryker`, which runs mutation testing on the core. See `options.ts` for
+ * its options.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
@@ -11,9 +14,9 @@ const SCORE_MIN = 90;
 const ROOT = join(import.meta.dirname, "../..");
 const KEPT = join(ROOT, ".stryker");
 const KNOWN = join(KEPT, "known.json");
-/** Says of each survivor why no test notices it. */
+/** The document that explains why each surviving mutant is not killed. */
 const DOCUMENT = join(ROOT, "docs/proof/stryker.md");
-/** Only words are declared there. */
+/** These files contain only type declarations. */
 const NOT_MUTATED = ["types.ts", "messages.ts"];
 
 await runCommand({ usage: USAGE, readOptions, run: main });
@@ -25,7 +28,7 @@ async function main(options: Options): Promise<number> {
   const { table, survivors, unexplained, outdated, score } = summary;
   print(`\n${table}\n\nSurvivors: ${survivors.length}`);
   list("Not explained in docs/proof/stryker.md:", unexplained);
-  list("Explained there, but no survivor (any more):", outdated);
+  list("Explained in docs/proof/stryker.md, but no longer surviving:", outdated);
   return score >= SCORE_MIN && unexplained.length === 0 ? 0 : 1;
 }
 
@@ -34,7 +37,7 @@ function list(title: string, lines: readonly string[]): void {
 }
 
 async function mutate({ files, force }: Options): Promise<void> {
-  // What Stryker copies, and where it looks for tests.
+  // Stryker copies the working directory and looks for tests in it.
   process.chdir(join(ROOT, "packages/raft"));
   const all = ["src/**/*.ts", ...["*.test.ts", ...NOT_MUTATED].map((name) => `!src/${name}`)];
   await new Stryker({

@@ -1,20 +1,21 @@
-/** The command line of `pnpm stryker`. */
+/** The command-line options of `pnpm stryker`. */
 import { parseArgs } from "node:util";
 
 export const USAGE = `usage: pnpm stryker [options] [FILE...]
 
-Changes the core in one small place after another (Stryker's mutants) and runs the core's own tests
-that reach it: a change that no test notices survives. FILE is one of packages/raft/src, such as
-quorum.ts, or a part of it, such as quorum.ts:10-40; without one, all are changed. What was found
-out before is kept in .stryker/, and not tried again until the source or the tests change.
+Runs mutation testing on the Raft core. Stryker makes one small change (a mutant) at a time and runs
+the core's tests that cover it; a mutant survives if no test fails. FILE is a file in
+packages/raft/src, such as quorum.ts, or a line range, such as quorum.ts:10-40. The default is all
+files. Results are cached in .stryker/ until the source or the tests change.
 
-  --force     try again what is known
-  --summary   run nothing; print what is known
-  --help      this text
+  --force     ignore cached results
+  --summary   print the cached results without running any tests
+  --help      print this help
 
-Prints the score of each file, and the survivors for which docs/proof/stryker.md has no line. Exit
-code 0: 90 % of all mutants were killed, or more, and each survivor is explained. 1: not so. 64: bad
-options.
+Prints the mutation score of each file, and the survivors that docs/proof/stryker.md does not list.
+
+Exit code: 0 if at least 90 % of the mutants were killed and every survivor is listed, 1 otherwise,
+64 for invalid options.
 `;
 
 export interface Options {
@@ -24,7 +25,11 @@ export interface Options {
   readonly files: readonly string[];
 }
 
-/** @throws Error in words for the user. */
+/**
+ * Parses the command line.
+ *
+ * @throws Error with a message for the user if an option is invalid.
+ */
 export function readOptions(args: readonly string[]): Options {
   const { values, positionals } = parseArgs({
     args: [...args],

@@ -1,4 +1,4 @@
-/** What Stryker found out, as a table and a list, beside the reasons that are written down. */
+/** Summarizes a Stryker report, and compares its surviving mutants with the documented ones. */
 
 interface Position {
   readonly line: number;
@@ -20,15 +20,21 @@ interface Report {
 }
 
 export interface Summary {
-  /** Markdown: a row for each file, and one for all. */
+  /** A Markdown table with one row per file and a row of totals. */
   readonly table: string;
-  /** One for each: the file, the line as it is, and as it was changed. No number: those move. */
+  /**
+   * One line per surviving mutant: the file, the original line and the mutated line. Line numbers
+   * are omitted because they change.
+   */
   readonly survivors: readonly string[];
-  /** Those of them for which the document has no line. */
+  /** The survivors that the document does not list. */
   readonly unexplained: readonly string[];
-  /** Lines of the document for what is noticed by now, or is not there; of files that were tried. */
+  /**
+   * The lines of the document whose mutant is now killed or no longer exists. Only files in the
+   * report are considered.
+   */
   readonly outdated: readonly string[];
-  /** Killed of all that were not left alone, per cent. */
+  /** The percentage of killed mutants among those that were not ignored. */
   readonly score: number;
 }
 
@@ -40,8 +46,10 @@ interface Counts {
 }
 
 /**
- * @param report What Stryker keeps, as JSON.
- * @param document Markdown: a list item for each survivor, with its reason below or above it.
+ * Builds the summary of a mutation testing run.
+ *
+ * @param report Stryker's incremental report, as JSON.
+ * @param document Markdown with one list item per explained survivor.
  */
 export function summarize(report: string, document: string): Summary {
   const { files } = JSON.parse(report) as Report;
@@ -61,7 +69,7 @@ export function summarize(report: string, document: string): Summary {
     rows.push(row(file.replace("src/", ""), counts));
   }
   const head =
-    "| File | Killed | Timed out | Survived | Left alone | Score |\n" +
+    "| File | Killed | Timed out | Survived | Ignored | Score |\n" +
     "| --- | --- | --- | --- | --- | --- |";
   const explained = [...document.matchAll(/^- (\S+\.ts .*` → `.*)$/gm)].map(
     ([, line = ""]) => line,
@@ -76,7 +84,7 @@ export function summarize(report: string, document: string): Summary {
   };
 }
 
-/** Of a survivor's line. */
+/** Returns the file name at the start of a survivor's line. */
 function fileOf(line: string): string {
   return line.split(" ")[0] ?? "";
 }
@@ -93,7 +101,8 @@ function kindOf(status: string): keyof Counts {
       return "timeout";
     case "Ignored":
       return "ignored";
-    // Also what no test reaches, or broke the run: not shown to be noticed.
+    // Uncovered mutants and those that broke the run count as survivors, because no test was shown
+    // to kill them.
     default:
       return "survived";
   }

@@ -1,4 +1,4 @@
-/** Where members are expected, and what becomes of those that are elsewhere: see address.ts. */
+/** Tests of address checks and of members that move to a new address (address.ts). */
 import { describe, expect, test } from "vitest";
 import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
 import { receive } from "../test/directories.ts";
@@ -16,7 +16,7 @@ const known: Configuration = {
   identities: { clusterId: 101, directories },
 };
 
-/** Node `id` with a log that says where everybody is. */
+/** Creates node `id` with a log that records the address of every member. */
 function member(
   id: 1 | 2 | 3,
   overrides: Partial<RaftOptions> = {},
@@ -35,7 +35,9 @@ function member(
 
 const at = (from: NodeId, address = addresses[from as 1]) => ({ address });
 
-/** Leads term 2, and has heard node 3 only since. */
+/**
+ * Creates the leader of term 2, which has received responses only from node 3 since its election.
+ */
 function leaderWithout2(): Driver {
   const node = member(1, { checkQuorum: true });
   node.step({ kind: "campaign" });
@@ -47,8 +49,8 @@ function leaderWithout2(): Driver {
 
 const ask = requestVote(3, [3, 1], { preVote: true });
 
-describe("whoever speaks for a member from elsewhere takes no part", () => {
-  test("gets no vote, and learns where the member is expected", () => {
+describe("messages from an unexpected address", () => {
+  test("a candidate at an unexpected address is denied the vote and told its expected address", () => {
     const node = member(3);
     receive(node, 2, requestVote(2, [3, 1]), at(2, "trial:1"));
     expect(node.sentOf("request-vote-response", 2)).toMatchObject([{ voteGranted: false }]);
@@ -59,7 +61,7 @@ describe("whoever speaks for a member from elsewhere takes no part", () => {
     expect(node.raft.senderTo(2).misplaced).toBeUndefined();
   });
 
-  test("unless the member is reached there, too", () => {
+  test("a candidate gets the vote if one of its endpoints matches an endpoint of the member", () => {
     const places = { ...known, addresses: { ...addresses, 2: "two:1,trial:1" } };
     const node = member(3, {}, places);
     for (const [granted, own] of [
@@ -74,7 +76,7 @@ describe("whoever speaks for a member from elsewhere takes no part", () => {
     }
   });
 
-  test("its own vote and acknowledgement count for nothing", () => {
+  test("votes and acknowledgements from an unexpected address are not counted", () => {
     const node = member(1);
     node.step({ kind: "campaign" });
     receive(node, 2, vote(2, true), at(2, "trial:1"));
@@ -84,13 +86,13 @@ describe("whoever speaks for a member from elsewhere takes no part", () => {
     expect(node.raft.status().commitIndex).toBe(2);
   });
 
-  test("nobody follows it, though a majority of copies may have elected it", () => {
+  test("a follower ignores a leader at an unexpected address, which copies of members may have elected", () => {
     const node = member(3);
     receive(node, 2, append(9, [3, 1], []), at(2, "trial:1"));
     expect(node.raft.status()).toMatchObject({ term: 1, leaderId: null });
   });
 
-  test("it says where it is expected, until it hears a leader", () => {
+  test("a node's status reports the address at which peers expect it until it has a leader", () => {
     const node = member(2, { address: "trial:1" });
     const refusal = { ...at(3), targetAddress: "two:1", misplaced: true };
     receive(node, 3, vote(1, false), refusal);
@@ -99,20 +101,20 @@ describe("whoever speaks for a member from elsewhere takes no part", () => {
     expect(node.raft.status().expectedAt).toBeUndefined();
   });
 
-  test("a peer of a version that says nothing of its address counts", () => {
+  test("a candidate that runs an older version and reports no address gets the vote", () => {
     const node = member(3);
     receive(node, 2, requestVote(2, [3, 1]), {});
     expect(node.sentOf("request-vote-response", 2)).toMatchObject([{ voteGranted: true }]);
   });
 });
 
-describe("a member that has moved", () => {
-  test("is taken in by the leader, with a majority of the others", () => {
+describe("moving a member to a new address", () => {
+  test("the leader commits a moved member's new address with a majority of the other voters", () => {
     const node = leaderWithout2();
     receive(node, 2, ask, { ...at(2, "new:1"), moved: true });
     const { configuration } = node.raft.status();
     expect(configuration).toMatchObject({ votersOutgoing: [1, 3], addresses: { 2: "new:1" } });
-    // What it says itself does not commit it: it may have forgotten what it promised.
+    // The moved member's own acknowledgement does not commit the change: it may have lost state.
     acknowledge(node, 2, 5, at(2, "new:1"));
     expect(node.raft.status().commitIndex).toBe(4);
     acknowledge(node, 3, 5, at(3));
@@ -122,14 +124,14 @@ describe("a member that has moved", () => {
     });
   });
 
-  test("not while it is heard at its old address", () => {
+  test("the leader does not move a member that still responds from its old address", () => {
     const node = leaderWithout2();
     acknowledge(node, 2, 3, at(2));
     receive(node, 2, ask, { ...at(2, "copy:1"), moved: true });
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
   });
 
-  test("nor where it was before others moved it away: it knows of no other address", () => {
+  test("the leader does not move a member back to an old address if the member reports no move", () => {
     const node = leaderWithout2();
     receive(node, 2, ask, at(2, "old:1"));
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
@@ -137,14 +139,14 @@ describe("a member that has moved", () => {
     expect(member(2, { address: "new:1" }).raft.senderTo(1).moved).toBe(true);
   });
 
-  test("nor while the others are no majority", () => {
+  test("the leader does not move a member while a majority of the other voters is inactive", () => {
     const node = leaderWithout2();
     node.tick(10);
     receive(node, 2, ask, { ...at(2, "new:1"), moved: true });
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
   });
 
-  test("and leads is found by who missed it, as others say where it is", () => {
+  test("a node that missed the leader's move learns the new address from a vote rejection", () => {
     const node = member(3, { preVote: true });
     receive(node, 2, append(2, [3, 1], []), at(2, "new:1"));
     node.timeOut();
@@ -156,7 +158,7 @@ describe("a member that has moved", () => {
     expect(node.raft.status().leaderId).toBe(2);
   });
 
-  test("goes on being heard by who catches up, and reads where it was long ago", () => {
+  test("a node that is catching up keeps following a leader whose old address it replays from the log", () => {
     const joining = { ...voters(), addresses: {} };
     const node = new Driver(
       optionsFor(4, { directoryId: 104, address: "four:1", initialConfiguration: joining }),
@@ -168,7 +170,7 @@ describe("a member that has moved", () => {
     expect(node.raft.status()).toMatchObject({ leaderId: 1, lastIndex: 2 });
   });
 
-  test("can be announced, but not by the leader for itself, nor to where another is", () => {
+  test("a move request is accepted unless it moves the leader or uses another member's address", () => {
     const node = leaderWithout2();
     const move = (nodeId: NodeId, address: string) =>
       node.step({ kind: "change-configuration", id: 1, change: { kind: "move", nodeId, address } });
@@ -180,7 +182,7 @@ describe("a member that has moved", () => {
   });
 });
 
-test("a member gets another place beside its own while it votes, though it leads", () => {
+test("the leader can add an endpoint to its own address without a joint configuration", () => {
   const node = leaderWithout2();
   const change = { kind: "move", nodeId: 1, address: "new:1,one:1" } as const;
   node.step({ kind: "change-configuration", id: 1, change });
@@ -191,10 +193,10 @@ test("a member gets another place beside its own while it votes, though it leads
   });
 });
 
-describe("what the operator has written in this node's file counts", () => {
+describe("address overrides from the operator", () => {
   const file = { 1: "a:1", 2: "b:1", 3: "c:1" };
 
-  test("for all that moved together: they elect a leader, which replicates it", () => {
+  test("members that all moved together elect a leader, which replicates the new addresses", () => {
     const node = member(1, { address: "a:1", namedAddresses: file });
     node.step({ kind: "campaign" });
     const from3 = { address: "c:1", targetAddress: "a:1" };
@@ -207,14 +209,14 @@ describe("what the operator has written in this node's file counts", () => {
     });
   });
 
-  test("until the member is heard where the log has it", () => {
+  test("an address override is suspended when the member sends from its address in the log", () => {
     const node = member(1, { namedAddresses: { 2: "b:1" } });
     expect(node.raft.addressOf(2)).toBe("b:1");
     receive(node, 2, ask, at(2));
     expect(node.raft.addressOf(2)).toBe("two:1");
   });
 
-  test("until the log has said the same: from then on the log is the newer one", () => {
+  test("an address in the file stops overriding the log once the log has confirmed it", () => {
     const news = (file: Configuration["addresses"], settled: NodeId[] = []) => {
       const entries = [configurationEntry(1, 1, known)];
       return newsOf(file, recovered(1, entries, { commitIndex: 1 }), settled);

@@ -1,13 +1,18 @@
 /**
- * Where the members are. A copy of a data directory has the identity of the original, but has forgotten
- * what the original promised since. What distinguishes them is the address: whoever speaks for a member
- * from elsewhere than expected takes no part. Expected is a member where the configuration has it, or
- * where this node's own operator has it since (`namedAddresses`).
+ * Member addresses, and the check that a message comes from the address at which its sender is
+ * expected.
  *
- * A member that has moved takes part again once the leader has replicated its new address. The leader does
- * so when it hears the member there, and no longer at the old place; but not if the member never knew
- * another place: then the cluster moved it away from there. For that change the member itself
- * doesn't count: so all that is committed has a majority without it, whatever it may have forgotten.
+ * A copy of a data directory has the same directory id as the original, but lacks the votes and
+ * acknowledgements that the original made after the copy was taken. Only the address tells the two
+ * apart, so messages from an unexpected address are ignored. A member is expected at its address in
+ * the configuration, or at a newer address set by this node's operator (`namedAddresses`).
+ *
+ * A member that has moved counts again once the leader has replicated its new address. The leader
+ * does so when it receives messages from the new address and none from the old one. The exception
+ * is a member that knows of no other address for itself: in that case the cluster has moved the
+ * member away from there. The moving member does not count toward the quorum for this change, so
+ * every committed entry is stored on a majority of the others, whatever state the member may have
+ * lost.
  */
 import { configurationAt } from "./configurations.ts";
 import type { Core } from "./core.ts";
@@ -16,20 +21,23 @@ import { loggedConfiguration } from "./logged.ts";
 import type { Addresses, Configuration, Message, NodeId, NodeIds } from "./types.ts";
 import type { RecoveredState, Sender } from "./types.ts";
 
-/** Where this node looks for a member. */
+/** Returns the address at which this node expects a member, or undefined if none is known. */
 export function addressOf(core: Core, nodeId: NodeId): string | undefined {
   const named = core.stayed.has(nodeId) ? undefined : core.named.get(nodeId);
   return named ?? core.configuration.addresses[nodeId];
 }
 
-/** An address may name several places where the same member is reached, with commas between them. */
+/**
+ * Splits an address into its endpoints. An address may list several comma-separated endpoints of
+ * the same member.
+ */
 export function placesOf(address: string): string[] {
   return address.split(",");
 }
 
 /**
- * Whether a node that says it is at `address` is the one expected at `expected`, at one place at least.
- * `:7101` stands for port 7101 of its machine, by whatever name.
+ * Returns true if `address`, as reported by a node, has at least one endpoint in common with
+ * `expected`. An endpoint without a host, such as `:7101`, matches that port on any host name.
  */
 export function isSameAddress(address: string, expected: string): boolean {
   if (address === expected) return true;
@@ -39,13 +47,19 @@ export function isSameAddress(address: string, expected: string): boolean {
   );
 }
 
-/** Whether a member stays where it is, and is reached elsewhere, too. */
+/**
+ * Returns true if `address` keeps every endpoint of `before`, so that the change can only add
+ * endpoints.
+ */
 export function addsPlaces(before: string, address: string): boolean {
   const places = placesOf(address);
   return placesOf(before).every((place) => places.includes(place));
 }
 
-/** Whether the committed configuration that this node knows has it elsewhere. */
+/**
+ * Returns true if this node's own address differs from its address in the latest committed
+ * configuration.
+ */
 export function hasMoved(core: Core): boolean {
   const { address } = core.options;
   if (address === undefined) return false;
@@ -53,7 +67,10 @@ export function hasMoved(core: Core): boolean {
   return logged !== undefined && logged !== "" && !isSameAddress(address, logged);
 }
 
-/** Whether a message comes from where its sender is expected. */
+/**
+ * Returns true if a message comes from the address at which its sender is expected. Also records
+ * address mismatches and moved members in `core`.
+ */
 export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Message): boolean {
   hearWhereExpected(core, from, sender);
   const { address } = sender;
@@ -61,9 +78,10 @@ export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Mes
   if (address === undefined) return true;
   const leads = message.type === "append-entries" || message.type === "install-snapshot";
   const isExpected =
-    // Mostly everybody is where the log has them.
+    // Fast path: the sender is at its configured address, and there are no overrides or mismatches.
     (address === logged && core.named.size + core.misplaced.size === 0) ||
-    // Who catches up reads what the log said long ago, and goes on hearing the leader that sends it.
+    // A node that is catching up replays outdated addresses from the log, so it must keep accepting
+    // the leader that sends them.
     !isMember(core.configuration, core.id) ||
     (leads && core.followed?.nodeId === from && core.followed.address === address);
   if (isExpected || logged === undefined || logged === "") {
@@ -76,7 +94,7 @@ export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Mes
     if (core.misplaced.size > 0) core.misplaced.delete(from);
     if (leads) follow(core, from, address);
     if (named === undefined) return true;
-    // The operator may have written down a move that is yet to come.
+    // The operator may have configured a new address before the member has actually moved.
     const hasStayed = isLogged && address !== named;
     if (hasStayed !== core.stayed.has(from)) {
       if (hasStayed) core.stayed.add(from);
@@ -93,7 +111,10 @@ export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Mes
   return false;
 }
 
-/** Another member says where the leader is that both should hear. */
+/**
+ * Adopts the leader's address from a vote response, if it confirms the unexpected address from
+ * which this node received that leader's messages.
+ */
 export function hearLeaderAddress(core: Core, message: Message): void {
   if (message.type !== "request-vote-response") return;
   const { leaderId, leaderAddress } = message;
@@ -103,14 +124,17 @@ export function hearLeaderAddress(core: Core, message: Message): void {
   reportAddresses(core);
 }
 
-/** The committed configuration is a new one: what it says of a member, nobody else need say. */
+/** Removes the address overrides that a newly committed configuration has made redundant. */
 export function forgetNamed({ named, configuration }: Core): void {
   for (const [nodeId, address] of named) {
     if (configuration.addresses[nodeId] === address) named.delete(nodeId);
   }
 }
 
-/** What a refused candidate is to know of the leader. */
+/**
+ * Returns the leader's id and committed address for a vote rejection, or an empty object if either
+ * is unknown.
+ */
 export function leaderAddressOf(core: Core): { leaderId?: NodeId; leaderAddress?: string } {
   const { leaderId, configuration, configurationIndex, commitIndex, options } = core;
   if (options.address === undefined || leaderId === null) return {};
@@ -119,7 +143,7 @@ export function leaderAddressOf(core: Core): { leaderId?: NodeId; leaderAddress?
   return { leaderId, leaderAddress };
 }
 
-/** The configuration with a member at another address. Null: it makes no sense. */
+/** Returns the configuration that moves a member to `address`, or null if the move is invalid. */
 export function moved(core: Core, nodeId: NodeId, address: string): Configuration | null {
   const { configuration } = core;
   const { voters, learners, addresses } = configuration;
@@ -135,21 +159,24 @@ export function moved(core: Core, nodeId: NodeId, address: string): Configuratio
     learners,
     addresses: { ...addresses, [nodeId]: address },
   };
-  // Its operator's word, or it has no vote, or it stays where it is.
+  // No joint configuration is needed if the operator set this address, the member keeps its old
+  // endpoints, or it is not a voter.
   const isNamed = core.named.get(nodeId) === address;
   if (isNamed || addsPlaces(before, address) || !isVoter(configuration, nodeId)) return next;
-  // A leader would go on from where it is no longer expected.
+  // A leader cannot move itself: it would keep leading from an address at which it is no longer
+  // expected.
   if (nodeId === core.id) return null;
   return { ...next, votersOutgoing: voters.filter((voter) => voter !== nodeId) };
 }
 
 /**
- * Of the addresses in a node's own file, those that are news to its log. Once the log has said the same of
- * a member, it is newer than the file, whatever it says later.
+ * Returns the addresses in a node's configuration file that are newer than its log, and so override
+ * it. Once the log has committed the file's address for a member, the log takes precedence for that
+ * member from then on.
  *
- * @param file what the node's file says
- * @param recovered what its log says
- * @param settled members of whom the log has said the same, since the file was first read as it is now
+ * @param file the addresses in the node's configuration file
+ * @param recovered the state recovered from storage
+ * @param settled the members whose address the log has confirmed since the file last changed
  */
 export function newsOf(
   file: Addresses,
@@ -159,7 +186,7 @@ export function newsOf(
   const { commitIndex } = recovered.hardState;
   const entries = recovered.entries.filter(({ index }) => index <= commitIndex);
   const logged = loggedConfiguration(recovered)?.addresses;
-  // A first start goes by the file.
+  // On the first start the log has no configuration, so the file is authoritative.
   const first = logged === undefined ? file : {};
   const committed = loggedConfiguration({ ...recovered, entries })?.addresses ?? first;
   const ids = Object.keys(file).map(Number);
@@ -180,7 +207,7 @@ function hearWhereExpected(core: Core, from: NodeId, sender: Sender): void {
   const { targetAddress, misplaced } = sender;
   if (misplaced === true && targetAddress !== undefined) core.expectedAt.set(from, targetAddress);
   else if (core.expectedAt.size > 0) core.expectedAt.delete(from);
-  // This node itself has moved, and others find it there.
+  // This node has moved, and the sender already reaches it at the new address.
   const own = core.named.get(core.id);
   if (own !== undefined && targetAddress === own) arrived(core, core.id, own);
 }
@@ -191,8 +218,8 @@ function arrived(core: Core, nodeId: NodeId, address: string): void {
 }
 
 /**
- * Whether this leader no longer hears a member whose directory it knows, and hears a majority of the
- * others.
+ * Returns true if this node is the leader, the member has a registered data directory and is
+ * inactive, and a majority of the other voters is active.
  */
 function isGone(core: Core, nodeId: NodeId): boolean {
   const { configuration, peers, now } = core;
@@ -205,7 +232,9 @@ function isGone(core: Core, nodeId: NodeId): boolean {
   return !isActive(nodeId) && quorumValue(others, (voter) => Number(isActive(voter))) === 1;
 }
 
-/** So that connections are made to where the members are. */
+/**
+ * Emits a `configuration` effect so that the caller reconnects to the members' current addresses.
+ */
 function reportAddresses(core: Core): void {
   const { configuration, configurationIndex: index } = core;
   core.effects.push({ kind: "configuration", configuration, index });

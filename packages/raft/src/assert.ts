@@ -1,9 +1,17 @@
-/** An invariant of the core is broken. The process must end; what it promised is on its disk. */
+/** Assertions for the invariants of the core. */
+
+/**
+ * Thrown when an invariant of the core is violated. The process must exit; every vote and
+ * acknowledgement that it sent is already durable.
+ */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }
 
-/** Stays on in production. For a message that is costly to build, use `fail` behind an `if`. */
+/**
+ * Throws unless `condition` holds, in production too. If the message is expensive to build, call
+ * `fail` inside an `if` instead.
+ */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }

@@ -1,9 +1,11 @@
-/** The caller's inputs to a core, beside the messages. */
+/** Tests of the core's caller-facing methods and of inputs other than messages. */
 import { describe, expect, test } from "vitest";
 import { Driver, logOf, only, optionsFor, recovered, voters } from "../test/driver.ts";
 import type { RaftOptions } from "./index.ts";
 
-/** Leads alone, with `count` commands applied behind its no-op. */
+/**
+ * Creates the leader of a single-node cluster that has applied `count` commands after its no-op.
+ */
 function alone(count: number, overrides: Partial<RaftOptions> = {}): Driver {
   const node = new Driver(optionsFor(1, { initialConfiguration: voters(1), ...overrides })).lead();
   for (let i = 0; i < count; i++) node.propose("x");
@@ -11,7 +13,7 @@ function alone(count: number, overrides: Partial<RaftOptions> = {}): Driver {
 }
 
 describe("entries", () => {
-  test("of what is asked for, those that are there", () => {
+  test("entries() returns only the part of the requested range that is in the log", () => {
     const configuration = voters(1, 2, 3);
     const snapshot = { index: 5, term: 1, configuration, configurationIndex: 0 };
     const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1).slice(5);
@@ -24,8 +26,8 @@ describe("entries", () => {
   });
 });
 
-describe("what is applied", () => {
-  test("never falls, whatever comes late", () => {
+describe("applied index", () => {
+  test("appliedIndex does not decrease when a stale applied input arrives", () => {
     const node = alone(3);
     expect(node.raft.status().appliedIndex).toBe(4);
     node.step({ kind: "applied", index: 2 });
@@ -33,8 +35,8 @@ describe("what is applied", () => {
   });
 });
 
-describe("a snapshot of the state machine", () => {
-  test("is of what is applied, and not below the latest", () => {
+describe("snapshot metadata", () => {
+  test("snapshotMetadata() returns null unless the index is applied and not below the latest snapshot", () => {
     const node = alone(5, { trailingEntries: 4 });
     expect(new Driver(optionsFor(1)).raft.snapshotMetadata(0)).toBeNull();
     expect(node.raft.snapshotMetadata(0)).toBeNull();
@@ -47,8 +49,8 @@ describe("a snapshot of the state machine", () => {
   });
 });
 
-describe("a transfer", () => {
-  test("is asked for once; again only with the heartbeat", () => {
+describe("leadership transfer", () => {
+  test("the leader sends TimeoutNow once and repeats it only with the next heartbeat", () => {
     const node = new Driver(optionsFor(1)).lead(2, 3);
     node.acknowledge(2, 1);
     const reported = (effects: ReturnType<Driver["step"]>) =>

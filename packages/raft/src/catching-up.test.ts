@@ -1,4 +1,7 @@
-/** A node that lags behind catches up while clients go on writing, and nobody waits for one that is stuck. */
+/**
+ * Tests that a lagging node catches up under continuous writes, and that a stuck node does not hold
+ * up the leader.
+ */
 import { describe, expect, test } from "vitest";
 import { Driver, bytes, only, optionsFor } from "../test/driver.ts";
 import { voters } from "../test/driver.ts";
@@ -6,11 +9,14 @@ import type { Message, RaftOptions } from "./index.ts";
 
 const snapshotEntries = 50;
 
-/** A leader that takes a snapshot every `snapshotEntries`, and a client that writes all the while. */
+/**
+ * A leader under continuous writes that takes a snapshot every `snapshotEntries` entries, and one
+ * lagging follower.
+ */
 class Busy {
   readonly leader: Driver;
   readonly follower = new Driver(optionsFor(3));
-  /** Each chunk takes so many entries' time. */
+  /** The delivery delay of a snapshot chunk, measured in entries written. */
   readonly #chunkEntries: number;
   readonly #chunks: { readonly due: number; readonly message: Message }[] = [];
   #now = 0;
@@ -21,7 +27,7 @@ class Busy {
     this.leader = new Driver(optionsFor(1, overrides)).lead(2);
   }
 
-  /** @param hears Whether the follower is there. */
+  /** Proposes `entries` commands. The follower receives appends only if `isReachable` is true. */
   write(entries: number, hears: boolean): void {
     for (let count = 0; count < entries; count++) {
       this.#now++;
@@ -62,9 +68,9 @@ class Busy {
   }
 }
 
-describe("a snapshot that takes longer than the next one is away", () => {
+describe("a snapshot transfer that takes longer than the snapshot interval", () => {
   test.each([0, 5])(
-    "is the last that a follower needs (%i trailing entries)",
+    "a follower catches up with one slow snapshot transfer under load (%i trailing entries)",
     (trailingEntries) => {
       const busy = new Busy(15, { trailingEntries });
       busy.write(120, false);
@@ -75,7 +81,7 @@ describe("a snapshot that takes longer than the next one is away", () => {
     },
   );
 
-  test("is not waited for without end: so much is never held", () => {
+  test("the leader retains a bounded number of entries for a snapshot transfer that never finishes", () => {
     const busy = new Busy(1000, { trailingEntries: 5 });
     busy.write(120, false);
     busy.write(900, true);
@@ -85,7 +91,7 @@ describe("a snapshot that takes longer than the next one is away", () => {
   });
 });
 
-test("who has a snapshot has it, though its transfer was given up meanwhile", () => {
+test("the leader accepts a follower's final snapshot response after it has aborted the transfer", () => {
   const node = new Driver(optionsFor(1)).lead(2);
   node.propose("a", "b");
   node.acknowledge(2, 3);
@@ -96,13 +102,13 @@ test("who has a snapshot has it, though its transfer was given up meanwhile", ()
   const gone = { kind: "snapshot-chunk", to: 3, snapshotIndex: 3, offset: 0 } as const;
   node.step({ ...gone, data: null, done: false });
   const answer = { type: "install-snapshot-response", term: 1, nextOffset: 4, done: true } as const;
-  node.receive(3, { ...answer, snapshotIndex: 9 }); // Of what it can't have: nonsense.
+  node.receive(3, { ...answer, snapshotIndex: 9 }); // The follower cannot have this snapshot.
   expect(node.raft.status().progress[1]).toMatchObject({ nodeId: 3, matchIndex: 0 });
   node.receive(3, { ...answer, snapshotIndex: 3 });
   expect(node.raft.status().progress[1]).toMatchObject({ matchIndex: 3, state: "probe" });
 });
 
-test("a learner whose disk hangs is not promoted, however little it lacks", () => {
+test("a learner whose disk hangs is not promoted even if it is only one entry behind", () => {
   const initialConfiguration = { ...voters(1, 2, 3), learners: [4] };
   const node = new Driver(optionsFor(1, { initialConfiguration })).lead(2);
   const promote = () =>
@@ -112,7 +118,7 @@ test("a learner whose disk hangs is not promoted, however little it lacks", () =
   node.propose("x");
   node.acknowledge(2, 2);
   for (let tick = 0; tick < 12; tick++) {
-    node.acknowledge(4, 1); // It answers heartbeats.
+    node.acknowledge(4, 1); // The learner still responds to heartbeats.
     node.tick();
   }
   expect(only(promote(), "proposal-refused")).toMatchObject([{ reason: "invalid" }]);

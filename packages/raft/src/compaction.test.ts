@@ -1,4 +1,4 @@
-/** Log compaction (paper, section 7; thesis, chapter 5). */
+/** Tests of log compaction (paper, section 7; thesis, chapter 5). */
 import { describe, expect, test } from "vitest";
 import {
   Driver,
@@ -14,7 +14,7 @@ import { metadata, chunk } from "../test/snapshots.ts";
 import { append, requestVote } from "./testing/messages.ts";
 
 describe("§7 compaction", () => {
-  test("a snapshot of the state machine lets the log before it go, but for the trail", () => {
+  test("saving a snapshot compacts the log except for the trailing entries", () => {
     const node = new Driver(
       optionsFor(1, {
         recovered: recovered(1, logOf(1, 1, 1, 1, 1), { commitIndex: 5 }),
@@ -37,17 +37,23 @@ describe("§7 compaction", () => {
     [100, 64],
     [5120, 80],
     [10_000, 100],
-  ])("of %i trailing entries of 1 MiB, %i are kept", (trailingEntries, keptCount) => {
-    const data = new Uint8Array(1024 * 1024);
-    const entries = logOf(...Array.from({ length: 100 }, () => 1)).map((one) => ({ ...one, data }));
-    const log = recovered(1, entries, { commitIndex: 100 });
-    const node = new Driver(optionsFor(1, { recovered: log, trailingEntries }));
-    node.tick();
-    node.step({ kind: "snapshot-saved", index: 100 });
-    expect(node.raft.entries(1, 100).length).toBe(keptCount);
-  });
+  ])(
+    "with trailingEntries set to %i and entries of 1 MiB, compaction retains %i entries",
+    (trailingEntries, keptCount) => {
+      const data = new Uint8Array(1024 * 1024);
+      const entries = logOf(...Array.from({ length: 100 }, () => 1)).map((one) => ({
+        ...one,
+        data,
+      }));
+      const log = recovered(1, entries, { commitIndex: 100 });
+      const node = new Driver(optionsFor(1, { recovered: log, trailingEntries }));
+      node.tick();
+      node.step({ kind: "snapshot-saved", index: 100 });
+      expect(node.raft.entries(1, 100).length).toBe(keptCount);
+    },
+  );
 
-  test("a follower that is catching up keeps the entries that it needs, within a bound", () => {
+  test("the leader retains a bounded number of entries for a follower that is catching up", () => {
     const node = new Driver(optionsFor(1, { trailingEntries: 2 })).lead(3);
     for (let i = 0; i < 8; i++) {
       node.propose("x");
@@ -62,7 +68,7 @@ describe("§7 compaction", () => {
     }
     node.step({ kind: "snapshot-saved", index: 29 });
     expect(node.raft.status().firstIndex).toBe(29 - 8 * 2 + 1);
-    node.tick(12); // Now it is silent: nothing is kept for it.
+    node.tick(12); // Node 2 becomes inactive, so no entries are retained for it.
     node.acknowledge(3, 29);
     node.propose("x");
     node.acknowledge(3, 30);
@@ -70,12 +76,12 @@ describe("§7 compaction", () => {
     expect(node.raft.status().firstIndex).toBe(29);
   });
 
-  test("[23] nothing of the log goes before the snapshot that stands for it is durable", () => {
+  test("[23] the log is not compacted before the snapshot that replaces it is durable", () => {
     const log = recovered(1, logOf(1, 1, 1, 1, 1), { commitIndex: 5 });
     const node = new Driver(optionsFor(1, { recovered: log }), false);
     node.tick();
     node.step({ kind: "applied", index: 5 });
-    // Its own: taken, but not yet reported saved.
+    // A local snapshot has been taken, but not yet reported as saved.
     expect(node.raft.snapshotMetadata(5)).toEqual(metadata(5, 1));
     node.tick(30);
     node.persist();
@@ -84,7 +90,8 @@ describe("§7 compaction", () => {
     expect(only(node.step({ kind: "snapshot-saved", index: 5 }), "compact")).toEqual([
       { kind: "compact", throughIndex: 5 },
     ]);
-    // A leader's: the last chunk replaces the log on disk, and the answer waits for that write.
+    // With a snapshot from the leader, the last chunk replaces the log on disk, and the response
+    // waits for that write.
     const snapshot = metadata(9, 4);
     node.receive(2, chunk(snapshot, 0, 5));
     node.persist();
@@ -95,7 +102,7 @@ describe("§7 compaction", () => {
     expect(messages(node.persist(), "install-snapshot-response")).toMatchObject([{ done: true }]);
   });
 
-  test("an older snapshot changes nothing; one of what is not applied is a mistake", () => {
+  test("saving an older snapshot is ignored, and saving one beyond the applied index throws", () => {
     const node = new Driver(
       optionsFor(1, { recovered: recovered(1, logOf(1, 1, 1), { commitIndex: 2 }) }),
     );
@@ -106,7 +113,7 @@ describe("§7 compaction", () => {
     expect(() => node.step({ kind: "snapshot-saved", index: 3 })).toThrow(/not applied/);
   });
 
-  test("a log that starts at a snapshot is checked, extended and voted by like any other", () => {
+  test("a log that starts at a snapshot handles appends and vote requests like any other log", () => {
     const start = recovered(3, [command(6, 3)], { snapshot: metadata(5, 2) });
     const node = new Driver(optionsFor(2, { recovered: start }));
     expect(node.raft.status()).toMatchObject({
@@ -118,14 +125,15 @@ describe("§7 compaction", () => {
     });
     const accepted = node.receive(1, append(3, [5, 2], [command(6, 3), command(7, 3)]));
     expect(messages(accepted, "append-entries-response")[0]).toMatchObject({ matchIndex: 7 });
-    // Entries below the snapshot are committed, so they match without being there.
+    // Entries covered by the snapshot are committed, so they match although they are not in the
+    // log.
     const older = node.receive(1, append(3, [3, 1], [command(4, 2), command(5, 2), command(6, 3)]));
     expect(messages(older, "append-entries-response")[0]).toMatchObject({ matchIndex: 6 });
     const behind = node.receive(3, requestVote(4, [5, 3]));
     expect(messages(behind, "request-vote-response")[0]?.voteGranted).toBe(false);
   });
 
-  test("with an empty log behind the snapshot, its last index and term are the log's", () => {
+  test("a voter with no entries after its snapshot compares logs by the snapshot's index and term", () => {
     const start = recovered(3, [], { snapshot: metadata(5, 2) });
     const node = new Driver(optionsFor(2, { recovered: start }));
     const refused = node.receive(3, requestVote(4, [4, 2]));

@@ -1,4 +1,4 @@
-/** The bytes of a configuration in the log. */
+/** Binary encoding of the cluster configuration, as stored in log entries and snapshot headers. */
 import { ascending, isSound } from "./quorum.ts";
 import type { Configuration, DirectoryId, Identities, NodeId } from "./types.ts";
 
@@ -6,11 +6,14 @@ const formatVersion = 1;
 const formatVersionWithIdentities = 2;
 
 /**
- * The bytes carried by an entry of kind `configuration`. Format: a version byte; in version 2 the
- * identities (the cluster's id, a count, then node id and directory id); then the lists voters,
- * votersOutgoing and learners (a count, then ids); then the addresses (a count, then id, length and
- * UTF-16 code units: one byte for each ASCII character). All in ascending order of id, all numbers
- * LEB128 varints. Equal configurations give equal bytes.
+ * Encodes the data of a log entry of kind `configuration`. The encoding is canonical: equal
+ * configurations produce equal bytes. All numbers are LEB128 varints, and all lists are sorted by
+ * node id.
+ *
+ * 1. The format version, in one byte.
+ * 2. In version 2 only, the identities: cluster id, count, then pairs of node id and directory id.
+ * 3. The lists voters, votersOutgoing and learners: each a count, then the node ids.
+ * 4. The addresses: a count, then node id, length and UTF-16 code units (one byte if ASCII).
  */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const known = encoded.get(configuration);
@@ -25,7 +28,10 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
   return data;
 }
 
-/** A configuration never changes, and goes into the header of each snapshot. */
+/**
+ * Cache of encoded configurations. A configuration is immutable and is encoded again for every
+ * snapshot header.
+ */
 const encoded = new WeakMap<Configuration, Uint8Array>();
 
 function numbersOf(configuration: Configuration): number[] {
@@ -50,13 +56,22 @@ function numbersOfIdentities({ clusterId, directories }: Identities): number[] {
   return [formatVersionWithIdentities, clusterId, ids.length, ...pairs];
 }
 
-/** An entry's bytes never change, and are asked about often: when it comes, counts, is applied. */
+/**
+ * Cache of decoded configurations. An entry's bytes are immutable and are decoded on receipt, on
+ * append and on apply.
+ */
 const decoded = new WeakMap<Uint8Array, Configuration | null>();
-/** A node that starts, and the next one, find the same bytes again, in copies of their own. */
+/**
+ * The most recently decoded encodings, compared by content: nodes that start in the same process
+ * each read their own copy of the same bytes.
+ */
 const recent: Uint8Array[] = [];
 const recentMax = 16;
 
-/** The reverse of `encodeConfiguration`; null if these are not its bytes. */
+/**
+ * Decodes the output of `encodeConfiguration`. Returns null if `data` is not a valid, canonical
+ * encoding.
+ */
 export function decodeConfiguration(data: Uint8Array): Configuration | null {
   const known = decoded.get(data);
   if (known !== undefined) return known;
@@ -105,7 +120,7 @@ function decode(data: Uint8Array): Configuration | null {
   const members = { voters, votersOutgoing, learners, addresses };
   const configuration = identities === undefined ? members : { ...members, identities };
   if (!isSound(configuration)) return null;
-  // Whatever is wrong with the bytes, a configuration read from them has others.
+  // Validate by re-encoding: malformed input never encodes back to the same bytes.
   const own = encodeConfiguration(configuration);
   return isSame(own, data) ? configuration : null;
 }

@@ -1,4 +1,4 @@
-/** The rules at their very edges: one step to either side, and something else is right. */
+/** Boundary cases of replication, membership, leadership transfer, flow control and persistence. */
 import { describe, expect, test } from "vitest";
 import {
   command,
@@ -26,7 +26,7 @@ const snapshotAt = (index: number, term: number): SnapshotMetadata => ({
 });
 
 describe("appends (section 5.3)", () => {
-  test("the hint goes back a whole term, not an entry", () => {
+  test("a follower's rejection hint skips back a whole term rather than one entry", () => {
     const node = new Driver(optionsFor(2, { recovered: recovered(3, logOf(1, 1, 1, 3, 3, 3)) }));
     const [answer] = messages(node.receive(1, append(3, [6, 1])), "append-entries-response");
     expect(answer).toMatchObject({
@@ -38,14 +38,14 @@ describe("appends (section 5.3)", () => {
     });
   });
 
-  test("nor further back than what is committed", () => {
+  test("a follower's rejection hint is never below its commit index", () => {
     const log = recovered(3, logOf(1, 3, 3, 3), { commitIndex: 2 });
     const node = new Driver(optionsFor(2, { recovered: log }));
     const [answer] = messages(node.receive(1, append(3, [4, 2])), "append-entries-response");
     expect(answer).toMatchObject({ success: false, hintIndex: 2, hintTerm: 3 });
   });
 
-  test("where the snapshot ends, the terms must agree", () => {
+  test("a follower rejects an append whose prevLogTerm differs from its snapshot's term", () => {
     const snapshot = snapshotAt(5, 2);
     const node = new Driver(optionsFor(2, { recovered: recovered(3, [], { snapshot }) }));
     const answersTo = (term: number) =>
@@ -54,7 +54,7 @@ describe("appends (section 5.3)", () => {
     expect(answersTo(2)).toMatchObject([{ success: true, matchIndex: 6 }]);
   });
 
-  test("an answer says whether it was a heartbeat that it answers", () => {
+  test("an AppendEntries response states whether the request was a heartbeat", () => {
     const node = new Driver(optionsFor(2));
     const heartbeats = (entries: ReturnType<typeof logOf>) =>
       messages(node.receive(1, append(1, [0, 0], entries)), "append-entries-response").map(
@@ -63,7 +63,7 @@ describe("appends (section 5.3)", () => {
     expect([...heartbeats(logOf(1)), ...heartbeats([])]).toEqual([false, true]);
   });
 
-  test("bytes are counted right in a log that was compacted", () => {
+  test("Log.byteCount is correct after compaction", () => {
     const log = new Log(3, 1, [command(4, 1, "ab"), command(5, 1, "cde")]);
     expect([log.byteCount(4, 4), log.byteCount(5, 5), log.byteCount(4, 5)]).toEqual([2, 3, 5]);
     expect(log.byteCount(6, 5)).toBe(0);
@@ -82,7 +82,7 @@ describe("membership (section 6)", () => {
     return decodeConfiguration(node.raft.entries(lastIndex, lastIndex)[0]!.data);
   };
 
-  test("who leaves hands over to the voter with the longest log", () => {
+  test("a leader that removes itself transfers leadership to the voter with the longest log", () => {
     for (const [longest, other] of [
       [2, 3],
       [3, 2],
@@ -99,13 +99,13 @@ describe("membership (section 6)", () => {
     }
   });
 
-  test("where nobody has an address, a change gives nobody one", () => {
+  test("a membership change adds no addresses to a configuration that has none", () => {
     const node = leader();
     node.step({ kind: "change-configuration", id: 1, change: { kind: "remove", nodeId: 3 } });
     expect(latest(node)).toEqual(voters(1, 2));
   });
 
-  test("those who stay keep their addresses; those who are new bring theirs", () => {
+  test("a replace change keeps the addresses of existing members and adds those of new ones", () => {
     const node = leader({
       initialConfiguration: { ...voters(1, 2, 3), addresses: { 1: "a", 2: "b", 3: "c" } },
     });
@@ -115,7 +115,7 @@ describe("membership (section 6)", () => {
     expect(latest(node)?.addresses).toEqual({ 1: "a", 2: "b", 3: "c", 4: "d" });
   });
 
-  test("a predecessor's joint configuration is left in a new term's own time", () => {
+  test("a new leader leaves an inherited joint configuration only after committing its no-op", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [1, 2, 4] };
     const data = encodeConfiguration(joint);
     const log: Entry[] = [{ index: 1, term: 1, kind: "configuration", data }];
@@ -127,23 +127,23 @@ describe("membership (section 6)", () => {
     expect(latest(node)).toEqual(voters(1, 2, 3));
   });
 
-  test("no node is in a list twice, in the outgoing one either", () => {
+  test("decoding rejects a configuration that lists an outgoing voter twice", () => {
     const twice = { ...voters(1), votersOutgoing: [2, 2] };
     expect(decodeConfiguration(encodeConfiguration(twice))).toBeNull();
     const once = { ...voters(1), votersOutgoing: [1, 2] };
     expect(decodeConfiguration(encodeConfiguration(once))).toEqual(once);
   });
 
-  test("a number that just needs a second byte gets one, and nothing may follow the last", () => {
+  test("node ids at varint boundaries round-trip, and decoding rejects a trailing partial varint", () => {
     for (const nodeId of [127, 128, 129, 16_383, 16_384]) {
       const bytes = encodeConfiguration(voters(1, nodeId));
       expect(decodeConfiguration(bytes)).toEqual(voters(1, nodeId));
-      // Half a number.
+      // Append an incomplete varint.
       expect(decodeConfiguration(Uint8Array.from([...bytes, 0x80]))).toBeNull();
     }
   });
 
-  test("a number that takes a byte more than it need is none", () => {
+  test("decoding rejects a varint that is longer than necessary", () => {
     const bytes = encodeConfiguration(voters(1));
     expect([...bytes]).toEqual([1, 1, 1, 0, 0, 0]);
     for (let at = 0; at < bytes.length; at++) {
@@ -152,7 +152,7 @@ describe("membership (section 6)", () => {
     }
   });
 
-  test("an address that comes twice, though it is counted once, is refused", () => {
+  test("decoding rejects an address that appears twice but is counted once", () => {
     const bytes = encodeConfiguration({ ...voters(1), addresses: { 1: "a" } });
     const address = [1, 1, "a".charCodeAt(0)];
     expect(Array.from(bytes.slice(-4))).toEqual([1, ...address]);
@@ -161,7 +161,7 @@ describe("membership (section 6)", () => {
 });
 
 describe("leadership transfer (thesis 3.10)", () => {
-  test("who does not lead takes no notice of the wish, then or later", () => {
+  test("a follower ignores a transfer request and does not act on it after becoming leader", () => {
     const node = new Driver(optionsFor(1));
     node.step({ kind: "transfer-leadership", to: 2 });
     expect(node.raft.status().transferTargetId).toBeNull();
@@ -169,7 +169,7 @@ describe("leadership transfer (thesis 3.10)", () => {
     expect(only(node.propose("a"), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("a priority does not take the place of what was asked for", () => {
+  test("a priority-based transfer does not replace an explicitly requested one", () => {
     const node = new Driver(optionsFor(1)).lead(2, 3);
     const calmTicks = 10 * 19;
     for (let tick = 0; tick < calmTicks - 4; tick++) {
@@ -184,7 +184,7 @@ describe("leadership transfer (thesis 3.10)", () => {
     expect(node.raft.status().transferTargetId).toBe(2);
   });
 
-  test("the status knows the snapshot, the votes and the target", () => {
+  test("the status of a restarted node reports its snapshot and no transfer target", () => {
     const snapshot = snapshotAt(5, 2);
     const node = new Driver(optionsFor(1, { recovered: recovered(3, [], { snapshot }) }));
     expect(node.raft.status()).toMatchObject({
@@ -196,7 +196,7 @@ describe("leadership transfer (thesis 3.10)", () => {
   });
 });
 
-describe("a peer's window", () => {
+describe("the in-flight window of a peer", () => {
   const progressOf = (overrides: Partial<RaftOptions> = {}): Progress => {
     const progress = new Progress(2, 1, 0, optionsFor(1, overrides));
     progress.becomeReplicate();
@@ -208,7 +208,7 @@ describe("a peer's window", () => {
     return { metadata: snapshotAt(index, 1), offset: 0, ...wait };
   }
 
-  test("is full at so many bytes, not beyond them", () => {
+  test("the in-flight window is full at exactly inflightBytesMax bytes", () => {
     const progress = progressOf({ inflightBytesMax: 10 });
     progress.sent(1, 9);
     expect(progress.ready).toBe(true);
@@ -216,7 +216,7 @@ describe("a peer's window", () => {
     expect(progress.ready).toBe(false);
   });
 
-  test("opens for what is acknowledged, and for that only", () => {
+  test("an acknowledgement frees only the in-flight appends that it covers", () => {
     const progress = progressOf({ inflightAppendsMax: 2 });
     progress.sent(3, 1);
     progress.sent(5, 1);
@@ -227,7 +227,7 @@ describe("a peer's window", () => {
     expect([progress.inflightCount, progress.matchIndex, progress.nextIndex]).toEqual([0, 9, 10]);
   });
 
-  test("is empty after every change of state", () => {
+  test("every change of replication state empties the in-flight window", () => {
     for (const change of [
       (progress: Progress) => progress.becomeProbe(1),
       (progress: Progress) => progress.becomeReplicate(),
@@ -237,27 +237,27 @@ describe("a peer's window", () => {
       progress.sent(3, 10);
       change(progress);
       expect([progress.inflightCount, progress.inflightBytesTotal]).toEqual([0, 0]);
-      // Nothing of a snapshot stays behind, either.
+      // A state change also clears the snapshot transfer.
       progress.becomeSnapshot(transferOf(5));
       progress.becomeReplicate();
       expect(progress.snapshot).toBeNull();
     }
   });
 
-  test("an acknowledgement of what was not sent yet moves on what is sent next", () => {
+  test("an acknowledgement beyond the last sent entry advances nextIndex", () => {
     const progress = progressOf();
     progress.sent(5, 1);
     progress.acknowledged(6);
     expect([progress.matchIndex, progress.nextIndex]).toEqual([6, 7]);
   });
 
-  test("a peer is active for less than an election timeout after it was heard", () => {
+  test("a peer is active for less than one election timeout after its last response", () => {
     const progress = new Progress(2, 1, 5, optionsFor(1));
     expect([14, 15].map((tick) => progress.isActive(tick))).toEqual([true, false]);
     expect(progress.inflightCount).toBe(0);
   });
 
-  test("a peer is near that lacks so many entries, and no more", () => {
+  test("isWithin is true only for a replicating peer that lacks at most the given number of entries", () => {
     const progress = progressOf();
     progress.acknowledged(4);
     expect([progress.isWithin(3, 7), progress.isWithin(3, 8)]).toEqual([true, false]);
@@ -266,8 +266,8 @@ describe("a peer's window", () => {
   });
 });
 
-describe("persist before promise (Figure 2)", () => {
-  test("a write of entries alone carries no term and vote", () => {
+describe("persisting before responding (Figure 2)", () => {
+  test("a write that only appends entries carries no hard state", () => {
     const node = new Driver(optionsFor(1, { initialConfiguration: voters(1, 2, 3) }), false);
     node.lead(2);
     node.persist();
@@ -275,7 +275,7 @@ describe("persist before promise (Figure 2)", () => {
     expect(persist).toMatchObject({ hardState: null, entries: [{ index: 2 }], sync: true });
   });
 
-  test("the commit index goes along with the next write", () => {
+  test("a new commit index is persisted with the next write", () => {
     const node = new Driver(optionsFor(1), false);
     node.lead(2);
     node.persist();
@@ -286,7 +286,7 @@ describe("persist before promise (Figure 2)", () => {
     expect(next?.hardState).toBeNull();
   });
 
-  test("a write is completed once, and none that was not asked for", () => {
+  test("the core throws if a ticket is reported twice or was never issued", () => {
     const node = new Driver(optionsFor(1), false);
     node.step({ kind: "campaign" });
     expect(() => node.step({ kind: "persisted", ticket: 2 })).toThrow(
@@ -300,7 +300,7 @@ describe("persist before promise (Figure 2)", () => {
     );
   });
 
-  test("a vote that became durable in a later term is still a vote of its own term", () => {
+  test("a vote that becomes durable after a term change is sent with its original term", () => {
     const node = new Driver(optionsFor(2), false);
     const request = { lastLogIndex: 0, lastLogTerm: 0, preVote: false, leadershipTransfer: false };
     node.receive(1, { type: "request-vote", term: 1, ...request });
@@ -309,7 +309,7 @@ describe("persist before promise (Figure 2)", () => {
     expect(answer).toEqual(vote(1, true));
   });
 
-  test("what an older term's append promised is not sent any more", () => {
+  test("a withheld acknowledgement is dropped after a term change", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1)));
     node.receive(3, append(2, [0, 0]));
@@ -317,7 +317,7 @@ describe("persist before promise (Figure 2)", () => {
     expect(answers.map(({ term }) => term)).toEqual([2]);
   });
 
-  test("observers hear of what became durable, and of nothing twice", () => {
+  test("durable-advanced is observed only when the durable index advances", () => {
     const node = new Driver(optionsFor(2, { observing: true }), false);
     node.receive(1, append(1, [0, 0], logOf(1, 1)));
     const reported = observations(node.persist(), "durable-advanced");

@@ -1,4 +1,7 @@
-/** Elections: who may campaign, whose answer counts, and what is left when one is over. */
+/**
+ * Edge cases of elections: which nodes campaign, which votes count, and the state after a role
+ * change.
+ */
 import { describe, expect, test } from "vitest";
 import { Driver, messages, observations, optionsFor, recovered } from "../test/driver.ts";
 import { logOf, voters } from "../test/driver.ts";
@@ -16,22 +19,22 @@ const answersTo = (node: Driver, request: Message, from: number) =>
 
 const timeoutNow = (term: number): Message => ({ type: "timeout-now", term });
 
-describe("who campaigns", () => {
-  test("a leader that is asked to campaign, or to take over, goes on leading", () => {
+describe("campaigning", () => {
+  test("a leader ignores a campaign input and TimeoutNow", () => {
     const node = nodeWith(1).lead(2);
     expect(node.step({ kind: "campaign" })).toEqual([]);
     expect(node.receive(2, timeoutNow(1))).toEqual([]);
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
   });
 
-  test("a learner does not, whoever asks it to", () => {
+  test("a learner ignores a campaign input and TimeoutNow", () => {
     const node = nodeWith(4);
     node.step({ kind: "campaign" });
     node.receive(1, timeoutNow(0));
     expect(node.raft.status()).toMatchObject({ role: "learner", term: 0 });
   });
 
-  test("only who was asked by the leader asks the voters to give up on their leader", () => {
+  test("a vote request has leadershipTransfer set only after TimeoutNow", () => {
     const node = nodeWith(1, { preVote: true });
     const last = { lastLogIndex: 0, lastLogTerm: 0, leadershipTransfer: false };
     expect(messages(node.step({ kind: "campaign" }), "request-vote")[0]).toEqual({
@@ -51,15 +54,15 @@ describe("who campaigns", () => {
   });
 });
 
-describe("whom a node hears", () => {
-  test("not itself, whoever pretends to be it", () => {
+describe("incoming messages", () => {
+  test("a node ignores messages that claim to come from its own id", () => {
     const node = nodeWith(1).lead(2);
     expect(node.receive(1, append(1, [0, 0]))).toEqual([]);
     expect(node.receive(1, vote(9, false))).toEqual([]);
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
   });
 
-  test("any later term, even with a vote that it did not ask for; not that of a pre-vote", () => {
+  test("a node adopts the later term of an unsolicited vote, but not of a granted pre-vote", () => {
     const node = nodeWith(1);
     node.receive(2, vote(8, true, true));
     expect(node.raft.status().term).toBe(0);
@@ -68,22 +71,22 @@ describe("whom a node hears", () => {
   });
 });
 
-describe("who gets a vote", () => {
-  test("a voter that heard its leader lately refuses a pre-vote as such, in its own term", () => {
+describe("granting votes", () => {
+  test("a voter in a leader lease rejects a pre-vote with a pre-vote response in its own term", () => {
     const node = nodeWith(3, { checkQuorum: true });
     node.receive(1, append(1, [0, 0]));
     const refused = node.receive(2, requestVote(2, [0, 0], { preVote: true }));
     expect(messages(refused, "request-vote-response")).toMatchObject([vote(1, false, true)]);
   });
 
-  test("nobody whose term has a leader already", () => {
+  test("a voter rejects a vote request for a term that already has a leader", () => {
     const node = nodeWith(3);
     node.receive(1, append(1, [0, 0]));
     expect(answersTo(node, requestVote(1, [0, 0]), 2)).toEqual([false]);
     expect(node.raft.status().votedFor).toBeNull();
   });
 
-  test("nobody a pre-vote for a term in which another has the vote; for the next, yes", () => {
+  test("a voter that has voted rejects other pre-votes for that term but grants them for the next", () => {
     const node = nodeWith(3);
     node.receive(1, requestVote(1, [0, 0]));
     const preVote = (term: number) => requestVote(term, [0, 0], { preVote: true });
@@ -93,8 +96,8 @@ describe("who gets a vote", () => {
   });
 });
 
-describe("whose answer counts", () => {
-  test("[8] not a refusal of an earlier candidacy", () => {
+describe("counting votes", () => {
+  test("[8] a candidate ignores rejections from its previous election", () => {
     const node = nodeWith(1);
     node.step({ kind: "campaign" });
     node.step({ kind: "campaign" });
@@ -103,7 +106,7 @@ describe("whose answer counts", () => {
     expect(node.raft.status()).toMatchObject({ role: "candidate", term: 2, votesRejected: [] });
   });
 
-  test("[8] not a pre-vote that was granted for an earlier term", () => {
+  test("[8] a pre-candidate ignores a pre-vote that was granted for an earlier term", () => {
     const node = nodeWith(1, { preVote: true, recovered: recovered(3, logOf(1)) });
     node.step({ kind: "campaign" });
     node.receive(2, vote(3, true, true));
@@ -112,7 +115,7 @@ describe("whose answer counts", () => {
     expect(node.raft.status()).toMatchObject({ role: "candidate", term: 4 });
   });
 
-  test("a pre-vote that is refused counts, also from who is in an earlier term", () => {
+  test("a pre-candidate counts a rejection from a voter in an earlier term", () => {
     const node = nodeWith(1, { preVote: true, recovered: recovered(3, logOf(1)) });
     node.step({ kind: "campaign" });
     node.receive(2, vote(3, false, true));
@@ -121,10 +124,10 @@ describe("whose answer counts", () => {
   });
 });
 
-describe("what is left", () => {
+describe("state after a role change", () => {
   const later = vote(9, false);
 
-  test("the election timer of who follows or learns runs on in a later term", () => {
+  test("the election timer of a follower or learner keeps running when it sees a later term", () => {
     for (const id of [2, 4]) {
       const node = nodeWith(id);
       node.tick(3);
@@ -133,7 +136,7 @@ describe("what is left", () => {
     }
   });
 
-  test("who campaigned or led gets a whole one", () => {
+  test("a candidate or leader that steps down resets its election timer", () => {
     const candidate = nodeWith(1);
     candidate.step({ kind: "campaign" });
     candidate.tick(3);
@@ -147,7 +150,7 @@ describe("what is left", () => {
     expect(observations(effects, "election-timer-reset")).toHaveLength(1);
   });
 
-  test("no votes, no peers, no transfer that goes on", () => {
+  test("a leader that steps down clears its votes and peers and aborts its transfer", () => {
     const node = nodeWith(1, { observing: true }).lead(2);
     expect(node.raft.status().progress.map(({ nodeId }) => nodeId)).toEqual([2, 3]);
     node.step({ kind: "transfer-leadership", to: 2 });
@@ -163,7 +166,7 @@ describe("what is left", () => {
     });
   });
 
-  test("a new leader begins with an entry of its own, and says so", () => {
+  test("a new leader appends a no-op and reports it to observers", () => {
     const node = nodeWith(1, { observing: true, initialConfiguration: voters(1, 2) });
     node.step({ kind: "campaign" });
     const effects = node.receive(2, vote(1, true));

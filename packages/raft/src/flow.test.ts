@@ -1,4 +1,7 @@
-/** Flow control: probe, replicate, windows, limits (thesis 10.2; etcd's tracker). */
+/**
+ * Tests of flow control: the probe and replicate states, in-flight windows and limits (thesis 10.2;
+ * etcd's tracker).
+ */
 import { describe, expect, test } from "vitest";
 import {
   Driver,
@@ -23,7 +26,7 @@ function progressOf(node: Driver, nodeId: number) {
 }
 
 describe("probe and replicate", () => {
-  test("an answer for less than was probed, from a slow disk, sends nothing again", () => {
+  test("the leader resends nothing when a slow disk acknowledges less than was probed", () => {
     const start = recovered(1, logOf(1, 1, 1));
     const node = new Driver(optionsFor(1, { recovered: start })).lead(2);
     node.sent();
@@ -34,11 +37,11 @@ describe("probe and replicate", () => {
     expect(progressOf(node, 3)?.state).toBe("replicate");
   });
 
-  test("a connection to a stranger that broke is no news", () => {
+  test("the leader ignores a lost connection to a non-member", () => {
     expect(leader().step({ kind: "unreachable", nodeId: 9 })).toEqual([]);
   });
 
-  test("a new leader probes with one append, and streams once it is answered", () => {
+  test("a new leader probes with one append and pipelines appends after the response", () => {
     const node = new Driver(optionsFor(1)).lead(3);
     expect(progressOf(node, 2)?.state).toBe("probe");
     node.sent();
@@ -55,7 +58,7 @@ describe("probe and replicate", () => {
     ]);
   });
 
-  test("a refusal sends it back to probe, and the entries again from where the logs meet", () => {
+  test("a rejection returns the peer to probing and resends entries from where the logs agree", () => {
     const node = leader();
     node.propose("a");
     node.propose("b");
@@ -67,7 +70,7 @@ describe("probe and replicate", () => {
     ]);
   });
 
-  test("refusals of what was sent before begin the stream again once in a heartbeat interval", () => {
+  test("late rejections restart the pipeline at most once per heartbeat interval", () => {
     const node = leader({ entriesPerAppendMax: 1 });
     for (const command of ["a", "b", "c", "d"]) node.propose(command);
     node.sent();
@@ -76,7 +79,7 @@ describe("probe and replicate", () => {
       node.acknowledge(2, 1);
       return node.sentOf("append-entries", 2).length;
     };
-    // The probe, and all four once more.
+    // One probe, then all four entries again.
     expect(answerLate(4)).toBe(5);
     expect(answerLate(3)).toBe(0);
     expect(answerLate(2)).toBe(0);
@@ -85,7 +88,7 @@ describe("probe and replicate", () => {
     expect(answerLate(5)).toBe(5);
   });
 
-  test("a refusal that was overtaken changes nothing", () => {
+  test("the leader ignores a rejection that arrives after a newer acknowledgement", () => {
     const node = leader();
     node.propose("a");
     node.acknowledge(2, 2);
@@ -93,7 +96,7 @@ describe("probe and replicate", () => {
     expect(progressOf(node, 2)).toMatchObject({ state: "replicate", matchIndex: 2 });
   });
 
-  test("in probe, only the refusal of the probe that is out moves it back", () => {
+  test("in state probe, only the rejection of the current probe lowers nextIndex", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(1, logOf(1, 1, 1, 1, 1)) })).lead(
       3,
     );
@@ -101,19 +104,19 @@ describe("probe and replicate", () => {
       node.receive(2, { ...refusal(rejectedIndex, hintIndex), term: 2 });
     refuse(5, 3);
     node.sent();
-    refuse(5, 3); // The refusal of a heartbeat that was sent with the first probe.
+    refuse(5, 3); // This rejects a heartbeat that was sent with the first probe.
     refuse(4, 0);
     expect(node.sentOf("append-entries", 2)).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ state: "probe", nextIndex: 4 });
   });
 
-  test("a refusal whose hint makes no sense still moves the probe back", () => {
+  test("a rejection with an impossible hint still lowers nextIndex", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(1, logOf(1, 1, 1)) })).lead(3);
     node.receive(2, { ...refusal(3, 99), term: 2 });
     expect(progressOf(node, 2)).toMatchObject({ state: "probe", nextIndex: 3 });
   });
 
-  test("who lost its disk and kept its id gets heartbeats, and nothing else", () => {
+  test("a peer that lost its disk but kept its id receives only heartbeats", () => {
     const node = leader();
     node.propose("a");
     node.acknowledge(2, 2);
@@ -127,14 +130,14 @@ describe("probe and replicate", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 2, nextIndex: 3 });
   });
 
-  test("a lost connection sends it back to probe", () => {
+  test("a lost connection returns the peer to probing", () => {
     const node = leader();
     node.propose("a");
     node.step({ kind: "unreachable", nodeId: 2 });
     expect(progressOf(node, 2)).toMatchObject({ state: "probe", nextIndex: 2, inflightCount: 0 });
   });
 
-  test("a lost append is discovered by the answer to the next heartbeat", () => {
+  test("the leader detects a lost append from the next heartbeat response", () => {
     const node = leader();
     node.propose("lost");
     node.sent();
@@ -145,7 +148,7 @@ describe("probe and replicate", () => {
     expect(node.sentOf("append-entries", 2)).toMatchObject([{ entries: [{ index: 2 }] }]);
   });
 
-  test("a lost answer is made good by the answer to the next heartbeat", () => {
+  test("the next heartbeat response makes up for a lost acknowledgement", () => {
     const node = leader();
     node.propose("x");
     node.tick(2);
@@ -153,7 +156,7 @@ describe("probe and replicate", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 2, inflightCount: 0 });
   });
 
-  test("a lost probe is made good by the answer to the next heartbeat", () => {
+  test("the leader resends a lost probe after the next heartbeat response", () => {
     const node = new Driver(optionsFor(1)).lead(3);
     node.sent();
     node.tick(2);
@@ -163,7 +166,7 @@ describe("probe and replicate", () => {
     expect(node.sentOf("append-entries", 2)).toMatchObject([{ entries: [{ index: 1 }] }]);
   });
 
-  test("a peer that does not answer gets heartbeats and nothing else", () => {
+  test("an unresponsive peer receives at most one probe in addition to heartbeats", () => {
     const node = leader();
     node.step({ kind: "unreachable", nodeId: 3 });
     node.sent();
@@ -193,7 +196,7 @@ describe("limits", () => {
     expect(sent.map(({ entries }) => entries.length)).toEqual([2, 1, 1, 1]);
   });
 
-  test("at most inflightAppendsMax appends are out; heartbeats go on", () => {
+  test("at most inflightAppendsMax appends are in flight while heartbeats continue", () => {
     const node = leader({ inflightAppendsMax: 2 });
     for (const text of ["a", "b", "c", "d"]) node.propose(text);
     expect(node.sentOf("append-entries", 2)).toHaveLength(2);
@@ -206,7 +209,7 @@ describe("limits", () => {
     ]);
   });
 
-  test("a window that was lost whole is sent again", () => {
+  test("the leader recovers after a whole window of appends is lost", () => {
     const node = leader({ inflightAppendsMax: 2 });
     for (const text of ["a", "b", "c"]) node.propose(text);
     node.tick(2);
@@ -216,18 +219,18 @@ describe("limits", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 4, inflightCount: 0 });
   });
 
-  test("a window that was lost while the log was compacted: a snapshot instead", () => {
+  test("the leader sends a snapshot if a lost window of appends has been compacted", () => {
     const node = leader({ inflightAppendsMax: 2 });
     for (const text of ["a", "b", "c"]) {
       node.propose(text);
       node.acknowledge(3, node.raft.status().lastIndex);
     }
     node.step({ kind: "snapshot-saved", index: 4 });
-    const effects = node.acknowledge(2, 0); // A heartbeat's answer.
+    const effects = node.acknowledge(2, 0); // A heartbeat response.
     expect(only(effects, "read-snapshot-chunk")).toMatchObject([{ to: 2, snapshotIndex: 4 }]);
   });
 
-  test("at most about inflightBytesMax bytes are out", () => {
+  test("the leader stops sending appends once inflightBytesMax bytes are in flight", () => {
     const node = leader({ inflightBytesMax: 10 });
     for (const text of ["123456", "123456", "123456"]) node.propose(text);
     expect(node.sentOf("append-entries", 2)).toHaveLength(2);
@@ -235,7 +238,7 @@ describe("limits", () => {
     expect(node.sentOf("append-entries", 2)).toHaveLength(1);
   });
 
-  test("beyond uncommittedBytesMax proposals are refused, until some are committed", () => {
+  test("the leader rejects proposals beyond uncommittedBytesMax until entries are committed", () => {
     const node = leader({ uncommittedBytesMax: 10 });
     node.propose("123456");
     const effects = node.propose("1234", "1");
@@ -247,19 +250,19 @@ describe("limits", () => {
     expect(only(node.propose("1"), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("a command beyond the limit is taken while nothing else is uncommitted", () => {
+  test("the leader accepts an oversized command when nothing else is uncommitted", () => {
     const node = leader({ uncommittedBytesMax: 10 });
     expect(only(node.propose("a command of 21 bytes"), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("what an earlier leader left uncommitted counts, too", () => {
+  test("uncommitted entries of an earlier leader count toward uncommittedBytesMax", () => {
     const node = new Driver(
       optionsFor(1, { uncommittedBytesMax: 8, recovered: recovered(1, logOf(1, 1)) }),
     ).lead(2);
     expect(only(node.propose("123"), "proposal-refused")).toHaveLength(1);
   });
 
-  test("who does not lead refuses, and says who does", () => {
+  test("a follower rejects a proposal and names the leader", () => {
     const follower = new Driver(optionsFor(2));
     follower.receive(1, append(1, [0, 0]));
     expect(only(follower.propose("x"), "proposal-refused")).toEqual([
@@ -269,7 +272,7 @@ describe("limits", () => {
 });
 
 describe("observations", () => {
-  test("nothing is observed unless somebody looks", () => {
+  test("the core emits observations only while observing is enabled", () => {
     const node = leader();
     node.propose("a");
     node.acknowledge(2, 2);
@@ -287,7 +290,7 @@ describe("observations", () => {
     });
   });
 
-  test("observing changes no decision", () => {
+  test("enabling observations does not change the other effects", () => {
     const play = (observing: boolean) => {
       const node = leader({ observing });
       node.propose("a", "b");
@@ -299,7 +302,7 @@ describe("observations", () => {
     expect(play(true)).toEqual(play(false));
   });
 
-  test("commands stay as they were given", () => {
+  test("the core does not copy the bytes of a command", () => {
     const node = leader();
     const data = bytes("abc");
     node.step({ kind: "propose", proposals: [{ id: 1, data }] });

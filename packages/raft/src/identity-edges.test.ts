@@ -1,4 +1,4 @@
-/** Who stands behind a node id, where it is close: see identity.ts. */
+/** Edge cases of directory and cluster ids (identity.ts). */
 import { expect, test } from "vitest";
 import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
 import { known, member, receive } from "../test/directories.ts";
@@ -9,7 +9,7 @@ import type { Configuration, SnapshotMetadata } from "./index.ts";
 import { append } from "./testing/messages.ts";
 import { requestVote } from "./testing/messages.ts";
 
-test("a log names the directory by its last configuration, else by its snapshot's", () => {
+test("loggedDirectory uses the last configuration in the log, or else the snapshot's", () => {
   const moved = { ...known, identities: { clusterId: 101, directories: { 1: 101, 2: 777 } } };
   const log = [configurationEntry(1, 1, known), configurationEntry(2, 1, moved), command(3, 1)];
   const at = { index: 1, term: 1, configurationIndex: 1 };
@@ -22,7 +22,7 @@ test("a log names the directory by its last configuration, else by its snapshot'
   expect(loggedDirectory(recovered(1, unnamed), 2)).toBeUndefined();
 });
 
-test("a stranger is reported for as long as the other directory is what comes", () => {
+test("the status lists a peer as a stranger only while it sends a mismatched directory id", () => {
   const node = member(1);
   const ask = requestVote(2, [1, 1]);
   receive(node, 2, ask, {});
@@ -33,25 +33,25 @@ test("a stranger is reported for as long as the other directory is what comes", 
   expect(node.raft.status().strangers).toEqual([3]);
 });
 
-test("whoever means this very directory is heard", () => {
+test("a node handles a message that is addressed to its own directory id", () => {
   const node = member(2);
   receive(node, 3, requestVote(5, [9, 9]), { targetDirectoryId: 102, clusterId: 101 });
   expect(node.raft.basicStatus()).toMatchObject({ term: 5, votedFor: 3 });
 });
 
-test("before directories are registered, a follower hears whoever leads", () => {
+test("a follower accepts any leader before directory ids are registered", () => {
   const node = new Driver(optionsFor(2, { directoryId: 102 }));
   receive(node, 1, append(1, [0, 0], [command(1, 1)]), {});
   expect(node.raft.basicStatus().leaderId).toBe(1);
 });
 
-test("and a leader hears a vote being asked for before anything was acknowledged", () => {
+test("a leader handles a vote request from a peer that has not acknowledged anything yet", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   receive(node, 2, requestVote(7, [9, 9]), {});
   expect(node.raft.basicStatus()).toMatchObject({ role: "follower", term: 7 });
 });
 
-test("before that, the first directory that acknowledges an entry is a peer's", () => {
+test("before registration, the leader trusts the first directory that acknowledges an append", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   acknowledge(node, 2, 0);
   acknowledge(node, 2, 1, { directoryId: 999 });
@@ -60,10 +60,10 @@ test("before that, the first directory that acknowledges an entry is a peer's", 
   expect(node.raft.status().commitIndex).toBe(1);
 });
 
-test("a voter that came without one is registered once it acknowledges", () => {
+test("a voter added without a directory id is registered after its first acknowledgement", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   for (const index of [1, 2]) for (const from of [2, 3]) acknowledge(node, from, index);
-  // Of the learner nobody knows anything, and nobody waits for it.
+  // The learner's directory id is unknown, and registration does not wait for it.
   const addresses = { 4: "four:1", 5: "five:1" };
   const change = { kind: "replace", voters: [1, 2, 3, 4], learners: [5], addresses } as const;
   node.step({ kind: "change-configuration", id: 1, change });
@@ -78,7 +78,7 @@ test("a voter that came without one is registered once it acknowledges", () => {
   expect(registered.configuration.identities).toEqual(all);
 });
 
-test("what a node sends about itself stays the same object until it changes", () => {
+test("senderTo returns the same object until the sender metadata changes", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   const before = node.raft.senderTo(2);
   expect(before).toEqual({ directoryId: 101, clusterId: 0, targetDirectoryId: 0 });
@@ -91,7 +91,7 @@ test("what a node sends about itself stays the same object until it changes", ()
   expect(node.raft.senderTo(2)).toBe(node.raft.senderTo(2));
 });
 
-test("a node knows its cluster while a change of the members waits, after its start, too", () => {
+test("a restarted node knows its cluster id while a membership change is uncommitted", () => {
   const change = configurationEntry(4, 1, { ...known, learners: [4] });
   const entries = [command(1, 1), configurationEntry(2, 1, known), command(3, 1), change];
   const node = member(2, { recovered: recovered(1, entries, { commitIndex: 3 }) });
@@ -100,7 +100,7 @@ test("a node knows its cluster while a change of the members waits, after its st
   expect(node.raft.basicStatus().term).toBe(1);
 });
 
-test("only a cluster of one, with something in its log, has its founder's id by itself", () => {
+test("a node uses its directory id as cluster id only if it is the sole member with a non-empty log", () => {
   const clusterIdIn = (configuration: Configuration, entries = [command(1, 1)]): number => {
     const options = { directoryId: 101, initialConfiguration: configuration };
     const node = new Driver(optionsFor(1, { ...options, recovered: recovered(1, entries) }));
@@ -114,7 +114,7 @@ test("only a cluster of one, with something in its log, has its founder's id by 
   expect(clusterIdIn({ ...voters(1), votersOutgoing: [2], learners: [3] })).toBe(0);
 });
 
-test("who is excluded says so, and why", () => {
+test("an excluded node reports the reason in an effect and an observation", () => {
   const node = new Driver(optionsFor(2, { directoryId: 999, observing: true }));
   node.step({ kind: "campaign" });
   const effects = receive(node, 3, requestVote(2, [3, 1]), { targetDirectoryId: 102 });

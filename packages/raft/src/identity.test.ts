@@ -1,4 +1,4 @@
-/** Who stands behind a node id: see identity.ts. */
+/** Tests of directory and cluster ids (identity.ts). */
 import { describe, expect, test } from "vitest";
 import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
 import { known, member, receive } from "../test/directories.ts";
@@ -8,12 +8,12 @@ import { decodeConfiguration, encodeConfiguration } from "./index.ts";
 import { append, requestVote } from "./testing/messages.ts";
 import { vote } from "./testing/messages.ts";
 
-describe("a leader registers the data directories", () => {
+describe("registering directory ids", () => {
   function leader(): Driver {
     return new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   }
 
-  test("in one entry, once every member has sent its own", () => {
+  test("the leader registers all directory ids in one entry once every member has reported its own", () => {
     const node = leader();
     acknowledge(node, 2, 1);
     expect(node.raft.status().configuration.identities).toBeUndefined();
@@ -24,7 +24,7 @@ describe("a leader registers the data directories", () => {
     expect(node.raft.status().lastIndex).toBe(2);
   });
 
-  test("never on the word of one that has nothing on disk yet: its next start may draw another", () => {
+  test("the leader does not register a directory id from a pre-vote, whose sender may have an empty disk", () => {
     const node = leader();
     acknowledge(node, 2, 1);
     receive(node, 3, requestVote(1, [0, 0], { preVote: true }), {});
@@ -33,14 +33,14 @@ describe("a leader registers the data directories", () => {
     expect(node.raft.status().configuration.identities?.directories[3]).toBe(999);
   });
 
-  test("never while one member is of a version that sends none: it could not read them", () => {
+  test("the leader registers no directory ids while a member runs a version without them", () => {
     const node = leader();
     acknowledge(node, 2, 1);
     node.acknowledge(3, 1);
     expect(node.raft.status().lastIndex).toBe(1);
   });
 
-  test("of a new member, with the change that gives it a vote", () => {
+  test("the leader registers a new member's directory id when it promotes the member", () => {
     const node = leader();
     for (const from of [2, 3]) acknowledge(node, from, 1);
     for (const from of [2, 3]) acknowledge(node, from, 2);
@@ -54,8 +54,8 @@ describe("a leader registers the data directories", () => {
   });
 });
 
-describe("whoever comes with another directory than the cluster knows takes no part", () => {
-  test("its vote does not elect anybody", () => {
+describe("a node with a mismatched directory id", () => {
+  test("a candidate ignores a vote from a mismatched directory", () => {
     const node = member(3);
     node.step({ kind: "campaign" });
     receive(node, 2, vote(2, true), { directoryId: 999 });
@@ -64,7 +64,7 @@ describe("whoever comes with another directory than the cluster knows takes no p
     expect(node.raft.status().role).toBe("leader");
   });
 
-  test("its acknowledgement commits nothing", () => {
+  test("a leader ignores an acknowledgement from a mismatched directory", () => {
     const node = member(1);
     node.step({ kind: "campaign" });
     receive(node, 3, vote(2, true), {});
@@ -74,14 +74,14 @@ describe("whoever comes with another directory than the cluster knows takes no p
     expect(node.raft.status().commitIndex).toBe(4);
   });
 
-  test("nor is it heard if it sends no directory", () => {
+  test("a candidate ignores a vote without a directory id from a registered member", () => {
     const node = member(3);
     node.step({ kind: "campaign" });
     node.receive(2, vote(2, true));
     expect(node.raft.status().role).toBe("candidate");
   });
 
-  test("it learns so from anybody who knows, and then neither votes nor campaigns", () => {
+  test("a node that learns of its directory mismatch stops voting and campaigning", () => {
     const node = new Driver(optionsFor(2, { directoryId: 999 }));
     receive(node, 3, requestVote(2, [3, 1]), { targetDirectoryId: 102, clusterId: 101 });
     expect(node.raft.status()).toMatchObject({ exclusion: "forgotten", term: 0 });
@@ -91,28 +91,28 @@ describe("whoever comes with another directory than the cluster knows takes no p
     expect(node.raft.basicStatus().role).toBe("follower");
   });
 
-  test("whom its own log confirms does not believe it", () => {
+  test("a node whose own log confirms its directory id ignores a reported mismatch", () => {
     const node = member(2);
     receive(node, 3, requestVote(2, [3, 1]), { targetDirectoryId: 888 });
     expect(node.raft.status().exclusion).toBeUndefined();
   });
 });
 
-describe("who founded a cluster of its own", () => {
+describe("a node that founded its own cluster", () => {
   function founder(): Driver {
     const options = optionsFor(4, { directoryId: 104, initialConfiguration: voters(4) });
     return new Driver(options).lead();
   }
   const heartbeat = append(9, [7, 8]);
 
-  test("stops leading it when another cluster has it as a member", () => {
+  test("a single-node leader steps down when another cluster has it as a member", () => {
     const node = founder();
     expect(node.raft.status().configuration.identities).toMatchObject({ clusterId: 104 });
     receive(node, 1, heartbeat, { clusterId: 101 });
     expect(node.raft.status()).toMatchObject({ role: "follower", exclusion: "elsewhere" });
   });
 
-  test("is not taken for one by whom the others have just left alone", () => {
+  test("a node keeps its cluster id after all other members are removed", () => {
     const node = member(2);
     const identities = { clusterId: 101, directories: { 2: 102 } };
     const alone = configurationEntry(4, 1, { ...voters(2), identities });
@@ -123,13 +123,13 @@ describe("who founded a cluster of its own", () => {
     expect(anew.raft.senderTo(1)).toMatchObject({ clusterId: 101 });
   });
 
-  test("takes no entries of a leader that doesn't know its cluster's id yet", () => {
+  test("a single-node leader ignores appends from a leader that has no cluster id yet", () => {
     const node = founder();
     receive(node, 1, heartbeat, { clusterId: 0 });
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
   });
 
-  test("is not heard by the members of the other one", () => {
+  test("a member ignores vote requests from a different cluster", () => {
     const node = member(1);
     receive(node, 4, requestVote(9, [9, 8]), { clusterId: 104 });
     expect(node.raft.status()).toMatchObject({ term: 1, strangers: [4] });
@@ -138,7 +138,7 @@ describe("who founded a cluster of its own", () => {
   });
 });
 
-test("a configuration with identities has bytes of its own, and one without those it always had", () => {
+test("a configuration with identities round-trips, and one without keeps the version 1 encoding", () => {
   expect(decodeConfiguration(encodeConfiguration(known))).toEqual(known);
   expect([...encodeConfiguration(voters(1, 2, 3))]).toEqual([1, 3, 1, 2, 3, 0, 0, 0]);
   const cut = encodeConfiguration(known).slice(0, 6);

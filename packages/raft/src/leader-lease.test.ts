@@ -1,6 +1,7 @@
 /**
- * Who answered a leader gives no vote for the shortest election timeout (thesis 4.2.3): leases rest
- * on it (6.4.1), so nothing that makes a node forget its leader may end it.
+ * Tests that a node grants no vote for the minimum election timeout after it responded to a leader
+ * (thesis 4.2.3). Lease reads depend on this (6.4.1), so the rule must hold even if the node
+ * forgets its leader.
  */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
@@ -17,8 +18,11 @@ function calm(nodes: Cluster, rounds: number): void {
   for (let round = 0; round < rounds; round++) nodes.calm();
 }
 
-describe("a voter that heard its leader lately", () => {
-  /** It hears of term 5 from one that was refused: no leader of that term is known to it. */
+describe("a voter in a leader lease", () => {
+  /**
+   * Creates a follower that learned of term 5 from a vote rejection, and so knows no leader for
+   * that term.
+   */
   function inLaterTerm(): Driver {
     const node = new Driver(optionsFor(2, { checkQuorum: true }));
     node.receive(1, append(1, [0, 0]));
@@ -28,7 +32,7 @@ describe("a voter that heard its leader lately", () => {
     return node;
   }
 
-  test("votes for nobody, though a later term made it forget whom it followed", () => {
+  test("a follower grants no vote during a leader lease even after a later term cleared its leader", () => {
     const node = inLaterTerm();
     expect(answers(node, requestVote(5, [9, 4]))).toEqual([false]);
     expect(answers(node, requestVote(6, [9, 4]))).toEqual([]);
@@ -38,12 +42,12 @@ describe("a voter that heard its leader lately", () => {
     expect(answers(node, requestVote(5, [9, 4]))).toEqual([true]);
   });
 
-  test("but for whom a leader asked to take over", () => {
+  test("a follower grants a vote during a leader lease if the candidate is the transfer target", () => {
     const request = requestVote(5, [9, 4], { leadershipTransfer: true });
     expect(answers(inLaterTerm(), request)).toEqual([true]);
   });
 
-  test("may campaign when it is asked to, but its own vote counts only later", () => {
+  test("a node that campaigns during a leader lease counts its own vote only after the lease expires", () => {
     const node = new Driver(optionsFor(2, { checkQuorum: true }));
     node.receive(1, append(1, [0, 0]));
     node.tick(3);
@@ -55,7 +59,7 @@ describe("a voter that heard its leader lately", () => {
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 2 });
   });
 
-  test("counts its own vote at once if its leader hands over", () => {
+  test("a transfer target counts its own vote immediately despite the leader lease", () => {
     const node = new Driver(optionsFor(2, { checkQuorum: true }));
     node.receive(1, append(1, [0, 0]));
     node.receive(1, { type: "timeout-now", term: 1 });
@@ -64,7 +68,7 @@ describe("a voter that heard its leader lately", () => {
   });
 });
 
-test("a node that restarted may have promised it in its earlier life", () => {
+test("a restarted node does not count its own vote while a lease from before the restart may hold", () => {
   const node = new Driver(optionsFor(2, { ...lease, recovered: recovered(1, []) }));
   node.step({ kind: "campaign" });
   node.receive(3, vote(2, true));
@@ -74,30 +78,30 @@ test("a node that restarted may have promised it in its earlier life", () => {
   expect(node.raft.status().role).toBe("leader");
 });
 
-describe("no lease outlives its leader, with clocks that are right", () => {
-  test("a refusal that comes late, with a later term, does not make a voter free", () => {
+describe("with accurate clocks, a lease ends before a new leader is elected", () => {
+  test("a delayed vote rejection with a later term does not cause a stale lease read", () => {
     const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: { ...lease, preVote: false } });
-    nodes.step(2, { kind: "campaign" }); // In vain, and what it asks node 3 is slow.
+    nodes.step(2, { kind: "campaign" }); // This election fails, and its request to node 3 is delayed.
     calm(nodes, 60);
     nodes.step(nodes.leader!.id, { kind: "transfer-leadership", to: 1 });
     calm(nodes, 30);
     expect(nodes.leader!.id).toBe(1);
     nodes.connectOnly([1, 2]);
-    calm(nodes, 40); // Node 3 is alone, and goes from term to term.
+    calm(nodes, 40); // Node 3 is isolated and keeps incrementing its term.
     const { raft } = nodes.nodes.get(3)!;
     const ticksLeft = (): number =>
       raft.status().electionTimeoutTicks - raft.status().electionElapsedTicks;
     while (ticksLeft() > 2) nodes.calm();
     nodes.connectOnly([2, 3]);
-    nodes.step(3, { kind: "message", from: 2, message: requestVote(1, [0, 0]) }); // Here it is.
+    nodes.step(3, { kind: "message", from: 2, message: requestVote(1, [0, 0]) }); // The delayed request arrives.
     calm(nodes, 3);
     nodes.propose("new");
     calm(nodes, 2);
     nodes.checks.readAsked(1000);
-    nodes.step(1, { kind: "read", id: 1000 }); // Throws if it is stale.
+    nodes.step(1, { kind: "read", id: 1000 }); // The safety checks throw if the read is stale.
   });
 
-  test("nor does a voter that campaigns out of turn", () => {
+  test("a voter that is told to campaign during a leader lease does not cause a stale lease read", () => {
     const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: lease });
     calm(nodes, 64);
     const old = nodes.leader!.id;

@@ -1,4 +1,4 @@
-/** Reads by lease (thesis 6.4.1). */
+/** Tests of lease reads (thesis 6.4.1). */
 import { describe, expect, test } from "vitest";
 import { Driver, messages, observations, optionsFor, voters, leader } from "../test/driver.ts";
 import { read, ready } from "../test/reading.ts";
@@ -7,7 +7,7 @@ import { requestVote } from "./testing/messages.ts";
 describe("thesis §6.4.1 lease reads", () => {
   const lease = { leaseReads: true, checkQuorum: true };
 
-  /** A leader whose heartbeat of just now a majority has answered. */
+  /** Creates a leader whose latest heartbeat has just been acknowledged by a majority. */
   function withLease(): Driver {
     const node = leader(lease);
     node.tick(2);
@@ -16,7 +16,7 @@ describe("thesis §6.4.1 lease reads", () => {
     return node;
   }
 
-  test("while the lease holds, a read needs no round", () => {
+  test("the leader serves reads without a heartbeat round while its lease holds", () => {
     const node = withLease();
     for (const id of [1, 2]) {
       expect(read(node, id)).toEqual([{ kind: "read-ready", id, index: 1 }]);
@@ -27,7 +27,7 @@ describe("thesis §6.4.1 lease reads", () => {
     ]);
   });
 
-  test("it ends before the shortest election timeout after the heartbeat was sent", () => {
+  test("the lease expires before the minimum election timeout has passed since the heartbeat", () => {
     const node = withLease();
     node.tick(8);
     read(node, 1);
@@ -37,7 +37,7 @@ describe("thesis §6.4.1 lease reads", () => {
     expect(ready(node)).toEqual([1]);
   });
 
-  test("it counts from the sending of what was answered, not from the answer", () => {
+  test("the lease starts when the heartbeat is sent, not when the response arrives", () => {
     const node = leader(lease);
     node.tick(2);
     const [heartbeat] = node.sentOf("append-entries", 2);
@@ -47,15 +47,15 @@ describe("thesis §6.4.1 lease reads", () => {
     expect(ready(node)).toEqual([]);
   });
 
-  test("handing leadership over ends it for the rest of the term", () => {
+  test("a leadership transfer disables lease reads for the rest of the term", () => {
     const node = withLease();
     node.step({ kind: "transfer-leadership", to: 2 });
     read(node, 1);
-    node.tick(30); // The transfer is given up; TimeoutNow may be under way still.
+    node.tick(30); // The transfer is aborted, but TimeoutNow may still be in flight.
     expect(ready(node)).toEqual([]);
   });
 
-  test("a voter that restarted votes for nobody while an old lease could still run", () => {
+  test("a restarted voter grants no vote while an earlier lease could still hold", () => {
     const node = new Driver(optionsFor(2, lease));
     const request = requestVote(5, [9, 4]);
     expect(node.receive(3, request)).toEqual([]);
@@ -65,14 +65,14 @@ describe("thesis §6.4.1 lease reads", () => {
     ]);
   });
 
-  test("a new leader holds none before anybody answered it", () => {
+  test("a new leader has no lease until a heartbeat round is acknowledged", () => {
     const node = new Driver(optionsFor(1, { leaseReads: true, checkQuorum: true })).lead(2);
     node.acknowledge(2, 1);
     read(node, 1);
     expect(ready(node)).toEqual([]);
   });
 
-  test("a single node needs none", () => {
+  test("a single-node leader serves reads without waiting for a lease", () => {
     const alone = { leaseReads: true, checkQuorum: true, initialConfiguration: voters(1) };
     const node = new Driver(optionsFor(1, alone)).lead();
     for (let id = 1; id <= 3; id++) {
@@ -82,7 +82,7 @@ describe("thesis §6.4.1 lease reads", () => {
     expect(ready(node)).toEqual([1, 2, 3]);
   });
 
-  test("it is off unless asked for", () => {
+  test("the leader does not use a lease unless leaseReads is enabled", () => {
     const node = leader({ checkQuorum: true });
     node.tick(2);
     node.acknowledge(2, 1, 0);

@@ -1,6 +1,6 @@
 /**
- * Whole clusters, calm but for the links that a test cuts: who leads, and who is left in peace
- * (paper 5.6 and 6; thesis 4.2 and 9.6). See test/cluster.ts.
+ * Liveness tests on whole clusters whose only faults are crashes and cut links: a leader is elected
+ * and is not disrupted (paper 5.6 and 6; thesis 4.2 and 9.6). See test/cluster.ts.
  */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
@@ -17,7 +17,7 @@ function rounds(nodes: Cluster, count: number): void {
 function leaderAfter(nodes: Cluster, count: number): NodeId {
   rounds(nodes, count);
   const { leader } = nodes;
-  if (leader === undefined) throw new Error("nobody leads");
+  if (leader === undefined) throw new Error("expected a leader, found none");
   return leader.id;
 }
 
@@ -25,7 +25,7 @@ function status(nodes: Cluster, id: NodeId) {
   return nodes.nodes.get(id)!.raft.status();
 }
 
-/** A command is committed by the leader of the moment. */
+/** Asserts that the current leader commits a new command. */
 function expectProgress(nodes: Cluster): void {
   const before = nodes.leader!.raft.status().commitIndex;
   nodes.propose("progress");
@@ -33,9 +33,9 @@ function expectProgress(nodes: Cluster): void {
   expect(nodes.leader!.raft.status().commitIndex).toBeGreaterThan(before);
 }
 
-describe("elections in a calm cluster", () => {
+describe("elections on a healthy network", () => {
   for (const size of [1, 2, 3, 5, 7]) {
-    test(`${size} nodes elect one leader, and keep it`, () => {
+    test(`a cluster of ${size} elects one leader and keeps it`, () => {
       for (let seed = 1; seed <= 10; seed++) {
         const nodes = cluster(size, seed);
         const leader = leaderAfter(nodes, 100);
@@ -50,8 +50,8 @@ describe("elections in a calm cluster", () => {
     });
   }
 
-  // All tick in step here, so two may time out at once and split the vote.
-  test("a crashed leader is replaced within three election timeouts, and follows when back", () => {
+  // All nodes tick in lockstep here, so two may time out together and split the vote.
+  test("a crashed leader is replaced within three election timeouts and rejoins as a follower", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const nodes = cluster(3, seed);
       const old = leaderAfter(nodes, 100);
@@ -65,7 +65,7 @@ describe("elections in a calm cluster", () => {
     }
   });
 
-  test("a minority elects nobody", () => {
+  test("a minority cannot elect a leader", () => {
     const nodes = cluster(5);
     leaderAfter(nodes, 60);
     for (const id of [1, 2, 3]) nodes.crash(id);
@@ -74,8 +74,8 @@ describe("elections in a calm cluster", () => {
   });
 });
 
-describe("links that are cut", () => {
-  test("a leader that is cut off steps down; what it could not commit is replaced", () => {
+describe("network partitions", () => {
+  test("an isolated leader steps down, and its uncommitted entries are replaced", () => {
     const nodes = cluster(3);
     const old = leaderAfter(nodes, 60);
     const others = [1, 2, 3].filter((id) => id !== old) as [NodeId, NodeId];
@@ -93,7 +93,7 @@ describe("links that are cut", () => {
     expect(status(nodes, old).commitIndex).toBe(nodes.leader!.raft.status().commitIndex);
   });
 
-  test("§9.6 a node that was cut off for long comes back without an election", () => {
+  test("§9.6 a node rejoins after a long partition without causing an election", () => {
     const nodes = cluster(3);
     const leader = leaderAfter(nodes, 60);
     const away = leader === 1 ? 2 : 1;
@@ -107,7 +107,7 @@ describe("links that are cut", () => {
     expect(status(nodes, away)).toMatchObject({ role: "follower", term, leaderId: leader });
   });
 
-  test("who is heard but does not hear disturbs nobody", () => {
+  test("a follower that can send but not receive does not disrupt the leader", () => {
     const nodes = cluster(3);
     const leader = leaderAfter(nodes, 60);
     const deaf = leader === 1 ? 2 : 1;
@@ -120,7 +120,7 @@ describe("links that are cut", () => {
     expectProgress(nodes);
   });
 
-  test("a leader that is heard but does not hear steps down, and another leads", () => {
+  test("a leader that can send but not receive steps down and is replaced", () => {
     const nodes = cluster(3);
     const deaf = leaderAfter(nodes, 60);
     for (const id of [1, 2, 3]) if (id !== deaf) nodes.cutLink(id, deaf);
@@ -128,9 +128,10 @@ describe("links that are cut", () => {
     expectProgress(nodes);
   });
 
-  test("five nodes, two of them at a thread: the leader stays (Howard and Abraham, 2020)", () => {
-    // 1, 2 and 3 hear each other; 4 only 2; 5 only 3. With plain Raft 4 and 5 depose every leader
-    // they can't hear; PreVote and check-quorum together leave a leader in peace.
+  test("the leader stays stable when two of five nodes have one link each (Howard and Abraham, 2020)", () => {
+    // Nodes 1, 2 and 3 are fully connected; 4 reaches only 2, and 5 only 3. In plain Raft, 4 and 5
+    // would depose every leader that they cannot reach. PreVote and check-quorum together prevent
+    // that.
     const nodes = cluster(5);
     leaderAfter(nodes, 60);
     nodes.connectOnly([1, 2], [2, 3], [1, 3], [2, 4], [3, 5]);
@@ -141,14 +142,14 @@ describe("links that are cut", () => {
     expectProgress(nodes);
   });
 
-  test("a ring, in which nobody hears everybody, still has a leader that commits", () => {
+  test("five nodes connected in a ring elect a leader that commits", () => {
     const nodes = cluster(5);
     nodes.connectOnly([1, 2], [2, 3], [3, 4], [4, 5], [5, 1]);
     leaderAfter(nodes, 300);
     expectProgress(nodes);
   });
 
-  test("a bridge between two halves: safe, and somebody leads", () => {
+  test("two groups connected by one bridge node elect a leader that commits", () => {
     const nodes = cluster(5);
     leaderAfter(nodes, 60);
     nodes.connectOnly([1, 2], [1, 3], [2, 3], [3, 4], [3, 5], [4, 5]);
@@ -157,8 +158,8 @@ describe("links that are cut", () => {
   });
 });
 
-describe("thesis, chapter 4: a cluster of one grows to five and shrinks to three", () => {
-  test("step by step, with a client that writes all the while", () => {
+describe("thesis, chapter 4: membership changes in a running cluster", () => {
+  test("a cluster grows from one node to five and shrinks to three while committing writes", () => {
     const nodes = cluster(1);
     leaderAfter(nodes, 30);
     const settled = () => nodes.leader!.raft.status().configuration;
@@ -177,12 +178,12 @@ describe("thesis, chapter 4: a cluster of one grows to five and shrinks to three
     }
     expect(settled()).toMatchObject({ voters: [3, 4, 5], votersOutgoing: [], learners: [] });
     const { term } = nodes.leader!.raft.status();
-    rounds(nodes, 200); // The removed nodes run on, and disturb nobody.
+    rounds(nodes, 200); // The removed nodes keep running and do not disrupt the leader.
     expect(nodes.leader!.raft.status().term).toBe(term);
     expect(status(nodes, 1).role).toBe("learner");
   });
 
-  test("all at once, by joint consensus", () => {
+  test("joint consensus replaces all voters in one change", () => {
     const nodes = cluster(3);
     leaderAfter(nodes, 60);
     for (const id of [4, 5, 6]) nodes.addNode(id);
@@ -200,17 +201,20 @@ describe("thesis, chapter 4: a cluster of one grows to five and shrinks to three
   const features = [true, false].flatMap((preVote) =>
     [true, false].map((checkQuorum) => ({ preVote, checkQuorum })),
   );
-  test.each(features)("a removed node that never heard of it disturbs nobody: %o", (overrides) => {
-    const nodes = new Cluster({ seed: 1, voterCount: 4, overrides });
-    const leader = leaderAfter(nodes, 60);
-    const gone = leader === 4 ? 3 : 4;
-    nodes.crash(gone);
-    nodes.changeConfiguration({ kind: "remove", nodeId: gone });
-    rounds(nodes, 40);
-    nodes.restart(gone);
-    const { term } = status(nodes, leader);
-    rounds(nodes, 200);
-    expect(status(nodes, leader)).toMatchObject({ role: "leader", term });
-    expect(status(nodes, gone).configuration.voters).toContain(gone);
-  });
+  test.each(features)(
+    "a node that never learned of its removal does not disrupt the leader: %o",
+    (overrides) => {
+      const nodes = new Cluster({ seed: 1, voterCount: 4, overrides });
+      const leader = leaderAfter(nodes, 60);
+      const gone = leader === 4 ? 3 : 4;
+      nodes.crash(gone);
+      nodes.changeConfiguration({ kind: "remove", nodeId: gone });
+      rounds(nodes, 40);
+      nodes.restart(gone);
+      const { term } = status(nodes, leader);
+      rounds(nodes, 200);
+      expect(status(nodes, leader)).toMatchObject({ role: "leader", term });
+      expect(status(nodes, gone).configuration.voters).toContain(gone);
+    },
+  );
 });

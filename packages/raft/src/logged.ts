@@ -1,8 +1,10 @@
-/** What a recovered log says of the members, before there is a core. */
+/** Reads the membership from a recovered log, before a core has been created. */
 import { decodeConfiguration } from "./configuration.ts";
 import type { Configuration, DirectoryId, NodeId, RecoveredState } from "./types.ts";
 
-/** The configuration with which the recovered log ends; undefined: it has none. */
+/**
+ * Returns the last configuration in the recovered log or snapshot, or undefined if there is none.
+ */
 export function loggedConfiguration({
   snapshot,
   entries,
@@ -12,7 +14,10 @@ export function loggedConfiguration({
   return decodeConfiguration(last.data) ?? undefined;
 }
 
-/** The data directory by which the recovered log knows node `id`; undefined: the log names none. */
+/**
+ * Returns the directory id that the recovered log records for node `id`, or undefined if there is
+ * none.
+ */
 export function loggedDirectory(recovered: RecoveredState, id: NodeId): DirectoryId | undefined {
   return loggedConfiguration(recovered)?.identities?.directories[id];
 }

@@ -1,10 +1,13 @@
+/** Tests that a peer recovers from a lost append after the log has been compacted. */
 import { expect, test } from "vitest";
 import { createRandom } from "../test/random.ts";
 import { createRaft } from "./index.ts";
 import type { Effect, Input } from "./index.ts";
 import { appendResponse, vote } from "./testing/messages.ts";
 
-/** Takes a write, a command or a snapshot as done at once. */
+/**
+ * Creates a leader whose writes and applies complete immediately, and returns its step function.
+ */
 function createLeader(): (input: Input) => Effect[] {
   const raft = createRaft({
     id: 1,
@@ -51,9 +54,9 @@ function createLeader(): (input: Input) => Effect[] {
 
 const acknowledged = (matchIndex: number) => appendResponse(1, { matchIndex });
 
-test("§7 a peer whose append was lost gets the snapshot that has replaced the entries", () => {
+test("§7 a peer whose append was lost receives the snapshot that replaced the entries", () => {
   const step = createLeader();
-  // Both have the no-op at index 1; then the window of one append to node 3 is used up and lost.
+  // Both peers have the no-op at index 1. The next append to node 3 fills its window and is lost.
   step({ kind: "message", from: 2, message: acknowledged(1) });
   step({ kind: "message", from: 3, message: acknowledged(1) });
   for (let id = 1; id <= 3; id += 1) {
@@ -61,7 +64,7 @@ test("§7 a peer whose append was lost gets the snapshot that has replaced the e
     step({ kind: "message", from: 2, message: acknowledged(1 + id) });
   }
   step({ kind: "snapshot-saved", index: 4 });
-  // Its answer to the next heartbeat shows that it is alive and has nothing after index 1.
+  // Node 3's next heartbeat response shows that it is alive and has no entries after index 1.
   step({ kind: "tick" });
   const effects = step({ kind: "message", from: 3, message: acknowledged(0) });
   expect(effects.filter(({ kind }) => kind === "read-snapshot-chunk")).toMatchObject([

@@ -1,4 +1,4 @@
-/** Membership (paper, section 6; thesis, chapter 4). */
+/** Tests of membership changes (paper, section 6; thesis, chapter 4). */
 import { describe, expect, test } from "vitest";
 import {
   Driver,
@@ -31,7 +31,7 @@ function configurationEntry(index: number, term: number, configuration: Configur
 const addFour: ConfigurationChange = { kind: "add-learner", nodeId: 4, address: "four:1" };
 
 describe("thesis §4.1 one server at a time", () => {
-  test("a configuration counts from its append on", () => {
+  test("a configuration takes effect as soon as it is appended", () => {
     const node = leader();
     const effects = change(node, addFour);
     expect(only(effects, "proposal-accepted")).toMatchObject([{ id: 1, index: 2 }]);
@@ -43,7 +43,7 @@ describe("thesis §4.1 one server at a time", () => {
     expect(decodeConfiguration(entry.data)).toEqual(node.raft.status().configuration);
   });
 
-  test("§4.2.1 a new server is a learner first: it counts for nothing until promoted", () => {
+  test("§4.2.1 a new server joins as a learner and does not count toward the quorum until promoted", () => {
     const node = leader();
     change(node, addFour);
     node.acknowledge(4, 2);
@@ -54,7 +54,7 @@ describe("thesis §4.1 one server at a time", () => {
     change(node, { kind: "promote", nodeId: 4 });
     expect(node.raft.status().configuration).toMatchObject({ voters: [1, 2, 3, 4], learners: [] });
     node.acknowledge(2, 3);
-    expect(node.raft.status().commitIndex).toBe(2); // Two of four.
+    expect(node.raft.status().commitIndex).toBe(2); // Two of four voters are not a majority.
     node.acknowledge(4, 3);
     expect(node.raft.status().commitIndex).toBe(3);
   });
@@ -68,7 +68,7 @@ describe("thesis §4.1 one server at a time", () => {
     expect(only(change(node, { kind: "promote", nodeId: 4 }), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("[25] one change at a time", () => {
+  test("[25] the leader rejects a membership change while another is uncommitted", () => {
     const node = leader();
     change(node, addFour);
     const five: ConfigurationChange = { kind: "add-learner", nodeId: 5, address: "five:1" };
@@ -77,16 +77,17 @@ describe("thesis §4.1 one server at a time", () => {
     expect(only(change(node, five), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("[25] none before an entry of the leader's own term is committed (the bug of 2015)", () => {
+  test("[25] the leader rejects a membership change until it has committed an entry of its own term", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     expect(refusals(node, addFour)).toEqual(["configuration-pending"]);
     node.acknowledge(2, 1);
     expect(only(change(node, addFour), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("the bug of 2015: two leaders' changes cannot both be committed", () => {
-    // S1 of {1,2,3,4} appends {1,2,3,4,5} in term 1 and is cut off; S2 leads term 2 and would
-    // remove S1. Without its own term committed it may not; so the majorities always meet.
+  test("the membership changes of two leaders cannot both be committed (the bug of 2015)", () => {
+    // S1 of {1,2,3,4} appends {1,2,3,4,5} in term 1 and is partitioned away. S2 leads term 2 and
+    // tries to remove S1. It must first commit an entry of its own term, which guarantees that the
+    // majorities overlap.
     const start = recovered(1, [], {});
     const four = { initialConfiguration: voters(1, 2, 3, 4) };
     const s2 = new Driver(optionsFor(2, { ...four, recovered: start })).lead(3, 4);
@@ -96,7 +97,7 @@ describe("thesis §4.1 one server at a time", () => {
     expect(only(change(s2, { kind: "remove", nodeId: 1 }), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("changes that make no sense are refused", () => {
+  test("the leader rejects invalid membership changes", () => {
     const node = leader();
     const senseless: ConfigurationChange[] = [
       { kind: "add-learner", nodeId: 2, address: "two:1" },
@@ -113,7 +114,7 @@ describe("thesis §4.1 one server at a time", () => {
     );
   });
 
-  test("the highest id is remembered when its node is gone, so that nobody gets it again", () => {
+  test("the configuration retains the highest id after its node is removed, to prevent reuse", () => {
     const node = leader();
     const settle = () => node.acknowledge(2, node.raft.status().lastIndex);
     const addresses = () => node.raft.status().configuration.addresses;
@@ -131,12 +132,12 @@ describe("thesis §4.1 one server at a time", () => {
     expect(addresses()).toEqual({ 6: "six:1" });
   });
 
-  test("the last voter stays", () => {
+  test("the leader rejects the removal of the last voter", () => {
     const node = new Driver(optionsFor(1, { initialConfiguration: voters(1) })).lead();
     expect(refusals(node, { kind: "remove", nodeId: 1 })).toEqual(["invalid"]);
   });
 
-  test("a single node grows: it commits alone until the second is promoted", () => {
+  test("a single voter commits alone until a second node is promoted", () => {
     const node = new Driver(optionsFor(1, { initialConfiguration: voters(1) })).lead();
     change(node, { kind: "add-learner", nodeId: 2, address: "two:1" });
     expect(node.raft.status().commitIndex).toBe(2);
@@ -147,7 +148,7 @@ describe("thesis §4.1 one server at a time", () => {
     expect(node.raft.status()).toMatchObject({ commitIndex: 3 });
   });
 
-  test("who does not lead, or hands over, refuses", () => {
+  test("a follower or a transferring leader rejects membership changes", () => {
     expect(refusals(new Driver(optionsFor(2)), addFour)).toEqual(["not-leader"]);
     const node = leader();
     node.step({ kind: "transfer-leadership", to: 2 });
@@ -158,7 +159,7 @@ describe("thesis §4.1 one server at a time", () => {
 describe("the configuration follows the log", () => {
   const grown: Configuration = { ...voters(1, 2, 3, 4), addresses: { 4: "four:1" } };
 
-  test("a follower takes it on append and goes back on truncation", () => {
+  test("a follower adopts a configuration on append and reverts it on truncation", () => {
     const node = new Driver(optionsFor(2, { observing: true }));
     node.receive(1, append(1, [0, 0], [command(1, 1), configurationEntry(2, 1, grown)]));
     expect(node.raft.status()).toMatchObject({ configurationIndex: 2, configuration: grown });
@@ -170,13 +171,13 @@ describe("the configuration follows the log", () => {
     expect(only(effects, "configuration")).toMatchObject([{ index: 0 }]);
   });
 
-  test("it is found again after a restart", () => {
+  test("a restarted node recovers the configuration from its log", () => {
     const entries = [...logOf(1), configurationEntry(2, 1, grown)];
     const node = new Driver(optionsFor(4, { recovered: recovered(1, entries) }));
     expect(node.raft.status()).toMatchObject({ role: "follower", configurationIndex: 2 });
   });
 
-  test("a snapshot carries the one in force at its index, not the latest", () => {
+  test("snapshot metadata has the configuration at the snapshot's index, not the latest one", () => {
     const entries = [...logOf(1, 1), configurationEntry(3, 1, grown)];
     const node = new Driver(
       optionsFor(2, { recovered: recovered(1, entries, { commitIndex: 3 }) }),
@@ -192,7 +193,7 @@ describe("the configuration follows the log", () => {
     });
   });
 
-  test("compaction forgets only those that no later snapshot can need", () => {
+  test("compaction retains the configurations that later snapshots can need", () => {
     const five = { ...voters(1, 2, 3, 4, 5), addresses: {} };
     const entries = [
       configurationEntry(1, 1, grown),
@@ -209,7 +210,7 @@ describe("the configuration follows the log", () => {
     expect(node.raft.snapshotMetadata(4)).toMatchObject({ configurationIndex: 4 });
   });
 
-  test("a node without a configuration waits, and becomes what it is made", () => {
+  test("a node with an empty configuration takes the role that the log assigns to it", () => {
     const node = new Driver(optionsFor(4, { initialConfiguration: voters(), observing: true }));
     expect(node.raft.status().role).toBe("learner");
     const withLearner = { ...voters(1, 2, 3), learners: [4] };
@@ -222,7 +223,7 @@ describe("the configuration follows the log", () => {
     ]);
   });
 
-  test("observers hear of its append and of its commitment, once each", () => {
+  test("a configuration is observed once when it is appended and once when it is committed", () => {
     const node = leader({ observing: true });
     change(node, addFour);
     node.acknowledge(2, 2);
@@ -244,7 +245,7 @@ describe("§6 joint consensus", () => {
     addresses: { 4: "four:1", 5: "five:1" },
   };
 
-  test("[25] it is committed by both majorities, never by one of the union", () => {
+  test("[25] a joint configuration commits with a majority of each half, not of their union", () => {
     const node = leader();
     change(node, replace);
     expect(node.raft.status().configuration).toMatchObject({
@@ -258,7 +259,7 @@ describe("§6 joint consensus", () => {
     expect(node.raft.status().commitIndex).toBe(2);
   });
 
-  test("[25] an election in it needs both majorities", () => {
+  test("[25] an election in a joint configuration needs a majority of each half", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [3, 4, 5] };
     const node = new Driver(optionsFor(1, { initialConfiguration: joint }));
     node.timeOut();
@@ -271,7 +272,7 @@ describe("§6 joint consensus", () => {
     expect(node.raft.status().role).toBe("leader");
   });
 
-  test("once it is committed the leader leaves it, and informs those who are out", () => {
+  test("the leader leaves a committed joint configuration and notifies the removed members", () => {
     const node = leader();
     change(node, replace);
     node.acknowledge(2, 2);
@@ -290,7 +291,7 @@ describe("§6 joint consensus", () => {
     expect(node.raft.status().progress.map(({ nodeId }) => nodeId)).toEqual([4, 5]);
   });
 
-  test("a new leader leaves the joint configuration that its predecessor began", () => {
+  test("a new leader leaves the joint configuration that its predecessor entered", () => {
     const joint = { ...voters(1, 4, 5), votersOutgoing: [1, 2, 3] };
     const entries = [...logOf(1), configurationEntry(2, 1, joint)];
     const node = new Driver(optionsFor(1, { recovered: recovered(1, entries) }));
@@ -308,7 +309,7 @@ describe("§6 joint consensus", () => {
     });
   });
 
-  test("check-quorum needs both halves to be heard", () => {
+  test("check-quorum in a joint configuration needs an active majority of each half", () => {
     const node = leader({ checkQuorum: true });
     change(node, replace);
     for (let i = 0; i < 25; i++) {
@@ -319,7 +320,7 @@ describe("§6 joint consensus", () => {
     expect(node.raft.status().role).toBe("follower");
   });
 
-  test("learners alone are replaced without a joint configuration", () => {
+  test("a replace change that affects only learners needs no joint configuration", () => {
     const node = leader();
     change(node, { kind: "replace", voters: [3, 2, 1], learners: [9], addresses: { 9: "n:1" } });
     expect(node.raft.status().configuration).toMatchObject({
@@ -331,12 +332,12 @@ describe("§6 joint consensus", () => {
 });
 
 describe("§6 a leader that is not in the new configuration", () => {
-  test("leads until that is committed, not counting itself, then hands over", () => {
+  test("a removed leader leads without counting itself until the removal is committed, then steps down", () => {
     const node = leader();
     change(node, { kind: "remove", nodeId: 1 });
     expect(node.raft.status()).toMatchObject({ role: "leader", configuration: { voters: [2, 3] } });
     node.acknowledge(2, 2);
-    expect(node.raft.status().commitIndex).toBe(1); // One of two.
+    expect(node.raft.status().commitIndex).toBe(1); // One of two voters is not a majority.
     node.sent();
     node.acknowledge(3, 2);
     expect(node.raft.status()).toMatchObject({ role: "learner", commitIndex: 2, leaderId: null });
@@ -349,7 +350,7 @@ describe("§6 a leader that is not in the new configuration", () => {
     ]);
   });
 
-  test("§4.2.2 one that is removed may have to campaign until that is committed", () => {
+  test("§4.2.2 a removed voter can campaign and win until its removal is committed", () => {
     const entries = [...logOf(1), configurationEntry(2, 1, voters(2))];
     const options = { initialConfiguration: voters(1, 2) };
     const node = new Driver(
@@ -364,7 +365,7 @@ describe("§6 a leader that is not in the new configuration", () => {
     expect(node.raft.status()).toMatchObject({ role: "learner", commitIndex: 3 });
   });
 
-  test("a removed node that knows it is removed disturbs nobody", () => {
+  test("a node that knows that its removal is committed does not campaign", () => {
     const entries = [...logOf(1), configurationEntry(2, 1, voters(2, 3))];
     const node = new Driver(
       optionsFor(1, { recovered: recovered(1, entries, { commitIndex: 2 }) }),

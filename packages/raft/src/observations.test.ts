@@ -1,4 +1,6 @@
-/** What a core reports to observers: each thing once, when it happens, and nothing else. */
+/**
+ * Tests that the core emits each observation exactly once, in the step in which the event happens.
+ */
 import { describe, expect, test } from "vitest";
 import { command, Driver, logOf, observations, optionsFor } from "../test/driver.ts";
 import { recovered, voters } from "../test/driver.ts";
@@ -16,7 +18,7 @@ function configurationEntry(index: number, term: number, configuration: Configur
 }
 
 describe("the log", () => {
-  test("what was appended is reported, and nothing is truncated for it", () => {
+  test("an append without conflicts emits log-appended and no log-truncated", () => {
     const node = watched(2);
     const entries = logOf(1, 1);
     const effects = node.receive(1, append(1, [0, 0], entries));
@@ -24,20 +26,20 @@ describe("the log", () => {
     expect(observations(effects, "log-truncated")).toEqual([]);
   });
 
-  test("of an append that overlaps only what is new is reported", () => {
+  test("an overlapping append reports only the new entries", () => {
     const node = watched(2, { recovered: recovered(1, logOf(1)) });
     const entries = logOf(1, 1, 1);
     const observed = observations(node.receive(1, append(1, [0, 0], entries)), "log-appended");
     expect(observed).toEqual([{ kind: "log-appended", entries: entries.slice(1) }]);
   });
 
-  test("of an append that brings nothing new nothing is reported", () => {
+  test("an append without new entries emits no log-appended", () => {
     const node = watched(2, { recovered: recovered(1, logOf(1, 1)) });
     const effects = node.receive(1, append(1, [0, 0], logOf(1, 1)));
     expect(observations(effects, "log-appended")).toEqual([]);
   });
 
-  test("what is overwritten is reported before what takes its place", () => {
+  test("a conflicting append emits log-truncated before log-appended", () => {
     const node = watched(2, { recovered: recovered(1, logOf(1, 1, 1)) });
     const effects = node.receive(3, append(2, [1, 1], [command(2, 2)]));
     const kinds = effects.flatMap((effect) =>
@@ -53,7 +55,7 @@ describe("the log", () => {
 });
 
 describe("proposals", () => {
-  test("those of one step are reported at once; those that are refused are not in the log", () => {
+  test("the proposals of one step emit one log-appended, and rejected proposals emit none", () => {
     const leader = watched(1).lead(2, 3);
     const observed = observations(leader.propose("a", "b"), "log-appended");
     expect(observed).toEqual([{ kind: "log-appended", entries: leader.raft.entries(2, 3) }]);
@@ -62,7 +64,7 @@ describe("proposals", () => {
 });
 
 describe("elections", () => {
-  test("a timer that is set says how long it runs", () => {
+  test("resetting the election timer reports the new timeout", () => {
     const node = watched(1);
     const effects = node.timeOut();
     const { electionTimeoutTicks } = node.raft.status();
@@ -72,7 +74,7 @@ describe("elections", () => {
     expect(electionTimeoutTicks).toBeGreaterThanOrEqual(10);
   });
 
-  test("the votes are reported as they come, for and against", () => {
+  test("each vote response emits votes-changed with the granted and rejected votes", () => {
     const node = watched(1, { initialConfiguration: voters(1, 2, 3, 4, 5) });
     node.step({ kind: "campaign" });
     node.receive(2, vote(1, true));
@@ -84,7 +86,7 @@ describe("elections", () => {
     expect([votesGranted, votesRejected]).toEqual([[1, 2], [3]]);
   });
 
-  test("a pre-vote is reported for the term that it asks about", () => {
+  test("a pre-vote is reported with the term that it requests", () => {
     const node = watched(1, { preVote: true });
     const effects = node.step({ kind: "campaign" });
     expect(observations(effects, "votes-changed")).toEqual([
@@ -92,7 +94,7 @@ describe("elections", () => {
     ]);
   });
 
-  test("a vote that was given is reported; a pre-vote promises nothing, and is not", () => {
+  test("granting a vote emits role-changed, but granting a pre-vote does not", () => {
     const node = watched(2);
     const asked = node.receive(1, requestVote(1, [0, 0], { preVote: true }));
     expect(observations(asked, "role-changed")).toEqual([]);
@@ -105,7 +107,7 @@ describe("the configuration", () => {
   const old = voters(1, 2, 3);
   const next = voters(1, 2, 3, 4);
 
-  test("is reported when it comes into force, when it is committed, and when it is lost again", () => {
+  test("a configuration is reported when it is appended, committed or reverted", () => {
     const node = watched(2);
     const observed = (effects: ReturnType<Driver["step"]>) =>
       observations(effects, "configuration-changed").map(({ configuration, index, committed }) => ({
@@ -122,14 +124,14 @@ describe("the configuration", () => {
     expect(observed(node.receive(1, append(1, [1, 1], second, { leaderCommit: 1 })))).toEqual([
       { voters: [1, 2, 3, 4], index: 2, committed: false },
     ]);
-    // The one before is in force again, and known to be committed.
+    // The previous configuration is active again, and is known to be committed.
     expect(observed(node.receive(3, append(2, [1, 1], [command(2, 2)])))).toEqual([
       { voters: [1, 2, 3], index: 1, committed: false },
       { voters: [1, 2, 3], index: 1, committed: true },
     ]);
   });
 
-  test("a leader's own change is reported as what it is: an entry of its log", () => {
+  test("the leader reports its own membership change as an appended entry", () => {
     const node = watched(1).lead(2, 3);
     node.acknowledge(2, 1);
     const change = { kind: "add-learner", nodeId: 4, address: "d" } as const;
@@ -140,7 +142,7 @@ describe("the configuration", () => {
     expect(node.raft.entries(2, 2)[0]?.kind).toBe("configuration");
   });
 
-  test("who is a voter no more is a learner, and who becomes one follows", () => {
+  test("role-changed is emitted when a voter becomes a learner and when it becomes a voter again", () => {
     const node = watched(3);
     const without = configurationEntry(1, 1, voters(1, 2));
     const removed = node.receive(1, append(1, [0, 0], [without]));
@@ -154,28 +156,28 @@ describe("the configuration", () => {
     expect(node.raft.status().role).toBe("follower");
   });
 
-  test("whose role stays reports nothing", () => {
+  test("a configuration that keeps the node's role emits no role-changed", () => {
     const node = watched(3);
     node.receive(1, append(1, [0, 0]));
     const effects = node.receive(1, append(1, [0, 0], [configurationEntry(1, 1, next)]));
     expect(observations(effects, "role-changed")).toEqual([]);
   });
 
-  test("a truncation that leaves it in force says nothing of it", () => {
+  test("a truncation that keeps the active configuration emits no configuration change", () => {
     const node = watched(2, { recovered: recovered(1, logOf(1, 1, 1)) });
     const effects = node.receive(3, append(2, [1, 1], [command(2, 2)]));
     expect(effects.filter(({ kind }) => kind === "configuration")).toEqual([]);
     expect(observations(effects, "configuration-changed")).toEqual([]);
   });
 
-  test("only a leader has peers, whatever the configuration", () => {
+  test("a follower tracks no peer progress after a configuration change", () => {
     const node = watched(2);
     node.receive(1, append(1, [0, 0], [configurationEntry(1, 1, next)]));
     expect(node.raft.status().progress).toEqual([]);
   });
 });
 
-test("who leads, and in which term, can be asked without a copy of everything", () => {
+test("basicStatus reports the role, term, leader and indexes consistently with status", () => {
   const node = watched(2);
   node.receive(3, append(4, [0, 0], logOf(1, 4), { leaderCommit: 1 }));
   const basic = { id: 2, role: "follower", term: 4, votedFor: null, leaderId: 3, commitIndex: 1 };

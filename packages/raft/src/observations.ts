@@ -1,4 +1,7 @@
-/** What happened inside the core, and why: for people and checkers, never to decide by. */
+/**
+ * Observations: events that the core emits for the web UI, logs and checkers. No protocol decision
+ * may depend on them.
+ */
 import type {
   Configuration,
   Entry,
@@ -11,39 +14,42 @@ import type {
   Term,
 } from "./messages.ts";
 
-/** How the leader sees a peer (etcd's tracker: probe, replicate, snapshot). */
+/** The leader's replication state for a peer, as in etcd's tracker. */
 export type ReplicationState = "probe" | "replicate" | "snapshot";
 
-/** Why a node's role, term, leader or vote changed. Whoever shows it to people finds the words. */
+/**
+ * The reason why a node's role, term, leader or vote changed. Formatting it for display is up to
+ * the observer.
+ */
 export type RoleReason = Readonly<
-  // -- it stands for election
+  // -- reasons for campaigning
   | { kind: "heard-no-leader"; ticks: number }
-  /** The election before was not decided in time. */
+  /** The previous election timed out without a result. */
   | { kind: "undecided" }
   | { kind: "told-to-campaign" }
   | { kind: "leader-handed-over" }
-  /** The pre-votes say so. */
+  /** A majority granted the pre-vote. */
   | { kind: "would-win" }
-  /** No other vote is needed. */
+  /** The node's own vote is a majority. */
   | { kind: "votes-alone" }
-  // -- it leads
+  // -- reasons for becoming the leader
   | { kind: "won"; votes: NodeIds }
-  // -- it follows, or learns
+  // -- reasons for becoming a follower or learner
   | { kind: "voted"; candidateId: NodeId }
   | { kind: "heard-leader"; leaderId: NodeId }
-  /** From somebody in a later term who does not lead it. */
+  /** A node other than the leader sent a message with a later term. */
   | { kind: "heard-term"; from: NodeId }
-  /** A majority refused its vote. */
+  /** A majority rejected the node's vote request. */
   | { kind: "refused" }
   | { kind: "heard-no-majority"; ticks: number }
   | { kind: "became-voter" }
   | { kind: "lost-vote" }
-  /** The configuration without it is committed. */
+  /** The node's removal from the configuration was committed. */
   | { kind: "removed" }
   | { kind: "excluded"; exclusion: Exclusion }
 >;
 
-/** What happened inside the core, for people and checkers. Emitted only while observing. */
+/** An event inside the core. Observations are emitted only while observing is enabled. */
 export type CoreObservation = Readonly<
   | {
       kind: "role-changed";
@@ -59,10 +65,10 @@ export type CoreObservation = Readonly<
       preVote: boolean;
       granted: NodeIds;
       rejected: NodeIds;
-      /** Of the answer that came just now, if it refused and said why. */
+      /** The reason given in the latest response, if that was a rejection with a reason. */
       refusal?: RefusedVote;
     }
-  /** The election timer was set: it fires `timeoutTicks` ticks after its start. */
+  /** The election timer was reset. It fires `timeoutTicks` ticks after its start. */
   | { kind: "election-timer-reset"; elapsedTicks: number; timeoutTicks: number }
   | { kind: "log-appended"; entries: readonly Entry[] }
   | { kind: "log-truncated"; fromIndex: LogIndex }

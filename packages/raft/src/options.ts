@@ -1,16 +1,18 @@
+/** Validation of the options passed to `createRaft`. */
 import { isSound } from "./quorum.ts";
 import type { RaftOptions } from "./types.ts";
 
 /**
- * Checks everything that a caller could get wrong.
+ * Validates the options and the recovered state.
  *
- * @throws RangeError naming the option, what was expected and what was found.
+ * @throws RangeError that names the invalid option, the expected value and the actual value.
  */
 export function validateOptions(options: RaftOptions): void {
   atLeast("id", options.id, 1);
   atLeast("incarnation", options.incarnation, 1);
   atLeast("heartbeatTicks", options.heartbeatTicks, 1);
-  // At least twice: a single lost heartbeat must not make a follower doubt its leader.
+  // Require at least two heartbeat intervals, so that a single lost heartbeat does not trigger an
+  // election.
   atLeast("electionTicksMin", options.electionTicksMin, 2 * options.heartbeatTicks);
   atLeast("electionTicksMax", options.electionTicksMax, options.electionTicksMin);
   atLeast("entriesPerAppendMax", options.entriesPerAppendMax, 1);
@@ -22,7 +24,7 @@ export function validateOptions(options: RaftOptions): void {
   atLeast("trailingEntries", options.trailingEntries, 0);
   atLeast("priority", options.priority, 0);
   if (options.leaseReads && !options.checkQuorum) {
-    refuse("leaseReads", "off while checkQuorum is off: the lease rests on it", "on");
+    refuse("leaseReads", "off while checkQuorum is off: the lease depends on it", "on");
   }
   if (!isSound(options.initialConfiguration)) {
     const { voters, learners } = options.initialConfiguration;
@@ -32,7 +34,7 @@ export function validateOptions(options: RaftOptions): void {
   const { hardState, entries } = options.recovered;
   atLeast("recovered.hardState.commitIndex", hardState.commitIndex, 0);
   if (hardState.votedFor !== null) atLeast("recovered.hardState.votedFor", hardState.votedFor, 1);
-  // An entry is written together with the hard state of its term, or after it.
+  // An entry is never written before the hard state of its term.
   atLeast("recovered.hardState.term", hardState.term, entries.at(-1)?.term ?? 0);
 }
 

@@ -1,6 +1,7 @@
 /**
- * Sections 5.1, 5.2 and 5.4.1 of the paper, and what the thesis adds to elections. One rule, one
- * test. A number in brackets, as in [5], is that of the classic bug that it kills.
+ * One test for each rule in sections 5.1, 5.2 and 5.4.1 of the paper, and for the thesis's
+ * additions to elections. A number in brackets, such as [5], refers to the classic bug in README.md
+ * that the test detects.
  */
 import { describe, expect, test } from "vitest";
 import {
@@ -17,7 +18,7 @@ import { createRandom } from "../test/random.ts";
 import { append, appendResponse, requestVote, vote } from "./testing/messages.ts";
 
 describe("§5.1 terms", () => {
-  test("a node that sees a later term enters it and follows", () => {
+  test("a node that sees a later term adopts it and becomes a follower", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.receive(3, append(7, [0, 0]));
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 7, leaderId: 3 });
@@ -30,13 +31,13 @@ describe("§5.1 terms", () => {
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 5, votedFor: null });
   });
 
-  test("[15] a leader that sees a later term in a reply steps down", () => {
+  test("[15] a leader that sees a later term in a response steps down", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.receive(2, appendResponse(9, { success: false }));
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 9, leaderId: null });
   });
 
-  test("a request of an earlier term is refused with the later term", () => {
+  test("a request from an earlier term is rejected with the current term", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(5, []) }));
     expect(messages(node.receive(2, append(4, [0, 0])), "append-entries-response")).toMatchObject([
       { term: 5, success: false },
@@ -48,13 +49,13 @@ describe("§5.1 terms", () => {
     ]);
   });
 
-  test("a reply of an earlier term changes nothing", () => {
+  test("a response from an earlier term is ignored", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(5, []) })).lead(2);
     node.receive(3, appendResponse(5, { matchIndex: 1 }));
     expect(node.raft.status().commitIndex).toBe(0);
   });
 
-  test("[3] term and vote are what storage found, after a restart", () => {
+  test("[3] a restarted node keeps the term and vote that storage recovered", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(5, [], { votedFor: 2 }) }));
     const refused = node.receive(3, requestVote(5, [9, 5]));
     expect(messages(refused, "request-vote-response")[0]?.voteGranted).toBe(false);
@@ -68,7 +69,7 @@ describe("§5.2 leader election", () => {
     expect(new Driver(optionsFor(1)).raft.status()).toMatchObject({ role: "follower", term: 0 });
   });
 
-  test("a follower that hears no leader for an election timeout campaigns", () => {
+  test("a follower campaigns after an election timeout without a leader", () => {
     const node = new Driver(optionsFor(1));
     const { electionTimeoutTicks } = node.raft.status();
     node.tick(electionTimeoutTicks - 1);
@@ -79,7 +80,7 @@ describe("§5.2 leader election", () => {
     expect(messages(effects, "request-vote")[0]).toEqual(requestVote(1, [0, 0]));
   });
 
-  test("a candidate whose election is not decided in time starts another", () => {
+  test("a candidate starts a new election when its election times out", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.timeOut();
@@ -97,7 +98,7 @@ describe("§5.2 leader election", () => {
     { size: 5, granted: [2, 3], role: "leader" },
   ];
   for (const { size, granted, role } of elections) {
-    test(`of ${size}, votes of ${granted.join() || "nobody"} and itself make a ${role}`, () => {
+    test(`in a cluster of ${size}, a candidate with its own vote and [${granted.join()}] ends up as ${role}`, () => {
       const everybody = Array.from({ length: size }, (_, i) => i + 1);
       const node = new Driver(optionsFor(1, { initialConfiguration: voters(...everybody) }));
       node.timeOut();
@@ -106,7 +107,7 @@ describe("§5.2 leader election", () => {
     });
   }
 
-  test("[8] a vote repeated counts once", () => {
+  test("[8] a duplicate vote counts only once", () => {
     const everybody = voters(1, 2, 3, 4, 5);
     const node = new Driver(optionsFor(1, { initialConfiguration: everybody, observing: true }));
     node.timeOut();
@@ -116,7 +117,7 @@ describe("§5.2 leader election", () => {
     expect(observed.map(({ granted }) => granted)).toEqual([[1], [1, 2]]);
   });
 
-  test("[8] a vote of an earlier term does not count", () => {
+  test("[8] a vote from an earlier term does not count", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.timeOut();
@@ -126,14 +127,14 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().role).toBe("leader");
   });
 
-  test("[8] a granted pre-vote is not a vote", () => {
+  test("[8] a granted pre-vote does not count as a vote", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, vote(1, true, true));
     expect(node.raft.status().role).toBe("candidate");
   });
 
-  test("a candidate that a majority refused waits as a follower, in the same term", () => {
+  test("a candidate rejected by a majority becomes a follower in the same term", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, vote(1, false));
@@ -142,7 +143,7 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 1, votedFor: 1 });
   });
 
-  test("[7] a node votes for one candidate in a term: the first that asks", () => {
+  test("[7] a node votes for at most one candidate per term, first come first served", () => {
     const node = new Driver(optionsFor(1));
     const first = node.receive(2, requestVote(1, [0, 0]));
     const second = node.receive(3, requestVote(1, [0, 0]));
@@ -151,7 +152,7 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().votedFor).toBe(2);
   });
 
-  test("[7] stepping down within a term does not give the vote back", () => {
+  test("[7] a candidate that steps down within a term cannot vote again in that term", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, append(1, [0, 0]));
@@ -160,21 +161,21 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().votedFor).toBe(1);
   });
 
-  test("[16] a candidate that hears the leader of its own term follows it", () => {
+  test("[16] a candidate becomes a follower when it hears from the leader of its term", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, append(1, [0, 0]));
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 1, leaderId: 2 });
   });
 
-  test("[16] a leader takes no append of its own term from anybody else", () => {
+  test("[16] a leader ignores an append of its own term from another node", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     const effects = node.receive(3, append(1, [0, 0], logOf(1)));
     expect(effects).toEqual([]);
     expect(node.raft.status()).toMatchObject({ role: "leader", leaderId: 1 });
   });
 
-  test("a new leader sends to everybody at once, without waiting for a tick", () => {
+  test("a new leader sends AppendEntries to all peers without waiting for a tick", () => {
     const everybody = voters(1, 2, 3, 4, 5);
     const node = new Driver(optionsFor(1, { initialConfiguration: everybody }));
     node.timeOut();
@@ -188,7 +189,7 @@ describe("§5.2 leader election", () => {
     expect(observed[0]?.message).toMatchObject({ term: 1, prevLogIndex: 0, leaderCommit: 0 });
   });
 
-  test("a leader sends heartbeats to everybody", () => {
+  test("an idle leader sends heartbeats to all peers", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.sent();
     node.tick(2);
@@ -197,7 +198,7 @@ describe("§5.2 leader election", () => {
     expect(heartbeats[0]?.message).toMatchObject({ type: "append-entries", entries: [] });
   });
 
-  test("[17] the election timer is reset by the leader and by a granted vote", () => {
+  test("[17] a leader's message or a granted vote resets the election timer", () => {
     const node = new Driver(optionsFor(1));
     node.tick(5);
     node.receive(2, requestVote(1, [0, 0]));
@@ -207,17 +208,17 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().electionElapsedTicks).toBe(0);
   });
 
-  test("[17] the election timer runs on at anything else", () => {
+  test("[17] stale appends, rejected vote requests and unsolicited votes do not reset the election timer", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(3, logOf(1, 2, 3)) }));
     node.tick(5);
-    node.receive(2, append(2, [0, 0])); // A leader of the past.
+    node.receive(2, append(2, [0, 0])); // A leader of an earlier term.
     node.receive(2, requestVote(4, [1, 1])); // A candidate that cannot win.
     node.receive(2, requestVote(9, [1, 1]));
     node.receive(3, vote(9, true));
     expect(node.raft.status()).toMatchObject({ term: 9, electionElapsedTicks: 5 });
   });
 
-  test("election timeouts are drawn anew at each reset, over the whole range", () => {
+  test("the election timeout is randomized over its whole range at each reset", () => {
     const node = new Driver(optionsFor(1, { random: createRandom(7) }));
     const drawn = new Set<number>();
     for (let i = 0; i < 300; i++) {
@@ -228,7 +229,7 @@ describe("§5.2 leader election", () => {
     expect(ascending).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
-  test("nobody votes before the election timer of a restarted node has run", () => {
+  test("a restarted node does not campaign before its election timeout", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(4, logOf(1, 4)) }));
     expect(node.tick(9)).toEqual([]);
   });
@@ -246,7 +247,7 @@ describe("§5.4.1 election restriction", () => {
     [[], [], true],
   ];
   for (const [own, candidate, granted] of cases) {
-    test(`[5] [6] terms ${own.join() || "none"} ${granted ? "vote" : "do not vote"} for ${candidate.join() || "none"}`, () => {
+    test(`[5] [6] a voter with log terms [${own.join()}] ${granted ? "grants" : "rejects"} a candidate with [${candidate.join()}]`, () => {
       const node = new Driver(optionsFor(1, { recovered: recovered(2, logOf(...own)) }));
       const last = [candidate.length, candidate.at(-1) ?? 0] as const;
       const effects = node.receive(2, requestVote(3, last));
@@ -256,7 +257,7 @@ describe("§5.4.1 election restriction", () => {
     });
   }
 
-  test("[6] the last terms are compared first, then the indexes; the same log is good enough", () => {
+  test("[6] a voter compares last terms, then last indexes, and grants the vote for an equal log", () => {
     const lasts: [term: number, index: number][] = [1, 2, 3].flatMap((term) =>
       [term, term + 1, 7].map((index): [number, number] => [term, index]),
     );
@@ -269,19 +270,22 @@ describe("§5.4.1 election restriction", () => {
           "request-vote-response",
         );
         const expected = term === ownTerm ? index >= ownIndex : term > ownTerm;
-        expect(answer?.voteGranted, `${index}@${term} asks ${ownIndex}@${ownTerm}`).toBe(expected);
+        expect(
+          answer?.voteGranted,
+          `candidate ${index}@${term}, voter ${ownIndex}@${ownTerm}`,
+        ).toBe(expected);
       }
     }
   });
 
-  test("a learner votes if it is asked: it may be a voter and not know yet", () => {
+  test("a learner grants votes, because it may have been promoted without knowing it", () => {
     const node = new Driver(optionsFor(4));
     expect(node.raft.status().role).toBe("learner");
     const effects = node.receive(2, requestVote(1, [0, 0]));
     expect(messages(effects, "request-vote-response")[0]?.voteGranted).toBe(true);
   });
 
-  test("a learner does not campaign, and forgets a leader that is silent", () => {
+  test("a learner does not campaign, and forgets its leader after an election timeout", () => {
     const node = new Driver(optionsFor(4));
     node.receive(1, append(1, [0, 0]));
     node.tick(40);
@@ -290,8 +294,8 @@ describe("§5.4.1 election restriction", () => {
   });
 });
 
-describe("§5.6 timing: nothing but ticks makes time pass", () => {
-  test("the same inputs give the same effects", () => {
+describe("§5.6 timing: time advances only through ticks", () => {
+  test("the same inputs produce the same effects", () => {
     const play = () => {
       const node = new Driver(optionsFor(1, { random: createRandom(3), observing: true }));
       node.tick(25);

@@ -1,4 +1,7 @@
-/** The parts that have no Raft in them: arithmetic of majorities, the log, bytes, options. */
+/**
+ * Unit tests of the core's building blocks: quorum calculations, Log, Progress, the configuration
+ * codec and option validation.
+ */
 import { describe, expect, test } from "vitest";
 import { command, logOf, nothingRecovered, optionsFor, recovered, voters } from "../test/driver.ts";
 import { Log } from "./log.ts";
@@ -20,19 +23,19 @@ describe("quorum", () => {
     [[5, 4, 3, 2, 1], 3],
   ];
   for (const [values, expected] of cases) {
-    test(`a majority of ${values.join() || "nobody"} has reached ${expected}`, () => {
+    test(`the quorum value of [${values.join()}] is ${expected}`, () => {
       const configuration = voters(...values.map((_, i) => i));
       expect(quorumValue(configuration, (id) => values[id]!)).toBe(expected);
     });
   }
 
-  test("joint: the lesser of both halves", () => {
+  test("the quorum value of a joint configuration is the lower of its two halves", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [3, 4, 5] };
     const values = [0, 9, 9, 1, 6, 2];
     expect(quorumValue(joint, (id) => values[id]!)).toBe(2);
   });
 
-  test("an election is lost as soon as it cannot be won any more, in either half", () => {
+  test("an election is lost as soon as either half can no longer reach a majority", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [4, 5, 6] };
     const votes = (...pairs: [number, boolean][]) => tally(joint, new Map(pairs));
     expect(votes([1, true], [2, true])).toBe("pending");
@@ -50,7 +53,7 @@ describe("quorum", () => {
     expect(tally(voters(), new Map())).toBe("lost");
   });
 
-  test("members are listed once, in order", () => {
+  test("votersOf and membersOf return ids in ascending order without duplicates", () => {
     const joint = { ...voters(3, 1), votersOutgoing: [1, 20], learners: [20, 4] };
     expect(votersOf(joint)).toEqual([1, 3, 20]);
     expect(membersOf(joint)).toEqual([1, 3, 4, 20]);
@@ -58,7 +61,7 @@ describe("quorum", () => {
 });
 
 describe("log", () => {
-  test("what is compacted is gone; the rest keeps its index", () => {
+  test("compaction removes entries and keeps the indexes of the rest", () => {
     const log = new Log(0, 0, logOf(1, 1, 2, 2, 3));
     log.compactThrough(3);
     expect([log.baseIndex, log.baseTerm, log.lastIndex, log.lastTerm]).toEqual([3, 2, 5, 3]);
@@ -68,13 +71,13 @@ describe("log", () => {
     expect(() => log.slice(4, 6)).toThrow(/expected within 4 to 5, got 4 to 6/);
   });
 
-  test("append keeps indexes without gaps, and terms that never fall", () => {
+  test("Log.append throws on an index gap or a decreasing term", () => {
     const log = new Log(0, 0, logOf(1, 3));
     expect(() => log.append(command(4, 3))).toThrow(/expected index 3, got 4/);
     expect(() => log.append(command(3, 2))).toThrow(/expected at least 3, got 2/);
   });
 
-  test("the place where logs may meet, by term", () => {
+  test("lastIndexWithTermAtMost finds the last index at which two logs may agree", () => {
     const log = new Log(0, 0, logOf(1, 1, 4, 4, 5, 5, 6));
     const found = (index: number, term: number) => log.lastIndexWithTermAtMost(index, term);
     expect([found(7, 6), found(7, 5), found(7, 3), found(5, 6), found(99, 9)]).toEqual([
@@ -85,7 +88,7 @@ describe("log", () => {
     expect([found(7, 3), found(7, 4), found(2, 9)]).toEqual([3, 4, 2]);
   });
 
-  test("a slice stays what it was when the log goes on", () => {
+  test("a log slice is unaffected by later truncation and appends", () => {
     const log = new Log(0, 0, logOf(1, 1, 1));
     const slice = log.slice(2, 3);
     log.truncateFrom(3);
@@ -94,7 +97,7 @@ describe("log", () => {
     expect(slice.map(({ term }) => term)).toEqual([1, 1]);
   });
 
-  test("a leader's snapshot on its way leaves nothing durable until it is there", () => {
+  test("durableIndex is 0 while a snapshot from the leader is being written", () => {
     const log = new Log(0, 0, []);
     log.append(command(1, 1));
     log.takeUnstable(1);
@@ -107,7 +110,7 @@ describe("log", () => {
 });
 
 describe("progress", () => {
-  test("the window is a ring that forgets what is acknowledged", () => {
+  test("the in-flight window drops acknowledged appends", () => {
     const progress = new Progress(
       2,
       1,
@@ -130,7 +133,7 @@ describe("progress", () => {
   });
 });
 
-describe("configuration bytes", () => {
+describe("configuration codec", () => {
   const configurations: Configuration[] = [
     voters(),
     voters(1),
@@ -146,12 +149,12 @@ describe("configuration bytes", () => {
     },
   ];
   for (const configuration of configurations) {
-    test(`there and back: ${JSON.stringify(configuration)}`, () => {
+    test(`a configuration round-trips: ${JSON.stringify(configuration)}`, () => {
       expect(decodeConfiguration(encodeConfiguration(configuration))).toEqual(configuration);
     });
   }
 
-  test("an ASCII address takes one byte a character; any text comes back as it was", () => {
+  test("an ASCII address takes one byte per character, and any string round-trips", () => {
     const address = "127.0.0.1:7101";
     const encoded = encodeConfiguration({ ...voters(), addresses: { 1: address } });
     expect(encoded.slice(-address.length)).toEqual(new TextEncoder().encode(address));
@@ -159,13 +162,13 @@ describe("configuration bytes", () => {
     expect(decodeConfiguration(odd)?.addresses[1]).toBe("\ud800é€🦊");
   });
 
-  test("equal configurations have equal bytes, whatever the order", () => {
+  test("equal configurations encode to equal bytes regardless of member order", () => {
     const one = encodeConfiguration({ ...voters(3, 1, 2), addresses: { 2: "b", 1: "a" } });
     const other = encodeConfiguration({ ...voters(1, 2, 3), addresses: { 1: "a", 2: "b" } });
     expect(one).toEqual(other);
   });
 
-  test("anything else is no configuration: cut short, too long, another format, twice a node", () => {
+  test("decoding rejects truncated input, trailing bytes, unknown versions and invalid ids", () => {
     const encoded = encodeConfiguration(configurations[3]!);
     for (let length = 0; length < encoded.length; length++) {
       expect(decodeConfiguration(encoded.slice(0, length))).toBeNull();
@@ -180,7 +183,7 @@ describe("configuration bytes", () => {
     expect(decodeConfiguration(Uint8Array.from(endless))).toBeNull();
   });
 
-  test("bytes like those read before are the same configuration, and all others are read anew", () => {
+  test("decoding returns the cached configuration only for identical bytes", () => {
     const encoded = encodeConfiguration(configurations[3]!).slice();
     const first = decodeConfiguration(encoded);
     expect(decodeConfiguration(encoded.slice())).toBe(first);
@@ -189,7 +192,7 @@ describe("configuration bytes", () => {
     expect(decodeConfiguration(encoded.slice())).toEqual(first);
   });
 
-  test("a number that is no UTF-16 code unit is no address", () => {
+  test("decoding rejects an address with a value that is not a UTF-16 code unit", () => {
     const unit = [0x80, 0x80, 0x04]; // 65536
     expect(decodeConfiguration(Uint8Array.of(1, 0, 0, 0, 1, 1, 1, ...unit))).toBeNull();
   });
@@ -229,12 +232,12 @@ describe("options", () => {
     ],
   ];
   for (const [mistake, text] of mistakes) {
-    test(String(text), () => {
+    test(`createRaft rejects an invalid option with ${String(text)}`, () => {
       expect(() => createRaft(optionsFor(1, mistake))).toThrow(text);
     });
   }
 
-  test("sound options pass", () => {
+  test("validateOptions accepts valid options", () => {
     expect(() => validateOptions(optionsFor(1))).not.toThrow();
   });
 });

@@ -1,4 +1,7 @@
-/** Figure 2: "updated on stable storage before responding to RPCs"; thesis 10.2.1. */
+/**
+ * Tests of write ordering (Figure 2: "updated on stable storage before responding to RPCs"; thesis
+ * 10.2.1).
+ */
 import { describe, expect, test } from "vitest";
 import {
   Driver,
@@ -13,8 +16,8 @@ import {
 } from "../test/driver.ts";
 import { append, requestVote, vote } from "./testing/messages.ts";
 
-describe("persist before promise", () => {
-  test("[2] a vote leaves only when it is durable", () => {
+describe("persisting before responding", () => {
+  test("[2] a vote is sent only after it is durable", () => {
     const node = new Driver(optionsFor(1), false);
     const effects = node.receive(2, requestVote(4, [0, 0]));
     expect(only(effects, "persist")).toMatchObject([
@@ -26,7 +29,7 @@ describe("persist before promise", () => {
     ]);
   });
 
-  test("[2] a vote in a term that was entered before is a write of its own", () => {
+  test("[2] a vote in an already persisted term triggers its own write", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(4, logOf(4)) }), false);
     const effects = node.receive(2, requestVote(4, [1, 4]));
     expect(only(effects, "persist")).toMatchObject([{ hardState: { term: 4, votedFor: 2 } }]);
@@ -36,7 +39,7 @@ describe("persist before promise", () => {
     expect(messages(node.persist(), "request-vote-response")).toHaveLength(2);
   });
 
-  test("a snapshot that is on disk before its term's hard state: no vote was given in that term", () => {
+  test("a node whose snapshot term is ahead of its hard state starts in that term without a vote", () => {
     const configuration = voters(1, 2, 3);
     const snapshot = { index: 5, term: 4, configuration, configurationIndex: 0 };
     const last = recovered(3, [], { votedFor: 3, snapshot });
@@ -52,7 +55,7 @@ describe("persist before promise", () => {
     ]);
   });
 
-  test("[3] but a vote in the very term of the snapshot is kept", () => {
+  test("[3] a restarted node keeps a vote cast in the same term as its snapshot", () => {
     const configuration = voters(1, 2, 3);
     const snapshot = { index: 5, term: 4, configuration, configurationIndex: 0 };
     const last = recovered(4, [], { votedFor: 3, snapshot });
@@ -60,7 +63,7 @@ describe("persist before promise", () => {
     expect(node.raft.status()).toMatchObject({ term: 4, votedFor: 3 });
   });
 
-  test("[2] a candidate asks for votes when its own is durable, and counts it then", () => {
+  test("[2] a candidate requests votes and counts its own only after its vote is durable", () => {
     const node = new Driver(optionsFor(1), false);
     expect(only(node.timeOut(), "send")).toEqual([]);
     expect(node.raft.status().votesGranted).toEqual([]);
@@ -68,7 +71,7 @@ describe("persist before promise", () => {
     expect(node.raft.status().votesGranted).toEqual([1]);
   });
 
-  test("a single node leads only when its vote is durable", () => {
+  test("a single node becomes leader only after its vote is durable", () => {
     const node = new Driver(optionsFor(1, { initialConfiguration: voters(1) }), false);
     node.timeOut();
     expect(node.raft.status().role).toBe("candidate");
@@ -78,7 +81,7 @@ describe("persist before promise", () => {
     expect(node.raft.status().commitIndex).toBe(1);
   });
 
-  test("[4] entries are acknowledged only when they are durable", () => {
+  test("[4] entries are acknowledged only after they are durable", () => {
     const node = new Driver(optionsFor(2), false);
     const effects = node.receive(1, append(1, [0, 0], logOf(1, 1)));
     expect(only(effects, "send")).toEqual([]);
@@ -90,7 +93,7 @@ describe("persist before promise", () => {
     ]);
   });
 
-  test("[4] an append that brings nothing new still waits for what it acknowledges", () => {
+  test("[4] the response to a duplicate append also waits until the entries are durable", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1, 1)));
     const again = node.receive(1, append(1, [0, 0], logOf(1, 1)));
@@ -98,7 +101,7 @@ describe("persist before promise", () => {
     expect(messages(node.persist(), "append-entries-response")).toHaveLength(2);
   });
 
-  test("a refusal, which shows the term, waits for the term", () => {
+  test("a rejection that carries a new term waits until the term is durable", () => {
     const node = new Driver(optionsFor(2), false);
     const effects = node.receive(1, append(3, [5, 2]));
     expect(only(effects, "send")).toEqual([]);
@@ -107,7 +110,7 @@ describe("persist before promise", () => {
     ]);
   });
 
-  test("a heartbeat is answered at once, for what is durable: a slow disk is not a dead node", () => {
+  test("a follower with a pending write acknowledges its durable entries immediately on a heartbeat", () => {
     const node = new Driver(optionsFor(2, { recovered: recovered(1, logOf(1, 1)) }), false);
     node.receive(1, append(1, [2, 1], [command(3, 1)]));
     const effects = node.receive(1, append(1, [3, 1], [], { readRound: 4 }));
@@ -116,19 +119,19 @@ describe("persist before promise", () => {
     ]);
   });
 
-  test("but not before the term is durable", () => {
+  test("a heartbeat response waits until a new term is durable", () => {
     const node = new Driver(optionsFor(2), false);
     expect(messages(node.receive(1, append(1, [0, 0])), "append-entries-response")).toEqual([]);
     expect(messages(node.persist(), "append-entries-response")).toHaveLength(1);
   });
 
-  test("where nothing needs a write, the answer goes at once", () => {
+  test("a response is sent immediately if no write is needed", () => {
     const node = new Driver(optionsFor(2, { recovered: recovered(1, logOf(1)) }), false);
     const effects = node.receive(1, append(1, [1, 1]));
     expect(messages(effects, "append-entries-response")).toMatchObject([{ matchIndex: 1 }]);
   });
 
-  test("thesis §10.2.1 the leader sends before its own write, but counts itself after", () => {
+  test("thesis §10.2.1 the leader sends entries before its own write completes but counts itself only after", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.acknowledge(2, 1);
     node.auto = false;
@@ -144,7 +147,7 @@ describe("persist before promise", () => {
     expect(three.raft.status().commitIndex).toBe(2);
   });
 
-  test("thesis §10.2.1 a majority of others may commit before the leader's own disk", () => {
+  test("thesis §10.2.1 a majority of followers can commit an entry before the leader has written it", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.auto = false;
     node.propose("x");
@@ -153,7 +156,7 @@ describe("persist before promise", () => {
     expect(node.raft.status()).toMatchObject({ commitIndex: 2, durableIndex: 1 });
   });
 
-  test("writes complete in order; several at once may be reported", () => {
+  test("one persisted input can complete several writes, but tickets must be in order", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1)));
     node.receive(1, append(1, [1, 1], [command(2, 1)]));
@@ -166,19 +169,19 @@ describe("persist before promise", () => {
 });
 
 describe("steps", () => {
-  test("after a broken invariant there is no next step", () => {
+  test("step throws on every call after an invariant violation", () => {
     const node = new Driver(optionsFor(1));
-    expect(() => node.step({ kind: "applied", index: 5 })).toThrow(/more than was handed out/);
+    expect(() => node.step({ kind: "applied", index: 5 })).toThrow(/exceeds the entries handed/);
     expect(() => node.tick()).toThrow(/after one that failed/);
   });
 });
 
-describe("writes that are overtaken", () => {
-  test("A-B-A: an entry is durable when the last write that touched it is", () => {
+describe("state changes while a write is pending", () => {
+  test("an entry overwritten in an A-B-A pattern is durable only after the last write", () => {
     const node = new Driver(optionsFor(2, { observing: true }), false);
     node.receive(1, append(1, [0, 0], logOf(1, 1, 1))); // A: ticket 1
-    node.receive(3, append(2, [1, 1], [command(2, 2)])); // B: ticket 2 replaces 2 and 3
-    // Ticket 3: the entries of A again, from a leader that has them.
+    node.receive(3, append(2, [1, 1], [command(2, 2)])); // B: ticket 2 replaces entries 2 and 3
+    // A again: ticket 3 restores the original entries, from a leader that has them.
     node.receive(1, append(3, [1, 1], [command(2, 1), command(3, 1)]));
     expect(node.terms).toEqual([1, 1, 1]);
     node.persistOne();
@@ -192,7 +195,7 @@ describe("writes that are overtaken", () => {
     ]);
   });
 
-  test("an acknowledgement whose term has passed is dropped: its entries may be gone", () => {
+  test("an acknowledgement from an earlier term is dropped because its entries may be overwritten", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1, 1)));
     node.receive(3, append(2, [0, 0], [command(1, 2)]));
@@ -200,7 +203,7 @@ describe("writes that are overtaken", () => {
     expect(sent).toMatchObject([{ term: 2, matchIndex: 1 }]);
   });
 
-  test("a candidacy whose term has passed asks for no votes", () => {
+  test("a candidate sends no vote requests if its term ends before its vote is durable", () => {
     const node = new Driver(optionsFor(1), false);
     node.timeOut();
     node.receive(2, append(5, [0, 0]));
@@ -208,7 +211,7 @@ describe("writes that are overtaken", () => {
     expect(node.raft.status()).toMatchObject({ role: "follower", votesGranted: [] });
   });
 
-  test("a second candidacy does not count the vote of the first", () => {
+  test("a candidate does not count the durable vote of its previous election", () => {
     const node = new Driver(optionsFor(1), false);
     for (let count = 0; count < 2; count++) node.step({ kind: "campaign" });
     node.persistOne();
@@ -219,7 +222,7 @@ describe("writes that are overtaken", () => {
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 2 });
   });
 
-  test("the time of who campaigns or votes begins when its vote is on disk", () => {
+  test("the election timer of a candidate or voter is paused until its vote is durable", () => {
     const candidate = new Driver(optionsFor(1), false);
     candidate.timeOut();
     const voter = new Driver(optionsFor(2), false);
@@ -234,7 +237,7 @@ describe("writes that are overtaken", () => {
     }
   });
 
-  test("a vote that comes after the next pre-votes were asked for still counts in its term", () => {
+  test("a pre-candidate wins its earlier election with a late vote from the same term", () => {
     const node = new Driver(optionsFor(1, { preVote: true }));
     node.timeOut();
     node.receive(2, vote(1, true, true));
@@ -244,7 +247,7 @@ describe("writes that are overtaken", () => {
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
   });
 
-  test("unless it has followed somebody since", () => {
+  test("a pre-candidate ignores a late vote if it has followed a leader since that election", () => {
     const node = new Driver(optionsFor(1, { preVote: true }));
     node.timeOut();
     node.receive(2, vote(1, true, true));
@@ -254,7 +257,7 @@ describe("writes that are overtaken", () => {
     expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 1 });
   });
 
-  test("a leader that was replaced does not count its unwritten entries as the new leader's", () => {
+  test("a deposed leader's pending write does not make the new leader's entries durable", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.auto = false;
     node.propose("lost");

@@ -1,11 +1,16 @@
-/** Priorities: where an operator wants the leader, carried out by transfer (thesis, section 3.10). */
+/**
+ * Tests of leadership priorities, which move leadership to a preferred node by transfer (thesis
+ * 3.10).
+ */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
 import { Driver, messages, only, optionsFor, voters } from "../test/driver.ts";
 import type { RaftOptions } from "./types.ts";
 import { append } from "./testing/messages.ts";
 
-/** Ten times the longest election timeout of these tests. */
+/**
+ * The period of stability before a transfer: ten times the maximum election timeout of these tests.
+ */
 const calmTicks = 190;
 
 function leader(overrides: Partial<RaftOptions> = {}): Driver {
@@ -15,7 +20,10 @@ function leader(overrides: Partial<RaftOptions> = {}): Driver {
   return node;
 }
 
-/** Peers answer at each tick, with these priorities. */
+/**
+ * Runs `ticks` ticks, at each of which the peers acknowledge the whole log with the given
+ * priorities.
+ */
 function calm(node: Driver, ticks: number, priorities: Record<number, number>): void {
   for (let tick = 0; tick < ticks; tick++) {
     for (const [nodeId, priority] of Object.entries(priorities)) {
@@ -26,7 +34,7 @@ function calm(node: Driver, ticks: number, priorities: Record<number, number>): 
 }
 
 describe("priority", () => {
-  test("after a calm while the leader hands over to the highest above its own", () => {
+  test("a stable leader transfers leadership to the voter with the highest priority above its own", () => {
     const node = leader();
     calm(node, calmTicks - 1, { 2: 2, 3: 3 });
     expect(node.sentOf("timeout-now")).toEqual([]);
@@ -35,13 +43,13 @@ describe("priority", () => {
     expect(node.sentOf("timeout-now").length).toBeGreaterThan(0);
   });
 
-  test("an equal or a lower one changes nothing", () => {
+  test("the leader does not transfer leadership to a voter with equal or lower priority", () => {
     const node = leader();
     calm(node, 3 * calmTicks, { 2: 1, 3: 0 });
     expect(node.sentOf("timeout-now")).toEqual([]);
   });
 
-  test("nor does a learner, however high", () => {
+  test("the leader does not transfer leadership to a learner with higher priority", () => {
     const node = leader({
       initialConfiguration: { ...voters(1, 2, 3), learners: [4] },
     });
@@ -50,7 +58,7 @@ describe("priority", () => {
     expect(node.sentOf("timeout-now")).toEqual([]);
   });
 
-  test("who has not caught up must wait: proposals are not refused for its sake", () => {
+  test("the leader does not start a transfer until the preferred voter has caught up", () => {
     const node = leader({ entriesPerAppendMax: 2 });
     node.propose("a", "b", "c", "d");
     for (let tick = 0; tick < 2 * calmTicks; tick++) {
@@ -63,9 +71,9 @@ describe("priority", () => {
     expect(node.raft.status().transferTargetId).toBe(3);
   });
 
-  test("who does not get on must wait, too, however little it lacks", () => {
+  test("the leader does not start a transfer to a preferred voter that makes no progress", () => {
     const node = leader();
-    /** Its disk hangs: it answers heartbeats, and acknowledges nothing new. */
+    /** Node 3's disk hangs: it responds to heartbeats but acknowledges no new entries. */
     const refused: number[] = [];
     for (let tick = 1; tick <= 4 * calmTicks; tick++) {
       if (tick % 10 === 0 && only(node.propose("x"), "proposal-refused").length > 0) {
@@ -78,7 +86,7 @@ describe("priority", () => {
     expect(refused).toEqual([]);
   });
 
-  test("who is always a little behind gets on: under load it is handed over to", () => {
+  test("the leader transfers leadership to a preferred voter that lags slightly under load", () => {
     const node = leader();
     for (let tick = 1; tick <= calmTicks + 5; tick++) {
       const { lastIndex } = node.raft.status();
@@ -90,18 +98,18 @@ describe("priority", () => {
     expect(node.raft.status().transferTargetId).toBe(3);
   });
 
-  test("nor is a silent one waited for", () => {
+  test("the leader does not start a transfer to an inactive preferred voter", () => {
     const node = leader();
     node.acknowledge(3, 1, 0, 5);
     calm(node, 2 * calmTicks, { 2: 0 });
     expect(node.sentOf("timeout-now")).toEqual([]);
   });
 
-  test("a handing over that failed is tried again after twice the while", () => {
+  test("a failed priority transfer is retried after twice the delay", () => {
     const node = leader({ observing: true });
     calm(node, calmTicks + 2, { 2: 0, 3: 5 });
     expect(node.raft.status().transferTargetId).toBe(3);
-    // It never campaigns: after an election timeout the leader takes proposals again.
+    // The target never campaigns, so the leader aborts the transfer after an election timeout.
     calm(node, 20, { 2: 0, 3: 5 });
     expect(node.raft.status().transferTargetId).toBeNull();
     node.sent();
@@ -111,50 +119,53 @@ describe("priority", () => {
     expect(node.sentOf("timeout-now").length).toBeGreaterThan(0);
   });
 
-  test("meanwhile the next best gets its turn", () => {
+  test("the leader tries the second-highest priority while the highest is in backoff", () => {
     const node = leader({ priority: 0 });
     calm(node, 2 * calmTicks + 20, { 2: 2, 3: 5 });
     expect(node.raft.status().transferTargetId).toBe(2);
   });
 
   const unfit = [
-    ["hears only the leader", false, true],
-    ["is heard only by the leader", true, false],
+    ["receives only from the leader", false, true],
+    ["can send only to the leader", true, false],
   ] as const;
-  test.each(unfit)("who %s stops the writes ever more rarely", (_what, hears, speaks) => {
-    const quick = { electionTicksMin: 4, electionTicksMax: 6, heartbeatTicks: 1 };
-    const overridesOf = (id: number) => ({ ...quick, priority: id === 4 ? 1 : 0 });
-    const nodes = new Cluster({ seed: 2, voterCount: 4, overridesOf });
-    nodes.crash(4);
-    for (let round = 0; round < 50; round++) nodes.calm();
-    for (const other of [1, 2, 3]) {
-      if (other === nodes.leader!.id) continue;
-      if (!speaks) nodes.cutLink(4, other);
-      if (!hears) nodes.cutLink(other, 4);
-    }
-    nodes.restart(4);
-    /** When each time without writes began. */
-    const stops: number[] = [];
-    let goesOn = true;
-    for (let round = 0; round < 400; round++) {
-      nodes.calm();
-      const before = nodes.acceptedCount;
-      nodes.propose("x");
-      if (goesOn && nodes.acceptedCount === before) stops.push(round);
-      goesOn = nodes.acceptedCount > before;
-    }
-    const [first, second, third, ...more] = stops;
-    expect(more).toEqual([]);
-    expect(third! - second!).toBeGreaterThan(1.9 * (second! - first!));
-  });
+  test.each(unfit)(
+    "transfers to a preferred node that %s block writes less and less often",
+    (_what, hears, speaks) => {
+      const quick = { electionTicksMin: 4, electionTicksMax: 6, heartbeatTicks: 1 };
+      const overridesOf = (id: number) => ({ ...quick, priority: id === 4 ? 1 : 0 });
+      const nodes = new Cluster({ seed: 2, voterCount: 4, overridesOf });
+      nodes.crash(4);
+      for (let round = 0; round < 50; round++) nodes.calm();
+      for (const other of [1, 2, 3]) {
+        if (other === nodes.leader!.id) continue;
+        if (!speaks) nodes.cutLink(4, other);
+        if (!hears) nodes.cutLink(other, 4);
+      }
+      nodes.restart(4);
+      /** The rounds in which the cluster stopped accepting writes. */
+      const stops: number[] = [];
+      let goesOn = true;
+      for (let round = 0; round < 400; round++) {
+        nodes.calm();
+        const before = nodes.acceptedCount;
+        nodes.propose("x");
+        if (goesOn && nodes.acceptedCount === before) stops.push(round);
+        goesOn = nodes.acceptedCount > before;
+      }
+      const [first, second, third, ...more] = stops;
+      expect(more).toEqual([]);
+      expect(third! - second!).toBeGreaterThan(1.9 * (second! - first!));
+    },
+  );
 
-  test("every answer has it, and nothing else follows from it", () => {
+  test("an AppendEntries response carries the follower's priority", () => {
     const node = new Driver(optionsFor(2, { priority: 7 }));
     const effects = node.receive(1, append(1, [0, 0]));
     expect(messages(effects, "append-entries-response")).toMatchObject([{ priority: 7 }]);
   });
 
-  test("a cluster returns to the leader that it should have, and stays with it", () => {
+  test("leadership returns to the preferred node after its restart and stays there", () => {
     const nodes = new Cluster({
       seed: 7,
       voterCount: 3,

@@ -1,4 +1,7 @@
-/** Why a role changes is reported: the playground shows it, people debug by it. */
+/**
+ * Tests of the reasons reported with role changes and vote rejections, which the web UI shows and
+ * operators use for debugging.
+ */
 import { describe, expect, test } from "vitest";
 import { Driver, logOf, messages, observations, optionsFor } from "../test/driver.ts";
 import { recovered, voters } from "../test/driver.ts";
@@ -20,25 +23,28 @@ const configuration = (index: number, ...ids: number[]) => ({
   data: encodeConfiguration(voters(...ids)),
 });
 
-describe("why somebody campaigns", () => {
+describe("reasons for campaigning", () => {
   test.each([
     [false, "candidate"],
     [true, "pre-candidate"],
-  ])("silence; then, that nothing was decided (pre-vote: %s)", (preVote, role) => {
-    const node = watched(1, { preVote });
-    const { electionTimeoutTicks } = node.raft.status();
-    expect(reasons(node.timeOut())).toEqual([
-      [role, { kind: "heard-no-leader", ticks: electionTimeoutTicks }],
-    ]);
-    expect(reasons(node.timeOut())).toEqual([[role, { kind: "undecided" }]]);
-  });
+  ])(
+    "election timeouts report heard-no-leader first and then undecided (pre-vote: %s)",
+    (preVote, role) => {
+      const node = watched(1, { preVote });
+      const { electionTimeoutTicks } = node.raft.status();
+      expect(reasons(node.timeOut())).toEqual([
+        [role, { kind: "heard-no-leader", ticks: electionTimeoutTicks }],
+      ]);
+      expect(reasons(node.timeOut())).toEqual([[role, { kind: "undecided" }]]);
+    },
+  );
 
-  test("it was asked to", () => {
+  test("a campaign input reports told-to-campaign", () => {
     const effects = watched(1).step({ kind: "campaign" });
     expect(reasons(effects)).toEqual([["candidate", { kind: "told-to-campaign" }]]);
   });
 
-  test("its leader handed over", () => {
+  test("TimeoutNow reports leader-handed-over", () => {
     const effects = watched(2).receive(1, { type: "timeout-now", term: 1 });
     expect(reasons(effects)).toEqual([
       ["follower", { kind: "heard-term", from: 1 }],
@@ -46,14 +52,14 @@ describe("why somebody campaigns", () => {
     ]);
   });
 
-  test("a pre-vote went well", () => {
+  test("a successful pre-vote reports would-win", () => {
     const node = watched(1, { preVote: true });
     node.step({ kind: "campaign" });
     const effects = node.receive(2, vote(1, true, true));
     expect(reasons(effects)).toEqual([["candidate", { kind: "would-win" }]]);
   });
 
-  test("it is alone, and needs nobody", () => {
+  test("the pre-vote of a single voter reports votes-alone", () => {
     const node = watched(1, { preVote: true, initialConfiguration: voters(1) });
     expect(reasons(node.step({ kind: "campaign" }))).toEqual([
       ["pre-candidate", { kind: "told-to-campaign" }],
@@ -63,8 +69,8 @@ describe("why somebody campaigns", () => {
   });
 });
 
-describe("why somebody leads", () => {
-  test("who voted for it, in the order in which it heard", () => {
+describe("reasons for becoming leader", () => {
+  test("a new leader reports its voters in the order in which their votes arrived", () => {
     const node = watched(2, { initialConfiguration: voters(1, 2, 3, 4, 5) });
     node.step({ kind: "campaign" });
     node.receive(4, vote(1, true));
@@ -74,15 +80,15 @@ describe("why somebody leads", () => {
   });
 });
 
-describe("why somebody follows", () => {
-  test("it gave its vote", () => {
+describe("reasons for becoming a follower", () => {
+  test("granting a vote reports voted", () => {
     expect(reasons(watched(2).receive(1, requestVote(1, [0, 0])))).toEqual([
       ["follower", { kind: "heard-term", from: 1 }],
       ["follower", { kind: "voted", candidateId: 1 }],
     ]);
   });
 
-  test("its leader is known now, of a later term or of this one", () => {
+  test("the first append from a leader of the current or a later term reports heard-leader", () => {
     const node = watched(2);
     expect(reasons(node.receive(1, append(1, [0, 0])))).toEqual([
       ["follower", { kind: "heard-leader", leaderId: 1 }],
@@ -94,7 +100,7 @@ describe("why somebody follows", () => {
     ]);
   });
 
-  test("a snapshot makes its leader known, too", () => {
+  test("a snapshot chunk from a new leader reports heard-leader", () => {
     const configuration = voters(1, 2, 3);
     const effects = watched(2).receive(1, {
       type: "install-snapshot",
@@ -107,21 +113,21 @@ describe("why somebody follows", () => {
     expect(reasons(effects)).toEqual([["follower", { kind: "heard-leader", leaderId: 1 }]]);
   });
 
-  test("a majority is against it", () => {
+  test("a candidate rejected by a majority reports refused", () => {
     const node = watched(1);
     node.step({ kind: "campaign" });
     node.receive(2, vote(1, false));
     expect(reasons(node.receive(3, vote(1, false)))).toEqual([["follower", { kind: "refused" }]]);
   });
 
-  test("a majority is silent", () => {
+  test("a leader that loses its quorum reports heard-no-majority", () => {
     const node = watched(1, { checkQuorum: true }).lead(2);
     expect(reasons(node.tick(19))).toEqual([
       ["follower", { kind: "heard-no-majority", ticks: 19 }],
     ]);
   });
 
-  test("its own change removed it", () => {
+  test("a leader whose own removal is committed reports removed", () => {
     const node = watched(1).lead(2, 3);
     node.acknowledge(2, 1);
     node.step({ kind: "change-configuration", id: 1, change: { kind: "remove", nodeId: 1 } });
@@ -130,36 +136,45 @@ describe("why somebody follows", () => {
   });
 });
 
-describe("why a vote is refused", () => {
+describe("reasons for rejecting a vote", () => {
   const hears = (node: Driver) => node.receive(4, append(3, [2, 2]));
   const voted = (node: Driver) => node.receive(5, requestVote(3, [2, 2]));
   const silent = (node: Driver) => [hears(node), node.tick(10)];
   const nothing = () => [];
 
   test.each([
-    ["it hears a leader", hears, requestVote(3, [2, 2]), "hears-leader", 4],
-    ["it hears one, in a later term", hears, requestVote(2, [2, 2]), "hears-leader", 4],
-    ["it heard one lately", hears, requestVote(4, [2, 2], { preVote: true }), "hears-leader", 4],
-    ["it voted for another", voted, requestVote(3, [2, 2]), "has-voted", 5],
+    ["it has a leader", hears, requestVote(3, [2, 2]), "hears-leader", 4],
+    ["it has a leader in a later term", hears, requestVote(2, [2, 2]), "hears-leader", 4],
+    [
+      "it is in a leader lease",
+      hears,
+      requestVote(4, [2, 2], { preVote: true }),
+      "hears-leader",
+      4,
+    ],
+    ["it has voted for another candidate", voted, requestVote(3, [2, 2]), "has-voted", 5],
     ["its log is longer", nothing, requestVote(3, [1, 2]), "longer-log", null],
     ["its last term is later", nothing, requestVote(3, [2, 1]), "longer-log", null],
     ["it is in a later term", nothing, requestVote(1, [2, 2]), "later-term", null],
     [
-      "a leader that is silent keeps nobody from a pre-vote, a longer log does",
+      "its log is longer and its leader lease has expired",
       silent,
       requestVote(4, [1, 2], { preVote: true }),
       "longer-log",
       null,
     ],
-  ] as const)("%s", (_name, before, question, why, heededId) => {
-    const overrides = { checkQuorum: true, initialConfiguration: voters(1, 2, 3, 4, 5) };
-    const node = watched(1, { ...overrides, recovered: recovered(2, logOf(1, 2)) });
-    before(node);
-    const [answer] = messages(node.receive(2, question), "request-vote-response");
-    expect(answer).toMatchObject({ voteGranted: false, refusal: { why, heededId } });
-  });
+  ] as const)(
+    "a voter reports the reason for its rejection when %s",
+    (_name, before, question, why, heededId) => {
+      const overrides = { checkQuorum: true, initialConfiguration: voters(1, 2, 3, 4, 5) };
+      const node = watched(1, { ...overrides, recovered: recovered(2, logOf(1, 2)) });
+      before(node);
+      const [answer] = messages(node.receive(2, question), "request-vote-response");
+      expect(answer).toMatchObject({ voteGranted: false, refusal: { why, heededId } });
+    },
+  );
 
-  test("who asked reports it with the answer, and not with the next one", () => {
+  test("a candidate observes a rejection reason only with the response that carried it", () => {
     const node = watched(1, { initialConfiguration: voters(1, 2, 3, 4, 5) });
     node.step({ kind: "campaign" });
     const refusal: VoteRefusal = { why: "has-voted", heededId: 4 };
@@ -172,8 +187,8 @@ describe("why a vote is refused", () => {
   });
 });
 
-describe("a learner", () => {
-  test("becomes one, and a voter again", () => {
+describe("reasons reported by learners", () => {
+  test("a demoted voter reports lost-vote, and a promoted learner reports became-voter", () => {
     const node = watched(3);
     node.receive(1, append(1, [0, 0]));
     const removed = node.receive(1, append(1, [0, 0], [configuration(1, 1, 2)]));
@@ -182,7 +197,7 @@ describe("a learner", () => {
     expect(reasons(added)).toEqual([["follower", { kind: "became-voter" }]]);
   });
 
-  test("that hears no leader says so, once for each election timeout, and waits on", () => {
+  test("a learner reports heard-no-leader once when its leader times out, and keeps waiting", () => {
     const node = watched(4);
     node.receive(1, append(1, [0, 0]));
     const { electionTimeoutTicks } = node.raft.status();

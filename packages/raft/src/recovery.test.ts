@@ -1,4 +1,4 @@
-/** One node goes on alone when a majority is lost: see recovery.ts. */
+/** Tests of disaster recovery from a single surviving node (recovery.ts). */
 import { describe, expect, test } from "vitest";
 import { configurationEntry, known, member } from "../test/directories.ts";
 import { Driver, command, logOf, optionsFor, recovered, voters } from "../test/driver.ts";
@@ -13,19 +13,19 @@ const alone: Configuration = {
   identities: { clusterId: 555, directories: { 3: 103 } },
 };
 
-/** What storage finds after the write. */
+/** Returns the state that storage recovers after the result of `recoverAlone` has been written. */
 function after(before: RecoveredState, members: Configuration): RecoveredState {
   const { hardState, entries } = recoverAlone(before, members, survivor);
   return { ...before, hardState, entries: [...before.entries, ...entries] };
 }
 
-describe("a node that is recovered alone", () => {
+describe("recovery from a single survivor", () => {
   const members = { ...known, addresses: { 1: "one:1", 5: "" } };
-  // Its last two entries were never committed, as far as it knows.
+  // As far as the survivor knows, its last two entries were never committed.
   const log = [configurationEntry(1, 1, members), command(2, 1), command(3, 4), command(4, 4)];
   const before = recovered(6, log, { commitIndex: 2 });
 
-  test("leads by its own vote, and all that it has is committed", () => {
+  test("a recovered survivor elects itself and commits its whole log", () => {
     const options = optionsFor(3, { directoryId: 103, recovered: after(before, members) });
     const node = new Driver(options).lead();
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 8, commitIndex: 6 });
@@ -36,7 +36,7 @@ describe("a node that is recovered alone", () => {
     expect(applied.slice(0, 4)).toEqual(log);
   });
 
-  test("gives nobody an id that was used", () => {
+  test("a recovered cluster does not reuse the node ids of the old one", () => {
     const options = optionsFor(3, { directoryId: 103, recovered: after(before, members) });
     const node = new Driver(options).lead();
     const add = (nodeId: number) => {
@@ -47,7 +47,7 @@ describe("a node that is recovered alone", () => {
     expect([1, 2, 5, 6].map(add)).toEqual([false, false, false, true]);
   });
 
-  test("goes on from a snapshot, too, with nothing after it", () => {
+  test("recovery works from a snapshot with no entries after it", () => {
     const snapshot = { index: 9, term: 4, configuration: members, configurationIndex: 1 };
     const found = recovered(4, [], { snapshot });
     expect(loggedState(found)).toEqual({ lastIndex: 9, lastTerm: 4, configuration: members });
@@ -56,15 +56,15 @@ describe("a node that is recovered alone", () => {
     expect(loggedState(next).configuration).toEqual(alone);
   });
 
-  test("is in a term that no member can have given a vote in by its log", () => {
+  test("recovery starts a term above the survivor's persisted term", () => {
     const found = recovered(6, logOf(1, 2));
     expect(loggedState(found).configuration).toBeNull();
     expect(recoverAlone(found, known, survivor).hardState).toMatchObject({ term: 7, votedFor: 3 });
   });
 });
 
-describe("members that it was recovered without, when their disks turn up", () => {
-  /** Each of `nodes` gets what the others send it, sooner or later. */
+describe("old members whose disks reappear after a recovery", () => {
+  /** Runs `nodes` for `rounds` ticks, delivering all messages with random delay and order. */
   function live(nodes: readonly Driver[], rounds: number, seed: number): void {
     const random = createRandom(seed);
     const flights: (() => void)[] = [];
@@ -87,23 +87,26 @@ describe("members that it was recovered without, when their disks turn up", () =
     [true, false].map((checkQuorum) => ({ preVote, checkQuorum })),
   );
 
-  test.each(features)("take no part, also if they have a leader already: %o", (overrides) => {
-    for (let seed = 1; seed <= 20; seed += 1) {
-      const random = createRandom(seed);
-      const found = [1, 2].map((id) => member(id, { ...overrides, random }));
-      // At first the recovered one does not run: two of three are a majority of the old cluster.
-      live(found, seed % 2 === 0 ? 100 : 0, seed);
-      const before = recovered(1, [command(1, 1), configurationEntry(2, 1, known)]);
-      const node = new Driver(
-        optionsFor(3, { ...overrides, directoryId: 103, recovered: after(before, known) }),
-      );
-      live([...found, node], 300, seed);
-      expect(found.map(({ raft }) => raft.status().exclusion)).toEqual([
-        "superseded",
-        "superseded",
-      ]);
-      expect(node.raft.status()).toMatchObject({ role: "leader", term: 3 });
-      expect(node.raft.status().exclusion).toBeUndefined();
-    }
-  });
+  test.each(features)(
+    "old members are excluded after a recovery even if they have elected a leader: %o",
+    (overrides) => {
+      for (let seed = 1; seed <= 20; seed += 1) {
+        const random = createRandom(seed);
+        const found = [1, 2].map((id) => member(id, { ...overrides, random }));
+        // The survivor is not running yet, and the other two nodes are a majority of the old cluster.
+        live(found, seed % 2 === 0 ? 100 : 0, seed);
+        const before = recovered(1, [command(1, 1), configurationEntry(2, 1, known)]);
+        const node = new Driver(
+          optionsFor(3, { ...overrides, directoryId: 103, recovered: after(before, known) }),
+        );
+        live([...found, node], 300, seed);
+        expect(found.map(({ raft }) => raft.status().exclusion)).toEqual([
+          "superseded",
+          "superseded",
+        ]);
+        expect(node.raft.status()).toMatchObject({ role: "leader", term: 3 });
+        expect(node.raft.status().exclusion).toBeUndefined();
+      }
+    },
+  );
 });

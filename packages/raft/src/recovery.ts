@@ -1,8 +1,8 @@
 /**
- * The way back when a majority is lost for good: what is left of the log, on one node, becomes the
- * truth of a new cluster that has this node alone. Raft has no such rule; a person decides it, when no
- * node runs. So entries that were never committed may become so, and what the lost majority committed
- * without this node is gone.
+ * Disaster recovery after the permanent loss of a quorum: the log of one surviving node becomes the
+ * log of a new single-node cluster. This is not part of Raft; an operator runs it while all nodes
+ * are stopped. Uncommitted entries may become committed, and entries that the lost majority
+ * committed without this node are lost.
  */
 import { encodeConfiguration } from "./configuration.ts";
 import { loggedConfiguration } from "./logged.ts";
@@ -10,11 +10,11 @@ import { membersOf } from "./quorum.ts";
 import type { Configuration, DirectoryId, Entry, HardState, NodeId } from "./types.ts";
 import type { LogIndex, RecoveredState, Term } from "./types.ts";
 
-/** The end of a log, and who its members are. */
+/** The last position and the membership of a recovered log. */
 export interface LoggedState {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** In force: the last in the log, or else the snapshot's; null: neither has one. */
+  /** The last configuration in the log, or else the snapshot's. Null if neither has one. */
   readonly configuration: Configuration | null;
 }
 
@@ -27,20 +27,21 @@ export function loggedState(recovered: RecoveredState): LoggedState {
   };
 }
 
-/** Whom a cluster is recovered from. */
+/** The node from which a cluster is recovered. */
 export interface Survivor {
   readonly id: NodeId;
   readonly address: string;
   readonly directoryId: DirectoryId;
-  /** Drawn anew. Whoever knows the cluster by its old one can't come back into it. */
+  /** A newly generated cluster id, which keeps nodes with the old id from rejoining. */
   readonly clusterId: DirectoryId;
 }
 
 /**
- * What is to be appended to the survivor's log, in one atomic write: the configuration that has it as
- * the only member, in a term of its own, and with it all that is before it is committed.
+ * Returns the hard state and entry to write atomically to the survivor's log. The entry is a
+ * configuration with the survivor as its only member, in a new term. The hard state commits it and
+ * all earlier entries.
  *
- * @param members as they were before, whose ids are not given again
+ * @param members the previous configuration, whose node ids must not be reused
  */
 export function recoverAlone(
   recovered: RecoveredState,

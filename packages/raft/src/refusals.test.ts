@@ -1,4 +1,7 @@
-/** What the core refuses: options out of bounds, a log with holes, and to go on when it is wrong. */
+/**
+ * Tests of the core's validation: invalid options, out-of-range log operations and assertions of
+ * its invariants.
+ */
 import { describe, expect, test } from "vitest";
 import { command, logOf, nothingRecovered, optionsFor, recovered, voters } from "../test/driver.ts";
 import { createRaft } from "./index.ts";
@@ -22,7 +25,7 @@ const snapshotAt = (index: number, term: number): SnapshotMetadata => ({
   configurationIndex: 0,
 });
 
-describe("options: each is refused by its name, just below what it may be", () => {
+describe("option bounds", () => {
   const hardState = nothingRecovered.hardState;
   const mistakes: [Partial<RaftOptions>, string][] = [
     [{ incarnation: 0 }, "incarnation: expected a whole number from 1 up, got 0"],
@@ -49,13 +52,13 @@ describe("options: each is refused by its name, just below what it may be", () =
     ],
   ];
   for (const [mistake, text] of mistakes) {
-    test(text, () => {
+    test(`createRaft rejects ${text}`, () => {
       const refused = () => createRaft(optionsFor(1, mistake));
       expect(refused).toThrow(new RegExp(`^cannot create the core: ${text}$`));
     });
   }
 
-  test("what is just enough is taken", () => {
+  test("createRaft accepts the minimum value of each option", () => {
     const enough: Partial<RaftOptions>[] = [
       { heartbeatTicks: 5, electionTicksMin: 10, electionTicksMax: 10 },
       { entriesPerAppendMax: 1, bytesPerAppendMax: 1, inflightAppendsMax: 1, inflightBytesMax: 1 },
@@ -70,8 +73,8 @@ describe("options: each is refused by its name, just below what it may be", () =
   });
 });
 
-describe("the log keeps to what is there", () => {
-  test("a batch may fill its bytes to the last, and always has one entry", () => {
+describe("log bounds", () => {
+  test("a batch may use exactly its byte limit and always has at least one entry", () => {
     const log = new Log(0, 0, [command(1, 1, "abc"), command(2, 1, "de"), command(3, 1, "f")]);
     expect(log.batch(1, 9, 5).length).toBe(2);
     expect(log.batch(1, 9, 4).length).toBe(1);
@@ -79,11 +82,11 @@ describe("the log keeps to what is there", () => {
     expect(log.batch(1, 1, 99).length).toBe(1);
   });
 
-  test("what is compacted is neither truncated nor compacted again", () => {
+  test("the log throws on truncating or compacting entries that are already compacted", () => {
     const log = new Log(3, 1, [command(4, 1), command(5, 2)]);
-    expect(() => log.truncateFrom(3)).toThrow("truncation of a compacted entry");
-    expect(() => log.compactThrough(3)).toThrow("compaction outside the log");
-    expect(() => log.compactThrough(6)).toThrow("compaction outside the log");
+    expect(() => log.truncateFrom(3)).toThrow("cannot truncate a compacted entry");
+    expect(() => log.compactThrough(3)).toThrow("cannot compact at an index outside the log");
+    expect(() => log.compactThrough(6)).toThrow("cannot compact at an index outside the log");
     log.compactThrough(5);
     expect([log.baseIndex, log.baseTerm, log.lastIndex]).toEqual([5, 2, 5]);
     log.append(command(6, 2));
@@ -91,7 +94,7 @@ describe("the log keeps to what is there", () => {
     expect(log.lastIndex).toBe(5);
   });
 
-  test("a write is done when its ticket is, and is news only once", () => {
+  test("Log.persisted returns true only when a completed ticket advances durableIndex", () => {
     const log = new Log(0, 0, []);
     log.append(command(1, 1));
     expect(log.takeUnstable(3).length).toBe(1);
@@ -105,7 +108,7 @@ describe("the log keeps to what is there", () => {
   });
 });
 
-describe("a broken invariant ends the core", () => {
+describe("invariant violations stop the core", () => {
   const coreWith = (overrides: Partial<RaftOptions>): Core => {
     const options = optionsFor(1, overrides);
     return new Core(options, recoveredConfigurations(options));
@@ -113,7 +116,7 @@ describe("a broken invariant ends the core", () => {
 
   const granted = { type: "request-vote-response", preVote: false, voteGranted: true } as const;
 
-  test("the commit index never falls, stays, or passes the log", () => {
+  test("commitTo throws unless the index is above commitIndex and within the log", () => {
     const core = coreWith({ recovered: recovered(1, logOf(1, 1, 1), { commitIndex: 2 }) });
     for (const index of [1, 2, 4]) {
       expect(() => core.commitTo(index)).toThrow("commitIndex out of bounds");
@@ -122,24 +125,26 @@ describe("a broken invariant ends the core", () => {
     expect(core.commitIndex).toBe(3);
   });
 
-  test("a leader commits no more bytes than it has uncommitted", () => {
+  test("commitTo throws if a leader commits more bytes than were uncommitted", () => {
     const core = coreWith({ recovered: recovered(1, [command(1, 1, "abc")]) });
     core.role = "leader";
     core.uncommittedBytes = 2;
     expect(() => core.commitTo(1)).toThrow("more bytes committed than were uncommitted");
   });
 
-  test("no term falls, and nobody leads who voted for another", () => {
+  test("the core throws if the term decreases or a node that voted for another becomes leader", () => {
     const core = coreWith({ recovered: recovered(3, [], { votedFor: 2 }) });
-    expect(() => becomeFollower(core, 2, null, { kind: "refused" })).toThrow("terms never fall");
+    expect(() => becomeFollower(core, 2, null, { kind: "refused" })).toThrow(
+      "the term must never decrease",
+    );
     core.role = "candidate";
     core.votes.set(2, true);
     expect(() => handleRequestVoteResponse(core, 3, { ...granted, term: 3 })).toThrow(
-      "a leader voted for itself",
+      "a leader must have voted for itself",
     );
   });
 
-  test("no append starts beyond the log, or at what the peer is known to have", () => {
+  test("sending an append throws if nextIndex is beyond the log or not above matchIndex", () => {
     const core = coreWith({ recovered: recovered(1, logOf(1, 1)) });
     core.role = "leader";
     const peer = new Progress(2, 3, 0, core.options);
@@ -156,7 +161,7 @@ describe("a broken invariant ends the core", () => {
     expect(() => broadcastHeartbeat(core)).not.toThrow();
   });
 
-  test("a configuration on disk that is none is not guessed", () => {
+  test("the core throws on a malformed configuration in the recovered log", () => {
     const data = new Uint8Array([9]);
     const entries: Entry[] = [{ index: 1, term: 1, kind: "configuration", data }];
     expect(() => coreWith({ recovered: recovered(1, entries) })).toThrow(
@@ -164,19 +169,19 @@ describe("a broken invariant ends the core", () => {
     );
   });
 
-  test("it says what it is", () => {
+  test("a failed assertion throws an error named AssertionError", () => {
     const core = coreWith({});
     const named = expect.objectContaining({ name: "AssertionError" }) as Error;
     expect(() => core.commitTo(1)).toThrow(named);
   });
 
-  test("of rounds that nobody answers only those are kept on which a lease may rest", () => {
+  test("unacknowledged read rounds are discarded once they are too old for a lease", () => {
     const core = coreWith({ leaseReads: true, checkQuorum: true });
     for (; core.now < 1000; core.now++) beforeHeartbeat(core);
     expect(core.reads.roundTicks.length).toBeLessThanOrEqual(core.options.electionTicksMin + 1);
   });
 
-  test("of configurations only those in the log, and the last before it, are kept", () => {
+  test("forgetConfigurations keeps the configuration active at the index and all later ones", () => {
     const core = coreWith({});
     core.configurations = [0, 3, 5].map((configurationIndex) => ({
       configuration: voters(1, 2, 3),
@@ -186,7 +191,7 @@ describe("a broken invariant ends the core", () => {
     expect(core.configurations.map((at) => at.configurationIndex)).toEqual([3, 5]);
     expect(configurationAt(core, 4).configurationIndex).toBe(3);
     expect(() => configurationAt(core, 2)).toThrow(
-      "the configuration of a compacted index was asked for",
+      "cannot look up the configuration at a compacted index",
     );
   });
 });

@@ -1,4 +1,4 @@
-/** Who was removed while it was away: see removal.ts. */
+/** Tests of how a node learns that it was removed while it was unreachable (removal.ts). */
 import { describe, expect, test } from "vitest";
 import { configurationEntry, directories, known, member, receive } from "../test/directories.ts";
 import { Driver, command, optionsFor, recovered, voters } from "../test/driver.ts";
@@ -11,7 +11,7 @@ const without3: Configuration = {
   identities: { clusterId: 101, directories: { 1: 101, 2: 102 } },
 };
 
-/** Node 1, whose log ends with `configuration`, at index 4. */
+/** Creates node 1 with a log that ends with `configuration` at index 4. */
 function knowing(configuration: Configuration, commitIndex = 4): Driver {
   const node = member(1);
   const entries = [...node.raft.entries(1, 3), configurationEntry(4, 1, configuration)];
@@ -19,7 +19,7 @@ function knowing(configuration: Configuration, commitIndex = 4): Driver {
   return new Driver(optionsFor(1, { directoryId: 101, recovered: state }));
 }
 
-/** The messages to `to` among those that answer `message`. */
+/** Delivers `message` to `node` and returns the messages that it sends back to `from`. */
 function answersOf(node: Driver, from: number, message: Message, sender: Partial<Sender>) {
   return receive(node, from, message, sender).flatMap((effect) =>
     effect.kind === "send" && effect.to === from ? [effect.message] : [],
@@ -29,9 +29,9 @@ function answersOf(node: Driver, from: number, message: Message, sender: Partial
 const ofThree = { directoryId: 103, clusterId: 101, targetDirectoryId: 101 };
 const observed = { type: "request-vote-response", voteGranted: false, removed: true };
 
-describe("who was removed and asks for a vote", () => {
+describe("a vote request from a removed node", () => {
   test.each([true, false])(
-    "is answered so, and its term is not entered (preVote: %s)",
+    "a voter responds to a removed candidate with a removal notice and keeps its term (preVote: %s)",
     (preVote) => {
       const node = knowing(without3);
       const answers = answersOf(node, 3, requestVote(9, [9, 9], { preVote }), ofThree);
@@ -40,35 +40,35 @@ describe("who was removed and asks for a vote", () => {
     },
   );
 
-  test("is answered so before it knows its cluster's id, too: its log names the answerer's directory", () => {
+  test("a removed candidate without a cluster id gets the notice if it knows the voter's directory id", () => {
     const question = requestVote(9, [9, 9]);
     const sender = { ...ofThree, clusterId: 0 };
     expect(answersOf(knowing(without3), 3, question, sender)).toMatchObject([observed]);
   });
 
   test.each<[string, Driver, number, Partial<Sender>]>([
-    ["by who doesn't know whether the removal is committed", knowing(without3, 3), 3, ofThree],
-    ["if it is to be added yet", knowing(without3), 4, ofThree],
+    ["if the removal is not known to be committed", knowing(without3, 3), 3, ofThree],
+    ["if the candidate has not been added yet", knowing(without3), 4, ofThree],
     [
-      "if it belongs to another cluster",
+      "if the candidate belongs to another cluster",
       knowing(without3),
       3,
       { ...ofThree, clusterId: 7, targetDirectoryId: 0 },
     ],
     [
-      "by who has only a file's word",
+      "if only the initial configuration omits the candidate",
       new Driver(optionsFor(1, { directoryId: 101, initialConfiguration: without3 })),
       3,
       ofThree,
     ],
-    ["if it is a member", member(1), 3, ofThree],
-  ])("is not answered so %s", (_, node, from, sender) => {
+    ["if the candidate is a member", member(1), 3, ofThree],
+  ])("a voter sends no removal notice %s", (_, node, from, sender) => {
     const answers = answersOf(node, from, requestVote(9, [9, 9], { preVote: true }), sender);
     expect(answers).not.toContainEqual(expect.objectContaining({ removed: true }));
   });
 });
 
-describe("who hears that it was removed", () => {
+describe("receiving a removal notice", () => {
   const notice = { ...observed, term: 5, preVote: false } as Message;
   const asking = (overrides: Partial<RaftOptions> = {}): Driver => {
     const node = member(3, overrides);
@@ -76,7 +76,7 @@ describe("who hears that it was removed", () => {
     return node;
   };
 
-  test("takes no part from then on, and says why", () => {
+  test("a node that receives a removal notice excludes itself and stops sending messages", () => {
     const node = asking();
     const effects = receive(node, 1, notice, { clusterId: 101 });
     expect(effects).toContainEqual({ kind: "excluded", exclusion: "removed" });
@@ -86,13 +86,13 @@ describe("who hears that it was removed", () => {
     expect(node.sent()).toEqual([]);
   });
 
-  test("by a cluster that has another identity now: it was recovered without this node", () => {
+  test("a removal notice with a different cluster id excludes the node as superseded", () => {
     const node = asking();
     receive(node, 1, notice, { clusterId: 555 });
     expect(node.raft.status().exclusion).toBe("superseded");
   });
 
-  test("though its log ends with an identity of the cluster that was never committed", () => {
+  test("a node with only an uncommitted cluster id is excluded as removed, not superseded", () => {
     const other = { ...known, identities: { clusterId: 103, directories } };
     const state = recovered(1, [command(1, 1), configurationEntry(2, 1, other)]);
     const node = asking({ recovered: state });
@@ -100,19 +100,19 @@ describe("who hears that it was removed", () => {
     expect(node.raft.status().exclusion).toBe("removed");
   });
 
-  test("from who doesn't know the cluster's identity", () => {
+  test("a removal notice without a cluster id excludes the node as removed", () => {
     const node = asking();
     receive(node, 1, notice, { clusterId: 0 });
     expect(node.raft.status().exclusion).toBe("removed");
   });
 
-  test("doesn't believe it of another directory than its log names", () => {
+  test("a node ignores a removal notice from a mismatched directory", () => {
     const node = asking();
     receive(node, 1, notice, { directoryId: 999, clusterId: 101 });
     expect(node.raft.status().exclusion).toBeUndefined();
   });
 
-  test("a learner that hears no leader asks, too, though it can't be elected", () => {
+  test("a learner without a leader sends pre-vote requests and so learns of its removal", () => {
     const configuration = { ...known, voters: [1, 2], learners: [3] };
     const recoveredState = recovered(1, [configurationEntry(1, 1, configuration)], {
       commitIndex: 1,
@@ -135,13 +135,13 @@ describe("a cluster that was recovered from one node", () => {
   };
   const heartbeat = append(9, [7, 8]);
 
-  test("hears no leader of the cluster that it was in, and answers so", () => {
+  test("a recovered node responds to a leader of its old cluster with a removal notice", () => {
     const node = knowing(alone).lead();
     expect(answersOf(node, 3, heartbeat, ofThree)).toMatchObject([observed]);
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 2 });
   });
 
-  test("nor one that knew no directories yet", () => {
+  test("a recovered node ignores an old leader that has no cluster id or a different one", () => {
     const grown = { ...alone, voters: [1, 4], addresses: { 4: "" } };
     const node = knowing(grown);
     expect(answersOf(node, 3, heartbeat, { clusterId: 0 })).toEqual([]);

@@ -1,7 +1,7 @@
 /**
- * How a node learns that it was removed while it was away. No leader sends it anything any more;
- * so whoever it asks for a vote answers so. The same holds for members that a cluster was
- * recovered without, when their disks turn up.
+ * Tells a node that it was removed while it was unreachable. No leader sends to such a node any
+ * more, so the nodes from which it requests votes report the removal. The same applies to the old
+ * members of a recovered cluster when their disks reappear.
  */
 import { configurationAt } from "./configurations.ts";
 import type { Core } from "./core.ts";
@@ -9,7 +9,10 @@ import { clusterIdOf, exclude, senderTo } from "./identity.ts";
 import { isGone, isMember } from "./quorum.ts";
 import type { Message, NodeId, Sender } from "./types.ts";
 
-/** Whether the message is about a removal, or comes from who was removed, and is done with. */
+/**
+ * Handles a removal notice, or a message from a removed node. Returns true if the message needs no
+ * further handling.
+ */
 export function settles(
   core: Core,
   from: NodeId,
@@ -26,11 +29,12 @@ export function settles(
   const { clusterId } = senderTo(core, from);
   const { clusterId: itsClusterId, targetDirectoryId } = sender ?? { clusterId: 0 };
   const isOfOurs = clusterId !== 0 && itsClusterId === clusterId;
-  // Who removes itself leads until that is committed, and its last entries may still count. Before
-  // the directories are registered there is one cluster only.
+  // A leader that removes itself keeps leading until the removal is committed, so its last entries
+  // may still count. Before directory ids are registered, the sender is assumed to be in this
+  // cluster.
   if (leads && (isOfOurs || clusterId === 0)) return false;
-  // An id means something within its cluster only. The sender was in this one if it says so, or if it
-  // knows this very directory as a member's.
+  // A node id is meaningful only within its cluster. The sender belonged to this cluster if it has
+  // the same cluster id, or if it lists this node's directory as a member's.
   const knowsUs = Boolean(targetDirectoryId) && targetDirectoryId === core.options.directoryId;
   if (isOfOurs || knowsUs) {
     const preVote = message.type !== "request-vote" || message.preVote;
@@ -39,22 +43,27 @@ export function settles(
     core.sendWhenDurable(from, { type, term, preVote, voteGranted: false, removed: true });
     return true;
   }
-  // It leads a cluster that this one was recovered from, before any directory was registered.
+  // Ignore a leader of the cluster from which this one was recovered, if that cluster had not
+  // registered its directory ids yet.
   return leads && clusterId !== 0 && itsClusterId === 0;
 }
 
-/** Never true of a node that is a member now, or may become one: each id is used once. */
+/**
+ * Returns true if the node's removal is committed. Ids are never reused, so this is false for every
+ * current or future member.
+ */
 function wasRemoved(core: Core, nodeId: NodeId): boolean {
   if (isMember(core.configuration, nodeId)) return false;
   const { configuration, configurationIndex } = configurationAt(core, core.commitIndex);
-  // What a file says before there is a log is nobody's decision.
+  // The initial configuration comes from a file and was never committed, so it cannot prove a
+  // removal.
   return configurationIndex > 0 && isGone(configuration, nodeId);
 }
 
 function learn(core: Core, from: NodeId, { directoryId, clusterId }: Sender): void {
   const expected = core.configuration.identities?.directories[from];
   if (expected !== undefined && expected !== directoryId) return;
-  // Who doesn't know its cluster's id can't mean another cluster.
+  // The cluster counts as a different one only if both cluster ids are known.
   const ownClusterId = clusterIdOf(core);
   const isOther = ownClusterId !== 0 && clusterId !== 0 && clusterId !== ownClusterId;
   exclude(core, isOther ? "superseded" : "removed");

@@ -1,4 +1,7 @@
-/** The properties of Figure 3, over many random histories. See test/cluster.ts for the checks. */
+/**
+ * Checks the safety properties of Figure 3 on many randomized runs. See test/cluster.ts for the
+ * harness.
+ */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
 import type { ClusterOptions } from "../test/cluster.ts";
@@ -7,24 +10,24 @@ const variants: (Omit<ClusterOptions, "seed"> & { name: string; seeds: number })
   { name: "three nodes", voterCount: 3, seeds: 30 },
   { name: "five nodes", voterCount: 5, seeds: 15 },
   {
-    name: "without PreVote and check-quorum",
+    name: "three nodes without PreVote and check-quorum",
     voterCount: 3,
     seeds: 20,
     overrides: { preVote: false, checkQuorum: false },
   },
   {
-    name: "three nodes of different priorities",
+    name: "three nodes with different priorities",
     voterCount: 3,
     seeds: 15,
     overridesOf: (id) => ({ priority: id }),
   },
-  { name: "four nodes whose membership changes", voterCount: 4, seeds: 40, membership: true },
+  { name: "four nodes with membership changes", voterCount: 4, seeds: 40, membership: true },
 ];
 
-/** Progress is demanded within this many rounds after everything works again. */
+/** The cluster must make progress within this many rounds after all faults are healed. */
 const calmRounds = 300;
 
-/** STORY=40 prints the last 40 steps before a violation; SEED=7 SEEDS=1 runs just that seed. */
+/** STORY=40 prints the last 40 steps before a violation. SEED=7 SEEDS=1 runs only seed 7. */
 const storyLength = Number(process.env["STORY"] ?? 1);
 
 function run(options: ClusterOptions, steps: number): Cluster {
@@ -41,7 +44,7 @@ function run(options: ClusterOptions, steps: number): Cluster {
         proposedAt = leader.raft.status().lastIndex;
       }
     }
-    expect(proposedAt, "no leader after everything was healed").toBeGreaterThan(0);
+    expect(proposedAt, "no leader was elected after all faults were healed").toBeGreaterThan(0);
     const { configuration } = cluster.leader!.raft.status();
     for (const id of configuration.voters) {
       expect(cluster.nodes.get(id)!.appliedIndex, `node ${id}`).toBeGreaterThanOrEqual(proposedAt);
@@ -59,7 +62,7 @@ const properties =
 
 describe(`Figure 3: ${properties}`, () => {
   for (const { name, seeds, ...variant } of variants) {
-    test(`${name}: no seed of ${seeds} breaks safety, and all recover`, { timeout: 60_000 }, () => {
+    test(`${name}: ${seeds} random runs stay safe and recover`, { timeout: 60_000 }, () => {
       const happened = { accepted: 0, reads: 0, leaders: 0, restored: 0, configurations: 0 };
       const first = Number(process.env["SEED"] ?? 1);
       const count = Number(process.env["SEEDS"] ?? seeds);
@@ -71,7 +74,7 @@ describe(`Figure 3: ${properties}`, () => {
         happened.restored += cluster.restoredCount;
         happened.configurations += cluster.checks.configurationsCommitted;
       }
-      // Chance that does nothing proves nothing.
+      // Guard against vacuous runs: the random schedules must exercise each feature.
       expect(happened.accepted / count).toBeGreaterThan(20);
       expect(happened.reads / count).toBeGreaterThan(5);
       expect(happened.leaders / count).toBeGreaterThan(2);

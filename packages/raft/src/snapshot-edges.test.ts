@@ -1,4 +1,6 @@
-/** Snapshots (section 7): what comes late, twice or from nowhere changes nothing. */
+/**
+ * Edge cases of InstallSnapshot (section 7): late, duplicate and unexpected chunks and responses.
+ */
 import { describe, expect, test } from "vitest";
 import { Driver, messages, observations, only, optionsFor, recovered } from "../test/driver.ts";
 import { voters } from "../test/driver.ts";
@@ -12,7 +14,10 @@ const SNAPSHOT: SnapshotMetadata = {
   configurationIndex: 0,
 };
 
-/** Leads term 2 with a log that begins after its snapshot; 2 has everything. */
+/**
+ * Creates the leader of term 2 with a log that starts after its snapshot. Node 2 is fully caught
+ * up.
+ */
 function leader(overrides: Partial<RaftOptions> = {}): Driver {
   const log = recovered(1, [], { snapshot: SNAPSHOT });
   const node = new Driver(optionsFor(1, { recovered: log, ...overrides })).lead(2);
@@ -20,7 +25,7 @@ function leader(overrides: Partial<RaftOptions> = {}): Driver {
   return node;
 }
 
-/** Node 3 has nothing of what the leader thought. */
+/** A rejection from node 3, which has none of the entries that the leader assumed. */
 const refusal = (rejectedIndex = 5) => appendResponse(2, { success: false, rejectedIndex });
 
 const reads = (effects: readonly Effect[]) => only(effects, "read-snapshot-chunk");
@@ -35,9 +40,9 @@ const answer = (nextOffset: number, done = false, snapshotIndex = 5): Message =>
 });
 
 describe("the leader's side", () => {
-  test("for a peer that does not answer nothing is read; its answer starts it", () => {
+  test("the leader reads no snapshot for a peer that never responded until it responds", () => {
     const node = leader({ electionTicksMin: 4, electionTicksMax: 1000 });
-    // Its refusal was lost long ago: it is thought to be where the log begins.
+    // Node 3's rejection was lost, so its nextIndex is still at the start of the leader's log.
     for (let tick = 0; tick < 20; tick++) {
       node.acknowledge(2, 6);
       node.tick();
@@ -51,7 +56,7 @@ describe("the leader's side", () => {
     ]);
   });
 
-  test("nor for one that fell silent, and whose connection broke; its answer starts it", () => {
+  test("the leader reads no snapshot for a disconnected, inactive peer until it responds", () => {
     const node = leader();
     node.acknowledge(3, 6);
     for (let tick = 0; tick < 10; tick++) {
@@ -67,7 +72,7 @@ describe("the leader's side", () => {
     expect(reads(node.acknowledge(3, 6))).toMatchObject([{ to: 3, snapshotIndex: 8 }]);
   });
 
-  test("a chunk that was not asked for is not sent", () => {
+  test("the leader does not send a chunk that it did not request from storage", () => {
     const node = leader();
     expect(reads(node.receive(3, refusal()))).toHaveLength(1);
     const strange = [
@@ -80,11 +85,11 @@ describe("the leader's side", () => {
     expect(messages(node.step({ ...chunk, data, done: false }), "install-snapshot")).toHaveLength(
       1,
     );
-    // The same once more: it waits for the peer now.
+    // A duplicate chunk is ignored, because the leader now waits for the peer's response.
     expect(node.step({ ...chunk, data, done: false })).toEqual([]);
   });
 
-  test("an answer about another snapshot, or from nobody, asks for nothing", () => {
+  test("the leader ignores a response about another snapshot or from another node", () => {
     const node = leader();
     node.receive(3, refusal());
     node.step({ ...chunk, data, done: false });
@@ -92,12 +97,12 @@ describe("the leader's side", () => {
     expect(reads(node.receive(9, answer(4)))).toEqual([]);
     expect(reads(node.receive(2, answer(4)))).toEqual([]);
     expect(reads(node.receive(3, answer(4)))).toMatchObject([{ offset: 4 }]);
-    // While storage reads, an answer that was doubled or overtaken asks for nothing.
+    // While storage is reading, a duplicate or reordered response triggers no further read.
     expect(reads(node.receive(3, answer(4)))).toEqual([]);
     expect(reads(node.receive(3, answer(0)))).toEqual([]);
   });
 
-  test("what was on its way before it began does not interrupt it", () => {
+  test("delayed append responses do not interrupt a snapshot transfer", () => {
     const node = leader();
     node.receive(3, refusal());
     node.step({ ...chunk, data, done: false });
@@ -106,12 +111,12 @@ describe("the leader's side", () => {
     expect(reads(node.receive(3, refusal()))).toEqual([]);
     expect(reads(node.acknowledge(3, 0))).toEqual([]);
     expect(state()).toBe("snapshot");
-    // But the log reaches where it ends, after all.
+    // An acknowledgement that reaches the snapshot's index does end the transfer.
     node.acknowledge(3, 5);
     expect(state()).toBe("replicate");
   });
 
-  test("who has it all gets what follows, from there on", () => {
+  test("the leader resumes appends after the snapshot once the follower has installed it", () => {
     const node = leader({ observing: true });
     node.receive(3, refusal());
     const sent = node.step({ ...chunk, data, done: true });
@@ -145,7 +150,7 @@ describe("the follower's side", () => {
     done,
   });
 
-  test("what is committed here already is answered with done, and nothing is written", () => {
+  test("a follower responds with done and writes nothing if the snapshot is already committed", () => {
     const log = recovered(2, [], { snapshot: SNAPSHOT });
     const node = new Driver(optionsFor(2, { recovered: log }));
     const effects = node.receive(1, install(0, true));
@@ -156,7 +161,7 @@ describe("the follower's side", () => {
     expect(node.raft.status().commitIndex).toBe(5);
   });
 
-  test("a chunk from the middle is asked for from the beginning", () => {
+  test("a follower requests offset 0 if the first chunk that it receives is from the middle", () => {
     const node = new Driver(optionsFor(2, { observing: true }));
     const effects = node.receive(1, install(4, false));
     expect(only(effects, "persist-snapshot-chunk")).toEqual([]);
@@ -167,7 +172,7 @@ describe("the follower's side", () => {
     expect(observed).toMatchObject([{ direction: "receiving", peerId: 1, offset: 4, done: false }]);
   });
 
-  test("a late chunk of another snapshot does not disturb the one that comes in", () => {
+  test("a late chunk of another snapshot does not disturb the incoming snapshot", () => {
     const node = new Driver(optionsFor(2));
     const newer = { ...SNAPSHOT, index: 9 };
     node.receive(1, install(0, false, newer));

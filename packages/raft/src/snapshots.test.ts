@@ -1,4 +1,4 @@
-/** InstallSnapshot (paper, section 7; thesis, chapter 5). */
+/** Tests of InstallSnapshot (paper, section 7; thesis, chapter 5). */
 import { describe, expect, test } from "vitest";
 import {
   Driver,
@@ -43,7 +43,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     });
   }
 
-  test("a follower that needs compacted entries gets the snapshot, chunk by chunk", () => {
+  test("a follower that needs compacted entries receives the snapshot in chunks", () => {
     const node = leader({ observing: true });
     const asked = only(node.receive(2, refusal()), "read-snapshot-chunk");
     expect(asked).toEqual([
@@ -76,7 +76,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     ]);
   });
 
-  test("one chunk at a time: a repeated answer asks for nothing twice", () => {
+  test("a duplicate snapshot response does not make the leader read a chunk twice", () => {
     const node = leader();
     node.receive(2, refusal());
     answerRead(node, 0);
@@ -86,7 +86,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(node.receive(2, installed(10, 4))).toEqual([]);
   });
 
-  test("heartbeats go on meanwhile, and claim nothing about the follower's log", () => {
+  test("heartbeats continue during a snapshot transfer, with prevLogIndex 0", () => {
     const node = leader();
     node.receive(2, refusal());
     node.sent();
@@ -96,7 +96,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     ]);
   });
 
-  test("a chunk that was lost is sent again, as long as the follower answers heartbeats", () => {
+  test("the leader resends a lost chunk as long as the follower responds to heartbeats", () => {
     const node = leader();
     node.receive(2, refusal());
     answerRead(node, 0);
@@ -107,7 +107,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(only(node.tick(40), "read-snapshot-chunk").length).toBeLessThanOrEqual(1);
   });
 
-  test("over a thin line chunks are given the time that they take, and not sent many times", () => {
+  test("the chunk timeout adapts to a slow link so that chunks are not resent repeatedly", () => {
     const node = leader();
     node.receive(2, refusal());
     const chunkTicks = 60;
@@ -120,7 +120,8 @@ describe("§7 InstallSnapshot: the leader", () => {
           answerRead(node, offset);
           answered += 1;
         }
-        // The follower hears heartbeats between the parts of a chunk, and answers them.
+        // The follower still receives heartbeats while the chunk is in transit, and responds to
+        // them.
         if (tick % 5 === 0) node.acknowledge(2, 0);
         node.tick(1);
       }
@@ -131,7 +132,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(sent[1]).toBe(1);
   });
 
-  test("a follower that restarted in between is served from the beginning", () => {
+  test("the leader restarts the transfer at offset 0 for a follower that restarted", () => {
     const node = leader();
     node.receive(2, refusal());
     answerRead(node, 0);
@@ -141,7 +142,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(only(effects, "read-snapshot-chunk")).toMatchObject([{ offset: 0 }]);
   });
 
-  test("a snapshot that is gone gives way to the newer one", () => {
+  test("the leader switches to the newer snapshot if storage no longer has the current one", () => {
     const node = leader();
     node.receive(2, refusal());
     node.step({ kind: "snapshot-saved", index: 12 });
@@ -157,7 +158,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(only(effects, "read-snapshot-chunk")).toMatchObject([{ snapshotIndex: 12, offset: 0 }]);
   });
 
-  test("nothing is read for a follower that is silent; it is served when it answers", () => {
+  test("the leader reads no snapshot for an inactive follower until it responds", () => {
     const node = leader();
     node.tick(30);
     node.step({ kind: "unreachable", nodeId: 2 });
@@ -166,14 +167,14 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(only(node.effects, "read-snapshot-chunk")).toHaveLength(1);
   });
 
-  test("an acknowledgement that reaches the log again ends the transfer", () => {
+  test("an acknowledgement of an entry that is still in the log ends the snapshot transfer", () => {
     const node = leader();
     node.receive(2, refusal());
     node.acknowledge(2, 11);
     expect(node.raft.status().progress[0]).toMatchObject({ state: "replicate", matchIndex: 11 });
   });
 
-  test("a snapshot of a later term in the answer deposes the leader", () => {
+  test("a snapshot response with a later term deposes the leader", () => {
     const node = leader();
     node.receive(2, installed(10, 0, false, 9));
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 9 });
@@ -181,11 +182,11 @@ describe("§7 InstallSnapshot: the leader", () => {
 });
 
 describe("§7 InstallSnapshot: the follower", () => {
-  test("chunks are written in order; the answer follows when they are durable", () => {
+  test("a follower acknowledges a chunk only after it is durable", () => {
     const node = new Driver(optionsFor(2), false);
     const first = node.receive(1, chunk(metadata(10, 4), 0, 4));
     expect(only(first, "send")).toEqual([]);
-    // Term and vote first: no snapshot is durable of a term that is not.
+    // The term and vote are written first: a snapshot must not become durable before its term does.
     expect(first.map(({ kind }) => kind).slice(0, 2)).toEqual([
       "persist",
       "persist-snapshot-chunk",
@@ -195,7 +196,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     ]);
   });
 
-  test("with the last chunk it takes the place of the log, and of the configuration", () => {
+  test("the last chunk replaces the follower's log and configuration", () => {
     const uncommitted: Entry = {
       index: 3,
       term: 2,
@@ -229,7 +230,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     node.receive(1, chunk(metadata(10, 4), 0, 10));
     const early = node.receive(1, append(5, [10, 4], [command(11, 5)], { leaderCommit: 11 }));
     expect(only(early, "apply")).toEqual([]);
-    // The first write to complete is that of the term, not of the snapshot.
+    // The first write to complete is the term's, not the snapshot's.
     expect(only(node.persistOne(), "restore")).toEqual([]);
     const kinds = node
       .persist()
@@ -238,14 +239,14 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(kinds).toEqual(["restore", "apply"]);
   });
 
-  test("who is installing a snapshot does not campaign", () => {
+  test("a node does not campaign while it is installing a snapshot", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, chunk(metadata(10, 4), 0, 10));
     expect(messages(node.tick(60), "request-vote")).toEqual([]);
     expect(node.step({ kind: "campaign" })).toEqual([]);
   });
 
-  test("[24] a snapshot older than what is committed rewinds nothing", () => {
+  test("[24] a snapshot below the commit index does not roll back the follower", () => {
     const node = new Driver(
       optionsFor(2, { recovered: recovered(5, logOf(1, 1, 1), { commitIndex: 3 }) }),
     );
@@ -262,7 +263,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(further.raft.status()).toMatchObject({ commitIndex: 5, lastIndex: 6 });
   });
 
-  test("[24] a snapshot of what the log holds only advances the commit index", () => {
+  test("[24] a snapshot of entries that the log already has only advances the commit index", () => {
     const node = new Driver(
       optionsFor(2, { recovered: recovered(5, logOf(1, 1, 1, 1), { commitIndex: 1 }) }),
     );
@@ -271,7 +272,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(node.raft.status()).toMatchObject({ commitIndex: 3, lastIndex: 4, firstIndex: 1 });
   });
 
-  test("a chunk that is repeated, or overtook another, is not written", () => {
+  test("a follower does not write a duplicate or out-of-order chunk", () => {
     const node = new Driver(optionsFor(2));
     node.receive(1, chunk(metadata(10, 4), 0, 4));
     const repeated = node.receive(1, chunk(metadata(10, 4), 0, 4));
@@ -282,7 +283,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(messages(ahead, "install-snapshot-response")).toMatchObject([{ nextOffset: 4 }]);
   });
 
-  test("the middle of a snapshot whose beginning is not here is asked for anew", () => {
+  test("a follower that lacks the start of a snapshot requests it from offset 0", () => {
     const node = new Driver(optionsFor(2));
     const effects = node.receive(1, chunk(metadata(10, 4), 4, 8));
     expect(messages(effects, "install-snapshot-response")).toMatchObject([
@@ -290,7 +291,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     ]);
   });
 
-  test("another leader starts over: its bytes may be cut otherwise", () => {
+  test("a follower restarts the snapshot for a new leader, whose bytes may differ", () => {
     const node = new Driver(optionsFor(2));
     node.receive(1, chunk(metadata(10, 4), 0, 4));
     const middle = node.receive(3, chunk(metadata(10, 4), 4, 8, 6));
@@ -299,7 +300,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(only(start, "persist-snapshot-chunk")).toMatchObject([{ offset: 0 }]);
   });
 
-  test("a snapshot of an earlier leader is refused with the later term", () => {
+  test("a snapshot chunk from an earlier term is rejected with the current term", () => {
     const node = new Driver(optionsFor(2, { recovered: recovered(7, []) }));
     const effects = node.receive(1, chunk(metadata(10, 4), 0, 4));
     expect(only(effects, "persist-snapshot-chunk")).toEqual([]);
@@ -308,7 +309,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     ]);
   });
 
-  test("a snapshot keeps the leader's authority: the election timer is reset", () => {
+  test("a snapshot chunk from the leader resets the election timer", () => {
     const node = new Driver(optionsFor(2));
     node.tick(7);
     node.receive(1, chunk(metadata(10, 4), 0, 4));

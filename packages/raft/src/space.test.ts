@@ -1,4 +1,7 @@
-/** Full disks: who has room leads, and what frees space is taken all the same. */
+/**
+ * Tests of full disks: leadership moves to a node with free space, and commands that free space are
+ * still accepted.
+ */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
 import { bytes, Driver, messages, optionsFor, voters } from "../test/driver.ts";
@@ -7,7 +10,10 @@ import { append, appendResponse } from "./testing/messages.ts";
 
 const electionTicksMax = 19;
 
-/** `from` has the whole log, and a disk that is full or not. */
+/**
+ * Delivers a response in which `from` acknowledges the whole log and reports whether its disk is
+ * full.
+ */
 function answer(node: Driver, from: NodeId, diskFull: boolean): void {
   const { term, lastIndex } = node.raft.status();
   node.receive(
@@ -16,7 +22,10 @@ function answer(node: Driver, from: NodeId, diskFull: boolean): void {
   );
 }
 
-/** A leader that has led for a while, with what the others say of their disks. */
+/**
+ * Creates a leader that has been stable for two election timeouts, while `fullPeers` report full
+ * disks.
+ */
 function leader(fullPeers: readonly NodeId[], overrides = {}): Driver {
   const node = new Driver(optionsFor(1, overrides)).lead(2, 3);
   for (let tick = 0; tick < 2 * electionTicksMax; tick++) {
@@ -32,8 +41,8 @@ function refusals(node: Driver, freesSpace = false): string[] {
   return effects.flatMap((effect) => (effect.kind === "proposal-refused" ? effect.reason : []));
 }
 
-describe("a full disk", () => {
-  test("the leader's: it hands over to a node that has room, whatever the priorities", () => {
+describe("full disks", () => {
+  test("a leader with a full disk transfers leadership to a node with free space regardless of priority", () => {
     const node = leader([2], { priority: 9 });
     expect(node.sentOf("timeout-now")).toEqual([]);
     node.step({ kind: "disk-space", full: true });
@@ -42,13 +51,13 @@ describe("a full disk", () => {
     expect(node.sentOf("timeout-now", 3).length).toBeGreaterThan(0);
   });
 
-  test("the leader's alone: writes are to be tried again in a moment", () => {
+  test("proposals are rejected as transferring if only the leader's disk is full", () => {
     const node = leader([]);
     node.step({ kind: "disk-space", full: true });
     expect(refusals(node)).toEqual(["transferring"]);
   });
 
-  test("an attempt that failed is repeated after an election timeout, not at once", () => {
+  test("a leader with a full disk retries a failed transfer after a delay", () => {
     const node = leader([2]);
     node.step({ kind: "disk-space", full: true });
     const wait = (ticks: number): void => {
@@ -64,7 +73,7 @@ describe("a full disk", () => {
     expect(node.raft.status().transferTargetId).toBe(3);
   });
 
-  test("a majority's: only what frees space is taken, and there is still a leader", () => {
+  test("if a majority of disks is full, the leader stays and accepts only commands that free space", () => {
     for (const own of [true, false]) {
       const node = leader([2, 3]);
       expect(node.raft.shortOfSpace()).toBe(true);
@@ -76,13 +85,13 @@ describe("a full disk", () => {
     }
   });
 
-  test("a minority's changes nothing for a leader that has room", () => {
+  test("the leader accepts proposals if only a minority of disks is full", () => {
     const node = leader([2]);
     expect(node.raft.shortOfSpace()).toBe(false);
     expect(refusals(node)).toEqual([]);
   });
 
-  test("who is silent is not counted on", () => {
+  test("an inactive peer does not count as having free space", () => {
     const node = leader([2]);
     for (let tick = 0; tick < electionTicksMax; tick++) {
       answer(node, 2, true);
@@ -91,7 +100,7 @@ describe("a full disk", () => {
     expect(refusals(node)).toEqual(["disk-full"]);
   });
 
-  test("leadership is not handed to it, neither by priority nor on demand", () => {
+  test("the leader does not transfer leadership to a node with a full disk, even on request", () => {
     const node = leader([2]);
     node.step({ kind: "transfer-leadership", to: 2 });
     expect(node.raft.status().transferTargetId).toBeNull();
@@ -99,7 +108,7 @@ describe("a full disk", () => {
     expect(node.raft.status().transferTargetId).toBe(3);
   });
 
-  test("a follower reports it with each answer, and lets others campaign first", () => {
+  test("a follower with a full disk reports it in its responses and delays its campaign", () => {
     const node = new Driver(optionsFor(2));
     const hear = () => messages(node.receive(1, append(1, [0, 0])), "append-entries-response");
     expect(hear()[0]).not.toHaveProperty("diskFull");
@@ -111,7 +120,7 @@ describe("a full disk", () => {
     expect(node.raft.status().role).toBe("candidate");
   });
 
-  test("nothing is kept behind a snapshot for others", () => {
+  test("a leader with a full disk retains no trailing entries after a snapshot", () => {
     for (const full of [false, true]) {
       const node = leader([2, 3], { trailingEntries: 2 });
       node.step({ kind: "disk-space", full });
@@ -124,7 +133,7 @@ describe("a full disk", () => {
     }
   });
 
-  test("of all nodes: one of them is elected, and leads on", () => {
+  test("a cluster elects a stable leader even if all disks are full", () => {
     const nodes = new Cluster({ seed: 3, voterCount: 3 });
     for (const id of [1, 2, 3]) nodes.step(id, { kind: "disk-space", full: true });
     for (let round = 0; round < 200; round++) nodes.calm();
@@ -133,7 +142,7 @@ describe("a full disk", () => {
     expect(nodes.leader?.raft.status()).toMatchObject({ id: first.id, term: first.term });
   });
 
-  test("of all but one: that one leads before long", () => {
+  test("leadership moves to the only node with free space", () => {
     for (const roomy of [1, 2, 3]) {
       const nodes = new Cluster({ seed: roomy, voterCount: 3 });
       for (let round = 0; round < 100; round++) nodes.calm();
@@ -146,11 +155,11 @@ describe("a full disk", () => {
   });
 });
 
-describe("a leader's snapshot that comes in", () => {
+describe("incoming snapshots", () => {
   const configuration = voters(1, 2, 3);
   const snapshot = { index: 9, term: 1, configuration, configurationIndex: 0 };
 
-  /** It has no vote, so that it never campaigns. */
+  /** Creates a node that is not a voter, so that it never campaigns. */
   function follower(auto = true): Driver {
     return new Driver(optionsFor(2, { initialConfiguration: voters(1, 3) }), auto);
   }
@@ -162,7 +171,7 @@ describe("a leader's snapshot that comes in", () => {
 
   const kinds = (effects: readonly { kind: string }[]) => effects.map(({ kind }) => kind);
 
-  test("is removed when its sender stays silent, and not while it goes on", () => {
+  test("an incomplete snapshot is dropped only after its sender has been silent for the timeout", () => {
     const node = follower();
     chunk(node, 0);
     expect(kinds(node.tick(10 * electionTicksMax - 1))).not.toContain("drop-snapshot");
@@ -170,12 +179,12 @@ describe("a leader's snapshot that comes in", () => {
     expect(kinds(node.tick(10 * electionTicksMax - 1))).not.toContain("drop-snapshot");
     expect(kinds(node.tick())).toContain("drop-snapshot");
     expect(kinds(node.tick(100))).not.toContain("drop-snapshot");
-    // Who comes back with the rest is asked for all of it.
+    // If the leader resumes with a later chunk, the follower requests the snapshot from offset 0.
     const answers = messages(chunk(node, 8), "install-snapshot-response");
     expect(answers).toMatchObject([{ nextOffset: 0, done: false }]);
   });
 
-  test("waits for the disk, however slow", () => {
+  test("an incomplete snapshot is not dropped while the write of a chunk is pending", () => {
     const node = follower(false);
     chunk(node, 0);
     expect(kinds(node.tick(20 * electionTicksMax))).not.toContain("drop-snapshot");
@@ -183,13 +192,13 @@ describe("a leader's snapshot that comes in", () => {
     expect(kinds(node.tick())).toContain("drop-snapshot");
   });
 
-  test("is not acknowledged where it had no space, and not begun again at once", () => {
+  test("a snapshot dropped for lack of space is not acknowledged and not restarted immediately", () => {
     const node = follower(false);
     chunk(node, 0);
     node.step({ kind: "snapshot-dropped" });
     expect(messages(node.persist(), "install-snapshot-response")).toEqual([]);
     expect(kinds(chunk(node, 0))).not.toContain("persist-snapshot-chunk");
-    // A single chunk may fit.
+    // A single-chunk snapshot may still fit.
     expect(kinds(chunk(node, 0, true))).toContain("persist-snapshot-chunk");
     const other = follower();
     other.step({ kind: "snapshot-dropped" });
@@ -198,7 +207,7 @@ describe("a leader's snapshot that comes in", () => {
   });
 });
 
-test("who follows is short of nothing: whether there is room is the leader's to say", () => {
+test("shortOfSpace is false on a follower even if its disk is full", () => {
   const node = new Driver(optionsFor(2));
   node.step({ kind: "disk-space", full: true });
   expect(node.raft.shortOfSpace()).toBe(false);

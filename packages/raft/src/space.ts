@@ -1,15 +1,16 @@
 /**
- * Full disks. A node can still store votes and acknowledged entries, from a reserve, so it goes on
- * voting and following. But a leader with a full disk would refuse all writes, though a majority
- * may have room.
+ * Handling of full disks. A node with a full disk still stores votes and replicated entries in
+ * reserved space, so it keeps voting and following. A leader with a full disk, however, would
+ * reject all writes even if a majority has free space.
  */
 import type { Core } from "./core.ts";
 import type { ProposalRefusal } from "./types.ts";
 
 /**
- * Why a leader does not take what needs space. Null: it does, or it leads nobody. A commit takes a
- * majority, so a majority needs room; if this leader alone has none, it hands over in a moment (see
- * `transferToPreferred` in transfer.ts).
+ * Returns the reason why the leader rejects proposals that need disk space, or null if it accepts
+ * them or this node is not the leader. A commit needs free space on a majority. If only the
+ * leader's own disk is full, it will transfer leadership shortly (see `transferToPreferred` in
+ * transfer.ts).
  */
 export function refusal(core: Core): ProposalRefusal | null {
   if (core.role !== "leader" || !isAnyFull(core)) return null;

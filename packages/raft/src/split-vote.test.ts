@@ -1,6 +1,7 @@
 /**
- * Elections on demand: where no leader can hold a lease they need no pre-vote, so that several at a time
- * split the vote (section 5.2). Where one may, nothing is different from a timer that ends.
+ * Tests of elections started by the `campaign` input. If no leader can hold a lease, they skip the
+ * pre-vote, so simultaneous candidates split the vote (section 5.2). Otherwise they behave like an
+ * election timeout.
  */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
@@ -9,7 +10,7 @@ import { append, vote } from "./testing/messages.ts";
 
 const lease = { preVote: true, checkQuorum: true, leaseReads: true };
 
-test("§5.2 two candidates of one term split the vote, and chance ends it", () => {
+test("§5.2 two candidates split the vote, and randomized timeouts resolve the tie", () => {
   const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: lease });
   while (nodes.leader === undefined) nodes.calm();
   for (let round = 0; round < 20; round++) nodes.calm();
@@ -27,7 +28,7 @@ test("§5.2 two candidates of one term split the vote, and chance ends it", () =
   expect(nodes.leader?.raft.status().term).toBeGreaterThan(term + 1);
 });
 
-describe("a node that hears a leader", () => {
+describe("a campaign input on a node that has a leader", () => {
   function following(term: number, preVote: boolean): Driver {
     const node = new Driver(optionsFor(2, { ...lease, preVote }));
     node.tick(12);
@@ -35,7 +36,7 @@ describe("a node that hears a leader", () => {
     return node;
   }
 
-  test("asks whether it would win, though an earlier leader is known to be gone", () => {
+  test("a node with a current leader runs a pre-vote even if an earlier leader is known to be gone", () => {
     for (const endedTerm of [0, 1, null]) {
       const node = following(2, true);
       const [request] = messages(node.step({ kind: "campaign", endedTerm }), "request-vote");
@@ -44,7 +45,7 @@ describe("a node that hears a leader", () => {
     }
   });
 
-  test("keeps its own vote from counting as long as the lease may hold", () => {
+  test("a candidate counts its own vote during a leader lease only if that leader is known to be gone", () => {
     const bound = following(2, false);
     bound.step({ kind: "campaign", endedTerm: 1 });
     bound.receive(3, vote(3, true));

@@ -1,3 +1,4 @@
+/** Read-only views of the core's state. */
 import type { Core } from "./core.ts";
 import { isPromotable } from "./configurations.ts";
 import { isVoteUnwritten } from "./election.ts";
@@ -22,7 +23,7 @@ export function waitingOf(core: Core): Waiting {
   };
 }
 
-/** A copy of what people may want to know. */
+/** Returns a copy of the node's full status, for diagnostics. */
 export function statusOf(core: Core): RaftStatus {
   const { log, strangers, named, misplaced, exclusion } = core;
   const [expectedAt] = core.leaderId === null ? core.expectedAt.values() : [];

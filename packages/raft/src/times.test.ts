@@ -1,9 +1,9 @@
-/** What a node waits for, and other times while it runs. */
+/** Tests of `waitsFor` and of changing the timeouts at run time. */
 import { describe, expect, test } from "vitest";
 import { Driver, optionsFor } from "../test/driver.ts";
 
-describe("what a node waits for", () => {
-  test("a follower: its election timeout; a leader: its next heartbeat", () => {
+describe("waitsFor", () => {
+  test("waitsFor reports a follower's election timeout and a leader's next heartbeat", () => {
     const follower = new Driver(optionsFor(1));
     const { timerTicks } = follower.raft.waitsFor();
     for (let tick = 1; tick < timerTicks!; tick++) follower.tick();
@@ -16,7 +16,7 @@ describe("what a node waits for", () => {
     expect(leader.raft.waitsFor().timerTicks).toBe(optionsFor(1).heartbeatTicks);
   });
 
-  test("who may not campaign has no timer", () => {
+  test("waitsFor reports no timer for a learner", () => {
     const initialConfiguration = {
       voters: [2, 3],
       votersOutgoing: [],
@@ -28,10 +28,10 @@ describe("what a node waits for", () => {
   });
 });
 
-describe("other times", () => {
+describe("changing timeouts at run time", () => {
   const times = { heartbeatTicks: 2, electionTicksMin: 50, electionTicksMax: 50 };
 
-  test("hold at once, for elections and for heartbeats", () => {
+  test("new election and heartbeat timeouts take effect immediately", () => {
     const node = new Driver(optionsFor(1));
     node.raft.step({ kind: "times", times });
     expect(node.raft.waitsFor().timerTicks).toBe(50);
@@ -40,7 +40,7 @@ describe("other times", () => {
     expect(leader.raft.waitsFor().timerTicks).toBeLessThanOrEqual(2);
   });
 
-  test("a pre-vote, too, and how much a message carries", () => {
+  test("the times input can also disable PreVote", () => {
     const node = new Driver(optionsFor(1, { preVote: true }));
     const withRule = { ...times, preVote: false };
     node.raft.step({ kind: "times", times: withRule });
@@ -48,7 +48,7 @@ describe("other times", () => {
     expect(node.raft.status().role).toBe("candidate");
   });
 
-  test("never where a lease rests on them", () => {
+  test("changing the timeouts throws if lease reads are enabled", () => {
     const node = new Driver(optionsFor(1, { leaseReads: true, checkQuorum: true }));
     expect(() => node.raft.step({ kind: "times", times })).toThrow("lease reads");
   });

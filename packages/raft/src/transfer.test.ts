@@ -1,4 +1,4 @@
-/** Leadership transfer (thesis 3.10). */
+/** Tests of leadership transfer (thesis 3.10). */
 import { describe, expect, test } from "vitest";
 import {
   Driver,
@@ -13,7 +13,7 @@ import {
 import { append, requestVote } from "./testing/messages.ts";
 
 describe("thesis §3.10 leadership transfer", () => {
-  test("the target catches up first, then is asked to campaign at once", () => {
+  test("the leader sends TimeoutNow once the transfer target has caught up", () => {
     const node = leader({ observing: true });
     node.propose("x");
     node.step({ kind: "transfer-leadership", to: 2 });
@@ -26,14 +26,14 @@ describe("thesis §3.10 leadership transfer", () => {
     expect(phases).toEqual(["started", "sent", "done"]);
   });
 
-  test("meanwhile proposals are refused, so that there is an end to catching up", () => {
+  test("the leader rejects proposals during a transfer so that the target can catch up", () => {
     const node = leader();
     node.step({ kind: "transfer-leadership", to: 2 });
     expect(only(node.propose("x"), "proposal-refused")).toMatchObject([{ reason: "transferring" }]);
     expect(node.raft.status().transferTargetId).toBe(2);
   });
 
-  test("after an election timeout it is given up, and proposals are taken again", () => {
+  test("the leader aborts a transfer after an election timeout and accepts proposals again", () => {
     const node = leader({ observing: true });
     node.step({ kind: "transfer-leadership", to: 2 });
     expect(observations(node.tick(18), "transfer-changed")).toEqual([]);
@@ -42,7 +42,7 @@ describe("thesis §3.10 leadership transfer", () => {
     expect(only(node.propose("x"), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("TimeoutNow may be lost: it is sent again with the heartbeat", () => {
+  test("the leader resends TimeoutNow with each heartbeat", () => {
     const node = leader();
     node.step({ kind: "transfer-leadership", to: 2 });
     node.sent();
@@ -50,7 +50,7 @@ describe("thesis §3.10 leadership transfer", () => {
     expect(node.sentOf("timeout-now", 2)).toHaveLength(1);
   });
 
-  test("the same target again changes nothing; another takes its place", () => {
+  test("a repeated transfer request is ignored, and one for another target replaces it", () => {
     const node = leader({ observing: true });
     node.step({ kind: "transfer-leadership", to: 2 });
     expect(node.step({ kind: "transfer-leadership", to: 2 })).toEqual([]);
@@ -63,7 +63,7 @@ describe("thesis §3.10 leadership transfer", () => {
     ]);
   });
 
-  test("itself, a learner or a stranger are no targets", () => {
+  test("the leader ignores a transfer to itself, to a learner or to a non-member", () => {
     const node = leader({ initialConfiguration: { ...voters(1, 2, 3), learners: [4] } });
     for (const to of [1, 4, 9]) {
       expect(node.step({ kind: "transfer-leadership", to })).toEqual([]);
@@ -71,7 +71,7 @@ describe("thesis §3.10 leadership transfer", () => {
     expect(node.raft.status().transferTargetId).toBeNull();
   });
 
-  test("the target skips the pre-vote and says that it was asked", () => {
+  test("the transfer target skips the pre-vote and sets leadershipTransfer in its vote requests", () => {
     const node = new Driver(optionsFor(2, { preVote: true }));
     node.receive(1, append(1, [0, 0]));
     const effects = node.receive(1, { type: "timeout-now", term: 1 });
@@ -82,7 +82,7 @@ describe("thesis §3.10 leadership transfer", () => {
     });
   });
 
-  test("a TimeoutNow of an earlier term means nothing", () => {
+  test("a node ignores TimeoutNow from an earlier term", () => {
     const node = new Driver(optionsFor(2, { recovered: recovered(5, []) }));
     expect(node.receive(1, { type: "timeout-now", term: 4 })).toEqual([]);
   });

@@ -1,8 +1,8 @@
 /**
- * A cluster of cores in memory, driven by chance from a seed: messages are lost, repeated and
- * overtaken, writes complete late or (in a crash) never, nodes are cut off and restarted. After
- * every step the safety properties of the paper's Figure 3 are checked, and that what is promised
- * is on disk.
+ * An in-memory cluster of cores driven by a seeded RNG. Messages are lost, duplicated and
+ * reordered; writes complete late or are lost in a crash; nodes are partitioned and restarted.
+ * After every step it checks the safety properties of the paper's Figure 3, and that votes and
+ * acknowledged entries are durable.
  */
 import { createRaft } from "../src/index.ts";
 import type {
@@ -41,7 +41,7 @@ export class Cluster {
   private cut = new Set<string>();
   private readonly options: ClusterOptions;
   private nextId = 0;
-  /** What happened, for whoever looks for the cause of a violation. */
+  /** A trace of inputs and sent messages, for debugging a violation. */
   readonly history: string[] = [];
 
   acceptedCount = 0;
@@ -126,7 +126,7 @@ export class Cluster {
     node.up = true;
   }
 
-  /** Loses everything that is not on disk yet. */
+  /** Crashes a node, which loses all writes that are not yet durable. */
   crash(id: NodeId): void {
     const node = this.nodes.get(id)!;
     node.up = false;
@@ -165,9 +165,10 @@ export class Cluster {
         node.chores.push({ kind: "applied", index: effect.entries.at(-1)!.index });
         break;
       case "restore": {
-        if (effect.snapshot.index <= node.appliedIndex) throw new Violation("restore goes back");
+        if (effect.snapshot.index <= node.appliedIndex)
+          throw new Violation("a restore would move the state machine backward");
         if (disk.snapshot?.index !== effect.snapshot.index) {
-          throw new Violation("restore of a snapshot that is not durable");
+          throw new Violation("the state machine was restored from a snapshot that is not durable");
         }
         this.restoredCount++;
         node.machine = readState(disk.snapshotData);
@@ -197,13 +198,15 @@ export class Cluster {
       case "configuration":
         break;
       case "observe":
-        throw new Violation(`reported ${effect.observation.kind}, though nobody observes`);
+        throw new Violation(
+          `the core emitted ${effect.observation.kind} while observing was disabled`,
+        );
     }
   }
 
-  // --- chance -------------------------------------------------------------------------------
+  // --- random events ------------------------------------------------------------------------
 
-  /** One thing happens. `faults` 0: nothing goes wrong. */
+  /** Performs one random event. If `faults` is 0, no faults are injected. */
   chance(faults: number): void {
     const dice = this.random.integer(1, 1000);
     if (dice <= 500 && this.flights.length > 0) this.deliverOne(faults);
@@ -285,7 +288,10 @@ export class Cluster {
     });
   }
 
-  /** The state machine's own snapshot, through the same queue of writes. */
+  /**
+   * Takes a snapshot of a node's state machine. It is written through the same queue as the node's
+   * other writes.
+   */
   private snapshot(id: NodeId): void {
     const node = this.nodes.get(id)!;
     if (!node.up) return;
@@ -327,19 +333,19 @@ export class Cluster {
     }
   }
 
-  /** Everything works again: the cluster must make progress. */
+  /** Restores all links and restarts all crashed nodes. The cluster must then make progress. */
   heal(): void {
     this.cut.clear();
     this.flights = [];
     for (const node of this.nodes.values()) if (!node.up) this.restart(node.id);
   }
 
-  /** From now on nothing gets from `from` to `to`. */
+  /** Drops all further messages from `from` to `to`. */
   cutLink(from: NodeId, to: NodeId): void {
     this.cut.add(`${from} ${to}`);
   }
 
-  /** From now on only these pairs hear each other. */
+  /** Cuts every link except those between the given pairs of nodes. */
   connectOnly(...pairs: readonly (readonly [NodeId, NodeId])[]): void {
     this.cut.clear();
     const connected = new Set(pairs.flatMap(([a, b]) => [`${a} ${b}`, `${b} ${a}`]));
@@ -360,7 +366,10 @@ export class Cluster {
     this.step(leader.id, { kind: "change-configuration", id: ++this.nextId, change });
   }
 
-  /** One round of orderly life: everything that is due is done, then everybody ticks. */
+  /**
+   * Runs one fault-free round: completes all pending messages, writes and tasks, then ticks every
+   * node.
+   */
   calm(): void {
     for (let i = 0; i < 10_000; i++) {
       const busy = [...this.nodes.values()].find(
@@ -370,7 +379,7 @@ export class Cluster {
       else if (busy === undefined) break;
       else if (busy.writes.length > 0) this.completeWrite(busy.id);
       else this.chore(busy.id);
-      if (i === 9_999) throw new Violation("the cluster never comes to rest");
+      if (i === 9_999) throw new Violation("the cluster did not become idle within 10,000 events");
     }
     for (const id of this.nodes.keys()) this.step(id, { kind: "tick" });
   }

@@ -1,4 +1,4 @@
-/** Nodes whose data directories are known: that of node 2 is 102. */
+/** Test helpers for nodes with registered data directories. Node N has directory id 100 + N. */
 import { encodeConfiguration } from "../src/index.ts";
 import type { Configuration, Entry, Message, NodeId, RaftOptions, Sender } from "../src/index.ts";
 import { appendResponse } from "../src/testing/messages.ts";
@@ -18,7 +18,7 @@ export function configurationEntry(
   return { index, term, kind: "configuration", data: encodeConfiguration(configuration) };
 }
 
-/** Node `id` with `directoryId`, and with a log that names everybody's. */
+/** Creates node `id` with a log that registers the directory ids of all members. */
 export function member(id: NodeId, overrides: Partial<RaftOptions> = {}): Driver {
   const entries = [command(1, 1), configurationEntry(2, 1, known), command(3, 1)];
   const recoveredState = recovered(1, entries, { commitIndex: 2 });

@@ -1,4 +1,4 @@
-/** What writes leave on a node's disk, and what they must never be. */
+/** Applies writes to a test node's in-memory disk, and rejects writes that would leave a gap. */
 import type { Effect, Input } from "../src/index.ts";
 import { Violation } from "./safety-checks.ts";
 import type { Disk, TestNode } from "./safety-checks.ts";
@@ -25,7 +25,8 @@ export function writeChunk(
   { offset, data, done, snapshot }: Extract<Effect, { kind: "persist-snapshot-chunk" }>,
 ): void {
   if (offset === 0) disk.incoming = [];
-  if (offset !== disk.incoming.length) throw new Violation("chunk out of place");
+  if (offset !== disk.incoming.length)
+    throw new Violation("a snapshot chunk was written at the wrong offset");
   disk.incoming.push(...data);
   if (!done) return;
   const { index, term } = snapshot;

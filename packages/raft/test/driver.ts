@@ -1,4 +1,4 @@
-/** One core under test, with everything around it in the hands of the test. */
+/** A driver for a single core under test. The test controls the network, storage and clock. */
 import { createRaft } from "../src/index.ts";
 import type {
   Configuration,
@@ -38,7 +38,7 @@ export function command(index: LogIndex, term: Term, text = `${index}@${term}`):
   return { index, term, kind: "command", data: bytes(text) };
 }
 
-/** A log given by the term of each entry from index 1 on, as in the paper's Figure 7. */
+/** Builds a log from the term of each entry, starting at index 1, as in the paper's Figure 7. */
 export function logOf(...terms: Term[]): Entry[] {
   return terms.map((term, i) => command(i + 1, term));
 }
@@ -85,7 +85,7 @@ export function optionsFor(id: NodeId, overrides: Partial<RaftOptions> = {}): Ra
 export class Driver {
   readonly raft: Raft;
   readonly effects: Effect[] = [];
-  /** Complete writes and applications at once. */
+  /** If true, writes and applies complete immediately. */
   auto: boolean;
   private readonly tickets: number[] = [];
   private observing: boolean;
@@ -102,7 +102,10 @@ export class Driver {
     this.auto = auto;
   }
 
-  /** Returns what this step (and, if automatic, what follows from it) decided. */
+  /**
+   * Runs one step and returns its effects. With `auto`, this includes the effects of completing its
+   * writes and applies.
+   */
   step(input: Input): Effect[] {
     const before = this.effects.length;
     this.run(input);
@@ -124,7 +127,7 @@ export class Driver {
     return this.effects.slice(before);
   }
 
-  /** Completes every write under way. */
+  /** Completes all pending writes. */
   persist(): Effect[] {
     const before = this.effects.length;
     while (this.tickets.length > 0) {
@@ -133,7 +136,7 @@ export class Driver {
     return this.effects.slice(before);
   }
 
-  /** Completes the oldest write under way. */
+  /** Completes the oldest pending write. */
   persistOne(): Effect[] {
     const before = this.effects.length;
     this.run({ kind: "persisted", ticket: this.tickets.shift()! });
@@ -150,7 +153,7 @@ export class Driver {
     return this.tick(electionTimeoutTicks - electionElapsedTicks);
   }
 
-  /** Campaigns and gets the votes of `others`. Whatever is sent is dropped. */
+  /** Makes the node the leader with the votes of `others`. Its messages are not delivered. */
   lead(...others: NodeId[]): this {
     this.step({ kind: "campaign" });
     this.persist();
@@ -158,25 +161,32 @@ export class Driver {
     for (const from of others) {
       this.receive(from, vote(term, true));
     }
-    if (this.raft.status().role !== "leader") throw new Error("did not win");
+    if (this.raft.status().role !== "leader")
+      throw new Error("expected the node to win the election, but it is not the leader");
     return this;
   }
 
-  /** The messages sent since the last call. */
+  /** Returns the messages sent since the last call. */
   sent(): { to: NodeId; message: Message }[] {
     const sends = this.effects.slice(this.taken).filter((effect) => effect.kind === "send");
     this.taken = this.effects.length;
     return sends.map(({ to, message }) => ({ to, message }));
   }
 
-  /** The messages of one type sent since the last call, to whomever or to one node. */
+  /**
+   * Returns the messages of one type sent since the last call, optionally only those addressed to
+   * `to`.
+   */
   sentOf<Type extends Message["type"]>(type: Type, to?: NodeId) {
     return this.sent()
       .filter((sent) => sent.message.type === type && (to === undefined || sent.to === to))
       .map((sent) => sent.message as Extract<Message, { type: Type }>);
   }
 
-  /** A follower at `from` has everything up to `matchIndex`. */
+  /**
+   * Delivers a successful AppendEntries response in which `from` acknowledges the log up to
+   * `matchIndex`.
+   */
   acknowledge(from: NodeId, matchIndex: LogIndex, readRound = 0, priority = 0): Effect[] {
     return this.receive(
       from,
@@ -184,7 +194,7 @@ export class Driver {
     );
   }
 
-  /** The terms of the log, from its first entry on. */
+  /** The term of each entry in the log. */
   get terms(): Term[] {
     return this.raft.entries(0, Number.MAX_SAFE_INTEGER).map((entry) => entry.term);
   }
@@ -192,7 +202,7 @@ export class Driver {
   private run(input: Input): void {
     for (const effect of this.raft.step(input)) {
       if (effect.kind === "observe" && !this.observing) {
-        throw new Error(`reported ${effect.observation.kind}, though nobody observes`);
+        throw new Error(`the core emitted ${effect.observation.kind} while observing was disabled`);
       }
       this.effects.push(effect);
       if (effect.kind === "persist" || effect.kind === "persist-snapshot-chunk") {

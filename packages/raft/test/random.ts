@@ -1,6 +1,9 @@
+/** A seeded RNG for the core's tests. */
 import type { Random } from "../src/index.ts";
 
-/** Enough for tests: a linear congruential generator, of which the upper bits are used. */
+/**
+ * Creates a linear congruential generator that uses its upper bits, which is good enough for tests.
+ */
 export function createRandom(seed: number): Random {
   let state = seed % 2 ** 32;
   const next = (): number => {

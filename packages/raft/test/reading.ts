@@ -1,4 +1,4 @@
-/** Reads, and what comes of them. */
+/** Test helpers for requesting reads and inspecting their results. */
 import { only } from "./driver.ts";
 import type { Driver } from "./driver.ts";
 import type { Message } from "../src/index.ts";

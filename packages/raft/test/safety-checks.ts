@@ -1,6 +1,6 @@
 /**
- * The properties of Figure 3 of the paper, that what is promised is durable, and that reads are
- * linearizable: checked after every step of a cluster in memory.
+ * The checks that run after every step of the in-memory cluster: the safety properties of the
+ * paper's Figure 3, durability of votes and acknowledgements, and linearizability of reads.
  */
 import { quorumValue } from "../src/quorum.ts";
 import type {
@@ -37,14 +37,14 @@ export interface TestNode {
   readonly id: NodeId;
   readonly disk: Disk;
   raft: Raft;
-  /** How often it was started. */
+  /** The number of times that the node has been started. */
   starts: number;
   up: boolean;
-  /** FIFO; the first completes first. */
+  /** The pending writes, which complete in FIFO order. */
   writes: Write[];
-  /** What waits to be done by the state machine and the snapshot reader. */
+  /** The pending inputs from the state machine and the snapshot reader. */
   chores: Input[];
-  /** The state machine: a running hash of the commands applied. */
+  /** The state of the state machine: a running hash of the applied entries. */
   machine: number;
   appliedIndex: LogIndex;
 }
@@ -54,14 +54,17 @@ export class SafetyChecks {
   private readonly votes = new Map<string, NodeId>();
   private readonly entryOf = new Map<string, string>();
   private readonly committed = new Map<LogIndex, string>();
-  /** The state of the machine once everything up to an index is applied. */
+  /** The state of the state machine after applying each index. */
   readonly machineAt = new Map<LogIndex, number>([[0, 0]]);
   committedMax: LogIndex = 0;
-  /** What a read must see: all that was committed when it was asked for. */
+  /**
+   * The lowest index that each read must observe: the highest committed index when it was
+   * requested.
+   */
   private readonly readFloor = new Map<RequestId, LogIndex>();
   private readonly refused = new Set<string>();
   private readonly termStarts = new Set<string>();
-  /** The last entry of each leader's log, by node and term. */
+  /** The last entry of each leader's log, keyed by node and term. */
   private readonly leaderEnds = new Map<string, Entry>();
   private readonly nodes: ReadonlyMap<NodeId, TestNode>;
   configurationsCommitted = 0;
@@ -92,10 +95,15 @@ export class SafetyChecks {
 
   restored(node: TestNode): void {
     if (this.machineAt.get(node.appliedIndex) === node.machine) return;
-    throw new Violation(`snapshot ${node.appliedIndex} holds another state`);
+    throw new Violation(
+      `the snapshot at index ${node.appliedIndex} differs from the state applied up to that index`,
+    );
   }
 
-  /** State Machine Safety (Figure 3): nobody applies another entry at the same index. */
+  /**
+   * Applies an entry and checks State Machine Safety (Figure 3): no two nodes apply different
+   * entries at the same index.
+   */
   apply(node: TestNode, entry: Entry): void {
     if (entry.index !== node.appliedIndex + 1) {
       throw new Violation(`node ${node.id} applies ${entry.index} after ${node.appliedIndex}`);
@@ -106,7 +114,7 @@ export class SafetyChecks {
       throw new Violation(`index ${entry.index}: ${known} was applied, now ${text}`);
     }
     if (entry.kind === "command" && this.refused.has(decode(entry.data))) {
-      throw new Violation(`a refused command was applied: ${text}`);
+      throw new Violation(`a rejected command was applied: ${text}`);
     }
     if (known === undefined && entry.kind === "configuration") this.configurationsCommitted++;
     this.committed.set(entry.index, text);
@@ -126,11 +134,12 @@ export class SafetyChecks {
       this.votes.set(key, to);
       const other = disk.term === message.term && disk.votedFor !== to;
       if (disk.term < message.term || other) {
-        throw new Violation("a vote left before it was durable");
+        throw new Violation("a vote was sent before it was durable");
       }
     }
     if (message.type === "append-entries-response" && message.success) {
-      if (disk.term < message.term) throw new Violation("an answer left before its term");
+      if (disk.term < message.term)
+        throw new Violation("a response was sent before its term was durable");
       const lastOnDisk = disk.entries.at(-1)?.index ?? disk.snapshot?.index ?? 0;
       if (Math.max(lastOnDisk, disk.snapshot?.index ?? 0) < message.matchIndex) {
         throw new Violation(`${node.id} acknowledged ${message.matchIndex} before it was durable`);
@@ -138,14 +147,15 @@ export class SafetyChecks {
     }
     if (message.type === "append-entries") {
       const proven = message.prevLogIndex + message.entries.length;
-      if (message.leaderCommit > proven) throw new Violation("commit forwarded too far");
+      if (message.leaderCommit > proven)
+        throw new Violation("leaderCommit exceeds the last index of the append");
     }
   }
 
   check(node: TestNode): void {
     const status = node.raft.status();
     if (status.role === "leader") {
-      // Election Safety: at most one leader in a term.
+      // Election Safety: a term has at most one leader.
       const known = this.leaderOfTerm.get(status.term);
       if (known !== undefined && known !== node.id) {
         throw new Violation(`${known} and ${node.id} both lead term ${status.term}`);
@@ -163,7 +173,7 @@ export class SafetyChecks {
     if (status.appliedIndex > status.commitIndex || status.commitIndex > status.lastIndex) {
       throw new Violation(`${node.id}: applied <= committed <= last does not hold`);
     }
-    // Log Matching: one entry for an index and term, and one that precedes it.
+    // Log Matching: an index and term identify one entry and its predecessor.
     const from = Math.max(status.firstIndex, status.lastIndex - 4);
     let before: Entry | undefined;
     for (const entry of node.raft.entries(from, status.lastIndex)) {
@@ -180,7 +190,7 @@ export class SafetyChecks {
     }
   }
 
-  /** Leader Append-Only: what was the end of its log is there still. */
+  /** Checks Leader Append-Only: the previous last entry of the leader's log is still there. */
   private checkAppendOnly({ id, raft }: TestNode, key: string): void {
     const { firstIndex, lastIndex } = raft.status();
     const before = this.leaderEnds.get(key);
@@ -192,7 +202,7 @@ export class SafetyChecks {
     if (end !== undefined) this.leaderEnds.set(key, end);
   }
 
-  /** Leader Completeness: a new leader has everything that was ever committed. */
+  /** Checks Leader Completeness: a new leader has every committed entry. */
   private checkCompleteness(node: TestNode, term: Term): void {
     const { firstIndex, snapshotIndex } = node.raft.status();
     for (const [index, text] of this.committed) {
@@ -205,7 +215,7 @@ export class SafetyChecks {
     }
   }
 
-  /** What a leader commits is on the disks of a quorum. */
+  /** Checks that an entry committed by a leader is on the disks of a quorum. */
   private checkDurable(index: LogIndex, leader: TestNode): void {
     const entry = leader.raft.entries(index, index)[0];
     if (entry === undefined) return;
@@ -233,7 +243,7 @@ function hash(text: string): number {
   return value;
 }
 
-/** Several chunks long. */
+/** Serializes the state, padded so that the snapshot spans several chunks. */
 export function writeState(state: number): Uint8Array {
   return new TextEncoder().encode(String(state).padStart(14));
 }

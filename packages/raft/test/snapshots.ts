@@ -1,4 +1,4 @@
-/** A small snapshot, and its chunks. */
+/** Test fixtures for a small snapshot and its chunks. */
 import { bytes, voters } from "./driver.ts";
 import type { InstallSnapshot, SnapshotMetadata } from "../src/index.ts";
 

@@ -1,4 +1,4 @@
-/** Messages for tests; what a test does not care about has some value. */
+/** Builders of Raft messages for tests, with defaults for the fields that a test does not set. */
 import type {
   AppendEntries,
   AppendEntriesResponse,
@@ -7,7 +7,9 @@ import type {
 } from "../messages.ts";
 import type { Entry, LogIndex, Term } from "../types.ts";
 
-/** The last entry before those that are sent, or the last of a log. */
+/**
+ * The index and term of a log entry: the one before an append's entries, or the last one in a log.
+ */
 type LogPosition = readonly [index: LogIndex, term: Term];
 
 export function append(
