@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { summarize } from "./stryker/summary.ts";
 
-const place = (line: number, from: number, to: number) => ({
+const locationOf = (line: number, from: number, to: number) => ({
   start: { line, column: from },
   end: { line, column: to },
 });
@@ -13,10 +13,10 @@ const report = JSON.stringify({
     "src/log.ts": {
       source: 'if (a < b) fail("no");',
       mutants: [
-        { status: "Killed", replacement: "true", location: place(1, 5, 10) },
-        { status: "Survived", replacement: "a <= b", location: place(1, 5, 10) },
-        { status: "NoCoverage", replacement: ";", location: place(1, 12, 22) },
-        { status: "Ignored", replacement: '""', location: place(1, 17, 21) },
+        { status: "Killed", replacement: "true", location: locationOf(1, 5, 10) },
+        { status: "Survived", replacement: "a <= b", location: locationOf(1, 5, 10) },
+        { status: "NoCoverage", replacement: ";", location: locationOf(1, 12, 22) },
+        { status: "Ignored", replacement: '""', location: locationOf(1, 17, 21) },
       ],
     },
   },

@@ -41,7 +41,7 @@ export interface Bounds {
 }
 
 /** The kinds of event whose number is bounded, in the order of their counters in a state. */
-export const RATIONED = [
+export const COUNTED_EVENTS = [
   "requests",
   "reads",
   "crashes",
@@ -53,13 +53,13 @@ export const RATIONED = [
   "ticks",
 ] as const;
 
-export type Rationed = (typeof RATIONED)[number];
+export type CountedEvent = (typeof COUNTED_EVENTS)[number];
 
 /** The highest finite bound that an event counter can hold. */
-export const RATION_MAX = 31;
+export const COUNTER_MAX = 31;
 
 /** Bounds that allow no events other than elections. */
-export const STILL: Bounds = {
+export const ELECTIONS_ONLY: Bounds = {
   terms: 1,
   requests: 0,
   reads: 0,
@@ -79,7 +79,7 @@ export const STILL: Bounds = {
  */
 export function describeBounds(bounds: Bounds): string {
   const parts = [count(bounds.terms, "terms")];
-  for (const name of RATIONED) if (bounds[name] > 0) parts.push(count(bounds[name], name));
+  for (const name of COUNTED_EVENTS) if (bounds[name] > 0) parts.push(count(bounds[name], name));
   parts.push(`${count(bounds.inFlight, "messages")} in flight`);
   parts.push(bounds.slowDisks ? "slow disks" : "instant disks");
   return parts.join(", ");

@@ -17,7 +17,7 @@ export const EMPTY_DISK: Disk = {
  * Returns the disk after an atomic write. The new entries replace the log from their first index
  * onward.
  */
-export function written(disk: Disk, { hardState, entries }: PendingWrite): Disk {
+export function applyWrite(disk: Disk, { hardState, entries }: PendingWrite): Disk {
   const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
   return {
     hardState: hardState ?? disk.hardState,

@@ -20,9 +20,9 @@ const NODE_FIELDS = new Set(["votedFor", "leaderId", "to", "from", "targetId", "
 const TICKET_FIELDS = new Set(["ticket", "lastTicket", "hardStateTicket"]);
 
 /** Fields that are supplied by the caller or derived from other fields. */
-const GIVEN = ["options", "observing", "observed", "uncommittedBytes"];
+const DERIVED = ["options", "observing", "observed", "uncommittedBytes"];
 /** Fields that belong to the step that has just finished. */
-const OVER = ["effects"];
+const PER_STEP = ["effects"];
 /**
  * Time fields that matter with lease reads. They are encoded relative to now, and capped at the
  * lease duration.
@@ -69,20 +69,20 @@ const PREFERENCES = ["priority"];
 /** Byte counters, which are ignored because the byte limits are never reached. */
 const BYTES = ["inflightBytesTotal"];
 /** Fields that exist only for diagnostics. */
-const WORDS = ["refusal"];
+const DIAGNOSTICS = ["refusal"];
 
 /**
  * The fields that do not affect behaviour, at any depth of the core, provided that membership
  * changes and lease reads are disabled.
  */
-export const IDLE: ReadonlySet<string> = new Set([
-  ...GIVEN,
-  ...OVER,
+export const IGNORED_FIELDS: ReadonlySet<string> = new Set([
+  ...DERIVED,
+  ...PER_STEP,
   ...TIME,
   ...MEMBERSHIP,
   ...PREFERENCES,
   ...BYTES,
-  ...WORDS,
+  ...DIAGNOSTICS,
   "persistedTicket",
 ]);
 
@@ -90,9 +90,9 @@ export const IDLE: ReadonlySet<string> = new Set([
  * Returns `IGNORED_FIELDS` without the fields that matter for membership changes or lease reads, if
  * those are enabled.
  */
-export function idleFields(hasChanges: boolean, hasLeases: boolean): ReadonlySet<string> {
+export function ignoredFields(hasChanges: boolean, hasLeases: boolean): ReadonlySet<string> {
   const matters = [...(hasChanges ? MEMBERSHIP : []), ...(hasLeases ? LEASE_TIME : [])];
-  return new Set([...IDLE].filter((name) => !matters.includes(name)));
+  return new Set([...IGNORED_FIELDS].filter((name) => !matters.includes(name)));
 }
 
 export interface EncodeOptions {
@@ -101,7 +101,7 @@ export interface EncodeOptions {
   /** False if no read can occur, in which case the read state is ignored. */
   readonly hasReads: boolean;
   /** The names of the fields to ignore. See `ignoredFields`. */
-  readonly idle: ReadonlySet<string>;
+  readonly ignored: ReadonlySet<string>;
   /** The lease duration, or null if lease reads are disabled and time is ignored. */
   readonly leaseTicks: number | null;
 }
@@ -110,10 +110,10 @@ export function encodeNode(
   core: object,
   disk: Disk,
   pending: readonly PendingWrite[],
-  { permutation, hasReads, idle, leaseTicks }: EncodeOptions,
+  { permutation, hasReads, ignored, leaseTicks }: EncodeOptions,
 ): string {
   const { persistedTicket, now } = core as { persistedTicket: number; now: number };
-  const encode = new Encoder(permutation, persistedTicket, { idle, now, leaseTicks });
+  const encode = new Encoder(permutation, persistedTicket, { ignored, now, leaseTicks });
   const writes = pending.map(({ ticket, hardState, entries }) => {
     return encode.value("", { ticket, hardState, entries });
   });
@@ -130,21 +130,21 @@ export function encodeMessage(
   return `${permutation[from]}>${permutation[to]} ${encode.value("", message)}`;
 }
 
-interface World {
-  readonly idle: ReadonlySet<string>;
+interface EncoderContext {
+  readonly ignored: ReadonlySet<string>;
   readonly now: number;
   readonly leaseTicks: number | null;
 }
 
-const TIMELESS: World = { idle: IDLE, now: 0, leaseTicks: null };
+const TIMELESS: EncoderContext = { ignored: IGNORED_FIELDS, now: 0, leaseTicks: null };
 
 class Encoder {
   readonly #permutation: readonly number[];
   readonly #persistedTicket: number;
-  readonly #world: World;
+  readonly #context: EncoderContext;
 
-  constructor(permutation: readonly number[], persistedTicket: number, world: World) {
-    this.#world = world;
+  constructor(permutation: readonly number[], persistedTicket: number, context: EncoderContext) {
+    this.#context = context;
     this.#permutation = permutation;
     this.#persistedTicket = persistedTicket;
   }
@@ -183,16 +183,17 @@ class Encoder {
 
   #fields(fields: Fields, matters: (name: string) => boolean = () => true): string {
     const parts: string[] = [];
-    const { idle } = this.#world;
+    const { ignored } = this.#context;
     for (const name of Object.keys(fields)) {
-      if (!idle.has(name) && matters(name)) parts.push(`${name}:${this.value(name, fields[name])}`);
+      if (!ignored.has(name) && matters(name))
+        parts.push(`${name}:${this.value(name, fields[name])}`);
     }
     return `(${parts.join(" ")})`;
   }
 
   #number(name: string, value: number): number {
     if (NODE_FIELDS.has(name)) return this.#permutation[value]!;
-    const { now, leaseTicks } = this.#world;
+    const { now, leaseTicks } = this.#context;
     if (leaseTicks !== null && LEASE_TIME.includes(name)) {
       if (name === "now") return Math.min(now, leaseTicks);
       return Math.max(value - now, name === "leaderLeaseUntilTick" ? 0 : -leaseTicks);

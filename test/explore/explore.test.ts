@@ -5,18 +5,18 @@
 import type { Raft } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { MUTANTS } from "../mutants/mutants.ts";
-import { STILL } from "./bounds.ts";
+import { ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import { EMPTY_DISK } from "./disk.ts";
-import { IDLE } from "./encode.ts";
+import { IGNORED_FIELDS } from "./encode.ts";
 import { explore } from "./explore.ts";
 import { hunt } from "./hunt.ts";
 import { optionsOf } from "./nodes.ts";
 import { readOptions } from "./options.ts";
 import { loadWindowedCore } from "./window.ts";
-import type { WindowedRaft } from "./window.ts";
+import type { InspectableRaft } from "./window.ts";
 import { ELECTIONS, EVERYTHING, JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./worlds.ts";
-import type { World } from "./worlds.ts";
+import type { Preset } from "./worlds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 const TIMEOUT_MS = 300_000;
@@ -34,21 +34,21 @@ describe("model checking of the correct core", () => {
     "an exhaustive search with %s finds no violation",
     { timeout: TIMEOUT_MS },
     (_name, bounds, statesMin) => {
-      const { story, isExhausted, states } = explore(create, bounds, { statesMax: ALL });
-      expect(story).toEqual([]);
+      const { trace, isExhausted, states } = explore(create, bounds, { statesMax: ALL });
+      expect(trace).toEqual([]);
       expect(isExhausted).toBe(true);
       expect(states).toBeGreaterThan(statesMin);
     },
   );
 
   test("the first 100,000 states with reads have no violation", { timeout: TIMEOUT_MS }, () => {
-    const bounds: Bounds = { ...STILL, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
-    expect(explore(create, bounds, { statesMax: 100_000 }).story).toEqual([]);
+    const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
+    expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
   });
 
   test("the first 100,000 states with PreVote have no violation", { timeout: TIMEOUT_MS }, () => {
-    const bounds: Bounds = { ...STILL, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
-    expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).story).toEqual([]);
+    const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
+    expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).trace).toEqual([]);
   });
 });
 
@@ -83,9 +83,9 @@ describe("model checking of a core with an injected bug", () => {
   test("the model checker prints the complete trace of the Figure 8 bug", async () => {
     const mutant = MUTANTS.find(({ bug }) => bug.includes("earlier terms by counting replicas"))!;
     const broken = await loadWindowedCore(mutant.patches);
-    const { story } = explore(broken, FIGURE_8, { statesMax: ALL });
-    const text = story.join("\n");
-    expect(story[0]).toMatch(/^ {3}1 {2}node 1 times out$/);
+    const { trace } = explore(broken, FIGURE_8, { statesMax: ALL });
+    const text = trace.join("\n");
+    expect(trace[0]).toMatch(/^ {3}1 {2}node 1 times out$/);
     expect(text).toContain("leader of term 1");
     expect(text).toMatch(/commits up to index 1[^]*leader of term 4/);
     expect(text).toMatch(
@@ -95,7 +95,7 @@ describe("model checking of a core with an injected bug", () => {
 });
 
 /** Reduced bounds that take a second or two. `pnpm explore` uses the full bounds of each preset. */
-const SMALLER: readonly (readonly [world: World, bounds: Partial<Bounds>, states: number])[] = [
+const SMALLER: readonly (readonly [world: Preset, bounds: Partial<Bounds>, states: number])[] = [
   [MEMBERS, { changes: 1, drops: 1 }, 30_000],
   [REMOVALS, { terms: 2 }, 8_000],
   [TRUNCATION, { drops: 2 }, 12_000],
@@ -104,7 +104,7 @@ const SMALLER: readonly (readonly [world: World, bounds: Partial<Bounds>, states
   [LEASES, { transfers: 0, ticks: 4 }, 40_000],
 ];
 
-const KILLED_FROM_A_START: readonly (readonly [bug: string, world: World, invariant: string])[] = [
+const KILLED_FROM_A_START: readonly (readonly [bug: string, world: Preset, invariant: string])[] = [
   ["before this term has a committed entry", REMOVALS, "leader completeness"],
   ["taken while another is under way", MEMBERS, "state-machine safety"],
   ["by a majority of all its voters together", JOINT, "leader completeness"],
@@ -116,13 +116,13 @@ const KILLED_FROM_A_START: readonly (readonly [bug: string, world: World, invari
 ];
 
 describe("model checking of membership changes and leases", () => {
-  test.each(SMALLER.map(([world, ...rest]) => [world.name, ...rest, world] as const))(
+  test.each(SMALLER.map(([preset, ...rest]) => [preset.name, ...rest, preset] as const))(
     "an exhaustive search of the preset %s with %o finds no violation",
     { timeout: TIMEOUT_MS },
     (_name, smaller, statesMin, { bounds, start }) => {
       const within = { ...bounds, ...smaller };
-      const { story, isExhausted, states } = explore(create, within, { statesMax: ALL, start });
-      expect(story).toEqual([]);
+      const { trace, isExhausted, states } = explore(create, within, { statesMax: ALL, start });
+      expect(trace).toEqual([]);
       expect(isExhausted).toBe(true);
       expect(states).toBeGreaterThan(statesMin);
     },
@@ -134,10 +134,10 @@ describe("model checking of membership changes and leases", () => {
     async (bug, { bounds, start }, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
       const broken = await loadWindowedCore(mutant.patches);
-      const { found, story } = explore(broken, bounds, { statesMax: 400_000, start });
+      const { found, trace } = explore(broken, bounds, { statesMax: 400_000, start });
       expect(found?.violation.invariant).toBe(invariant);
-      expect(story[0]).toMatch(/^ {3}· {2}/);
-      expect(story.filter((line) => /^ +\d+ {2}/.test(line)).length).toBe(found?.path.length);
+      expect(trace[0]).toMatch(/^ {3}· {2}/);
+      expect(trace.filter((line) => /^ +\d+ {2}/.test(line)).length).toBe(found?.path.length);
     },
   );
 
@@ -170,9 +170,9 @@ function leaderWithRead(): Raft {
 
 describe("the search algorithm", () => {
   const small: readonly Bounds[] = [
-    { ...STILL, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
-    { ...STILL, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
-    { ...STILL, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
+    { ...ELECTIONS_ONLY, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
+    { ...ELECTIONS_ONLY, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
+    { ...ELECTIONS_ONLY, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
   ];
 
   test.each(small)("symmetry reduction skips only equivalent states: %o", (bounds) => {
@@ -197,11 +197,11 @@ describe("the search algorithm", () => {
       }
     };
     const raft = leaderWithRead();
-    const question = { type: "request-vote", term: 1, lastLogIndex: 0, lastLogTerm: 0 } as const;
-    const message = { ...question, preVote: false, leadershipTransfer: false };
+    const request = { type: "request-vote", term: 1, lastLogIndex: 0, lastLogTerm: 0 } as const;
+    const message = { ...request, preVote: false, leadershipTransfer: false };
     raft.step({ kind: "message", from: 3, message });
-    walk((raft as WindowedRaft).core);
-    expect([...IDLE].filter((name) => !found.has(name))).toEqual([]);
+    walk((raft as InspectableRaft).core);
+    expect([...IGNORED_FIELDS].filter((name) => !found.has(name))).toEqual([]);
   });
 
   test("a search that reaches its state limit reports that it is not exhaustive", () => {
@@ -226,20 +226,20 @@ describe("the search algorithm", () => {
 
 describe("options", () => {
   test("bound flags without --world define a custom preset", () => {
-    const { worlds } = readOptions(["--terms", "2", "--drops", "any", "--slow-disks"]);
-    expect(worlds.map(({ bounds }) => bounds)).toEqual([
-      { ...STILL, terms: 2, drops: ALL, slowDisks: true },
+    const { presets } = readOptions(["--terms", "2", "--drops", "any", "--slow-disks"]);
+    expect(presets.map(({ bounds }) => bounds)).toEqual([
+      { ...ELECTIONS_ONLY, terms: 2, drops: ALL, slowDisks: true },
     ]);
   });
 
   test("--world selects one preset, and all presets run by default", () => {
-    expect(readOptions([]).worlds.length).toBeGreaterThan(2);
-    expect(readOptions(["--world", "reads"]).worlds.map(({ name }) => name)).toEqual(["reads"]);
+    expect(readOptions([]).presets.length).toBeGreaterThan(2);
+    expect(readOptions(["--world", "reads"]).presets.map(({ name }) => name)).toEqual(["reads"]);
   });
 
   test("bound flags with --world override the bounds of that preset", () => {
-    const { worlds } = readOptions(["--world", "leases", "--ticks", "9"]);
-    expect(worlds).toEqual([{ ...LEASES, bounds: { ...LEASES.bounds, ticks: 9 } }]);
+    const { presets } = readOptions(["--world", "leases", "--ticks", "9"]);
+    expect(presets).toEqual([{ ...LEASES, bounds: { ...LEASES.bounds, ticks: 9 } }]);
   });
 
   test.each([

@@ -40,12 +40,12 @@ export class FingerprintSet {
 
   /** Adds a fingerprint. Returns false if it was already in the set. */
   add(high: number, low: number): boolean {
-    const place = this.#placeOf(high, low);
-    if (this.#table[place] !== -1) return false;
+    const slot = this.#slotOf(high, low);
+    if (this.#table[slot] !== -1) return false;
     if (this.#count === this.#highs.length) this.#growLists();
     this.#highs[this.#count] = high;
     this.#lows[this.#count] = low;
-    this.#table[place] = this.#count;
+    this.#table[slot] = this.#count;
     this.#count += 1;
     if (this.#count * 2 > this.#table.length) this.#growTable();
     return true;
@@ -53,17 +53,17 @@ export class FingerprintSet {
 
   /** Returns the insertion number of a fingerprint, or -1 if it is not in the set. */
   numberOf(high: number, low: number): number {
-    return this.#table[this.#placeOf(high, low)]!;
+    return this.#table[this.#slotOf(high, low)]!;
   }
 
-  #placeOf(high: number, low: number): number {
+  #slotOf(high: number, low: number): number {
     const mask = this.#table.length - 1;
-    let place = (high ^ Math.imul(low, 0x9e3779b1)) & mask;
+    let slot = (high ^ Math.imul(low, 0x9e3779b1)) & mask;
     for (;;) {
-      const number = this.#table[place]!;
-      if (number === -1) return place;
-      if (this.#highs[number] === high && this.#lows[number] === low) return place;
-      place = (place + 1) & mask;
+      const number = this.#table[slot]!;
+      if (number === -1) return slot;
+      if (this.#highs[number] === high && this.#lows[number] === low) return slot;
+      slot = (slot + 1) & mask;
     }
   }
 
@@ -78,7 +78,7 @@ export class FingerprintSet {
   #growTable(): void {
     this.#table = new Int32Array(this.#table.length * 2).fill(-1);
     for (let number = 0; number < this.#count; number += 1) {
-      this.#table[this.#placeOf(this.#highs[number]!, this.#lows[number]!)] = number;
+      this.#table[this.#slotOf(this.#highs[number]!, this.#lows[number]!)] = number;
     }
   }
 }

@@ -1,23 +1,23 @@
 /** Runs a series of small searches that together find most bugs in a core within seconds. */
 import type { createRaft } from "@raftarium/raft";
-import { STILL } from "./bounds.ts";
+import { ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
-import type { Explored } from "./explore.ts";
-import { THREE_ALIKE } from "./start.ts";
+import type { ExploreResult } from "./explore.ts";
+import { THREE_NEW_NODES } from "./start.ts";
 import { JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./worlds.ts";
-import type { World } from "./worlds.ts";
+import type { Preset } from "./worlds.ts";
 
 const ANY = Number.POSITIVE_INFINITY;
 const STATES_MAX = 400_000;
 /** The state limit of the last and largest search. */
 const STATES_MAX_LAST = 3_000_000;
 
-const ALIKE: readonly Bounds[] = [
-  { ...STILL, terms: 3, requests: 2, drops: ANY, duplicates: 1, inFlight: 3 },
-  { ...STILL, terms: 2, reads: 2, drops: ANY, duplicates: 1, heartbeats: 1, inFlight: 2 },
+const SYMMETRIC_BOUNDS: readonly Bounds[] = [
+  { ...ELECTIONS_ONLY, terms: 3, requests: 2, drops: ANY, duplicates: 1, inFlight: 3 },
+  { ...ELECTIONS_ONLY, terms: 2, reads: 2, drops: ANY, duplicates: 1, heartbeats: 1, inFlight: 2 },
   {
-    ...STILL,
+    ...ELECTIONS_ONLY,
     terms: 2,
     requests: 1,
     crashes: 1,
@@ -26,32 +26,35 @@ const ALIKE: readonly Bounds[] = [
     inFlight: 3,
     slowDisks: true,
   },
-  { ...STILL, terms: 4, drops: ANY, inFlight: 2 },
+  { ...ELECTIONS_ONLY, terms: 4, drops: ANY, inFlight: 2 },
 ];
 
-const HUNTS: readonly Pick<World, "bounds" | "start">[] = [
-  ...ALIKE.map((bounds) => ({ bounds, start: THREE_ALIKE })),
+const SEARCHES: readonly Pick<Preset, "bounds" | "start">[] = [
+  ...SYMMETRIC_BOUNDS.map((bounds) => ({ bounds, start: THREE_NEW_NODES })),
   JOINT,
   TRUNCATION,
   REMOVALS,
   MEMBERS,
   LEASES,
-  { bounds: { ...STILL, terms: 2, reads: 2, drops: ANY, inFlight: 3 }, start: THREE_ALIKE },
+  {
+    bounds: { ...ELECTIONS_ONLY, terms: 2, reads: 2, drops: ANY, inFlight: 3 },
+    start: THREE_NEW_NODES,
+  },
 ];
 
 /**
  * Returns the first violation found, or null, and the total number of states explored.
  *
- * @param worldStatesMax the state limit of each search except the last
+ * @param presetStatesMax the state limit of each search except the last
  */
 export function hunt(
   create: typeof createRaft,
-  worldStatesMax = STATES_MAX,
-): { found: Explored | null; states: number } {
+  presetStatesMax = STATES_MAX,
+): { found: ExploreResult | null; states: number } {
   let states = 0;
-  for (const world of HUNTS) {
-    const statesMax = world === HUNTS.at(-1) ? STATES_MAX_LAST : worldStatesMax;
-    const explored = explore(create, world.bounds, { statesMax, start: world.start });
+  for (const preset of SEARCHES) {
+    const statesMax = preset === SEARCHES.at(-1) ? STATES_MAX_LAST : presetStatesMax;
+    const explored = explore(create, preset.bounds, { statesMax, start: preset.start });
     states += explored.states;
     if (explored.found !== null) return { found: explored, states };
   }

@@ -3,42 +3,42 @@
  * durability of committed entries.
  */
 import type { Violation } from "@raftarium/checker";
-import type { Nodes } from "./nodes.ts";
+import type { NodeStates } from "./nodes.ts";
 import type { NodeState } from "./steps.ts";
-import type { Pasts } from "./past.ts";
+import type { Histories } from "./past.ts";
 
 export class Invariants {
-  readonly #nodes: Nodes;
-  readonly #pasts: Pasts;
+  readonly #nodes: NodeStates;
+  readonly #histories: Histories;
   readonly #matching = new Map<number, Violation | null>();
 
-  constructor(nodes: Nodes, pasts: Pasts) {
+  constructor(nodes: NodeStates, histories: Histories) {
     this.#nodes = nodes;
-    this.#pasts = pasts;
+    this.#histories = histories;
   }
 
   /**
    * Returns the first violated invariant, or null. Election safety and state machine safety are
    * checked in history.ts.
    */
-  broken(states: readonly NodeState[], past: number): Violation | null {
-    for (const [place, state] of states.entries()) {
-      const lack = this.#pasts.whatLeaderLacks(past, state);
-      if (lack !== null) return lack;
-      for (let other = place + 1; other < states.length; other += 1) {
+  violation(states: readonly NodeState[], history: number): Violation | null {
+    for (const [position, state] of states.entries()) {
+      const missing = this.#histories.checkLeaderCompleteness(history, state);
+      if (missing !== null) return missing;
+      for (let other = position + 1; other < states.length; other += 1) {
         const mismatch = this.#mismatch(state.logNumber, states[other]!.logNumber);
         if (mismatch !== null) return mismatch;
       }
     }
     // Skip the durability check if membership can change, because the quorum changes too. Leader
     // completeness suffices there.
-    return this.#nodes.start.changes.length > 0 ? null : this.#notDurable(states, past);
+    return this.#nodes.start.changes.length > 0 ? null : this.#notDurable(states, history);
   }
 
-  #notDurable(states: readonly NodeState[], past: number): Violation | null {
-    const { committed } = this.#pasts.all[past]!;
+  #notDurable(states: readonly NodeState[], history: number): Violation | null {
+    const { committed } = this.#histories.all[history]!;
     if (committed.length === 0) return null;
-    const counts = states.map((state) => this.#pasts.durableCount(past, state));
+    const counts = states.map((state) => this.#histories.durableCount(history, state));
     const durable = counts.toSorted((left, right) => right - left)[Math.floor(counts.length / 2)]!;
     if (durable === committed.length) return null;
     const { entry } = committed[durable]!;
@@ -53,12 +53,12 @@ export class Invariants {
   #mismatch(left: number, right: number): Violation | null {
     if (left === right) return null;
     const key = left * 67_108_864 + right;
-    let broken = this.#matching.get(key);
-    if (broken === undefined) {
-      broken = mismatchOf(this.#nodes.logs[left]!, this.#nodes.logs[right]!);
-      this.#matching.set(key, broken);
+    let violation = this.#matching.get(key);
+    if (violation === undefined) {
+      violation = mismatchOf(this.#nodes.logs[left]!, this.#nodes.logs[right]!);
+      this.#matching.set(key, violation);
     }
-    return broken;
+    return violation;
   }
 }
 

@@ -8,7 +8,7 @@ import type { NodeState } from "./steps.ts";
  * Checks that a granted vote or an acknowledgement is on stable storage before it is sent (Figure
  * 2).
  */
-export function brokenPromise(
+export function checkDurableBeforeSend(
   nodeId: number,
   to: number,
   message: Message,
@@ -43,7 +43,7 @@ function violation(nodeId: number, explanation: string): Violation {
  * Checks that a read is not served below `floor`, the highest committed index when the read
  * arrived.
  */
-export function staleRead(nodeId: number, floor: number, index: number): Violation | null {
+export function checkReadIndex(nodeId: number, floor: number, index: number): Violation | null {
   if (index >= floor) return null;
   const explanation =
     `node ${nodeId} serves a read at index ${index}, but index ${floor} was committed ` +
@@ -52,7 +52,7 @@ export function staleRead(nodeId: number, floor: number, index: number): Violati
 }
 
 /** Checks the invariants that relate two consecutive states of a node, with no crash in between. */
-export function brokenStep(before: NodeState, after: NodeState): Violation | null {
+export function checkTransition(before: NodeState, after: NodeState): Violation | null {
   const { nodeId, term } = before;
   const nodeIds = [nodeId];
   if (after.term < term) {

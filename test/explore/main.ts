@@ -4,20 +4,20 @@
  */
 import { print, runCommand } from "../command.ts";
 import { explore } from "./explore.ts";
-import type { Explored } from "./explore.ts";
+import type { ExploreResult } from "./explore.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
 import { loadWindowedCore } from "./window.ts";
-import { describeWorld, WORLDS } from "./worlds.ts";
-import type { World } from "./worlds.ts";
+import { describePreset, PRESETS } from "./worlds.ts";
+import type { Preset } from "./worlds.ts";
 
 await runCommand({ usage: USAGE, readOptions, run: main });
 
 async function main(options: Options): Promise<number> {
   if (options.list) {
-    for (const world of WORLDS) {
-      const { name, about } = world;
-      print(`${name.padEnd(12)}${about}\n${" ".repeat(12)}${describeWorld(world)}`);
+    for (const preset of PRESETS) {
+      const { name, description: about } = preset;
+      print(`${name.padEnd(12)}${about}\n${" ".repeat(12)}${describePreset(preset)}`);
     }
     return 0;
   }
@@ -25,11 +25,11 @@ async function main(options: Options): Promise<number> {
   if (mutant !== null && !options.json) print(`injected bug: ${mutant.bug}\n`);
   const create = await loadWindowedCore(mutant?.patches ?? []);
   let violations = 0;
-  for (const world of options.worlds) {
+  for (const preset of options.presets) {
     const startMs = performance.now();
     const isTerminal = process.stderr.isTTY && !options.json;
-    const result = explore(create, world.bounds, {
-      start: world.start,
+    const result = explore(create, preset.bounds, {
+      start: preset.start,
       statesMax: options.statesMax,
       preVote: options.preVote,
       report: ({ states, depth, waiting }) => {
@@ -41,18 +41,18 @@ async function main(options: Options): Promise<number> {
     });
     if (isTerminal) process.stderr.write("\r\u001B[K");
     const seconds = (performance.now() - startMs) / 1000;
-    if (options.json) printJson(world, result, seconds);
-    else printResult(world, result, seconds);
+    if (options.json) printJson(preset, result, seconds);
+    else printResult(preset, result, seconds);
     if (result.found !== null) violations += 1;
   }
   return violations === 0 ? 0 : 1;
 }
 
-function printResult(world: World, result: Explored, seconds: number): void {
-  const { states, namedStates, depth, steps, waiting, isExhausted, found, story } = result;
+function printResult(preset: Preset, result: ExploreResult, seconds: number): void {
+  const { states, namedStates, depth, steps, waiting, isExhausted, found, trace } = result;
   const rate = Math.round(states / Math.max(seconds, 0.001));
-  print(`${world.name}: ${world.about}`);
-  print(`  ${describeWorld(world)}`);
+  print(`${preset.name}: ${preset.description}`);
+  print(`  ${describePreset(preset)}`);
   print(
     `  ${grouped(states)} states (${grouped(namedStates)} without symmetry reduction), ` +
       `${grouped(steps)} steps, depth ${depth}; ${seconds.toFixed(1)} s, ${grouped(rate)} states/s`,
@@ -60,31 +60,36 @@ function printResult(world: World, result: Explored, seconds: number): void {
   if (found !== null) {
     print(`  VIOLATION of ${found.violation.invariant}, ${found.path.length} steps from the start`);
     print("");
-    for (const line of story) print(line);
+    for (const line of trace) print(line);
   } else if (isExhausted) {
-    print(`  no violation: the search was exhaustive (${collisionChance(states)})`);
+    print(`  no violation: the search was exhaustive (${describeCollisionRisk(states)})`);
   } else {
     print(`  no violation so far: stopped with ${grouped(waiting)} states still queued`);
   }
   print("");
 }
 
-function printJson(world: World, result: Explored, seconds: number): void {
-  const { found, story, ...figures } = result;
+function printJson(preset: Preset, result: ExploreResult, seconds: number): void {
+  const { found, trace, ...figures } = result;
   const violation = found?.violation ?? null;
   // JSON cannot represent Infinity.
   const bounds = Object.fromEntries(
-    Object.entries(world.bounds).map(([name, bound]) => [name, bound === Infinity ? "any" : bound]),
+    Object.entries(preset.bounds).map(([name, bound]) => [
+      name,
+      bound === Infinity ? "any" : bound,
+    ]),
   );
-  print(JSON.stringify({ world: world.name, bounds, ...figures, seconds, violation, story }));
+  print(
+    JSON.stringify({ world: preset.name, bounds, ...figures, seconds, violation, story: trace }),
+  );
 }
 
 /**
  * Describes the probability that two states share a 64-bit fingerprint and are mistaken for one.
  */
-function collisionChance(states: number): string {
-  const chance = (states * (states - 1)) / 2 / 2 ** 64;
-  return `probability of a fingerprint collision: about ${chance.toExponential(0)}`;
+function describeCollisionRisk(states: number): string {
+  const probability = (states * (states - 1)) / 2 / 2 ** 64;
+  return `probability of a fingerprint collision: about ${probability.toExponential(0)}`;
 }
 
 function grouped(value: number): string {

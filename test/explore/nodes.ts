@@ -9,22 +9,22 @@ import type { Violation } from "@raftarium/checker";
 import { decodeConfiguration } from "@raftarium/raft";
 import type { ConfigurationChange, createRaft, Entry, Input, Message } from "@raftarium/raft";
 import type { RaftOptions } from "@raftarium/raft";
-import { EMPTY_DISK, written } from "./disk.ts";
+import { EMPTY_DISK, applyWrite } from "./disk.ts";
 import type { Disk, PendingWrite } from "./disk.ts";
-import { encodeMessage, encodeNode, idleFields } from "./encode.ts";
-import { brokenPromise, brokenStep, staleRead } from "./local-invariants.ts";
-import { THREE_ALIKE } from "./start.ts";
-import type { Start } from "./start.ts";
-import { Fingerprints, UNCHANGED } from "./symmetry.ts";
-import type { WindowedRaft } from "./window.ts";
+import { encodeMessage, encodeNode, ignoredFields } from "./encode.ts";
+import { checkDurableBeforeSend, checkTransition, checkReadIndex } from "./local-invariants.ts";
+import { THREE_NEW_NODES } from "./start.ts";
+import type { InitialState } from "./start.ts";
+import { Fingerprints, IDENTITY } from "./symmetry.ts";
+import type { InspectableRaft } from "./window.ts";
 
 export interface Transition {
   readonly to: number;
   readonly sent: readonly number[];
   /** The read indexes of the reads served in this transition. */
-  readonly answered: readonly number[];
+  readonly servedReads: readonly number[];
   /** The local invariant that the node violated in this transition, or null. */
-  readonly broken: Violation | null;
+  readonly violation: Violation | null;
 }
 
 export interface SentMessage {
@@ -42,7 +42,7 @@ export interface CoreSettings {
 export interface NodeOptions extends CoreSettings {
   readonly slowDisks: boolean;
   readonly hasReads: boolean;
-  readonly start: Start;
+  readonly start: InitialState;
 }
 
 /** How a node state was reached: by inputs from an earlier state, or by starting from a disk. */
@@ -59,14 +59,14 @@ interface Outcome {
   readonly inputs: Input[];
   readonly pending: PendingWrite[];
   readonly sent: number[];
-  readonly answered: number[];
+  readonly servedReads: number[];
   disk: Disk;
-  broken: Violation | null;
+  violation: Violation | null;
 }
 
-export class Nodes {
+export class NodeStates {
   readonly states: NodeState[] = [];
-  readonly start: Start;
+  readonly start: InitialState;
   readonly stateFingerprints: Fingerprints;
   /** The distinct logs, indexed by log number. */
   readonly logs: (readonly string[])[] = [];
@@ -74,7 +74,7 @@ export class Nodes {
   readonly messageFingerprints: Fingerprints;
   readonly #createRaft: typeof createRaft;
   readonly #options: NodeOptions;
-  readonly #idle: ReadonlySet<string>;
+  readonly #ignored: ReadonlySet<string>;
   readonly #origins: Origin[] = [];
   readonly #stateNumbers = new Map<string, number>();
   readonly #messageNumbers = new Map<string, number>();
@@ -87,7 +87,7 @@ export class Nodes {
     this.#createRaft = create;
     this.#options = options;
     this.start = options.start;
-    this.#idle = idleFields(this.start.changes.length > 0, this.start.leaseTicks !== null);
+    this.#ignored = ignoredFields(this.start.changes.length > 0, this.start.leaseTicks !== null);
     this.stateFingerprints = new Fingerprints(options.start.permutations);
     this.messageFingerprints = new Fingerprints(options.start.permutations);
   }
@@ -101,49 +101,49 @@ export class Nodes {
     const key = number * 4_194_304 + this.#codeOf(step);
     let transition = this.#transitions.get(key);
     if (transition === undefined) {
-      transition = this.#play(number, step);
+      transition = this.#computeTransition(number, step);
       this.#transitions.set(key, transition);
     }
     return transition;
   }
 
-  #play(number: number, step: Step): Transition {
+  #computeTransition(number: number, step: Step): Transition {
     const before = this.states[number]!;
     const { nodeId } = before;
     const { disk, pending } = this.#origins[number]!;
     if (step.kind === "crash") {
-      return this.#restart(number, pending.slice(0, step.kept).reduce(written, disk));
+      return this.#restart(number, pending.slice(0, step.kept).reduce(applyWrite, disk));
     }
-    const raft = this.#revive(number);
+    const raft = this.#replay(number);
     const isWritten = step.kind === "persisted";
     const outcome: Outcome = {
       nodeId,
       inputs: [],
       pending: isWritten ? pending.slice(1) : [...pending],
       sent: [],
-      answered: [],
-      disk: isWritten ? written(disk, pending[0]!) : disk,
-      broken: null,
+      servedReads: [],
+      disk: isWritten ? applyWrite(disk, pending[0]!) : disk,
+      violation: null,
     };
-    const { inputs, sent, answered } = outcome;
+    const { inputs, sent, servedReads } = outcome;
     try {
-      this.#take(raft, this.#inputOf(step, pending), outcome);
+      this.#feed(raft, this.#inputOf(step, pending), outcome);
     } catch (error) {
-      return { to: number, sent, answered, broken: ownCrash(nodeId, error) };
+      return { to: number, sent, servedReads, violation: uncaughtError(nodeId, error) };
     }
     const { disk: diskAfter, pending: pendingAfter } = outcome;
     const origin = { before: number, inputs, disk: diskAfter, pending: pendingAfter };
     const to = this.#intern(nodeId, raft, origin);
-    const broken = outcome.broken ?? brokenStep(before, this.states[to]!);
-    return { to, sent, answered, broken };
+    const violation = outcome.violation ?? checkTransition(before, this.states[to]!);
+    return { to, sent, servedReads, violation };
   }
 
   #restart(number: number, disk: Disk): Transition {
     const { nodeId } = this.states[number]!;
     try {
-      return { to: this.#start(nodeId, disk), sent: [], answered: [], broken: null };
+      return { to: this.#start(nodeId, disk), sent: [], servedReads: [], violation: null };
     } catch (error) {
-      return { to: number, sent: [], answered: [], broken: ownCrash(nodeId, error) };
+      return { to: number, sent: [], servedReads: [], violation: uncaughtError(nodeId, error) };
     }
   }
 
@@ -156,26 +156,26 @@ export class Nodes {
    * Feeds one input to the core. Applies complete immediately, and so do writes unless `slowDisks`
    * is set.
    */
-  #take(raft: WindowedRaft, input: Input, outcome: Outcome): void {
+  #feed(raft: InspectableRaft, input: Input, outcome: Outcome): void {
     outcome.inputs.push(input);
     let appliedIndex = 0;
     for (const effect of raft.step(input)) {
       if (effect.kind === "persist") outcome.pending.push(effect);
       else if (effect.kind === "apply") appliedIndex = effect.entries.at(-1)!.index;
       else if (effect.kind === "read-ready") {
-        outcome.answered.push(effect.index);
-        outcome.broken ??= staleRead(outcome.nodeId, effect.id, effect.index);
+        outcome.servedReads.push(effect.index);
+        outcome.violation ??= checkReadIndex(outcome.nodeId, effect.id, effect.index);
       } else if (effect.kind === "send") {
         const { to, message } = effect;
         outcome.sent.push(this.#message(outcome.nodeId, to, message));
-        outcome.broken ??= brokenPromise(outcome.nodeId, to, message, outcome.disk);
+        outcome.violation ??= checkDurableBeforeSend(outcome.nodeId, to, message, outcome.disk);
       }
     }
-    if (appliedIndex > 0) this.#take(raft, { kind: "applied", index: appliedIndex }, outcome);
+    if (appliedIndex > 0) this.#feed(raft, { kind: "applied", index: appliedIndex }, outcome);
     if (this.#options.slowDisks) return;
     for (let write = outcome.pending.shift(); write; write = outcome.pending.shift()) {
-      outcome.disk = written(outcome.disk, write);
-      this.#take(raft, { kind: "persisted", ticket: write.ticket }, outcome);
+      outcome.disk = applyWrite(outcome.disk, write);
+      this.#feed(raft, { kind: "persisted", ticket: write.ticket }, outcome);
     }
   }
 
@@ -206,7 +206,7 @@ export class Nodes {
   }
 
   /** Rebuilds the core in a given state by replaying all inputs since its last start. */
-  #revive(number: number): WindowedRaft {
+  #replay(number: number): InspectableRaft {
     const played: (readonly Input[])[] = [];
     let origin = this.#origins[number]!;
     while (origin.before !== null) {
@@ -218,19 +218,19 @@ export class Nodes {
     return raft;
   }
 
-  #create(nodeId: number, disk: Disk): WindowedRaft {
-    return this.#createRaft(optionsOf(nodeId, disk, this.#options, this.start)) as WindowedRaft;
+  #create(nodeId: number, disk: Disk): InspectableRaft {
+    return this.#createRaft(optionsOf(nodeId, disk, this.#options, this.start)) as InspectableRaft;
   }
 
-  #intern(nodeId: number, raft: WindowedRaft, origin: Origin): number {
+  #intern(nodeId: number, raft: InspectableRaft, origin: Origin): number {
     const { core } = raft;
     const { disk, pending } = origin;
     const { hasReads } = this.#options;
     const { leaseTicks } = this.start;
-    const idle = this.#idle;
+    const ignored = this.#ignored;
     const textOf = (permutation: readonly number[]): string =>
-      encodeNode(core, disk, pending, { permutation, hasReads, idle, leaseTicks });
-    const text = textOf(UNCHANGED);
+      encodeNode(core, disk, pending, { permutation, hasReads, ignored, leaseTicks });
+    const text = textOf(IDENTITY);
     const known = this.#stateNumbers.get(text);
     if (known !== undefined) return known;
     const number = this.states.length;
@@ -249,7 +249,7 @@ export class Nodes {
   }
 
   #message(from: number, to: number, message: Message): number {
-    const text = encodeMessage(from, to, message, UNCHANGED);
+    const text = encodeMessage(from, to, message, IDENTITY);
     const known = this.#messageNumbers.get(text);
     if (known !== undefined) return known;
     const number = this.messages.length;
@@ -305,7 +305,7 @@ export class Nodes {
   }
 }
 
-function ownCrash(nodeId: number, error: unknown): Violation {
+function uncaughtError(nodeId: number, error: unknown): Violation {
   const explanation = `node ${nodeId} threw: ${(error as Error).message}`;
   return { invariant: "no crash of its own", explanation, nodeIds: [nodeId] };
 }
@@ -315,7 +315,7 @@ export function optionsOf(
   nodeId: number,
   disk: Disk,
   settings: CoreSettings,
-  { configuration, leaseTicks }: Start = THREE_ALIKE,
+  { configuration, leaseTicks }: InitialState = THREE_NEW_NODES,
 ): RaftOptions {
   return {
     id: nodeId,

@@ -1,11 +1,11 @@
 /** Runs the scripted setup steps that bring a cluster into the initial state of a search. */
 import type { Violation } from "@raftarium/checker";
-import type { Nodes } from "./nodes.ts";
+import type { NodeStates } from "./nodes.ts";
 import type { Step } from "./steps.ts";
-import type { Happening } from "./steps.ts";
+import type { ClusterEvent } from "./steps.ts";
 
-export interface Played {
-  readonly happenings: readonly Happening[];
+export interface SetupResult {
+  readonly events: readonly ClusterEvent[];
   /** The node states visited during the setup, in order, beginning with the starting states. */
   readonly visited: readonly number[];
   /** The final state of each node. */
@@ -14,35 +14,35 @@ export interface Played {
    * The invariant that a node violated during the setup, which stopped there. Null if there is
    * none.
    */
-  readonly broken: Violation | null;
+  readonly violation: Violation | null;
 }
 
-export function play(nodes: Nodes): Played {
-  const { nodeIds, openings } = nodes.start;
+export function runSetup(nodes: NodeStates): SetupResult {
+  const { nodeIds, setupSteps: openings } = nodes.start;
   const states = nodeIds.map((nodeId) => nodes.first(nodeId));
   const visited = [...states];
-  const happenings: Happening[] = [];
-  const underWay: number[] = [];
-  let broken: Violation | null = null;
-  const take = (place: number, step: Step): void => {
-    const transition = nodes.transition(states[place]!, step);
-    happenings.push({ kind: "step", place, step, keep: false });
-    states[place] = transition.to;
+  const events: ClusterEvent[] = [];
+  const inFlight: number[] = [];
+  let violation: Violation | null = null;
+  const take = (position: number, step: Step): void => {
+    const transition = nodes.transition(states[position]!, step);
+    events.push({ kind: "step", position, step, keep: false });
+    states[position] = transition.to;
     visited.push(transition.to);
-    underWay.push(...transition.sent);
-    broken ??= transition.broken;
+    inFlight.push(...transition.sent);
+    violation ??= transition.violation;
     const { pendingCount } = nodes.states[transition.to]!;
-    if (broken === null && pendingCount > 0) take(place, { kind: "persisted" });
+    if (violation === null && pendingCount > 0) take(position, { kind: "persisted" });
   };
   for (const { nodeId, step, among } of openings) {
-    if (broken === null) take(nodeId - 1, step);
-    for (let next = underWay.shift(); next !== undefined; next = underWay.shift()) {
+    if (violation === null) take(nodeId - 1, step);
+    for (let next = inFlight.shift(); next !== undefined; next = inFlight.shift()) {
       const { from, to } = nodes.messages[next]!;
       const arrives = among.includes(from) && among.includes(to);
-      if (broken !== null) break;
+      if (violation !== null) break;
       if (arrives) take(to - 1, { kind: "deliver", message: next });
-      else happenings.push({ kind: "drop", message: next });
+      else events.push({ kind: "drop", message: next });
     }
   }
-  return { happenings, visited, states, broken };
+  return { events, visited, states, violation };
 }

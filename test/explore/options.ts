@@ -2,11 +2,11 @@
 import { parseArgs } from "node:util";
 import { MUTANTS } from "../mutants/mutants.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { RATION_MAX, RATIONED, STILL } from "./bounds.ts";
-import type { Bounds, Rationed } from "./bounds.ts";
-import { THREE_ALIKE } from "./start.ts";
-import { WORLDS } from "./worlds.ts";
-import type { World } from "./worlds.ts";
+import { COUNTER_MAX, COUNTED_EVENTS, ELECTIONS_ONLY } from "./bounds.ts";
+import type { Bounds, CountedEvent } from "./bounds.ts";
+import { THREE_NEW_NODES } from "./start.ts";
+import { PRESETS } from "./worlds.ts";
+import type { Preset } from "./worlds.ts";
 import { wholeNumber } from "../command.ts";
 
 export const USAGE = `usage: pnpm explore [options]
@@ -47,7 +47,7 @@ export interface Options {
   readonly help: boolean;
   readonly list: boolean;
   readonly json: boolean;
-  readonly worlds: readonly World[];
+  readonly presets: readonly Preset[];
   readonly statesMax: number;
   readonly mutant: Mutant | null;
   readonly preVote: boolean;
@@ -62,7 +62,7 @@ export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      world: { type: "string" },
+      preset: { type: "string" },
       list: { type: "boolean", default: false },
       states: { type: "string", default: "50000000" },
       mutant: { type: "string" },
@@ -88,18 +88,18 @@ export function readOptions(args: readonly string[]): Options {
     help,
     list,
     json,
-    worlds: worldsOf(values),
+    presets: presetsOf(values),
     statesMax: wholeNumber("--states", values.states, 1, 1_000_000_000),
     mutant: values.mutant === undefined ? null : mutantOf(values.mutant),
     preVote: values["pre-vote"],
   };
 }
 
-function namedWorlds(name: string | undefined): readonly World[] {
-  if (name === undefined) return WORLDS;
-  const found = WORLDS.filter((world) => world.name === name);
+function presetsNamed(name: string | undefined): readonly Preset[] {
+  if (name === undefined) return PRESETS;
+  const found = PRESETS.filter((preset) => preset.name === name);
   if (found.length > 0) return found;
-  const names = WORLDS.map((world) => world.name).join(", ");
+  const names = PRESETS.map((preset) => preset.name).join(", ");
   throw new Error(`unknown preset "${name}" for --world: expected one of ${names}`);
 }
 
@@ -115,38 +115,38 @@ function mutantOf(text: string): Mutant {
 
 type Values = Readonly<Record<string, string | boolean | undefined>>;
 
-function worldsOf(values: Values): readonly World[] {
-  const names = [...RATIONED, "terms", "in-flight", "slow-disks"];
-  const world = values["world"] as string | undefined;
-  if (names.every((name) => values[name] === undefined)) return namedWorlds(world);
-  if (world !== undefined) {
-    return namedWorlds(world).map((named) => {
-      return { ...named, bounds: ownBounds(values, named.bounds) };
+function presetsOf(values: Values): readonly Preset[] {
+  const names = [...COUNTED_EVENTS, "terms", "in-flight", "slow-disks"];
+  const preset = values["world"] as string | undefined;
+  if (names.every((name) => values[name] === undefined)) return presetsNamed(preset);
+  if (preset !== undefined) {
+    return presetsNamed(preset).map((named) => {
+      return { ...named, bounds: customBounds(values, named.bounds) };
     });
   }
-  const bounds = ownBounds(values, STILL);
+  const bounds = customBounds(values, ELECTIONS_ONLY);
   if (bounds.changes > 0)
     throw new Error(`--changes needs a preset with membership changes: add --world members`);
   if (bounds.ticks > 0)
     throw new Error(`--ticks needs a preset with lease reads: add --world leases`);
-  return [{ name: "own", about: "custom bounds", bounds, start: THREE_ALIKE }];
+  return [{ name: "own", description: "custom bounds", bounds, start: THREE_NEW_NODES }];
 }
 
-const ENDLESS: readonly Rationed[] = ["drops", "duplicates", "heartbeats"];
+const UNBOUNDABLE: readonly CountedEvent[] = ["drops", "duplicates", "heartbeats"];
 
 /** Returns `rest` with the bounds that were given on the command line replaced. */
-function ownBounds(values: Values, rest: Bounds): Bounds {
+function customBounds(values: Values, rest: Bounds): Bounds {
   const number = (name: string, otherwise: number, min: number, max: number): number => {
     const text = values[name] as string | undefined;
     return text === undefined ? otherwise : wholeNumber(`--${name}`, text, min, max);
   };
-  const rations = RATIONED.map((name) => {
-    const isAny = ENDLESS.includes(name) && values[name] === "any";
-    return [name, isAny ? Infinity : number(name, rest[name], 0, RATION_MAX)] as const;
+  const counts = COUNTED_EVENTS.map((name) => {
+    const isAny = UNBOUNDABLE.includes(name) && values[name] === "any";
+    return [name, isAny ? Infinity : number(name, rest[name], 0, COUNTER_MAX)] as const;
   });
   return {
     ...rest,
-    ...Object.fromEntries(rations),
+    ...Object.fromEntries(counts),
     terms: number("terms", rest.terms, 1, 20),
     inFlight: number("in-flight", rest.inFlight, 1, 20),
     slowDisks: values["slow-disks"] === true || rest.slowDisks,

@@ -5,9 +5,9 @@
  */
 import type { Violation } from "@raftarium/checker";
 import type { NodeState } from "./steps.ts";
-import { Fingerprints, UNCHANGED } from "./symmetry.ts";
+import { Fingerprints, IDENTITY } from "./symmetry.ts";
 
-export interface Past {
+export interface History {
   /** The leader of each term, indexed by term, or 0 if the term has had no leader. */
   readonly leaders: readonly number[];
   /**
@@ -17,19 +17,19 @@ export interface Past {
   readonly committed: readonly { readonly entry: string; readonly term: number }[];
 }
 
-export interface Seen {
-  readonly past: number;
-  readonly broken: Violation | null;
+export interface HistoryUpdate {
+  readonly history: number;
+  readonly violation: Violation | null;
 }
 
-const FIRST: Past = { leaders: [], committed: [] };
+const FIRST: History = { leaders: [], committed: [] };
 
-export class Pasts {
-  readonly all: Past[] = [];
+export class Histories {
+  readonly all: History[] = [];
   readonly fingerprints: Fingerprints;
   readonly #numbers = new Map<string, number>();
-  readonly #seen = new Map<number, Seen>();
-  readonly #broken = new Map<number, Violation | null>();
+  readonly #updates = new Map<number, HistoryUpdate>();
+  readonly #violations = new Map<number, Violation | null>();
   readonly #durable = new Map<number, number>();
 
   constructor(permutations: readonly (readonly number[])[]) {
@@ -44,29 +44,29 @@ export class Pasts {
    * Returns the history after a node has entered the state `node`, and any violation that this
    * reveals.
    */
-  see(number: number, node: NodeState): Seen {
+  record(number: number, node: NodeState): HistoryUpdate {
     const key = number * 16_777_216 + node.number;
-    let seen = this.#seen.get(key);
-    if (seen === undefined) {
-      seen = this.#look(number, node);
-      this.#seen.set(key, seen);
+    let update = this.#updates.get(key);
+    if (update === undefined) {
+      update = this.#computeUpdate(number, node);
+      this.#updates.set(key, update);
     }
-    return seen;
+    return update;
   }
 
   /**
    * Checks Leader Completeness for one node: a leader has every entry that was committed before its
    * term.
    */
-  whatLeaderLacks(number: number, node: NodeState): Violation | null {
+  checkLeaderCompleteness(number: number, node: NodeState): Violation | null {
     if (node.role !== "leader") return null;
     const key = number * 16_777_216 + node.number;
-    let broken = this.#broken.get(key);
-    if (broken === undefined) {
-      broken = this.#complete(number, node);
-      this.#broken.set(key, broken);
+    let violation = this.#violations.get(key);
+    if (violation === undefined) {
+      violation = this.#findMissingEntry(number, node);
+      this.#violations.set(key, violation);
     }
-    return broken;
+    return violation;
   }
 
   /** Returns the length of the prefix of committed entries that the node has on disk. */
@@ -82,14 +82,14 @@ export class Pasts {
     return count;
   }
 
-  #look(number: number, node: NodeState): Seen {
+  #computeUpdate(number: number, node: NodeState): HistoryUpdate {
     const { leaders, committed } = this.all[number]!;
     const { nodeId, term, role, log, commitIndex } = node;
     const leader = leaders[term] ?? 0;
     if (role === "leader" && leader !== 0 && leader !== nodeId) {
       const explanation = `nodes ${leader} and ${nodeId} both lead term ${term}`;
       const nodeIds = [leader, nodeId];
-      return { past: number, broken: { invariant: "election safety", explanation, nodeIds } };
+      return { history: number, violation: { invariant: "election safety", explanation, nodeIds } };
     }
     for (let at = 0; at < Math.min(commitIndex, committed.length); at += 1) {
       if (log[at] === committed[at]!.entry) continue;
@@ -97,22 +97,27 @@ export class Pasts {
         `node ${nodeId} commits ${log[at]} at index ${at + 1}, ` +
         `but ${committed[at]!.entry} is committed there`;
       const nodeIds = [nodeId];
-      return { past: number, broken: { invariant: "state-machine safety", explanation, nodeIds } };
+      return {
+        history: number,
+        violation: { invariant: "state-machine safety", explanation, nodeIds },
+      };
     }
-    const news = log.slice(committed.length, commitIndex).map((entry) => ({ entry, term }));
+    const newlyCommitted = log
+      .slice(committed.length, commitIndex)
+      .map((entry) => ({ entry, term }));
     const isLeaderNew = role === "leader" && leader === 0;
-    if (news.length === 0 && !isLeaderNew) return { past: number, broken: null };
-    const next: Past = {
+    if (newlyCommitted.length === 0 && !isLeaderNew) return { history: number, violation: null };
+    const next: History = {
       leaders: isLeaderNew ? withLeader(leaders, term, nodeId) : leaders,
-      committed: [...committed, ...news],
+      committed: [...committed, ...newlyCommitted],
     };
-    return { past: this.#intern(next), broken: null };
+    return { history: this.#intern(next), violation: null };
   }
 
-  #complete(number: number, { nodeId, term, log }: NodeState): Violation | null {
+  #findMissingEntry(number: number, { nodeId, term, log }: NodeState): Violation | null {
     const { committed } = this.all[number]!;
     const at = committed.findIndex(
-      (known, place) => known.term < term && log[place] !== known.entry,
+      (known, position) => known.term < term && log[position] !== known.entry,
     );
     if (at === -1) return null;
     const { entry, term: since } = committed[at]!;
@@ -122,17 +127,17 @@ export class Pasts {
     return { invariant: "leader completeness", explanation, nodeIds: [nodeId] };
   }
 
-  #intern(past: Past): number {
-    const textOf = ({ leaders, committed }: Past, permutation: readonly number[]): string =>
+  #intern(history: History): number {
+    const textOf = ({ leaders, committed }: History, permutation: readonly number[]): string =>
       `${leaders.map((nodeId) => permutation[nodeId]).join()} ` +
       committed.map(({ entry, term }) => `${entry}@${term}`).join();
-    const text = textOf(past, UNCHANGED);
+    const text = textOf(history, IDENTITY);
     const known = this.#numbers.get(text);
     if (known !== undefined) return known;
     const number = this.all.length;
     this.#numbers.set(text, number);
-    this.all.push(past);
-    this.fingerprints.push((permutation) => `past ${textOf(past, permutation)}`);
+    this.all.push(history);
+    this.fingerprints.push((permutation) => `past ${textOf(history, permutation)}`);
     return number;
   }
 }

@@ -4,16 +4,16 @@
  * of the history, the event counters, and the messages in flight.
  */
 import type { Violation } from "@raftarium/checker";
-import type { Bounds, Rationed } from "./bounds.ts";
+import type { Bounds, CountedEvent } from "./bounds.ts";
 import { FingerprintSet, mixed } from "./fingerprint.ts";
-import { Happenings } from "./happenings.ts";
-import type { Happening } from "./steps.ts";
+import { EventGenerator } from "./happenings.ts";
+import type { ClusterEvent } from "./steps.ts";
 import { Invariants } from "./invariants.ts";
-import { countOne, layoutOf } from "./layout.ts";
+import { incrementCounter, layoutOf } from "./layout.ts";
 import type { Layout } from "./layout.ts";
-import type { Nodes } from "./nodes.ts";
-import { play } from "./opening.ts";
-import { Pasts } from "./past.ts";
+import type { NodeStates } from "./nodes.ts";
+import { runSetup } from "./opening.ts";
+import { Histories } from "./past.ts";
 
 export interface SearchOptions {
   readonly bounds: Bounds;
@@ -47,22 +47,22 @@ export interface SearchResult extends Progress {
    */
   readonly stepsBeyond: number;
   /** The first violation found, or null. */
-  readonly found: Found | null;
+  readonly found: Counterexample | null;
 }
 
-export interface Found {
+export interface Counterexample {
   readonly violation: Violation;
   /** A shortest path from the initial state to the violation. */
-  readonly path: readonly Happening[];
+  readonly path: readonly ClusterEvent[];
 }
 
 const REPORT_EVERY = 20_000;
 
 export class Search {
-  readonly #nodes: Nodes;
-  readonly #pasts: Pasts;
+  readonly #nodes: NodeStates;
+  readonly #histories: Histories;
   readonly #layout: Layout;
-  readonly #happenings: Happenings;
+  readonly #events: EventGenerator;
   readonly #invariants: Invariants;
   readonly #options: SearchOptions;
   readonly #bounds: Bounds;
@@ -75,43 +75,43 @@ export class Search {
   #steps = 0;
   #stepsBeyond = 0;
   /** The state being expanded. `#next` is its successor after the latest event. */
-  readonly #now: Int32Array;
+  readonly #current: Int32Array;
   readonly #next: Int32Array;
   /**
    * The sums of the fingerprints of the parts of `#current` and `#next`, for each permutation of
    * node ids.
    */
-  readonly #nowSums: Sums;
+  readonly #currentSums: Sums;
   readonly #nextSums: Sums;
   /** The canonical fingerprint of `#next`: the minimum over all permutations. */
   #high = 0;
   #low = 0;
-  #broken: Violation | null = null;
+  #violation: Violation | null = null;
   readonly #permutationCount: number;
   #namedStates = 0;
 
-  constructor(nodes: Nodes, options: SearchOptions) {
+  constructor(nodes: NodeStates, options: SearchOptions) {
     this.#nodes = nodes;
     this.#options = options;
     this.#bounds = options.bounds;
     const { permutations, nodeIds } = nodes.start;
     this.#permutationCount = options.symmetry === false ? 1 : permutations.length;
-    this.#nowSums = sumsFor(permutations);
+    this.#currentSums = sumsFor(permutations);
     this.#nextSums = sumsFor(permutations);
-    this.#pasts = new Pasts(permutations);
-    this.#invariants = new Invariants(nodes, this.#pasts);
+    this.#histories = new Histories(permutations);
+    this.#invariants = new Invariants(nodes, this.#histories);
     this.#layout = layoutOf(nodeIds.length);
-    this.#happenings = new Happenings(nodes, this.#pasts, this.#layout, this.#bounds);
+    this.#events = new EventGenerator(nodes, this.#histories, this.#layout, this.#bounds);
     this.#width = this.#layout.messages + options.bounds.inFlight;
     this.#states = new Int32Array(this.#width * 1024);
-    this.#now = new Int32Array(this.#width);
+    this.#current = new Int32Array(this.#width);
     this.#next = new Int32Array(this.#width);
   }
 
   run(): SearchResult {
     const { statesMax, report } = this.#options;
     this.#addFirst();
-    if (this.#broken !== null) return this.#result(0, []);
+    if (this.#violation !== null) return this.#result(0, []);
     let levelEnd = 1;
     for (let at = 0; at < this.#seen.size; at += 1) {
       if (at === levelEnd) {
@@ -128,20 +128,20 @@ export class Search {
   }
 
   #addFirst(): void {
-    const { states, visited, broken } = play(this.#nodes);
-    let past = this.#pasts.first();
-    this.#broken = broken;
+    const { states, visited, violation } = runSetup(this.#nodes);
+    let history = this.#histories.first();
+    this.#violation = violation;
     for (const number of visited) {
-      const seen = this.#pasts.see(past, this.#nodes.states[number]!);
-      past = seen.past;
-      this.#broken ??= seen.broken;
+      const seen = this.#histories.record(history, this.#nodes.states[number]!);
+      history = seen.history;
+      this.#violation ??= seen.violation;
     }
     this.#next.set(states);
-    this.#next[this.#layout.past] = past;
+    this.#next[this.#layout.history] = history;
     this.#sumUp(this.#next, this.#nextSums);
-    this.#takeFingerprint();
+    this.#computeFingerprint();
     this.#seen.add(this.#high, this.#low);
-    this.#keep(-1);
+    this.#store(-1);
   }
 
   #progress(at: number): Progress {
@@ -150,48 +150,53 @@ export class Search {
     return { states, namedStates, depth: this.#depth, waiting: states - at };
   }
 
-  #result(at: number, path: readonly Happening[] | null): SearchResult {
+  #result(at: number, path: readonly ClusterEvent[] | null): SearchResult {
     const progress = this.#progress(at);
     const isExhausted = progress.waiting === 0 && path === null;
     const steps = { steps: this.#steps, stepsBeyond: this.#stepsBeyond };
-    const violation = this.#broken;
+    const violation = this.#violation;
     const found = path === null || violation === null ? null : { violation, path };
     return { ...progress, isExhausted, ...steps, found };
   }
 
   /** Generates all successors of a state. Returns the event that violated an invariant, or null. */
-  #expand(at: number): Happening | null {
+  #expand(at: number): ClusterEvent | null {
     this.#load(at);
-    for (const happening of this.#happenings.of(this.#now)) {
+    for (const event of this.#events.of(this.#current)) {
       this.#steps += 1;
-      if (!this.#take(happening)) {
-        if (this.#broken !== null) return happening;
+      if (!this.#applyEvent(event)) {
+        if (this.#violation !== null) return event;
         this.#stepsBeyond += 1;
         continue;
       }
       if (!this.#seen.add(this.#high, this.#low)) continue;
-      this.#keep(at);
-      this.#broken = this.#check();
-      if (this.#broken !== null) return happening;
+      this.#store(at);
+      this.#violation = this.#check();
+      if (this.#violation !== null) return event;
     }
     return null;
   }
 
   #load(at: number): void {
     const start = at * this.#width;
-    this.#now.set(this.#states.subarray(start, start + this.#width));
-    this.#sumUp(this.#now, this.#nowSums);
+    this.#current.set(this.#states.subarray(start, start + this.#width));
+    this.#sumUp(this.#current, this.#currentSums);
   }
 
   #sumUp(state: Int32Array, [highs, lows]: readonly [Int32Array, Int32Array]): void {
     highs.fill(0);
     lows.fill(0);
-    for (let place = 0; place < this.#layout.past; place += 1) {
-      this.#nodes.stateFingerprints.addTo(highs, lows, state[place]!, 1);
+    for (let position = 0; position < this.#layout.history; position += 1) {
+      this.#nodes.stateFingerprints.addTo(highs, lows, state[position]!, 1);
     }
-    this.#pasts.fingerprints.addTo(highs, lows, state[this.#layout.past]!, 1);
-    for (let place = 0; place < state[this.#layout.messageCount]!; place += 1) {
-      this.#nodes.messageFingerprints.addTo(highs, lows, state[this.#layout.messages + place]!, 1);
+    this.#histories.fingerprints.addTo(highs, lows, state[this.#layout.history]!, 1);
+    for (let position = 0; position < state[this.#layout.messageCount]!; position += 1) {
+      this.#nodes.messageFingerprints.addTo(
+        highs,
+        lows,
+        state[this.#layout.messages + position]!,
+        1,
+      );
     }
   }
 
@@ -201,21 +206,21 @@ export class Search {
    * Computes `#next` by applying an event to `#current`. Returns false if the result exceeds the
    * bounds, or if it violates an invariant, which is then stored in `#violation`.
    */
-  #take(happening: Happening): boolean {
-    this.#broken = null;
-    this.#next.set(this.#now);
-    for (const side of [0, 1] as const) this.#nextSums[side].set(this.#nowSums[side]);
-    if (happening.kind === "drop") {
-      this.#removeMessage(happening.message);
+  #applyEvent(event: ClusterEvent): boolean {
+    this.#violation = null;
+    this.#next.set(this.#current);
+    for (const side of [0, 1] as const) this.#nextSums[side].set(this.#currentSums[side]);
+    if (event.kind === "drop") {
+      this.#removeMessage(event.message);
       this.#count("drops");
-    } else if (!this.#takeStep(happening)) {
+    } else if (!this.#applyStep(event)) {
       return false;
     }
-    this.#takeFingerprint();
+    this.#computeFingerprint();
     return true;
   }
 
-  #takeStep({ place, step, keep }: Happening & { readonly kind: "step" }): boolean {
+  #applyStep({ position, step, keep }: ClusterEvent & { readonly kind: "step" }): boolean {
     if (step.kind === "deliver") {
       if (keep) this.#count("duplicates");
       else this.#removeMessage(step.message);
@@ -226,41 +231,41 @@ export class Search {
     else if (step.kind === "change") this.#count("changes");
     else if (step.kind === "transfer") this.#count("transfers");
     else if (step.kind === "tick") this.#count("ticks");
-    const before = this.#now[place]!;
-    const { to, sent, broken } = this.#nodes.transition(before, step);
-    if (broken !== null) {
-      this.#broken = broken;
+    const before = this.#current[position]!;
+    const { to, sent, violation } = this.#nodes.transition(before, step);
+    if (violation !== null) {
+      this.#violation = violation;
       return false;
     }
     const [highs, lows] = this.#nextSums;
     if (to !== before) {
-      this.#next[place] = to;
+      this.#next[position] = to;
       this.#nodes.stateFingerprints.addTo(highs, lows, before, -1);
       this.#nodes.stateFingerprints.addTo(highs, lows, to, 1);
-      if (!this.#remember(to)) return false;
+      if (!this.#updateHistory(to)) return false;
     }
     for (const message of sent) if (!this.#addMessage(message)) return false;
-    return this.#underWay() <= this.#bounds.inFlight;
+    return this.#inFlightCount() <= this.#bounds.inFlight;
   }
 
-  #underWay(): number {
+  #inFlightCount(): number {
     let count = this.#next[this.#layout.messageCount]!;
-    for (let place = 0; place < this.#layout.past; place += 1) {
-      count += this.#nodes.states[this.#next[place]!]!.withheldCount;
+    for (let position = 0; position < this.#layout.history; position += 1) {
+      count += this.#nodes.states[this.#next[position]!]!.withheldCount;
     }
     return count;
   }
 
-  #remember(node: number): boolean {
-    const before = this.#now[this.#layout.past]!;
-    const seen = this.#pasts.see(before, this.#nodes.states[node]!);
-    this.#broken = seen.broken;
-    if (seen.broken !== null) return false;
-    if (seen.past === before) return true;
+  #updateHistory(node: number): boolean {
+    const before = this.#current[this.#layout.history]!;
+    const seen = this.#histories.record(before, this.#nodes.states[node]!);
+    this.#violation = seen.violation;
+    if (seen.violation !== null) return false;
+    if (seen.history === before) return true;
     const [highs, lows] = this.#nextSums;
-    this.#next[this.#layout.past] = seen.past;
-    this.#pasts.fingerprints.addTo(highs, lows, before, -1);
-    this.#pasts.fingerprints.addTo(highs, lows, seen.past, 1);
+    this.#next[this.#layout.history] = seen.history;
+    this.#histories.fingerprints.addTo(highs, lows, before, -1);
+    this.#histories.fingerprints.addTo(highs, lows, seen.history, 1);
     return true;
   }
 
@@ -268,18 +273,18 @@ export class Search {
    * Increments an event's counter. Unbounded events are not counted, so they do not distinguish
    * states.
    */
-  #count(name: Rationed): void {
+  #count(name: CountedEvent): void {
     if (this.#bounds[name] === Number.POSITIVE_INFINITY) return;
-    countOne(this.#layout, this.#next, name);
+    incrementCounter(this.#layout, this.#next, name);
   }
 
   #removeMessage(message: number): void {
     const next = this.#next;
     const last = next[this.#layout.messageCount]! - 1;
-    let place = 0;
-    while (next[this.#layout.messages + place] !== message) place += 1;
-    for (; place < last; place += 1)
-      next[this.#layout.messages + place] = next[this.#layout.messages + place + 1]!;
+    let position = 0;
+    while (next[this.#layout.messages + position] !== message) position += 1;
+    for (; position < last; position += 1)
+      next[this.#layout.messages + position] = next[this.#layout.messages + position + 1]!;
     next[this.#layout.messages + last] = 0;
     next[this.#layout.messageCount] = last;
     this.#nodes.messageFingerprints.addTo(...this.#nextSums, message, -1);
@@ -293,21 +298,21 @@ export class Search {
     const next = this.#next;
     const count = next[this.#layout.messageCount]!;
     if (count === this.#bounds.inFlight) return false;
-    let place = count;
-    while (place > 0 && next[this.#layout.messages + place - 1]! > message) {
-      next[this.#layout.messages + place] = next[this.#layout.messages + place - 1]!;
-      place -= 1;
+    let position = count;
+    while (position > 0 && next[this.#layout.messages + position - 1]! > message) {
+      next[this.#layout.messages + position] = next[this.#layout.messages + position - 1]!;
+      position -= 1;
     }
-    next[this.#layout.messages + place] = message;
+    next[this.#layout.messages + position] = message;
     next[this.#layout.messageCount] = count + 1;
     this.#nodes.messageFingerprints.addTo(...this.#nextSums, message, 1);
     return true;
   }
 
-  #takeFingerprint(): void {
+  #computeFingerprint(): void {
     const [highs, lows] = this.#nextSums;
-    const { counters: place } = this.#layout;
-    const counters = this.#next[place]! ^ mixed(this.#next[place + 1]!);
+    const { counters: position } = this.#layout;
+    const counters = this.#next[position]! ^ mixed(this.#next[position + 1]!);
     for (let at = 0; at < this.#permutationCount; at += 1) {
       const high = mixed(highs[at]! ^ Math.imul(counters, 0x9e3779b1));
       const low = mixed(lows[at]! + Math.imul(counters, 0x85ebca77));
@@ -321,7 +326,7 @@ export class Search {
    * Returns the number of distinct states obtained by permuting the node ids of `#next`, including
    * itself.
    */
-  #namings(): number {
+  #orbitSize(): number {
     const [highs, lows] = this.#nextSums;
     let count = 0;
     for (let at = 0; at < this.#permutationCount; at += 1) {
@@ -334,16 +339,16 @@ export class Search {
 
   #check(): Violation | null {
     const { nodeIds } = this.#nodes.start;
-    const states = nodeIds.map((_, place) => this.#nodes.states[this.#next[place]!]!);
-    return this.#invariants.broken(states, this.#next[this.#layout.past]!);
+    const states = nodeIds.map((_, position) => this.#nodes.states[this.#next[position]!]!);
+    return this.#invariants.violation(states, this.#next[this.#layout.history]!);
   }
 
   // --- path reconstruction ----------------------------------------------------------------
 
   /** Stores `#next`, the most recently discovered state, with a link to its parent. */
-  #keep(parent: number): void {
+  #store(parent: number): void {
     const number = this.#seen.size - 1;
-    this.#namedStates += this.#namings();
+    this.#namedStates += this.#orbitSize();
     if (number === this.#parents.length) {
       this.#parents = grown(this.#parents);
       this.#states = grown(this.#states);
@@ -356,17 +361,17 @@ export class Search {
    * Reconstructs the path to a state by finding, for each parent, the event that leads to its
    * child.
    */
-  #pathTo(at: number): Happening[] {
-    const path: Happening[] = [];
-    const broken = this.#broken;
+  #pathTo(at: number): ClusterEvent[] {
+    const path: ClusterEvent[] = [];
+    const violation = this.#violation;
     for (let child = at; child > 0; child = this.#parents[child]!) {
       this.#load(this.#parents[child]!);
-      const step = this.#happenings.of(this.#now).find((happening) => {
-        return this.#take(happening) && this.#seen.numberOf(this.#high, this.#low) === child;
+      const step = this.#events.of(this.#current).find((event) => {
+        return this.#applyEvent(event) && this.#seen.numberOf(this.#high, this.#low) === child;
       });
       path.unshift(step!);
     }
-    this.#broken = broken;
+    this.#violation = violation;
     return path;
   }
 }

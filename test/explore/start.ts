@@ -3,10 +3,10 @@
  * first.
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
-import type { Opening } from "./steps.ts";
-import { PERMUTATIONS, UNCHANGED } from "./symmetry.ts";
+import type { SetupStep } from "./steps.ts";
+import { PERMUTATIONS, IDENTITY } from "./symmetry.ts";
 
-export interface Start {
+export interface InitialState {
   /** The node ids, consecutive from 1. */
   readonly nodeIds: readonly number[];
   /** The initial configuration of every node. */
@@ -19,7 +19,7 @@ export interface Start {
    */
   readonly leaseTicks: number | null;
   /** Steps that run before the search, so that the interesting states are only a few steps away. */
-  readonly openings: readonly Opening[];
+  readonly setupSteps: readonly SetupStep[];
   /** The nodes that may start elections. */
   readonly candidates: readonly number[];
   /** The permutations of node ids under which this initial state is symmetric. */
@@ -27,12 +27,12 @@ export interface Start {
 }
 
 /** Three new nodes with empty disks. */
-export const THREE_ALIKE: Start = {
+export const THREE_NEW_NODES: InitialState = {
   nodeIds: [1, 2, 3],
   configuration: configurationOf([1, 2, 3]),
   changes: [],
   leaseTicks: null,
-  openings: [],
+  setupSteps: [],
   candidates: [1, 2, 3],
   permutations: PERMUTATIONS,
 };
@@ -40,8 +40,8 @@ export const THREE_ALIKE: Start = {
 const ALL = [1, 2, 3, 4];
 
 /** Three voters and a learner. The learner may be promoted, and voters 2 and 3 may be removed. */
-export const THREE_AND_A_LEARNER: Start = {
-  ...THREE_ALIKE,
+export const THREE_AND_A_LEARNER: InitialState = {
+  ...THREE_NEW_NODES,
   nodeIds: ALL,
   configuration: configurationOf([1, 2, 3], [4]),
   changes: [
@@ -49,28 +49,28 @@ export const THREE_AND_A_LEARNER: Start = {
     { kind: "remove", nodeId: 3 },
     { kind: "remove", nodeId: 2 },
   ],
-  openings: [{ nodeId: 1, step: { kind: "time-out" }, among: ALL }],
+  setupSteps: [{ nodeId: 1, step: { kind: "time-out" }, among: ALL }],
   candidates: [1, 2, 3],
-  permutations: [UNCHANGED],
+  permutations: [IDENTITY],
 };
 
 /** Four voters. The first leader has appended the removal of node 4, but has not replicated it. */
-export const HALF_REMOVED: Start = {
+export const HALF_REMOVED: InitialState = {
   ...THREE_AND_A_LEARNER,
   configuration: configurationOf(ALL),
   changes: [{ kind: "remove", nodeId: 1 }],
   candidates: [1, 2],
-  openings: [
+  setupSteps: [
     { nodeId: 1, step: { kind: "time-out" }, among: ALL },
     { nodeId: 1, step: { kind: "change", change: { kind: "remove", nodeId: 4 } }, among: [] },
   ],
 };
 
 /** Like `HALF_REMOVED`, after node 2 became the leader and its no-op overwrote the removal. */
-export const REMOVAL_REPLACED: Start = {
+export const REMOVAL_REPLACED: InitialState = {
   ...HALF_REMOVED,
-  openings: [
-    ...HALF_REMOVED.openings,
+  setupSteps: [
+    ...HALF_REMOVED.setupSteps,
     { nodeId: 2, step: { kind: "time-out" }, among: [2, 3, 4] },
     { nodeId: 2, step: { kind: "heartbeat" }, among: ALL },
   ],
@@ -87,12 +87,12 @@ const TWO_FOR_TWO: ConfigurationChange = {
  * Two of three voters are being replaced by joint consensus, and only the new voters have received
  * the change.
  */
-export const TWO_REPLACED: Start = {
+export const TWO_REPLACED: InitialState = {
   ...THREE_AND_A_LEARNER,
   nodeIds: [...ALL, 5],
   configuration: configurationOf([1, 2, 3], [4, 5]),
   changes: [TWO_FOR_TWO],
-  openings: [
+  setupSteps: [
     { nodeId: 1, step: { kind: "time-out" }, among: [...ALL, 5] },
     { nodeId: 1, step: { kind: "change", change: TWO_FOR_TWO }, among: [1, 4, 5] },
   ],
@@ -101,22 +101,22 @@ export const TWO_REPLACED: Start = {
 
 const LEASE_TICKS = 3;
 /** One tick of each node's clock. */
-const TICKS: readonly Opening[] = [1, 2, 3].map((nodeId) => {
+const TICKS: readonly SetupStep[] = [1, 2, 3].map((nodeId) => {
   return { nodeId, step: { kind: "tick" }, among: [1, 2] };
 });
 
 /** Node 1 is the leader and holds a lease granted by node 2. */
-export const LEASED: Start = {
-  ...THREE_ALIKE,
+export const LEASED: InitialState = {
+  ...THREE_NEW_NODES,
   leaseTicks: LEASE_TICKS,
-  openings: [
+  setupSteps: [
     // A node grants no votes during the first lease duration after its start.
     ...Array.from({ length: LEASE_TICKS }, () => TICKS).flat(),
     { nodeId: 1, step: { kind: "time-out" }, among: [1, 2] },
     ...TICKS,
   ],
   candidates: [2],
-  permutations: [UNCHANGED],
+  permutations: [IDENTITY],
 };
 
 function configurationOf(

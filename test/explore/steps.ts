@@ -47,16 +47,21 @@ export type Step =
   | { readonly kind: "crash"; readonly kept: number };
 
 /** One transition of the cluster: a step of one node, or the loss of a message. */
-export type Happening =
+export type ClusterEvent =
   /**
    * `position` is the node's zero-based index. With `keep`, the delivered message also stays in
    * flight as a duplicate.
    */
-  | { readonly kind: "step"; readonly place: number; readonly step: Step; readonly keep: boolean }
+  | {
+      readonly kind: "step";
+      readonly position: number;
+      readonly step: Step;
+      readonly keep: boolean;
+    }
   | { readonly kind: "drop"; readonly message: number };
 
 /** A scripted step of one node, which runs together with all the steps that it causes. */
-export interface Opening {
+export interface SetupStep {
   readonly nodeId: number;
   readonly step: Step;
   /**

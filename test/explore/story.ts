@@ -1,29 +1,29 @@
 /** Formats a counterexample as a readable step-by-step trace. */
 import type { ConfigurationChange, Message } from "@raftarium/raft";
-import type { Nodes, SentMessage, Transition } from "./nodes.ts";
+import type { NodeStates, SentMessage, Transition } from "./nodes.ts";
 import type { NodeState, Step } from "./steps.ts";
-import type { Happening } from "./steps.ts";
-import type { Found } from "./search.ts";
+import type { ClusterEvent } from "./steps.ts";
+import type { Counterexample } from "./search.ts";
 import { entryText } from "./nodes.ts";
-import { play } from "./opening.ts";
+import { runSetup } from "./opening.ts";
 
 /** Returns the lines of the trace, without line terminators. */
-export function storyOf(nodes: Nodes, { path, violation }: Found): string[] {
+export function formatTrace(nodes: NodeStates, { path, violation }: Counterexample): string[] {
   const states = nodes.start.nodeIds.map((nodeId) => nodes.states[nodes.first(nodeId)]!);
-  const { happenings: opening } = play(nodes);
+  const { events: setup } = runSetup(nodes);
   const lines: string[] = [];
-  for (const [at, happening] of [...opening, ...path].entries()) {
-    const number = at < opening.length ? "   ·" : String(at + 1 - opening.length).padStart(4);
-    if (happening.kind === "drop") {
-      lines.push(`${number}  lost: ${describeMessage(nodes.messages[happening.message]!)}`);
+  for (const [at, event] of [...setup, ...path].entries()) {
+    const number = at < setup.length ? "   ·" : String(at + 1 - setup.length).padStart(4);
+    if (event.kind === "drop") {
+      lines.push(`${number}  lost: ${describeMessage(nodes.messages[event.message]!)}`);
       continue;
     }
-    const { place, step } = happening;
-    const before = states[place]!;
+    const { position, step } = event;
+    const before = states[position]!;
     const transition = nodes.transition(before.number, step);
     const after = nodes.states[transition.to]!;
-    states[place] = after;
-    lines.push(`${number}  ${describe(nodes, happening, before)}`);
+    states[position] = after;
+    lines.push(`${number}  ${describe(nodes, event, before)}`);
     for (const result of resultsOf(nodes, step, before, after, transition)) {
       lines.push(`      → ${result}`);
     }
@@ -31,15 +31,15 @@ export function storyOf(nodes: Nodes, { path, violation }: Found): string[] {
   lines.push("", `      ${violation.invariant}: ${violation.explanation}`, "");
   for (const state of states) lines.push(`      ${describeNode(state)}`);
   lines.push(LEGEND);
-  if (opening.length > 0) lines.push("      (· marks setup steps, which ran before the search)");
+  if (setup.length > 0) lines.push("      (· marks setup steps, which ran before the search)");
   return lines;
 }
 
 const LEGEND = "      (1- is the no-op entry of term 1; 2a is client command a in term 2)";
 
 function describe(
-  nodes: Nodes,
-  { step, keep }: Happening & { readonly kind: "step" },
+  nodes: NodeStates,
+  { step, keep }: ClusterEvent & { readonly kind: "step" },
   { nodeId, pendingCount }: NodeState,
 ): string {
   switch (step.kind) {
@@ -96,9 +96,9 @@ function detailsOf(message: Message): string {
       return `${message.preVote ? " (pre-vote)" : ""}: ${message.voteGranted ? "yes" : "no"}`;
     case "append-entries": {
       const { entries, prevLogIndex, prevLogTerm, leaderCommit } = message;
-      const what = entries.length === 0 ? "heartbeat" : entries.map(entryText).join(" ");
+      const content = entries.length === 0 ? "heartbeat" : entries.map(entryText).join(" ");
       const after = `index ${prevLogIndex}, term ${prevLogTerm}`;
-      return `: ${what} after ${after}; commit ${leaderCommit}`;
+      return `: ${content} after ${after}; commit ${leaderCommit}`;
     }
     case "append-entries-response":
       return message.success
@@ -112,11 +112,11 @@ function detailsOf(message: Message): string {
 }
 
 function resultsOf(
-  nodes: Nodes,
+  nodes: NodeStates,
   step: Step,
   before: NodeState,
   after: NodeState,
-  { sent, answered }: Transition,
+  { sent, servedReads }: Transition,
 ): string[] {
   const { nodeId, term, role } = after;
   const results: string[] = [];
@@ -131,7 +131,7 @@ function resultsOf(
   if (after.commitIndex > before.commitIndex) {
     results.push(`node ${nodeId} commits up to index ${after.commitIndex}`);
   }
-  for (const index of answered) results.push(`node ${nodeId} serves a read at index ${index}`);
+  for (const index of servedReads) results.push(`node ${nodeId} serves a read at index ${index}`);
   for (const message of sent) results.push(`sends ${describeMessage(nodes.messages[message]!)}`);
   return results;
 }

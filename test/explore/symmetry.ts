@@ -5,14 +5,14 @@
 import { fingerprintOf } from "./fingerprint.ts";
 
 /** The identity permutation. */
-export const UNCHANGED: readonly number[] = [0, 1, 2, 3, 4, 5];
+export const IDENTITY: readonly number[] = [0, 1, 2, 3, 4, 5];
 
 /**
  * All permutations of three node ids, starting with the identity. Each maps `id` to
  * `permutation[id]`.
  */
 export const PERMUTATIONS: readonly (readonly number[])[] = [
-  UNCHANGED,
+  IDENTITY,
   [0, 1, 3, 2],
   [0, 2, 1, 3],
   [0, 2, 3, 1],

@@ -7,9 +7,9 @@ import { loadPatched } from "../mutants/load.ts";
 import type { Patch } from "../mutants/mutant.ts";
 
 /** A `Raft` that exposes its core. Only the fields that the search reads directly are typed. */
-export type WindowedRaft = Raft & { readonly core: { readonly withheld: readonly unknown[] } };
+export type InspectableRaft = Raft & { readonly core: { readonly withheld: readonly unknown[] } };
 
-const WINDOW: Patch = {
+const EXPOSE_CORE: Patch = {
   file: "raft.ts",
   from: "    status: () => statusOf(core),\n",
   to: "    core,\n    status: () => statusOf(core),\n",
@@ -21,6 +21,6 @@ const WINDOW: Patch = {
  * @throws Error if a patch no longer applies to the source.
  */
 export async function loadWindowedCore(patches: readonly Patch[] = []): Promise<typeof createRaft> {
-  using loaded = await loadPatched("raft", [WINDOW, ...patches], "inspectable core");
+  using loaded = await loadPatched("raft", [EXPOSE_CORE, ...patches], "inspectable core");
   return (loaded.exports as { createRaft: typeof createRaft }).createRaft;
 }

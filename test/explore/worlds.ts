@@ -2,28 +2,28 @@
  * The presets of `pnpm explore`, selected with `--world`. Each is small enough to be searched
  * exhaustively.
  */
-import { describeBounds, STILL } from "./bounds.ts";
+import { describeBounds, ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import {
   HALF_REMOVED,
   LEASED,
   REMOVAL_REPLACED,
-  THREE_ALIKE,
+  THREE_NEW_NODES,
   THREE_AND_A_LEARNER,
   TWO_REPLACED,
 } from "./start.ts";
-import type { Start } from "./start.ts";
+import type { InitialState } from "./start.ts";
 
-export interface World {
+export interface Preset {
   readonly name: string;
   /** A description of the faults and races that the preset covers. */
-  readonly about: string;
+  readonly description: string;
   readonly bounds: Bounds;
-  readonly start: Start;
+  readonly start: InitialState;
 }
 
 /** Formats a preset's bounds, and lists the candidates if only some nodes may campaign. */
-export function describeWorld({ bounds, start }: World): string {
+export function describePreset({ bounds, start }: Preset): string {
   const { candidates, nodeIds } = start;
   const all = describeBounds(bounds);
   if (candidates.length === nodeIds.length) return all;
@@ -32,11 +32,11 @@ export function describeWorld({ bounds, start }: World): string {
 
 const ANY = Number.POSITIVE_INFINITY;
 
-export const EVERYTHING: World = {
+export const EVERYTHING: Preset = {
   name: "everything",
-  about: "commands, crashes that lose writes, dropped and duplicated messages, slow disks",
+  description: "commands, crashes that lose writes, dropped and duplicated messages, slow disks",
   bounds: {
-    ...STILL,
+    ...ELECTIONS_ONLY,
     terms: 2,
     requests: 2,
     crashes: 1,
@@ -46,56 +46,59 @@ export const EVERYTHING: World = {
     inFlight: 2,
     slowDisks: true,
   },
-  start: THREE_ALIKE,
+  start: THREE_NEW_NODES,
 };
 
-export const ELECTIONS: World = {
+export const ELECTIONS: Preset = {
   name: "elections",
-  about: "successive leaders that leave uncommitted entries behind (Figure 8)",
-  bounds: { ...STILL, terms: 4, drops: ANY, inFlight: 2 },
-  start: THREE_ALIKE,
+  description: "successive leaders that leave uncommitted entries behind (Figure 8)",
+  bounds: { ...ELECTIONS_ONLY, terms: 4, drops: ANY, inFlight: 2 },
+  start: THREE_NEW_NODES,
 };
 
-const READS: World = {
+const READS: Preset = {
   name: "reads",
-  about: "a read and a command during leader changes",
-  bounds: { ...STILL, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },
-  start: THREE_ALIKE,
+  description: "a read and a command during leader changes",
+  bounds: { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },
+  start: THREE_NEW_NODES,
 };
 
-export const MEMBERS: World = {
+export const MEMBERS: Preset = {
   name: "members",
-  about: "membership changes among three voters and a learner during a leader change",
-  bounds: { ...STILL, terms: 2, changes: 2, drops: 2, inFlight: 3 },
+  description: "membership changes among three voters and a learner during a leader change",
+  bounds: { ...ELECTIONS_ONLY, terms: 2, changes: 2, drops: 2, inFlight: 3 },
   start: THREE_AND_A_LEARNER,
 };
 
-export const REMOVALS: World = {
+export const REMOVALS: Preset = {
   name: "removals",
-  about: "two leaders each remove one of four voters, and the first removal is not replicated",
-  bounds: { ...STILL, terms: 3, changes: 1, drops: ANY, inFlight: 3 },
+  description:
+    "two leaders each remove one of four voters, and the first removal is not replicated",
+  bounds: { ...ELECTIONS_ONLY, terms: 3, changes: 1, drops: ANY, inFlight: 3 },
   start: HALF_REMOVED,
 };
 
-export const TRUNCATION: World = {
+export const TRUNCATION: Preset = {
   name: "truncation",
-  about: "like removals, after the second leader has overwritten the first removal",
+  description: "like removals, after the second leader has overwritten the first removal",
   bounds: REMOVALS.bounds,
   start: REMOVAL_REPLACED,
 };
 
-export const JOINT: World = {
+export const JOINT: Preset = {
   name: "joint",
-  about: "two of three voters are replaced by joint consensus while the old voters elect a leader",
-  bounds: { ...STILL, terms: 2, drops: ANY, inFlight: 4 },
+  description:
+    "two of three voters are replaced by joint consensus while the old voters elect a leader",
+  bounds: { ...ELECTIONS_ONLY, terms: 2, drops: ANY, inFlight: 4 },
   start: TWO_REPLACED,
 };
 
-export const LEASES: World = {
+export const LEASES: Preset = {
   name: "leases",
-  about: "a lease read while the voter that granted the lease restarts, campaigns or takes over",
+  description:
+    "a lease read while the voter that granted the lease restarts, campaigns or takes over",
   bounds: {
-    ...STILL,
+    ...ELECTIONS_ONLY,
     terms: 2,
     reads: 1,
     crashes: 1,
@@ -107,7 +110,7 @@ export const LEASES: World = {
   start: LEASED,
 };
 
-export const WORLDS: readonly World[] = [
+export const PRESETS: readonly Preset[] = [
   EVERYTHING,
   ELECTIONS,
   READS,

@@ -1,7 +1,7 @@
 /** The options of the cores in a scenario. */
 import type { RaftOptions } from "@raftarium/raft";
 
-export interface WorldOptions {
+export interface ClusterOptions {
   readonly nodeCount: number;
   readonly preVote: boolean;
   readonly entriesPerAppendMax: number;
@@ -18,7 +18,7 @@ const CHUNK_BYTES = 16;
 
 export function coreOptions(
   nodeId: number,
-  options: WorldOptions,
+  options: ClusterOptions,
 ): Omit<RaftOptions, "incarnation" | "recovered"> {
   const { preVote, entriesPerAppendMax, trailingEntries, preferred } = options;
   const { leaseReads, inflightAppendsMax, uncommittedBytesMax, nodeCount } = options;

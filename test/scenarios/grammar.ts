@@ -16,7 +16,7 @@ export interface Block {
   readonly command: readonly string[];
 }
 
-const LINE = "----";
+const SEPARATOR = "----";
 
 /**
  * Parses a scenario file into blocks.
@@ -31,12 +31,14 @@ export function parseScenario(text: string): readonly Block[] {
   for (const [at, line] of text.split("\n").entries()) {
     if (inOutput) {
       if (line === "") inOutput = hasCommand = false;
-    } else if (line === LINE && hasCommand) {
+    } else if (line === SEPARATOR && hasCommand) {
       inOutput = true;
     } else if (line.startsWith("#") || line === "") {
       comment.push(line);
     } else if (hasCommand) {
-      throw new Error(`cannot read line ${at + 1}: expected ${LINE} after a command, got ${line}`);
+      throw new Error(
+        `cannot read line ${at + 1}: expected ${SEPARATOR} after a command, got ${line}`,
+      );
     } else {
       blocks.push({ comment: trimmed(comment), command: line.trim().split(/\s+/) });
       comment = [];
@@ -49,7 +51,7 @@ export function parseScenario(text: string): readonly Block[] {
 
 export function renderBlock({ comment, command }: Block, output: readonly string[]): string {
   const lines = comment.length === 0 ? [] : [...comment, ...(command.length === 0 ? [] : [""])];
-  if (command.length > 0) lines.push(command.join(" "), LINE, ...output);
+  if (command.length > 0) lines.push(command.join(" "), SEPARATOR, ...output);
   return `${lines.join("\n")}\n`;
 }
 

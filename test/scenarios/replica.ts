@@ -11,7 +11,7 @@ const decoder = new TextDecoder();
 
 export class Replica {
   #commands: string[] = [];
-  readonly #machine: StateMachine<string | SessionNotice>;
+  readonly #stateMachine: StateMachine<string | SessionNotice>;
 
   constructor() {
     const text = {
@@ -25,7 +25,7 @@ export class Replica {
       answersPerSessionMax: 2,
       bytesPerSessionMax: 1 << 10,
     };
-    this.#machine = withSessions(this.#list(), text, limits);
+    this.#stateMachine = withSessions(this.#list(), text, limits);
   }
 
   /** The commands that took effect, in order. */
@@ -34,7 +34,7 @@ export class Replica {
   }
 
   describe(command: Uint8Array): string {
-    return this.#machine.describe(command);
+    return this.#stateMachine.describe(command);
   }
 
   /**
@@ -43,22 +43,22 @@ export class Replica {
    */
   apply({ data, index }: Entry): string | null {
     const before = this.#commands.length;
-    const { result } = this.#machine.apply(data, index);
+    const { result } = this.#stateMachine.apply(data, index);
     if (isSessionNotice(result)) {
       return result.session === "opened" ? `opens session ${result.id}` : NOTICES[result.session];
     }
-    const what = this.describe(data);
-    if (!what.includes("(session ")) return null;
+    const description = this.describe(data);
+    if (!description.includes("(session ")) return null;
     const done = this.#commands.length > before;
-    return `${done ? "applies" : "deduplicates"} ${what}: ${result}`;
+    return `${done ? "applies" : "deduplicates"} ${description}: ${result}`;
   }
 
   snapshot(): Uint8Array {
-    return Uint8Array.from([...this.#machine.snapshot()].flatMap((piece) => [...piece]));
+    return Uint8Array.from([...this.#stateMachine.snapshot()].flatMap((chunk) => [...chunk]));
   }
 
   restore(snapshot: Uint8Array): void {
-    const restoring = this.#machine.restore();
+    const restoring = this.#stateMachine.restore();
     restoring.write(snapshot);
     restoring.end();
   }
@@ -74,7 +74,7 @@ export class Replica {
       restore: () => {
         let text = "";
         return {
-          write: (piece) => void (text += decoder.decode(piece)),
+          write: (chunk) => void (text += decoder.decode(chunk)),
           end: () => void (this.#commands = text === "" ? [] : text.split("\n")),
         };
       },

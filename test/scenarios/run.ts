@@ -2,11 +2,11 @@
 import { loggedCommand, openSession } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";
 import { parseScenario, renderBlock } from "./grammar.ts";
-import { World } from "./world.ts";
+import { ScenarioCluster } from "./world.ts";
 
 /** Runs a scenario and returns its text with the actual output below each command. */
 export function runScenario(text: string): string {
-  let world = new World({
+  let cluster = new ScenarioCluster({
     nodeCount: 3,
     preVote: false,
     entriesPerAppendMax: 100,
@@ -18,24 +18,24 @@ export function runScenario(text: string): string {
   });
   const rendered: string[] = [];
   for (const block of parseScenario(text)) {
-    const [name, ...words] = block.command;
-    if (name === "cluster") world = createWorld(words);
-    else if (name !== undefined) command(world, name, words);
-    rendered.push(renderBlock(block, world.takeOutput()));
+    const [name, ...args] = block.command;
+    if (name === "cluster") cluster = createCluster(args);
+    else if (name !== undefined) command(cluster, name, args);
+    rendered.push(renderBlock(block, cluster.takeOutput()));
   }
   return rendered.join("\n");
 }
 
-function createWorld([count, ...words]: readonly string[]): World {
-  const after = (word: string, otherwise: number): number => {
-    const at = words.indexOf(word);
-    return at === -1 ? otherwise : whole(words[at + 1]);
+function createCluster([count, ...args]: readonly string[]): ScenarioCluster {
+  const after = (keyword: string, otherwise: number): number => {
+    const at = args.indexOf(keyword);
+    return at === -1 ? otherwise : parseInteger(args[at + 1]);
   };
-  return new World({
-    nodeCount: whole(count),
+  return new ScenarioCluster({
+    nodeCount: parseInteger(count),
     // Lease reads require check-quorum, which scenarios enable together with pre-vote.
-    preVote: words.includes("pre-vote") || words.includes("lease"),
-    leaseReads: words.includes("lease"),
+    preVote: args.includes("pre-vote") || args.includes("lease"),
+    leaseReads: args.includes("lease"),
     inflightAppendsMax: after("inflight", 16),
     uncommittedBytesMax: after("uncommitted", 1 << 20),
     entriesPerAppendMax: after("batch", 100),
@@ -44,60 +44,72 @@ function createWorld([count, ...words]: readonly string[]): World {
   });
 }
 
-function command(world: World, name: string, words: readonly string[]): void {
-  const [first, second] = words;
+function command(cluster: ScenarioCluster, name: string, args: readonly string[]): void {
+  const [first, second] = args;
   switch (name) {
     case "campaign":
-      return world.give(whole(first), { kind: "campaign" });
+      return cluster.input(parseInteger(first), { kind: "campaign" });
     case "propose":
-      for (const text of words.slice(1)) world.propose(whole(first), text);
+      for (const text of args.slice(1)) cluster.propose(parseInteger(first), text);
       return;
     case "open":
-      return world.proposeBytes(whole(first), openSession());
+      return cluster.proposeBytes(parseInteger(first), openSession());
     case "once": {
-      const [session, sequence, text = ""] = words.slice(1);
-      const position = { session: whole(session), sequence: whole(sequence), answeredThrough: 0 };
+      const [session, sequence, text = ""] = args.slice(1);
+      const position = {
+        session: parseInteger(session),
+        sequence: parseInteger(sequence),
+        answeredThrough: 0,
+      };
       const data = loggedCommand(new TextEncoder().encode(text), position);
-      return world.proposeBytes(whole(first), data);
+      return cluster.proposeBytes(parseInteger(first), data);
     }
     case "read":
-      return world.read(whole(first));
+      return cluster.read(parseInteger(first));
     case "tick":
-      return world.tick(first === "all" ? world.nodeIds : [whole(first)], whole(second));
+      return cluster.tick(
+        first === "all" ? cluster.nodeIds : [parseInteger(first)],
+        parseInteger(second),
+      );
     case "crash":
-      for (const nodeId of words) world.crash(whole(nodeId));
+      for (const nodeId of args) cluster.crash(parseInteger(nodeId));
       return;
     case "restart":
-      for (const nodeId of words) world.restart(whole(nodeId));
+      for (const nodeId of args) cluster.restart(parseInteger(nodeId));
       return;
     case "cut":
-      return cut(world, words);
+      return cut(cluster, args);
     case "heal":
-      return world.heal();
+      return cluster.heal();
     case "hold":
-      return world.hold();
+      return cluster.hold();
     case "deliver":
-      return world.deliver(...linkOf(first));
+      return cluster.deliver(...linkOf(first));
     case "lose":
-      return world.lose(...linkOf(first));
+      return cluster.lose(...linkOf(first));
     case "flow":
-      return world.flow();
+      return cluster.flow();
     case "messages":
-      return world.showMessages(first === "on");
+      return cluster.showMessages(first === "on");
     case "disk":
-      return second === "hold" ? world.holdWrites(whole(first)) : world.finishWrites(whole(first));
+      return second === "hold"
+        ? cluster.holdWrites(parseInteger(first))
+        : cluster.finishWrites(parseInteger(first));
     case "snapshot":
-      return world.snapshot(whole(first));
+      return cluster.snapshot(parseInteger(first));
     case "transfer":
-      return world.give(whole(first), { kind: "transfer-leadership", to: whole(second) });
+      return cluster.input(parseInteger(first), {
+        kind: "transfer-leadership",
+        to: parseInteger(second),
+      });
     case "node":
-      return world.addNode(whole(first));
+      return cluster.addNode(parseInteger(first));
     case "change":
-      return world.change(whole(first), changeOf(words.slice(1)));
+      return cluster.change(parseInteger(first), changeOf(args.slice(1)));
     case "progress":
-      return world.describeProgress(whole(first));
+      return cluster.describeProgress(parseInteger(first));
     case "log":
-      return world.describe();
+      return cluster.describe();
     default:
       throw new Error(`cannot run ${name}: expected a command of test/scenarios/README.md`);
   }
@@ -110,12 +122,12 @@ function command(world: World, name: string, words: readonly string[]): void {
 function changeOf([kind, text]: readonly string[]): ConfigurationChange {
   switch (kind) {
     case "add":
-      return { kind: "add-learner", nodeId: whole(text), address: "" };
+      return { kind: "add-learner", nodeId: parseInteger(text), address: "" };
     case "promote":
     case "remove":
-      return { kind, nodeId: whole(text) };
+      return { kind, nodeId: parseInteger(text) };
     case "replace": {
-      const voters = (text ?? "").split(",").map(whole);
+      const voters = (text ?? "").split(",").map(parseInteger);
       return { kind, voters, learners: [], addresses: {} };
     }
     default:
@@ -124,18 +136,18 @@ function changeOf([kind, text]: readonly string[]): ConfigurationChange {
 }
 
 /** Cuts one direction of a link (`cut 1→2`), or partitions the cluster (`cut 1,2 | 3,4,5`). */
-function cut(world: World, words: readonly string[]): void {
-  const text = words.join("");
+function cut(cluster: ScenarioCluster, args: readonly string[]): void {
+  const text = args.join("");
   const sides = text.split("|").map((side) => side.split(",").map(Number));
   if (text.includes("→")) {
     const [source, target] = text.split("→");
-    world.cut(whole(source), whole(target));
+    cluster.cut(parseInteger(source), parseInteger(target));
     return;
   }
   for (const [at, side] of sides.entries()) {
     for (const source of side) {
-      for (const target of sides.flatMap((other, place) => (place === at ? [] : other))) {
-        world.cut(source, target);
+      for (const target of sides.flatMap((other, position) => (position === at ? [] : other))) {
+        cluster.cut(source, target);
       }
     }
   }
@@ -145,10 +157,10 @@ function cut(world: World, words: readonly string[]): void {
 function linkOf(text: string | undefined): readonly [source: number | null, target: number | null] {
   if (text === undefined) return [null, null];
   const [source, target] = text.split("→");
-  return [whole(source), whole(target)];
+  return [parseInteger(source), parseInteger(target)];
 }
 
-function whole(text: string | undefined): number {
+function parseInteger(text: string | undefined): number {
   const value = Number(text);
   if (text !== undefined && Number.isSafeInteger(value)) return value;
   throw new Error(`expected a whole number, got ${text}`);

@@ -13,9 +13,9 @@ for (const name of readdirSync(directory).toSorted()) {
   if (!name.endsWith(".txt")) continue;
   test(`scenario ${name} produces its recorded output`, async () => {
     const path = new URL(name, directory).pathname;
-    const happened = runScenario(readFileSync(path, "utf8"));
+    const actual = runScenario(readFileSync(path, "utf8"));
     await expect(
-      happened,
+      actual,
       "the output differs from the scenario file; update the file only if you can explain why",
     ).toMatchFileSnapshot(path);
   });

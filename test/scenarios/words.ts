@@ -12,6 +12,6 @@ export function entryText({ index, term, kind, data }: Entry, decode: Decode): s
 
 function configurationText({ voters, votersOutgoing, learners }: Configuration): string {
   const both = votersOutgoing.length === 0 ? "" : ` and of ${votersOutgoing.join(", ")}`;
-  const watching = learners.length === 0 ? "" : `, learners ${learners.join(", ")}`;
-  return `voters ${voters.join(", ")}${both}${watching}`;
+  const learnersText = learners.length === 0 ? "" : `, learners ${learners.join(", ")}`;
+  return `voters ${voters.join(", ")}${both}${learnersText}`;
 }

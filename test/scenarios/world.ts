@@ -16,7 +16,7 @@ import type {
   Raft,
 } from "@raftarium/raft";
 import { coreOptions } from "./core-options.ts";
-import type { WorldOptions } from "./core-options.ts";
+import type { ClusterOptions } from "./core-options.ts";
 import { Disk } from "./disk.ts";
 import { Replica } from "./replica.ts";
 import { entryText } from "./words.ts";
@@ -34,7 +34,7 @@ interface Member {
   starts: number;
 }
 
-interface Flight {
+interface InFlightMessage {
   readonly source: number;
   readonly target: number;
   readonly message: Message;
@@ -46,15 +46,15 @@ const DELIVERIES_MAX = 10_000;
  * Observations that are omitted from the output. Writes are durable immediately unless the scenario
  * holds them explicitly.
  */
-const LEFT_OUT: ReadonlySet<string> = new Set(["durable-advanced", "read-confirmed"]);
+const OMITTED_OBSERVATIONS: ReadonlySet<string> = new Set(["durable-advanced", "read-confirmed"]);
 
 const encoder = new TextEncoder();
 
-export class World {
-  readonly #options: WorldOptions;
+export class ScenarioCluster {
+  readonly #options: ClusterOptions;
   readonly #members = new Map<number, Member>();
   readonly #cuts = new Set<string>();
-  #flights: Flight[] = [];
+  #inFlight: InFlightMessage[] = [];
   readonly #pending: (() => void)[] = [];
   #held = false;
   #showsMessages = false;
@@ -63,7 +63,7 @@ export class World {
   /** The observer's view of the cluster, which is needed to format observations. */
   readonly #fold = createFold();
 
-  constructor(options: WorldOptions) {
+  constructor(options: ClusterOptions) {
     this.#options = options;
     for (let nodeId = 1; nodeId <= options.nodeCount; nodeId += 1) this.addNode(nodeId);
   }
@@ -97,7 +97,7 @@ export class World {
     return [...this.#members.keys()];
   }
 
-  give(nodeId: number, input: Input): void {
+  input(nodeId: number, input: Input): void {
     this.#step(this.#running(nodeId), input);
     if (!this.#held) this.deliver(null, null);
   }
@@ -110,24 +110,24 @@ export class World {
   proposeBytes(nodeId: number, data: Uint8Array): void {
     this.#requestId += 1;
     const proposal = { id: this.#requestId, data };
-    this.give(nodeId, { kind: "propose", proposals: [proposal] });
+    this.input(nodeId, { kind: "propose", proposals: [proposal] });
   }
 
   read(nodeId: number): void {
     this.#requestId += 1;
-    this.give(nodeId, { kind: "read", id: this.#requestId });
+    this.input(nodeId, { kind: "read", id: this.#requestId });
   }
 
   change(nodeId: number, change: ConfigurationChange): void {
     this.#requestId += 1;
-    this.give(nodeId, { kind: "change-configuration", id: this.#requestId, change });
+    this.input(nodeId, { kind: "change-configuration", id: this.#requestId, change });
   }
 
   /** Prints the leader's replication progress, one line per peer. */
   describeProgress(nodeId: number): void {
     for (const peer of this.#running(nodeId).raft!.status().progress) {
       const { state, matchIndex, nextIndex, inflightCount } = peer;
-      this.#say(
+      this.#print(
         `${nodeId} sees ${peer.nodeId}: ${state}, match ${matchIndex}, next ${nextIndex}, ` +
           `${inflightCount} appends in flight`,
       );
@@ -141,7 +141,7 @@ export class World {
   tick(nodeIds: readonly number[], count: number): void {
     for (let passed = 0; passed < count; passed += 1) {
       for (const nodeId of nodeIds) {
-        if (this.#member(nodeId).raft !== null) this.give(nodeId, { kind: "tick" });
+        if (this.#member(nodeId).raft !== null) this.input(nodeId, { kind: "tick" });
       }
     }
   }
@@ -149,9 +149,9 @@ export class World {
   crash(nodeId: number): void {
     const member = this.#running(nodeId);
     const { role, term } = member.raft!.status();
-    this.#say(`${nodeId} crashed (was ${role} of term ${term})`);
+    this.#print(`${nodeId} crashed (was ${role} of term ${term})`);
     const lost = member.heldWrites?.length ?? 0;
-    if (lost > 0) this.#say(`${nodeId} lost ${lost} writes that were not durable`);
+    if (lost > 0) this.#print(`${nodeId} lost ${lost} writes that were not durable`);
     member.raft = null;
     member.heldWrites = null;
     member.disk.crash();
@@ -163,7 +163,7 @@ export class World {
       throw new Error(`expected node ${nodeId} to be down, but it is running`);
     this.#start(member);
     const { role, term, lastIndex } = member.raft!.status();
-    this.#say(`${nodeId} restarted: ${role} of term ${term}, log up to ${lastIndex}`);
+    this.#print(`${nodeId} restarted: ${role} of term ${term}, log up to ${lastIndex}`);
   }
 
   cut(source: number, target: number): void {
@@ -184,24 +184,24 @@ export class World {
    */
   deliver(source: number | null, target: number | null): void {
     for (let count = 0; count < DELIVERIES_MAX; count += 1) {
-      const at = this.#flights.findIndex(
-        (flight) =>
-          (source === null || flight.source === source) &&
-          (target === null || flight.target === target),
+      const at = this.#inFlight.findIndex(
+        (envelope) =>
+          (source === null || envelope.source === source) &&
+          (target === null || envelope.target === target),
       );
       if (at === -1) return;
-      const [flight] = this.#flights.splice(at, 1);
-      this.#arrive(flight!);
+      const [envelope] = this.#inFlight.splice(at, 1);
+      this.#arrive(envelope!);
     }
     throw new Error(`expected the messages to end, got more than ${DELIVERIES_MAX}`);
   }
 
   /** Drops the held messages from `source` to `target`. Null matches any node. */
   lose(source: number | null, target: number | null): void {
-    this.#flights = this.#flights.filter(
-      (flight) =>
-        (source !== null && flight.source !== source) ||
-        (target !== null && flight.target !== target),
+    this.#inFlight = this.#inFlight.filter(
+      (envelope) =>
+        (source !== null && envelope.source !== source) ||
+        (target !== null && envelope.target !== target),
     );
   }
 
@@ -233,21 +233,21 @@ export class World {
     if (metadata === null) throw new Error(`expected node ${nodeId} to have applied something`);
     member.disk.snapshot = metadata;
     member.disk.snapshotBytes = member.replica.snapshot();
-    this.give(nodeId, { kind: "snapshot-saved", index: metadata.index });
+    this.input(nodeId, { kind: "snapshot-saved", index: metadata.index });
   }
 
   /** Prints one line per node with its role, log and applied commands. */
   describe(): void {
     for (const { nodeId, raft, replica } of this.#members.values()) {
       if (raft === null) {
-        this.#say(`${nodeId} down`);
+        this.#print(`${nodeId} down`);
         continue;
       }
       const { role, term, commitIndex, firstIndex, lastIndex } = raft.status();
       const log = raft.entries(firstIndex, lastIndex).map((entry) => {
         return entryText(entry, (data) => replica.describe(data));
       });
-      this.#say(
+      this.#print(
         `${nodeId} ${role} of term ${term}, commit ${commitIndex}, log [${log.join(", ")}], ` +
           `state [${replica.commands.join(", ")}]`,
       );
@@ -269,23 +269,23 @@ export class World {
 
   /** Processes one input, and then the resulting responses of storage and the state machine. */
   #step(member: Member, input: Input): void {
-    this.#carryOutAll(member, input);
+    this.#stepCore(member, input);
     for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift()) next();
   }
 
-  #carryOutAll(member: Member, input: Input): void {
+  #stepCore(member: Member, input: Input): void {
     if (member.raft === null) return;
-    for (const effect of member.raft.step(input)) this.#carryOut(member, effect);
+    for (const effect of member.raft.step(input)) this.#execute(member, effect);
   }
 
-  #carryOut(member: Member, effect: Effect): void {
+  #execute(member: Member, effect: Effect): void {
     const { nodeId } = member;
     switch (effect.kind) {
       case "observe":
         this.#observe(nodeId, effect.observation);
         return;
       case "send":
-        this.#flights.push({ source: nodeId, target: effect.to, message: effect.message });
+        this.#inFlight.push({ source: nodeId, target: effect.to, message: effect.message });
         return;
       case "persist":
         this.#write(member, effect.ticket, () => member.disk.write(effect));
@@ -296,7 +296,7 @@ export class World {
       case "apply":
         for (const entry of effect.entries) {
           const result = entry.kind === "command" ? member.replica.apply(entry) : null;
-          if (result !== null) this.#say(`${nodeId} ${result}`);
+          if (result !== null) this.#print(`${nodeId} ${result}`);
           member.appliedIndex = entry.index;
         }
         this.#applied(member);
@@ -304,7 +304,7 @@ export class World {
       case "restore":
         member.replica.restore(member.disk.snapshotBytes!);
         member.appliedIndex = effect.snapshot.index;
-        this.#say(`${nodeId} restored [${member.replica.commands.join(", ")}]`);
+        this.#print(`${nodeId} restored [${member.replica.commands.join(", ")}]`);
         this.#applied(member);
         return;
       case "read-snapshot-chunk":
@@ -317,17 +317,17 @@ export class World {
         });
         return;
       case "proposal-refused":
-        this.#say(
+        this.#print(
           `${nodeId} rejects the proposal: ${effect.reason}, leader ${effect.leaderId ?? "unknown"}`,
         );
         return;
       case "read-ready":
-        this.#say(
+        this.#print(
           `${nodeId} serves the read at index ${effect.index}: [${member.replica.commands.join(", ")}]`,
         );
         return;
       case "read-refused":
-        this.#say(`${nodeId} rejects the read: ${effect.reason}`);
+        this.#print(`${nodeId} rejects the read: ${effect.reason}`);
         return;
       case "compact":
       case "drop-snapshot":
@@ -341,10 +341,10 @@ export class World {
   }
 
   #write(member: Member, ticket: number, make: () => void): void {
-    const life = member.raft;
+    const incarnation = member.raft;
     const complete = (): void => {
       make();
-      this.#later(member, life, { kind: "persisted", ticket });
+      this.#later(member, incarnation, { kind: "persisted", ticket });
     };
     if (member.heldWrites === null) complete();
     else member.heldWrites.push(complete);
@@ -353,9 +353,9 @@ export class World {
   /**
    * Queues an input for after the current step. It is discarded if the node has crashed by then.
    */
-  #later(member: Member, life: Raft | null, input: Input): void {
+  #later(member: Member, incarnation: Raft | null, input: Input): void {
     this.#pending.push(() => {
-      if (member.raft === life) this.#carryOutAll(member, input);
+      if (member.raft === incarnation) this.#stepCore(member, input);
     });
   }
 
@@ -363,12 +363,12 @@ export class World {
     this.#later(member, member.raft, { kind: "applied", index: member.appliedIndex });
   }
 
-  #arrive({ source, target, message }: Flight): void {
+  #arrive({ source, target, message }: InFlightMessage): void {
     if (this.#cuts.has(`${source} ${target}`)) return;
     const member = this.#members.get(target);
     if (member === undefined || member.raft === null) return;
     if (this.#showsMessages) {
-      this.#say(`${source} → ${target} ${messageText(summarize(message))}`);
+      this.#print(`${source} → ${target} ${messageText(summarize(message))}`);
     }
     this.#step(member, { kind: "message", from: source, message });
   }
@@ -385,13 +385,13 @@ export class World {
     const stamp = { nodeId, incarnation: starts, sequence: 0, timeUs: 0 };
     const before = this.#fold.snapshot();
     this.#fold.apply({ ...stamp, body });
-    if (LEFT_OUT.has(body.kind)) return;
+    if (OMITTED_OBSERVATIONS.has(body.kind)) return;
     const event = describeObservation({ ...stamp, body }, before);
     if (event === null) return;
-    this.#say(`${nodeId} ${wordsText(event.words({ many: false, count: event.count }))}`);
+    this.#print(`${nodeId} ${wordsText(event.words({ many: false, count: event.count }))}`);
   }
 
-  #say(line: string): void {
+  #print(line: string): void {
     this.#output.push(line);
   }
 

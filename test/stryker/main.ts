@@ -12,8 +12,8 @@ import { summarize } from "./summary.ts";
 
 const SCORE_MIN = 90;
 const ROOT = join(import.meta.dirname, "../..");
-const KEPT = join(ROOT, ".stryker");
-const KNOWN = join(KEPT, "known.json");
+const CACHE_DIRECTORY = join(ROOT, ".stryker");
+const INCREMENTAL_FILE = join(CACHE_DIRECTORY, "known.json");
 /** The document that explains why each surviving mutant is not killed. */
 const DOCUMENT = join(ROOT, "docs/proof/stryker.md");
 /** These files contain only type declarations. */
@@ -23,8 +23,9 @@ await runCommand({ usage: USAGE, readOptions, run: main });
 
 async function main(options: Options): Promise<number> {
   if (!options.summary) await mutate(options);
-  if (!existsSync(KNOWN)) throw new Error("cannot summarize: expected an earlier run, found none");
-  const summary = summarize(readFileSync(KNOWN, "utf8"), readFileSync(DOCUMENT, "utf8"));
+  if (!existsSync(INCREMENTAL_FILE))
+    throw new Error("cannot summarize: expected an earlier run, found none");
+  const summary = summarize(readFileSync(INCREMENTAL_FILE, "utf8"), readFileSync(DOCUMENT, "utf8"));
   const { table, survivors, unexplained, outdated, score } = summary;
   print(`\n${table}\n\nSurvivors: ${survivors.length}`);
   list("Not explained in docs/proof/stryker.md:", unexplained);
@@ -51,9 +52,9 @@ async function mutate({ files, force }: Options): Promise<void> {
     disableTypeChecks: false,
     concurrency: 1,
     incremental: true,
-    incrementalFile: KNOWN,
+    incrementalFile: INCREMENTAL_FILE,
     force,
-    tempDirName: join(KEPT, "copy"),
+    tempDirName: join(CACHE_DIRECTORY, "copy"),
     reporters: ["progress-append-only"],
     timeoutMS: 5000,
     timeoutFactor: 2,

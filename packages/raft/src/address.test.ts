@@ -47,7 +47,7 @@ function leaderWithout2(): Driver {
   return node;
 }
 
-const ask = requestVote(3, [3, 1], { preVote: true });
+const preVoteRequest = requestVote(3, [3, 1], { preVote: true });
 
 describe("messages from an unexpected address", () => {
   test("a candidate at an unexpected address is denied the vote and told its expected address", () => {
@@ -62,8 +62,8 @@ describe("messages from an unexpected address", () => {
   });
 
   test("a candidate gets the vote if one of its endpoints matches an endpoint of the member", () => {
-    const places = { ...known, addresses: { ...addresses, 2: "two:1,trial:1" } };
-    const node = member(3, {}, places);
+    const twoEndpoints = { ...known, addresses: { ...addresses, 2: "two:1,trial:1" } };
+    const node = member(3, {}, twoEndpoints);
     for (const [granted, own] of [
       [true, "trial:1"],
       [true, "else:1,two:1"],
@@ -71,8 +71,8 @@ describe("messages from an unexpected address", () => {
       [false, "else:1"],
     ] as const) {
       receive(node, 2, requestVote(2, [3, 1]), at(2, own));
-      const answers = node.sentOf("request-vote-response", 2);
-      expect(answers.at(-1)).toMatchObject({ voteGranted: granted });
+      const responses = node.sentOf("request-vote-response", 2);
+      expect(responses.at(-1)).toMatchObject({ voteGranted: granted });
     }
   });
 
@@ -111,7 +111,7 @@ describe("messages from an unexpected address", () => {
 describe("moving a member to a new address", () => {
   test("the leader commits a moved member's new address with a majority of the other voters", () => {
     const node = leaderWithout2();
-    receive(node, 2, ask, { ...at(2, "new:1"), moved: true });
+    receive(node, 2, preVoteRequest, { ...at(2, "new:1"), moved: true });
     const { configuration } = node.raft.status();
     expect(configuration).toMatchObject({ votersOutgoing: [1, 3], addresses: { 2: "new:1" } });
     // The moved member's own acknowledgement does not commit the change: it may have lost state.
@@ -127,13 +127,13 @@ describe("moving a member to a new address", () => {
   test("the leader does not move a member that still responds from its old address", () => {
     const node = leaderWithout2();
     acknowledge(node, 2, 3, at(2));
-    receive(node, 2, ask, { ...at(2, "copy:1"), moved: true });
+    receive(node, 2, preVoteRequest, { ...at(2, "copy:1"), moved: true });
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
   });
 
   test("the leader does not move a member back to an old address if the member reports no move", () => {
     const node = leaderWithout2();
-    receive(node, 2, ask, at(2, "old:1"));
+    receive(node, 2, preVoteRequest, at(2, "old:1"));
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
     expect(member(2).raft.senderTo(1).moved).toBeUndefined();
     expect(member(2, { address: "new:1" }).raft.senderTo(1).moved).toBe(true);
@@ -142,7 +142,7 @@ describe("moving a member to a new address", () => {
   test("the leader does not move a member while a majority of the other voters is inactive", () => {
     const node = leaderWithout2();
     node.tick(10);
-    receive(node, 2, ask, { ...at(2, "new:1"), moved: true });
+    receive(node, 2, preVoteRequest, { ...at(2, "new:1"), moved: true });
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
   });
 
@@ -212,17 +212,17 @@ describe("address overrides from the operator", () => {
   test("an address override is suspended when the member sends from its address in the log", () => {
     const node = member(1, { namedAddresses: { 2: "b:1" } });
     expect(node.raft.addressOf(2)).toBe("b:1");
-    receive(node, 2, ask, at(2));
+    receive(node, 2, preVoteRequest, at(2));
     expect(node.raft.addressOf(2)).toBe("two:1");
   });
 
   test("an address in the file stops overriding the log once the log has confirmed it", () => {
-    const news = (file: Configuration["addresses"], settled: NodeId[] = []) => {
+    const overridesOf = (file: Configuration["addresses"], settled: NodeId[] = []) => {
       const entries = [configurationEntry(1, 1, known)];
       return newsOf(file, recovered(1, entries, { commitIndex: 1 }), settled);
     };
     const file = { 1: "one:1", 2: "new:1", 4: "four:1" };
-    expect(news(file)).toEqual({ namedAddresses: { 2: "new:1" }, settled: [1] });
-    expect(news(file, [1, 2])).toEqual({ namedAddresses: {}, settled: [1, 2] });
+    expect(overridesOf(file)).toEqual({ namedAddresses: { 2: "new:1" }, settled: [1] });
+    expect(overridesOf(file, [1, 2])).toEqual({ namedAddresses: {}, settled: [1, 2] });
   });
 });

@@ -41,9 +41,11 @@ export function placesOf(address: string): string[] {
  */
 export function isSameAddress(address: string, expected: string): boolean {
   if (address === expected) return true;
-  const places = placesOf(expected);
+  const endpoints = placesOf(expected);
   return placesOf(address).some((own) =>
-    places.some((place) => own === place || (own.startsWith(":") && place.endsWith(own))),
+    endpoints.some(
+      (endpoint) => own === endpoint || (own.startsWith(":") && endpoint.endsWith(own)),
+    ),
   );
 }
 
@@ -52,8 +54,8 @@ export function isSameAddress(address: string, expected: string): boolean {
  * endpoints.
  */
 export function addsPlaces(before: string, address: string): boolean {
-  const places = placesOf(address);
-  return placesOf(before).every((place) => places.includes(place));
+  const endpoints = placesOf(address);
+  return placesOf(before).every((endpoint) => endpoints.includes(endpoint));
 }
 
 /**
@@ -71,8 +73,13 @@ export function hasMoved(core: Core): boolean {
  * Returns true if a message comes from the address at which its sender is expected. Also records
  * address mismatches and moved members in `core`.
  */
-export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Message): boolean {
-  hearWhereExpected(core, from, sender);
+export function checkSenderAddress(
+  core: Core,
+  from: NodeId,
+  sender: Sender,
+  message: Message,
+): boolean {
+  recordExpectedAddress(core, from, sender);
   const { address } = sender;
   const logged = core.configuration.addresses[from];
   if (address === undefined) return true;
@@ -85,14 +92,14 @@ export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Mes
     !isMember(core.configuration, core.id) ||
     (leads && core.followed?.nodeId === from && core.followed.address === address);
   if (isExpected || logged === undefined || logged === "") {
-    if (leads) follow(core, from, address);
+    if (leads) recordLeaderAddress(core, from, address);
     return true;
   }
   const named = core.named.get(from);
   const isLogged = isSameAddress(address, logged);
   if (isLogged || (named !== undefined && isSameAddress(address, named))) {
     if (core.misplaced.size > 0) core.misplaced.delete(from);
-    if (leads) follow(core, from, address);
+    if (leads) recordLeaderAddress(core, from, address);
     if (named === undefined) return true;
     // The operator may have configured a new address before the member has actually moved.
     const hasStayed = isLogged && address !== named;
@@ -101,13 +108,13 @@ export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Mes
       else core.stayed.delete(from);
       reportAddresses(core);
     }
-    if (!isLogged) arrived(core, from, named);
+    if (!isLogged) recordArrival(core, from, named);
     return true;
   }
   core.misplaced.set(from, address);
   if (leads) core.misled = true;
-  const isMover = sender.moved === true && !address.startsWith(":");
-  if (isMover && isGone(core, from)) arrived(core, from, address);
+  const reportsMove = sender.moved === true && !address.startsWith(":");
+  if (reportsMove && isEligibleForMove(core, from)) recordArrival(core, from, address);
   return false;
 }
 
@@ -115,7 +122,7 @@ export function isInPlace(core: Core, from: NodeId, sender: Sender, message: Mes
  * Adopts the leader's address from a vote response, if it confirms the unexpected address from
  * which this node received that leader's messages.
  */
-export function hearLeaderAddress(core: Core, message: Message): void {
+export function learnLeaderAddress(core: Core, message: Message): void {
   if (message.type !== "request-vote-response") return;
   const { leaderId, leaderAddress } = message;
   if (!core.misled || leaderId === undefined || leaderAddress === undefined) return;
@@ -125,7 +132,7 @@ export function hearLeaderAddress(core: Core, message: Message): void {
 }
 
 /** Removes the address overrides that a newly committed configuration has made redundant. */
-export function forgetNamed({ named, configuration }: Core): void {
+export function pruneAddressOverrides({ named, configuration }: Core): void {
   for (const [nodeId, address] of named) {
     if (configuration.addresses[nodeId] === address) named.delete(nodeId);
   }
@@ -144,7 +151,11 @@ export function leaderAddressOf(core: Core): { leaderId?: NodeId; leaderAddress?
 }
 
 /** Returns the configuration that moves a member to `address`, or null if the move is invalid. */
-export function moved(core: Core, nodeId: NodeId, address: string): Configuration | null {
+export function configurationAfterMove(
+  core: Core,
+  nodeId: NodeId,
+  address: string,
+): Configuration | null {
   const { configuration } = core;
   const { voters, learners, addresses } = configuration;
   const before = addresses[nodeId] ?? "";
@@ -190,29 +201,30 @@ export function newsOf(
   const first = logged === undefined ? file : {};
   const committed = loggedConfiguration({ ...recovered, entries })?.addresses ?? first;
   const ids = Object.keys(file).map(Number);
-  const now = ids.filter((id) => settled.includes(id) || committed[id] === file[id]);
-  const isNews = (id: NodeId): boolean => !now.includes(id) && (logged?.[id] ?? "") !== "";
-  const news = ids.filter(isNews).map((id) => [id, file[id]!] as const);
-  return { namedAddresses: Object.fromEntries(news), settled: now };
+  const confirmed = ids.filter((id) => settled.includes(id) || committed[id] === file[id]);
+  const isOverride = (id: NodeId): boolean =>
+    !confirmed.includes(id) && (logged?.[id] ?? "") !== "";
+  const overrides = ids.filter(isOverride).map((id) => [id, file[id]!] as const);
+  return { namedAddresses: Object.fromEntries(overrides), settled: confirmed };
 }
 
-function follow(core: Core, nodeId: NodeId, address: string): void {
+function recordLeaderAddress(core: Core, nodeId: NodeId, address: string): void {
   const { followed } = core;
   if (followed?.nodeId !== nodeId || followed.address !== address) {
     core.followed = { nodeId, address };
   }
 }
 
-function hearWhereExpected(core: Core, from: NodeId, sender: Sender): void {
+function recordExpectedAddress(core: Core, from: NodeId, sender: Sender): void {
   const { targetAddress, misplaced } = sender;
   if (misplaced === true && targetAddress !== undefined) core.expectedAt.set(from, targetAddress);
   else if (core.expectedAt.size > 0) core.expectedAt.delete(from);
   // This node has moved, and the sender already reaches it at the new address.
   const own = core.named.get(core.id);
-  if (own !== undefined && targetAddress === own) arrived(core, core.id, own);
+  if (own !== undefined && targetAddress === own) recordArrival(core, core.id, own);
 }
 
-function arrived(core: Core, nodeId: NodeId, address: string): void {
+function recordArrival(core: Core, nodeId: NodeId, address: string): void {
   if (core.role !== "leader" || core.configuration.addresses[nodeId] === address) return;
   core.arrival = { nodeId, address };
 }
@@ -221,7 +233,7 @@ function arrived(core: Core, nodeId: NodeId, address: string): void {
  * Returns true if this node is the leader, the member has a registered data directory and is
  * inactive, and a majority of the other voters is active.
  */
-function isGone(core: Core, nodeId: NodeId): boolean {
+function isEligibleForMove(core: Core, nodeId: NodeId): boolean {
   const { configuration, peers, now } = core;
   const isActive = (voter: NodeId): boolean => voter === core.id || peers.get(voter)!.isActive(now);
   if (core.role !== "leader" || configuration.identities?.directories[nodeId] === undefined) {

@@ -6,7 +6,7 @@ import type { RaftOptions } from "./index.ts";
 /**
  * Creates the leader of a single-node cluster that has applied `count` commands after its no-op.
  */
-function alone(count: number, overrides: Partial<RaftOptions> = {}): Driver {
+function singleNodeLeader(count: number, overrides: Partial<RaftOptions> = {}): Driver {
   const node = new Driver(optionsFor(1, { initialConfiguration: voters(1), ...overrides })).lead();
   for (let i = 0; i < count; i++) node.propose("x");
   return node;
@@ -28,7 +28,7 @@ describe("entries", () => {
 
 describe("applied index", () => {
   test("appliedIndex does not decrease when a stale applied input arrives", () => {
-    const node = alone(3);
+    const node = singleNodeLeader(3);
     expect(node.raft.status().appliedIndex).toBe(4);
     node.step({ kind: "applied", index: 2 });
     expect(node.raft.status().appliedIndex).toBe(4);
@@ -37,7 +37,7 @@ describe("applied index", () => {
 
 describe("snapshot metadata", () => {
   test("snapshotMetadata() returns null unless the index is applied and not below the latest snapshot", () => {
-    const node = alone(5, { trailingEntries: 4 });
+    const node = singleNodeLeader(5, { trailingEntries: 4 });
     expect(new Driver(optionsFor(1)).raft.snapshotMetadata(0)).toBeNull();
     expect(node.raft.snapshotMetadata(0)).toBeNull();
     expect(node.raft.snapshotMetadata(7)).toBeNull();
@@ -53,11 +53,11 @@ describe("leadership transfer", () => {
   test("the leader sends TimeoutNow once and repeats it only with the next heartbeat", () => {
     const node = new Driver(optionsFor(1)).lead(2, 3);
     node.acknowledge(2, 1);
-    const reported = (effects: ReturnType<Driver["step"]>) =>
+    const timeoutNowCount = (effects: ReturnType<Driver["step"]>) =>
       only(effects, "send").filter(({ message }) => message.type === "timeout-now").length;
-    expect(reported(node.step({ kind: "transfer-leadership", to: 2 }))).toBe(1);
-    expect(reported(node.acknowledge(2, 1))).toBe(0);
-    expect(reported(node.acknowledge(3, 1))).toBe(0);
-    expect(reported(node.tick(2))).toBe(1);
+    expect(timeoutNowCount(node.step({ kind: "transfer-leadership", to: 2 }))).toBe(1);
+    expect(timeoutNowCount(node.acknowledge(2, 1))).toBe(0);
+    expect(timeoutNowCount(node.acknowledge(3, 1))).toBe(0);
+    expect(timeoutNowCount(node.tick(2))).toBe(1);
   });
 });

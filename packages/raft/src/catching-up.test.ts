@@ -13,7 +13,7 @@ const snapshotEntries = 50;
  * A leader under continuous writes that takes a snapshot every `snapshotEntries` entries, and one
  * lagging follower.
  */
-class Busy {
+class LoadedCluster {
   readonly leader: Driver;
   readonly follower = new Driver(optionsFor(3));
   /** The delivery delay of a snapshot chunk, measured in entries written. */
@@ -28,12 +28,12 @@ class Busy {
   }
 
   /** Proposes `entries` commands. The follower receives appends only if `isReachable` is true. */
-  write(entries: number, hears: boolean): void {
+  write(entries: number, isReachable: boolean): void {
     for (let count = 0; count < entries; count++) {
       this.#now++;
       this.leader.propose(`${this.#now}`);
       if (this.#now % 5 === 0) this.leader.tick();
-      this.#deliver(hears);
+      this.#deliver(isReachable);
       this.#readChunks();
       const { appliedIndex, snapshotIndex } = this.leader.raft.status();
       if (appliedIndex - snapshotIndex >= snapshotEntries) {
@@ -42,14 +42,14 @@ class Busy {
     }
   }
 
-  #deliver(hears: boolean): void {
+  #deliver(isReachable: boolean): void {
     for (let sent = this.leader.sent(); sent.length > 0; sent = this.leader.sent()) {
       for (const { to, message } of sent) {
         if (to === 2 && message.type === "append-entries") {
           this.leader.acknowledge(2, message.prevLogIndex + message.entries.length);
         } else if (to === 3 && message.type === "install-snapshot") {
           this.#chunks.push({ due: this.#now + this.#chunkEntries, message });
-        } else if (to === 3 && hears) this.follower.receive(1, message);
+        } else if (to === 3 && isReachable) this.follower.receive(1, message);
       }
       while (this.#chunks[0] !== undefined && this.#chunks[0].due <= this.#now) {
         this.follower.receive(1, this.#chunks.shift()!.message);
@@ -72,20 +72,20 @@ describe("a snapshot transfer that takes longer than the snapshot interval", () 
   test.each([0, 5])(
     "a follower catches up with one slow snapshot transfer under load (%i trailing entries)",
     (trailingEntries) => {
-      const busy = new Busy(15, { trailingEntries });
-      busy.write(120, false);
-      busy.write(600, true);
-      expect(only(busy.follower.effects, "restore")).toHaveLength(1);
-      const { lastIndex } = busy.leader.raft.status();
-      expect(busy.follower.raft.status().lastIndex).toBe(lastIndex);
+      const cluster = new LoadedCluster(15, { trailingEntries });
+      cluster.write(120, false);
+      cluster.write(600, true);
+      expect(only(cluster.follower.effects, "restore")).toHaveLength(1);
+      const { lastIndex } = cluster.leader.raft.status();
+      expect(cluster.follower.raft.status().lastIndex).toBe(lastIndex);
     },
   );
 
   test("the leader retains a bounded number of entries for a snapshot transfer that never finishes", () => {
-    const busy = new Busy(1000, { trailingEntries: 5 });
-    busy.write(120, false);
-    busy.write(900, true);
-    const { firstIndex, lastIndex } = busy.leader.raft.status();
+    const cluster = new LoadedCluster(1000, { trailingEntries: 5 });
+    cluster.write(120, false);
+    cluster.write(900, true);
+    const { firstIndex, lastIndex } = cluster.leader.raft.status();
     expect(lastIndex - firstIndex).toBeGreaterThan(7 * snapshotEntries);
     expect(lastIndex - firstIndex).toBeLessThan(10 * snapshotEntries);
   });
@@ -101,10 +101,15 @@ test("the leader accepts a follower's final snapshot response after it has abort
   expect(read).toMatchObject({ to: 3, snapshotIndex: 3, offset: 0 });
   const gone = { kind: "snapshot-chunk", to: 3, snapshotIndex: 3, offset: 0 } as const;
   node.step({ ...gone, data: null, done: false });
-  const answer = { type: "install-snapshot-response", term: 1, nextOffset: 4, done: true } as const;
-  node.receive(3, { ...answer, snapshotIndex: 9 }); // The follower cannot have this snapshot.
+  const response = {
+    type: "install-snapshot-response",
+    term: 1,
+    nextOffset: 4,
+    done: true,
+  } as const;
+  node.receive(3, { ...response, snapshotIndex: 9 }); // The follower cannot have this snapshot.
   expect(node.raft.status().progress[1]).toMatchObject({ nodeId: 3, matchIndex: 0 });
-  node.receive(3, { ...answer, snapshotIndex: 3 });
+  node.receive(3, { ...response, snapshotIndex: 3 });
   expect(node.raft.status().progress[1]).toMatchObject({ matchIndex: 3, state: "probe" });
 });
 

@@ -1,5 +1,5 @@
 /** Binary encoding of the cluster configuration, as stored in log entries and snapshot headers. */
-import { ascending, isSound } from "./quorum.ts";
+import { ascending, isValidConfiguration } from "./quorum.ts";
 import type { Configuration, DirectoryId, Identities, NodeId } from "./types.ts";
 
 const formatVersion = 1;
@@ -16,8 +16,8 @@ const formatVersionWithIdentities = 2;
  * 4. The addresses: a count, then node id, length and UTF-16 code units (one byte if ASCII).
  */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
-  const known = encoded.get(configuration);
-  if (known !== undefined) return known;
+  const cached = encoded.get(configuration);
+  if (cached !== undefined) return cached;
   const bytes: number[] = [];
   for (let number of numbersOf(configuration)) {
     for (; number >= 0x80; number = Math.floor(number / 0x80)) bytes.push((number % 0x80) | 0x80);
@@ -73,9 +73,9 @@ const recentMax = 16;
  * encoding.
  */
 export function decodeConfiguration(data: Uint8Array): Configuration | null {
-  const known = decoded.get(data);
-  if (known !== undefined) return known;
-  const same = recent.find((other) => isSame(data, other));
+  const cached = decoded.get(data);
+  if (cached !== undefined) return cached;
+  const same = recent.find((other) => equalBytes(data, other));
   const configuration = same === undefined ? decode(data) : (decoded.get(same) ?? null);
   decoded.set(data, configuration);
   if (same === undefined && recent.unshift(data) > recentMax) recent.pop();
@@ -83,11 +83,11 @@ export function decodeConfiguration(data: Uint8Array): Configuration | null {
 }
 
 function decode(data: Uint8Array): Configuration | null {
-  let at = 0;
+  let offset = 0;
   const varint = (): number => {
     let value = 0;
-    for (let scale = 1; at < data.length; scale *= 0x80) {
-      const byte = data[at++]!;
+    for (let scale = 1; offset < data.length; scale *= 0x80) {
+      const byte = data[offset++]!;
       value += (byte & 0x7f) * scale;
       if (value > Number.MAX_SAFE_INTEGER) return 0;
       if (byte < 0x80) break;
@@ -96,13 +96,14 @@ function decode(data: Uint8Array): Configuration | null {
   };
   const list = (): number[] => {
     const numbers: number[] = [];
-    for (let left = varint(); left > 0 && at < data.length; left--) numbers.push(varint());
+    for (let remaining = varint(); remaining > 0 && offset < data.length; remaining--)
+      numbers.push(varint());
     return numbers;
   };
   const identitiesFrom = (): Identities => {
     const clusterId = varint();
     const directories: Record<NodeId, DirectoryId> = {};
-    for (let left = varint(); left > 0 && at < data.length; left--) {
+    for (let remaining = varint(); remaining > 0 && offset < data.length; remaining--) {
       const nodeId = varint();
       directories[nodeId] = varint();
     }
@@ -111,7 +112,7 @@ function decode(data: Uint8Array): Configuration | null {
   const identities = varint() === formatVersionWithIdentities ? identitiesFrom() : undefined;
   const [voters, votersOutgoing, learners] = [list(), list(), list()];
   const addresses: Record<NodeId, string> = {};
-  for (let left = varint(); left > 0 && at < data.length; left--) {
+  for (let remaining = varint(); remaining > 0 && offset < data.length; remaining--) {
     const nodeId = varint();
     let address = "";
     for (const unit of list()) address += String.fromCharCode(unit);
@@ -119,13 +120,13 @@ function decode(data: Uint8Array): Configuration | null {
   }
   const members = { voters, votersOutgoing, learners, addresses };
   const configuration = identities === undefined ? members : { ...members, identities };
-  if (!isSound(configuration)) return null;
+  if (!isValidConfiguration(configuration)) return null;
   // Validate by re-encoding: malformed input never encodes back to the same bytes.
-  const own = encodeConfiguration(configuration);
-  return isSame(own, data) ? configuration : null;
+  const reencoded = encodeConfiguration(configuration);
+  return equalBytes(reencoded, data) ? configuration : null;
 }
 
-function isSame(left: Uint8Array, right: Uint8Array): boolean {
+function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   if (left.length !== right.length) return false;
   for (let i = 0; i < left.length; i++) if (left[i] !== right[i]) return false;
   return true;

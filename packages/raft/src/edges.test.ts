@@ -28,8 +28,8 @@ const snapshotAt = (index: number, term: number): SnapshotMetadata => ({
 describe("appends (section 5.3)", () => {
   test("a follower's rejection hint skips back a whole term rather than one entry", () => {
     const node = new Driver(optionsFor(2, { recovered: recovered(3, logOf(1, 1, 1, 3, 3, 3)) }));
-    const [answer] = messages(node.receive(1, append(3, [6, 1])), "append-entries-response");
-    expect(answer).toMatchObject({
+    const [response] = messages(node.receive(1, append(3, [6, 1])), "append-entries-response");
+    expect(response).toMatchObject({
       success: false,
       hintIndex: 3,
       hintTerm: 1,
@@ -41,17 +41,17 @@ describe("appends (section 5.3)", () => {
   test("a follower's rejection hint is never below its commit index", () => {
     const log = recovered(3, logOf(1, 3, 3, 3), { commitIndex: 2 });
     const node = new Driver(optionsFor(2, { recovered: log }));
-    const [answer] = messages(node.receive(1, append(3, [4, 2])), "append-entries-response");
-    expect(answer).toMatchObject({ success: false, hintIndex: 2, hintTerm: 3 });
+    const [response] = messages(node.receive(1, append(3, [4, 2])), "append-entries-response");
+    expect(response).toMatchObject({ success: false, hintIndex: 2, hintTerm: 3 });
   });
 
   test("a follower rejects an append whose prevLogTerm differs from its snapshot's term", () => {
     const snapshot = snapshotAt(5, 2);
     const node = new Driver(optionsFor(2, { recovered: recovered(3, [], { snapshot }) }));
-    const answersTo = (term: number) =>
+    const responsesTo = (term: number) =>
       messages(node.receive(1, append(3, [5, term], [command(6, 3)])), "append-entries-response");
-    expect(answersTo(1)).toMatchObject([{ success: false }]);
-    expect(answersTo(2)).toMatchObject([{ success: true, matchIndex: 6 }]);
+    expect(responsesTo(1)).toMatchObject([{ success: false }]);
+    expect(responsesTo(2)).toMatchObject([{ success: true, matchIndex: 6 }]);
   });
 
   test("an AppendEntries response states whether the request was a heartbeat", () => {
@@ -171,8 +171,8 @@ describe("leadership transfer (thesis 3.10)", () => {
 
   test("a priority-based transfer does not replace an explicitly requested one", () => {
     const node = new Driver(optionsFor(1)).lead(2, 3);
-    const calmTicks = 10 * 19;
-    for (let tick = 0; tick < calmTicks - 4; tick++) {
+    const stableTicks = 10 * 19;
+    for (let tick = 0; tick < stableTicks - 4; tick++) {
       node.acknowledge(3, 1, 0, 5);
       node.tick();
     }
@@ -305,16 +305,16 @@ describe("persisting before responding (Figure 2)", () => {
     const request = { lastLogIndex: 0, lastLogTerm: 0, preVote: false, leadershipTransfer: false };
     node.receive(1, { type: "request-vote", term: 1, ...request });
     node.receive(3, append(2, [0, 0]));
-    const [answer] = messages(node.persist(), "request-vote-response");
-    expect(answer).toEqual(vote(1, true));
+    const [response] = messages(node.persist(), "request-vote-response");
+    expect(response).toEqual(vote(1, true));
   });
 
   test("a withheld acknowledgement is dropped after a term change", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1)));
     node.receive(3, append(2, [0, 0]));
-    const answers = messages(node.persist(), "append-entries-response");
-    expect(answers.map(({ term }) => term)).toEqual([2]);
+    const responses = messages(node.persist(), "append-entries-response");
+    expect(responses.map(({ term }) => term)).toEqual([2]);
   });
 
   test("durable-advanced is observed only when the durable index advances", () => {

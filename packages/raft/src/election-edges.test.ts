@@ -12,7 +12,7 @@ import { requestVote, vote } from "./testing/messages.ts";
 const nodeWith = (id: number, overrides: Partial<RaftOptions> = {}): Driver =>
   new Driver(optionsFor(id, overrides));
 
-const answersTo = (node: Driver, request: Message, from: number) =>
+const responsesTo = (node: Driver, request: Message, from: number) =>
   messages(node.receive(from, request), "request-vote-response").map(
     ({ voteGranted }) => voteGranted,
   );
@@ -82,7 +82,7 @@ describe("granting votes", () => {
   test("a voter rejects a vote request for a term that already has a leader", () => {
     const node = nodeWith(3);
     node.receive(1, append(1, [0, 0]));
-    expect(answersTo(node, requestVote(1, [0, 0]), 2)).toEqual([false]);
+    expect(responsesTo(node, requestVote(1, [0, 0]), 2)).toEqual([false]);
     expect(node.raft.status().votedFor).toBeNull();
   });
 
@@ -90,9 +90,9 @@ describe("granting votes", () => {
     const node = nodeWith(3);
     node.receive(1, requestVote(1, [0, 0]));
     const preVote = (term: number) => requestVote(term, [0, 0], { preVote: true });
-    expect(answersTo(node, preVote(1), 2)).toEqual([false]);
-    expect(answersTo(node, preVote(1), 1)).toEqual([true]);
-    expect(answersTo(node, preVote(2), 2)).toEqual([true]);
+    expect(responsesTo(node, preVote(1), 2)).toEqual([false]);
+    expect(responsesTo(node, preVote(1), 1)).toEqual([true]);
+    expect(responsesTo(node, preVote(2), 2)).toEqual([true]);
   });
 });
 

@@ -16,7 +16,7 @@ import {
 } from "../test/driver.ts";
 import { append, appendResponse } from "./testing/messages.ts";
 
-function refusal(rejectedIndex: number, hintIndex: number) {
+function rejection(rejectedIndex: number, hintIndex: number) {
   const hintTerm = hintIndex === 0 ? 0 : 1;
   return appendResponse(1, { success: false, hintIndex, hintTerm, rejectedIndex });
 }
@@ -63,7 +63,7 @@ describe("probe and replicate", () => {
     node.propose("a");
     node.propose("b");
     node.sent();
-    node.receive(2, refusal(2, 1));
+    node.receive(2, rejection(2, 1));
     expect(progressOf(node, 2)?.state).toBe("probe");
     expect(node.sentOf("append-entries", 2)).toMatchObject([
       { prevLogIndex: 1, entries: [{ index: 2 }, { index: 3 }] },
@@ -74,25 +74,25 @@ describe("probe and replicate", () => {
     const node = leader({ entriesPerAppendMax: 1 });
     for (const command of ["a", "b", "c", "d"]) node.propose(command);
     node.sent();
-    const answerLate = (rejectedIndex: number): number => {
-      node.receive(2, refusal(rejectedIndex, 1));
+    const rejectLate = (rejectedIndex: number): number => {
+      node.receive(2, rejection(rejectedIndex, 1));
       node.acknowledge(2, 1);
       return node.sentOf("append-entries", 2).length;
     };
     // One probe, then all four entries again.
-    expect(answerLate(4)).toBe(5);
-    expect(answerLate(3)).toBe(0);
-    expect(answerLate(2)).toBe(0);
+    expect(rejectLate(4)).toBe(5);
+    expect(rejectLate(3)).toBe(0);
+    expect(rejectLate(2)).toBe(0);
     node.tick(2);
     node.sent();
-    expect(answerLate(5)).toBe(5);
+    expect(rejectLate(5)).toBe(5);
   });
 
   test("the leader ignores a rejection that arrives after a newer acknowledgement", () => {
     const node = leader();
     node.propose("a");
     node.acknowledge(2, 2);
-    node.receive(2, refusal(1, 0));
+    node.receive(2, rejection(1, 0));
     expect(progressOf(node, 2)).toMatchObject({ state: "replicate", matchIndex: 2 });
   });
 
@@ -100,19 +100,19 @@ describe("probe and replicate", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(1, logOf(1, 1, 1, 1, 1)) })).lead(
       3,
     );
-    const refuse = (rejectedIndex: number, hintIndex: number) =>
-      node.receive(2, { ...refusal(rejectedIndex, hintIndex), term: 2 });
-    refuse(5, 3);
+    const reject = (rejectedIndex: number, hintIndex: number) =>
+      node.receive(2, { ...rejection(rejectedIndex, hintIndex), term: 2 });
+    reject(5, 3);
     node.sent();
-    refuse(5, 3); // This rejects a heartbeat that was sent with the first probe.
-    refuse(4, 0);
+    reject(5, 3); // This rejects a heartbeat that was sent with the first probe.
+    reject(4, 0);
     expect(node.sentOf("append-entries", 2)).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ state: "probe", nextIndex: 4 });
   });
 
   test("a rejection with an impossible hint still lowers nextIndex", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(1, logOf(1, 1, 1)) })).lead(3);
-    node.receive(2, { ...refusal(3, 99), term: 2 });
+    node.receive(2, { ...rejection(3, 99), term: 2 });
     expect(progressOf(node, 2)).toMatchObject({ state: "probe", nextIndex: 3 });
   });
 
@@ -122,9 +122,9 @@ describe("probe and replicate", () => {
     node.acknowledge(2, 2);
     node.step({ kind: "unreachable", nodeId: 2 });
     node.propose("b");
-    node.receive(2, refusal(2, 0));
+    node.receive(2, rejection(2, 0));
     node.sent();
-    node.receive(2, refusal(2, 0));
+    node.receive(2, rejection(2, 0));
     node.tick(2);
     expect(node.sentOf("append-entries", 2)).toMatchObject([{ prevLogIndex: 2, entries: [] }]);
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 2, nextIndex: 3 });
@@ -144,7 +144,7 @@ describe("probe and replicate", () => {
     node.tick(2);
     const [heartbeat] = node.sentOf("append-entries", 2);
     expect(heartbeat).toMatchObject({ prevLogIndex: 2, entries: [] });
-    node.receive(2, refusal(2, 1));
+    node.receive(2, rejection(2, 1));
     expect(node.sentOf("append-entries", 2)).toMatchObject([{ entries: [{ index: 2 }] }]);
   });
 
@@ -214,7 +214,7 @@ describe("limits", () => {
     for (const text of ["a", "b", "c"]) node.propose(text);
     node.tick(2);
     node.sent();
-    node.receive(2, refusal(3, 1));
+    node.receive(2, rejection(3, 1));
     node.acknowledge(2, 4);
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 4, inflightCount: 0 });
   });

@@ -1,7 +1,7 @@
 /** Edge cases of directory and cluster ids (identity.ts). */
 import { expect, test } from "vitest";
 import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
-import { known, member, receive } from "../test/directories.ts";
+import { registeredConfiguration, member, receive } from "../test/directories.ts";
 import { Driver, command, only, optionsFor, recovered } from "../test/driver.ts";
 import { observations, voters } from "../test/driver.ts";
 import { loggedDirectory } from "./index.ts";
@@ -10,10 +10,17 @@ import { append } from "./testing/messages.ts";
 import { requestVote } from "./testing/messages.ts";
 
 test("loggedDirectory uses the last configuration in the log, or else the snapshot's", () => {
-  const moved = { ...known, identities: { clusterId: 101, directories: { 1: 101, 2: 777 } } };
-  const log = [configurationEntry(1, 1, known), configurationEntry(2, 1, moved), command(3, 1)];
+  const moved = {
+    ...registeredConfiguration,
+    identities: { clusterId: 101, directories: { 1: 101, 2: 777 } },
+  };
+  const log = [
+    configurationEntry(1, 1, registeredConfiguration),
+    configurationEntry(2, 1, moved),
+    command(3, 1),
+  ];
   const at = { index: 1, term: 1, configurationIndex: 1 };
-  const snapshot: SnapshotMetadata = { ...at, configuration: known };
+  const snapshot: SnapshotMetadata = { ...at, configuration: registeredConfiguration };
   expect(loggedDirectory(recovered(1, log, { snapshot }), 2)).toBe(777);
   expect(loggedDirectory(recovered(1, log), 3)).toBeUndefined();
   expect(loggedDirectory(recovered(1, [command(2, 1)], { snapshot }), 2)).toBe(102);
@@ -24,12 +31,12 @@ test("loggedDirectory uses the last configuration in the log, or else the snapsh
 
 test("the status lists a peer as a stranger only while it sends a mismatched directory id", () => {
   const node = member(1);
-  const ask = requestVote(2, [1, 1]);
-  receive(node, 2, ask, {});
+  const request = requestVote(2, [1, 1]);
+  receive(node, 2, request, {});
   expect(node.raft.status().strangers).toBeUndefined();
-  for (const from of [2, 3]) receive(node, from, ask, { directoryId: 999 });
+  for (const from of [2, 3]) receive(node, from, request, { directoryId: 999 });
   expect(node.raft.status().strangers).toEqual([2, 3]);
-  receive(node, 2, ask, {});
+  receive(node, 2, request, {});
   expect(node.raft.status().strangers).toEqual([3]);
 });
 
@@ -70,7 +77,7 @@ test("a voter added without a directory id is registered after its first acknowl
   for (const index of [3, 4]) for (const from of [2, 3]) acknowledge(node, from, index);
   const { lastIndex, configuration } = node.raft.status();
   expect(configuration.voters).toEqual([1, 2, 3, 4]);
-  expect(configuration.identities).toEqual(known.identities);
+  expect(configuration.identities).toEqual(registeredConfiguration.identities);
   acknowledge(node, 4, lastIndex);
   const registered = node.raft.status();
   expect(registered.lastIndex).toBe(lastIndex + 1);
@@ -92,8 +99,13 @@ test("senderTo returns the same object until the sender metadata changes", () =>
 });
 
 test("a restarted node knows its cluster id while a membership change is uncommitted", () => {
-  const change = configurationEntry(4, 1, { ...known, learners: [4] });
-  const entries = [command(1, 1), configurationEntry(2, 1, known), command(3, 1), change];
+  const change = configurationEntry(4, 1, { ...registeredConfiguration, learners: [4] });
+  const entries = [
+    command(1, 1),
+    configurationEntry(2, 1, registeredConfiguration),
+    command(3, 1),
+    change,
+  ];
   const node = member(2, { recovered: recovered(1, entries, { commitIndex: 3 }) });
   expect(node.raft.senderTo(1).clusterId).toBe(101);
   receive(node, 7, requestVote(9, [9, 9]), { clusterId: 104 });

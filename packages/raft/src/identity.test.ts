@@ -1,7 +1,7 @@
 /** Tests of directory and cluster ids (identity.ts). */
 import { describe, expect, test } from "vitest";
 import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
-import { known, member, receive } from "../test/directories.ts";
+import { registeredConfiguration, member, receive } from "../test/directories.ts";
 import { Driver, optionsFor, recovered } from "../test/driver.ts";
 import { voters } from "../test/driver.ts";
 import { decodeConfiguration, encodeConfiguration } from "./index.ts";
@@ -18,7 +18,7 @@ describe("registering directory ids", () => {
     acknowledge(node, 2, 1);
     expect(node.raft.status().configuration.identities).toBeUndefined();
     acknowledge(node, 3, 1);
-    expect(node.raft.status().configuration).toEqual(known);
+    expect(node.raft.status().configuration).toEqual(registeredConfiguration);
     acknowledge(node, 2, 2);
     acknowledge(node, 3, 2);
     expect(node.raft.status().lastIndex).toBe(2);
@@ -46,7 +46,7 @@ describe("registering directory ids", () => {
     for (const from of [2, 3]) acknowledge(node, from, 2);
     const change = { kind: "add-learner", nodeId: 4, address: "four:1" } as const;
     node.step({ kind: "change-configuration", id: 1, change });
-    expect(node.raft.status().configuration.identities).toEqual(known.identities);
+    expect(node.raft.status().configuration.identities).toEqual(registeredConfiguration.identities);
     for (const from of [2, 3, 4]) acknowledge(node, from, 3);
     node.step({ kind: "change-configuration", id: 2, change: { kind: "promote", nodeId: 4 } });
     const { identities } = node.raft.status().configuration;
@@ -117,10 +117,10 @@ describe("a node that founded its own cluster", () => {
     const identities = { clusterId: 101, directories: { 2: 102 } };
     const alone = configurationEntry(4, 1, { ...voters(2), identities });
     receive(node, 1, append(1, [3, 1], [alone], { leaderCommit: 3 }), { clusterId: 101 });
-    const anew = new Driver(
+    const restarted = new Driver(
       optionsFor(2, { directoryId: 102, recovered: recovered(1, node.raft.entries(1, 4)) }),
     );
-    expect(anew.raft.senderTo(1)).toMatchObject({ clusterId: 101 });
+    expect(restarted.raft.senderTo(1)).toMatchObject({ clusterId: 101 });
   });
 
   test("a single-node leader ignores appends from a leader that has no cluster id yet", () => {
@@ -139,8 +139,10 @@ describe("a node that founded its own cluster", () => {
 });
 
 test("a configuration with identities round-trips, and one without keeps the version 1 encoding", () => {
-  expect(decodeConfiguration(encodeConfiguration(known))).toEqual(known);
+  expect(decodeConfiguration(encodeConfiguration(registeredConfiguration))).toEqual(
+    registeredConfiguration,
+  );
   expect([...encodeConfiguration(voters(1, 2, 3))]).toEqual([1, 3, 1, 2, 3, 0, 0, 0]);
-  const cut = encodeConfiguration(known).slice(0, 6);
+  const cut = encodeConfiguration(registeredConfiguration).slice(0, 6);
   expect(decodeConfiguration(cut)).toBeNull();
 });

@@ -11,11 +11,11 @@ import { append } from "./testing/messages.ts";
 import { requestVote, vote } from "./testing/messages.ts";
 
 const lease = { checkQuorum: true, leaseReads: true };
-const answers = (node: Driver, request: Message): boolean[] =>
+const responses = (node: Driver, request: Message): boolean[] =>
   messages(node.receive(3, request), "request-vote-response").map(({ voteGranted }) => voteGranted);
 
-function calm(nodes: Cluster, rounds: number): void {
-  for (let round = 0; round < rounds; round++) nodes.calm();
+function runRounds(nodes: Cluster, rounds: number): void {
+  for (let round = 0; round < rounds; round++) nodes.runRound();
 }
 
 describe("a voter in a leader lease", () => {
@@ -34,17 +34,17 @@ describe("a voter in a leader lease", () => {
 
   test("a follower grants no vote during a leader lease even after a later term cleared its leader", () => {
     const node = inLaterTerm();
-    expect(answers(node, requestVote(5, [9, 4]))).toEqual([false]);
-    expect(answers(node, requestVote(6, [9, 4]))).toEqual([]);
+    expect(responses(node, requestVote(5, [9, 4]))).toEqual([false]);
+    expect(responses(node, requestVote(6, [9, 4]))).toEqual([]);
     node.tick(6);
-    expect(answers(node, requestVote(5, [9, 4]))).toEqual([false]);
+    expect(responses(node, requestVote(5, [9, 4]))).toEqual([false]);
     node.tick(1);
-    expect(answers(node, requestVote(5, [9, 4]))).toEqual([true]);
+    expect(responses(node, requestVote(5, [9, 4]))).toEqual([true]);
   });
 
   test("a follower grants a vote during a leader lease if the candidate is the transfer target", () => {
     const request = requestVote(5, [9, 4], { leadershipTransfer: true });
-    expect(answers(inLaterTerm(), request)).toEqual([true]);
+    expect(responses(inLaterTerm(), request)).toEqual([true]);
   });
 
   test("a node that campaigns during a leader lease counts its own vote only after the lease expires", () => {
@@ -82,39 +82,39 @@ describe("with accurate clocks, a lease ends before a new leader is elected", ()
   test("a delayed vote rejection with a later term does not cause a stale lease read", () => {
     const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: { ...lease, preVote: false } });
     nodes.step(2, { kind: "campaign" }); // This election fails, and its request to node 3 is delayed.
-    calm(nodes, 60);
+    runRounds(nodes, 60);
     nodes.step(nodes.leader!.id, { kind: "transfer-leadership", to: 1 });
-    calm(nodes, 30);
+    runRounds(nodes, 30);
     expect(nodes.leader!.id).toBe(1);
     nodes.connectOnly([1, 2]);
-    calm(nodes, 40); // Node 3 is isolated and keeps incrementing its term.
+    runRounds(nodes, 40); // Node 3 is isolated and keeps incrementing its term.
     const { raft } = nodes.nodes.get(3)!;
     const ticksLeft = (): number =>
       raft.status().electionTimeoutTicks - raft.status().electionElapsedTicks;
-    while (ticksLeft() > 2) nodes.calm();
+    while (ticksLeft() > 2) nodes.runRound();
     nodes.connectOnly([2, 3]);
     nodes.step(3, { kind: "message", from: 2, message: requestVote(1, [0, 0]) }); // The delayed request arrives.
-    calm(nodes, 3);
+    runRounds(nodes, 3);
     nodes.propose("new");
-    calm(nodes, 2);
-    nodes.checks.readAsked(1000);
+    runRounds(nodes, 2);
+    nodes.checks.readRequested(1000);
     nodes.step(1, { kind: "read", id: 1000 }); // The safety checks throw if the read is stale.
   });
 
   test("a voter that is told to campaign during a leader lease does not cause a stale lease read", () => {
     const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: lease });
-    calm(nodes, 64);
+    runRounds(nodes, 64);
     const old = nodes.leader!.id;
     const [follower, other] = [1, 2, 3].filter((id) => id !== old) as [number, number];
     nodes.connectOnly([old, follower], [follower, other]);
-    calm(nodes, 10);
+    runRounds(nodes, 10);
     expect(nodes.leader!.id).toBe(old);
     nodes.connectOnly([follower, other]);
     nodes.step(follower, { kind: "campaign" });
-    calm(nodes, 3);
+    runRounds(nodes, 3);
     nodes.propose("new");
-    calm(nodes, 2);
-    nodes.checks.readAsked(1000);
+    runRounds(nodes, 2);
+    nodes.checks.readRequested(1000);
     nodes.step(old, { kind: "read", id: 1000 });
   });
 });

@@ -11,7 +11,7 @@ function cluster(voterCount: number, seed = 1): Cluster {
 }
 
 function rounds(nodes: Cluster, count: number): void {
-  for (let i = 0; i < count; i++) nodes.calm();
+  for (let i = 0; i < count; i++) nodes.runRound();
 }
 
 function leaderAfter(nodes: Cluster, count: number): NodeId {

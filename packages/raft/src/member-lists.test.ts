@@ -20,14 +20,14 @@ function leader(): Driver {
   return node;
 }
 
-function answerTo(change: ConfigurationChange): string {
+function resultOf(change: ConfigurationChange): string {
   const effects = leader().step({ kind: "change-configuration", id: 1, change });
   const [refused] = only(effects, "proposal-refused");
   return refused?.reason ?? only(effects, "proposal-accepted")[0]!.kind;
 }
 
 const replace = (voters: NodeIds, learners: NodeIds, own: Addresses = {}): string =>
-  answerTo({ kind: "replace", voters, learners, addresses: own });
+  resultOf({ kind: "replace", voters, learners, addresses: own });
 
 describe("invalid replace changes", () => {
   test("a replace change is rejected if it changes nothing", () => {
@@ -53,6 +53,6 @@ describe("invalid replace changes", () => {
 });
 
 test("an add-learner change is rejected if it reuses the id of a removed member", () => {
-  const join = (nodeId: number) => answerTo({ kind: "add-learner", nodeId, address: "new:1" });
+  const join = (nodeId: number) => resultOf({ kind: "add-learner", nodeId, address: "new:1" });
   expect([join(5), join(6)]).toEqual(["invalid", "proposal-accepted"]);
 });

@@ -20,7 +20,7 @@ function change(node: Driver, wanted: ConfigurationChange, id = 1) {
   return node.step({ kind: "change-configuration", id, change: wanted });
 }
 
-function refusals(node: Driver, wanted: ConfigurationChange): string[] {
+function rejections(node: Driver, wanted: ConfigurationChange): string[] {
   return only(change(node, wanted), "proposal-refused").map(({ reason }) => reason);
 }
 
@@ -63,7 +63,7 @@ describe("thesis §4.1 one server at a time", () => {
     const node = leader({ entriesPerAppendMax: 2 });
     change(node, addFour);
     node.acknowledge(2, 2);
-    expect(refusals(node, { kind: "promote", nodeId: 4 })).toEqual(["invalid"]);
+    expect(rejections(node, { kind: "promote", nodeId: 4 })).toEqual(["invalid"]);
     node.acknowledge(4, 2);
     expect(only(change(node, { kind: "promote", nodeId: 4 }), "proposal-accepted")).toHaveLength(1);
   });
@@ -72,14 +72,14 @@ describe("thesis §4.1 one server at a time", () => {
     const node = leader();
     change(node, addFour);
     const five: ConfigurationChange = { kind: "add-learner", nodeId: 5, address: "five:1" };
-    expect(refusals(node, five)).toEqual(["configuration-pending"]);
+    expect(rejections(node, five)).toEqual(["configuration-pending"]);
     node.acknowledge(2, 2);
     expect(only(change(node, five), "proposal-accepted")).toHaveLength(1);
   });
 
   test("[25] the leader rejects a membership change until it has committed an entry of its own term", () => {
     const node = new Driver(optionsFor(1)).lead(2);
-    expect(refusals(node, addFour)).toEqual(["configuration-pending"]);
+    expect(rejections(node, addFour)).toEqual(["configuration-pending"]);
     node.acknowledge(2, 1);
     expect(only(change(node, addFour), "proposal-accepted")).toHaveLength(1);
   });
@@ -91,7 +91,7 @@ describe("thesis §4.1 one server at a time", () => {
     const start = recovered(1, [], {});
     const four = { initialConfiguration: voters(1, 2, 3, 4) };
     const s2 = new Driver(optionsFor(2, { ...four, recovered: start })).lead(3, 4);
-    expect(refusals(s2, { kind: "remove", nodeId: 1 })).toEqual(["configuration-pending"]);
+    expect(rejections(s2, { kind: "remove", nodeId: 1 })).toEqual(["configuration-pending"]);
     s2.acknowledge(3, 1);
     s2.acknowledge(4, 1);
     expect(only(change(s2, { kind: "remove", nodeId: 1 }), "proposal-accepted")).toHaveLength(1);
@@ -99,7 +99,7 @@ describe("thesis §4.1 one server at a time", () => {
 
   test("the leader rejects invalid membership changes", () => {
     const node = leader();
-    const senseless: ConfigurationChange[] = [
+    const invalidChanges: ConfigurationChange[] = [
       { kind: "add-learner", nodeId: 2, address: "two:1" },
       { kind: "add-learner", nodeId: 0, address: "none" },
       { kind: "promote", nodeId: 2 },
@@ -109,8 +109,8 @@ describe("thesis §4.1 one server at a time", () => {
       { kind: "replace", voters: [1, 2], learners: [2], addresses: {} },
       { kind: "replace", voters: [1, 1], learners: [], addresses: {} },
     ];
-    expect(senseless.flatMap((wanted) => refusals(node, wanted))).toEqual(
-      senseless.map(() => "invalid"),
+    expect(invalidChanges.flatMap((wanted) => rejections(node, wanted))).toEqual(
+      invalidChanges.map(() => "invalid"),
     );
   });
 
@@ -134,7 +134,7 @@ describe("thesis §4.1 one server at a time", () => {
 
   test("the leader rejects the removal of the last voter", () => {
     const node = new Driver(optionsFor(1, { initialConfiguration: voters(1) })).lead();
-    expect(refusals(node, { kind: "remove", nodeId: 1 })).toEqual(["invalid"]);
+    expect(rejections(node, { kind: "remove", nodeId: 1 })).toEqual(["invalid"]);
   });
 
   test("a single voter commits alone until a second node is promoted", () => {
@@ -149,10 +149,10 @@ describe("thesis §4.1 one server at a time", () => {
   });
 
   test("a follower or a transferring leader rejects membership changes", () => {
-    expect(refusals(new Driver(optionsFor(2)), addFour)).toEqual(["not-leader"]);
+    expect(rejections(new Driver(optionsFor(2)), addFour)).toEqual(["not-leader"]);
     const node = leader();
     node.step({ kind: "transfer-leadership", to: 2 });
-    expect(refusals(node, addFour)).toEqual(["transferring"]);
+    expect(rejections(node, addFour)).toEqual(["transferring"]);
   });
 });
 
@@ -281,7 +281,7 @@ describe("§6 joint consensus", () => {
       configurationIndex: 3,
       configuration: { voters: [1, 4, 5], votersOutgoing: [] },
     });
-    expect(refusals(node, addFour)).toEqual(["configuration-pending"]);
+    expect(rejections(node, addFour)).toEqual(["configuration-pending"]);
     node.acknowledge(3, 3);
     expect(node.raft.status().commitIndex).toBe(2);
     node.sent();

@@ -9,7 +9,7 @@ import type { Configuration, Entry, RaftOptions } from "./index.ts";
 import { append } from "./testing/messages.ts";
 import { requestVote, vote } from "./testing/messages.ts";
 
-function watched(id: number, overrides: Partial<RaftOptions> = {}): Driver {
+function observedNode(id: number, overrides: Partial<RaftOptions> = {}): Driver {
   return new Driver(optionsFor(id, { observing: true, ...overrides }));
 }
 
@@ -19,7 +19,7 @@ function configurationEntry(index: number, term: number, configuration: Configur
 
 describe("the log", () => {
   test("an append without conflicts emits log-appended and no log-truncated", () => {
-    const node = watched(2);
+    const node = observedNode(2);
     const entries = logOf(1, 1);
     const effects = node.receive(1, append(1, [0, 0], entries));
     expect(observations(effects, "log-appended")).toEqual([{ kind: "log-appended", entries }]);
@@ -27,20 +27,20 @@ describe("the log", () => {
   });
 
   test("an overlapping append reports only the new entries", () => {
-    const node = watched(2, { recovered: recovered(1, logOf(1)) });
+    const node = observedNode(2, { recovered: recovered(1, logOf(1)) });
     const entries = logOf(1, 1, 1);
     const observed = observations(node.receive(1, append(1, [0, 0], entries)), "log-appended");
     expect(observed).toEqual([{ kind: "log-appended", entries: entries.slice(1) }]);
   });
 
   test("an append without new entries emits no log-appended", () => {
-    const node = watched(2, { recovered: recovered(1, logOf(1, 1)) });
+    const node = observedNode(2, { recovered: recovered(1, logOf(1, 1)) });
     const effects = node.receive(1, append(1, [0, 0], logOf(1, 1)));
     expect(observations(effects, "log-appended")).toEqual([]);
   });
 
   test("a conflicting append emits log-truncated before log-appended", () => {
-    const node = watched(2, { recovered: recovered(1, logOf(1, 1, 1)) });
+    const node = observedNode(2, { recovered: recovered(1, logOf(1, 1, 1)) });
     const effects = node.receive(3, append(2, [1, 1], [command(2, 2)]));
     const kinds = effects.flatMap((effect) =>
       effect.kind === "observe" && effect.observation.kind.startsWith("log-")
@@ -56,16 +56,16 @@ describe("the log", () => {
 
 describe("proposals", () => {
   test("the proposals of one step emit one log-appended, and rejected proposals emit none", () => {
-    const leader = watched(1).lead(2, 3);
+    const leader = observedNode(1).lead(2, 3);
     const observed = observations(leader.propose("a", "b"), "log-appended");
     expect(observed).toEqual([{ kind: "log-appended", entries: leader.raft.entries(2, 3) }]);
-    expect(observations(watched(2).propose("a"), "log-appended")).toEqual([]);
+    expect(observations(observedNode(2).propose("a"), "log-appended")).toEqual([]);
   });
 });
 
 describe("elections", () => {
   test("resetting the election timer reports the new timeout", () => {
-    const node = watched(1);
+    const node = observedNode(1);
     const effects = node.timeOut();
     const { electionTimeoutTicks } = node.raft.status();
     expect(observations(effects, "election-timer-reset")).toEqual([
@@ -75,7 +75,7 @@ describe("elections", () => {
   });
 
   test("each vote response emits votes-changed with the granted and rejected votes", () => {
-    const node = watched(1, { initialConfiguration: voters(1, 2, 3, 4, 5) });
+    const node = observedNode(1, { initialConfiguration: voters(1, 2, 3, 4, 5) });
     node.step({ kind: "campaign" });
     node.receive(2, vote(1, true));
     const effects = node.receive(3, vote(1, false));
@@ -87,7 +87,7 @@ describe("elections", () => {
   });
 
   test("a pre-vote is reported with the term that it requests", () => {
-    const node = watched(1, { preVote: true });
+    const node = observedNode(1, { preVote: true });
     const effects = node.step({ kind: "campaign" });
     expect(observations(effects, "votes-changed")).toEqual([
       { kind: "votes-changed", term: 1, preVote: true, granted: [1], rejected: [] },
@@ -95,11 +95,14 @@ describe("elections", () => {
   });
 
   test("granting a vote emits role-changed, but granting a pre-vote does not", () => {
-    const node = watched(2);
-    const asked = node.receive(1, requestVote(1, [0, 0], { preVote: true }));
-    expect(observations(asked, "role-changed")).toEqual([]);
-    const given = node.receive(1, requestVote(1, [0, 0]));
-    expect(observations(given, "role-changed").at(-1)).toMatchObject({ term: 1, votedFor: 1 });
+    const node = observedNode(2);
+    const preVoteEffects = node.receive(1, requestVote(1, [0, 0], { preVote: true }));
+    expect(observations(preVoteEffects, "role-changed")).toEqual([]);
+    const voteEffects = node.receive(1, requestVote(1, [0, 0]));
+    expect(observations(voteEffects, "role-changed").at(-1)).toMatchObject({
+      term: 1,
+      votedFor: 1,
+    });
   });
 });
 
@@ -108,7 +111,7 @@ describe("the configuration", () => {
   const next = voters(1, 2, 3, 4);
 
   test("a configuration is reported when it is appended, committed or reverted", () => {
-    const node = watched(2);
+    const node = observedNode(2);
     const observed = (effects: ReturnType<Driver["step"]>) =>
       observations(effects, "configuration-changed").map(({ configuration, index, committed }) => ({
         voters: configuration.voters,
@@ -132,7 +135,7 @@ describe("the configuration", () => {
   });
 
   test("the leader reports its own membership change as an appended entry", () => {
-    const node = watched(1).lead(2, 3);
+    const node = observedNode(1).lead(2, 3);
     node.acknowledge(2, 1);
     const change = { kind: "add-learner", nodeId: 4, address: "d" } as const;
     const effects = node.step({ kind: "change-configuration", id: 1, change });
@@ -143,7 +146,7 @@ describe("the configuration", () => {
   });
 
   test("role-changed is emitted when a voter becomes a learner and when it becomes a voter again", () => {
-    const node = watched(3);
+    const node = observedNode(3);
     const without = configurationEntry(1, 1, voters(1, 2));
     const removed = node.receive(1, append(1, [0, 0], [without]));
     expect(observations(removed, "role-changed").map(({ role }) => role)).toEqual([
@@ -157,28 +160,28 @@ describe("the configuration", () => {
   });
 
   test("a configuration that keeps the node's role emits no role-changed", () => {
-    const node = watched(3);
+    const node = observedNode(3);
     node.receive(1, append(1, [0, 0]));
     const effects = node.receive(1, append(1, [0, 0], [configurationEntry(1, 1, next)]));
     expect(observations(effects, "role-changed")).toEqual([]);
   });
 
   test("a truncation that keeps the active configuration emits no configuration change", () => {
-    const node = watched(2, { recovered: recovered(1, logOf(1, 1, 1)) });
+    const node = observedNode(2, { recovered: recovered(1, logOf(1, 1, 1)) });
     const effects = node.receive(3, append(2, [1, 1], [command(2, 2)]));
     expect(effects.filter(({ kind }) => kind === "configuration")).toEqual([]);
     expect(observations(effects, "configuration-changed")).toEqual([]);
   });
 
   test("a follower tracks no peer progress after a configuration change", () => {
-    const node = watched(2);
+    const node = observedNode(2);
     node.receive(1, append(1, [0, 0], [configurationEntry(1, 1, next)]));
     expect(node.raft.status().progress).toEqual([]);
   });
 });
 
 test("basicStatus reports the role, term, leader and indexes consistently with status", () => {
-  const node = watched(2);
+  const node = observedNode(2);
   node.receive(3, append(4, [0, 0], logOf(1, 4), { leaderCommit: 1 }));
   const basic = { id: 2, role: "follower", term: 4, votedFor: null, leaderId: 3, commitIndex: 1 };
   expect(node.raft.basicStatus()).toEqual({ ...basic, appliedIndex: 1 });

@@ -1,5 +1,5 @@
 /** Validation of the options passed to `createRaft`. */
-import { isSound } from "./quorum.ts";
+import { isValidConfiguration } from "./quorum.ts";
 import type { RaftOptions } from "./types.ts";
 
 /**
@@ -24,12 +24,16 @@ export function validateOptions(options: RaftOptions): void {
   atLeast("trailingEntries", options.trailingEntries, 0);
   atLeast("priority", options.priority, 0);
   if (options.leaseReads && !options.checkQuorum) {
-    refuse("leaseReads", "off while checkQuorum is off: the lease depends on it", "on");
+    throwInvalidOption("leaseReads", "off while checkQuorum is off: the lease depends on it", "on");
   }
-  if (!isSound(options.initialConfiguration)) {
+  if (!isValidConfiguration(options.initialConfiguration)) {
     const { voters, learners } = options.initialConfiguration;
     const got = `voters ${voters.join(", ")}; learners ${learners.join(", ")}`;
-    refuse("initialConfiguration", "voters (and learners), each node once, ids from 1 up", got);
+    throwInvalidOption(
+      "initialConfiguration",
+      "voters (and learners), each node once, ids from 1 up",
+      got,
+    );
   }
   const { hardState, entries } = options.recovered;
   atLeast("recovered.hardState.commitIndex", hardState.commitIndex, 0);
@@ -40,10 +44,10 @@ export function validateOptions(options: RaftOptions): void {
 
 function atLeast(name: string, value: number, min: number): void {
   if (!Number.isSafeInteger(value) || value < min) {
-    refuse(name, `a whole number from ${min} up`, String(value));
+    throwInvalidOption(name, `a whole number from ${min} up`, String(value));
   }
 }
 
-function refuse(name: string, expected: string, got: string): never {
+function throwInvalidOption(name: string, expected: string, got: string): never {
   throw new RangeError(`cannot create the core: ${name}: expected ${expected}, got ${got}`);
 }

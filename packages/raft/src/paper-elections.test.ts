@@ -99,8 +99,8 @@ describe("§5.2 leader election", () => {
   ];
   for (const { size, granted, role } of elections) {
     test(`in a cluster of ${size}, a candidate with its own vote and [${granted.join()}] ends up as ${role}`, () => {
-      const everybody = Array.from({ length: size }, (_, i) => i + 1);
-      const node = new Driver(optionsFor(1, { initialConfiguration: voters(...everybody) }));
+      const allVoters = Array.from({ length: size }, (_, i) => i + 1);
+      const node = new Driver(optionsFor(1, { initialConfiguration: voters(...allVoters) }));
       node.timeOut();
       for (const from of granted) node.receive(from, vote(1, true));
       expect(node.raft.status().role).toBe(role);
@@ -108,8 +108,8 @@ describe("§5.2 leader election", () => {
   }
 
   test("[8] a duplicate vote counts only once", () => {
-    const everybody = voters(1, 2, 3, 4, 5);
-    const node = new Driver(optionsFor(1, { initialConfiguration: everybody, observing: true }));
+    const allVoters = voters(1, 2, 3, 4, 5);
+    const node = new Driver(optionsFor(1, { initialConfiguration: allVoters, observing: true }));
     node.timeOut();
     for (let i = 0; i < 5; i++) node.receive(2, vote(1, true));
     expect(node.raft.status().role).toBe("candidate");
@@ -176,8 +176,8 @@ describe("§5.2 leader election", () => {
   });
 
   test("a new leader sends AppendEntries to all peers without waiting for a tick", () => {
-    const everybody = voters(1, 2, 3, 4, 5);
-    const node = new Driver(optionsFor(1, { initialConfiguration: everybody }));
+    const allVoters = voters(1, 2, 3, 4, 5);
+    const node = new Driver(optionsFor(1, { initialConfiguration: allVoters }));
     node.timeOut();
     node.receive(2, vote(1, true));
     const effects = node.receive(3, vote(1, true));
@@ -220,12 +220,12 @@ describe("§5.2 leader election", () => {
 
   test("the election timeout is randomized over its whole range at each reset", () => {
     const node = new Driver(optionsFor(1, { random: createRandom(7) }));
-    const drawn = new Set<number>();
+    const timeouts = new Set<number>();
     for (let i = 0; i < 300; i++) {
       node.receive(2, append(1, [0, 0]));
-      drawn.add(node.raft.status().electionTimeoutTicks);
+      timeouts.add(node.raft.status().electionTimeoutTicks);
     }
-    const ascending = [...drawn].toSorted((a, b) => a - b);
+    const ascending = [...timeouts].toSorted((a, b) => a - b);
     expect(ascending).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
@@ -265,13 +265,13 @@ describe("§5.4.1 election restriction", () => {
       const own = Array.from({ length: ownIndex }, (_, i) => Math.min(i + 1, ownTerm));
       for (const [term, index] of lasts) {
         const node = new Driver(optionsFor(1, { recovered: recovered(3, logOf(...own)) }));
-        const [answer] = messages(
+        const [response] = messages(
           node.receive(2, requestVote(4, [index, term])),
           "request-vote-response",
         );
         const expected = term === ownTerm ? index >= ownIndex : term > ownTerm;
         expect(
-          answer?.voteGranted,
+          response?.voteGranted,
           `candidate ${index}@${term}, voter ${ownIndex}@${ownTerm}`,
         ).toBe(expected);
       }

@@ -199,7 +199,7 @@ describe("configuration codec", () => {
 });
 
 describe("options", () => {
-  const mistakes: [Partial<RaftOptions>, RegExp][] = [
+  const invalidOptions: [Partial<RaftOptions>, RegExp][] = [
     [{ id: 0 }, /id: expected a whole number from 1 up, got 0/],
     [{ heartbeatTicks: 1.5 }, /heartbeatTicks: expected a whole number from 1 up, got 1.5/],
     [{ electionTicksMin: 3 }, /electionTicksMin: expected a whole number from 4 up, got 3/],
@@ -231,9 +231,9 @@ describe("options", () => {
       /term: expected a whole number from 0 up, got NaN/,
     ],
   ];
-  for (const [mistake, text] of mistakes) {
+  for (const [overrides, text] of invalidOptions) {
     test(`createRaft rejects an invalid option with ${String(text)}`, () => {
-      expect(() => createRaft(optionsFor(1, mistake))).toThrow(text);
+      expect(() => createRaft(optionsFor(1, overrides))).toThrow(text);
     });
   }
 

@@ -11,7 +11,7 @@ import { append } from "./testing/messages.ts";
 /**
  * The period of stability before a transfer: ten times the maximum election timeout of these tests.
  */
-const calmTicks = 190;
+const stableTicks = 190;
 
 function leader(overrides: Partial<RaftOptions> = {}): Driver {
   const node = new Driver(optionsFor(1, { priority: 1, ...overrides })).lead(2, 3);
@@ -24,7 +24,7 @@ function leader(overrides: Partial<RaftOptions> = {}): Driver {
  * Runs `ticks` ticks, at each of which the peers acknowledge the whole log with the given
  * priorities.
  */
-function calm(node: Driver, ticks: number, priorities: Record<number, number>): void {
+function runTicks(node: Driver, ticks: number, priorities: Record<number, number>): void {
   for (let tick = 0; tick < ticks; tick++) {
     for (const [nodeId, priority] of Object.entries(priorities)) {
       node.acknowledge(Number(nodeId), node.raft.status().lastIndex, 0, priority);
@@ -36,16 +36,16 @@ function calm(node: Driver, ticks: number, priorities: Record<number, number>): 
 describe("priority", () => {
   test("a stable leader transfers leadership to the voter with the highest priority above its own", () => {
     const node = leader();
-    calm(node, calmTicks - 1, { 2: 2, 3: 3 });
+    runTicks(node, stableTicks - 1, { 2: 2, 3: 3 });
     expect(node.sentOf("timeout-now")).toEqual([]);
-    calm(node, 2, { 2: 2, 3: 3 });
+    runTicks(node, 2, { 2: 2, 3: 3 });
     expect(node.raft.status().transferTargetId).toBe(3);
     expect(node.sentOf("timeout-now").length).toBeGreaterThan(0);
   });
 
   test("the leader does not transfer leadership to a voter with equal or lower priority", () => {
     const node = leader();
-    calm(node, 3 * calmTicks, { 2: 1, 3: 0 });
+    runTicks(node, 3 * stableTicks, { 2: 1, 3: 0 });
     expect(node.sentOf("timeout-now")).toEqual([]);
   });
 
@@ -53,7 +53,7 @@ describe("priority", () => {
     const node = leader({
       initialConfiguration: { ...voters(1, 2, 3), learners: [4] },
     });
-    calm(node, 2 * calmTicks, { 2: 0, 3: 0, 4: 9 });
+    runTicks(node, 2 * stableTicks, { 2: 0, 3: 0, 4: 9 });
     expect(node.raft.status().progress.find(({ nodeId }) => nodeId === 4)?.priority).toBe(9);
     expect(node.sentOf("timeout-now")).toEqual([]);
   });
@@ -61,13 +61,13 @@ describe("priority", () => {
   test("the leader does not start a transfer until the preferred voter has caught up", () => {
     const node = leader({ entriesPerAppendMax: 2 });
     node.propose("a", "b", "c", "d");
-    for (let tick = 0; tick < 2 * calmTicks; tick++) {
+    for (let tick = 0; tick < 2 * stableTicks; tick++) {
       node.acknowledge(2, 5);
       node.acknowledge(3, 1, 0, 5);
       node.tick();
     }
     expect(node.raft.status().transferTargetId).toBeNull();
-    calm(node, 2, { 2: 0, 3: 5 });
+    runTicks(node, 2, { 2: 0, 3: 5 });
     expect(node.raft.status().transferTargetId).toBe(3);
   });
 
@@ -75,7 +75,7 @@ describe("priority", () => {
     const node = leader();
     /** Node 3's disk hangs: it responds to heartbeats but acknowledges no new entries. */
     const refused: number[] = [];
-    for (let tick = 1; tick <= 4 * calmTicks; tick++) {
+    for (let tick = 1; tick <= 4 * stableTicks; tick++) {
       if (tick % 10 === 0 && only(node.propose("x"), "proposal-refused").length > 0) {
         refused.push(tick);
       }
@@ -88,7 +88,7 @@ describe("priority", () => {
 
   test("the leader transfers leadership to a preferred voter that lags slightly under load", () => {
     const node = leader();
-    for (let tick = 1; tick <= calmTicks + 5; tick++) {
+    for (let tick = 1; tick <= stableTicks + 5; tick++) {
       const { lastIndex } = node.raft.status();
       node.propose("x");
       node.acknowledge(2, lastIndex);
@@ -101,57 +101,57 @@ describe("priority", () => {
   test("the leader does not start a transfer to an inactive preferred voter", () => {
     const node = leader();
     node.acknowledge(3, 1, 0, 5);
-    calm(node, 2 * calmTicks, { 2: 0 });
+    runTicks(node, 2 * stableTicks, { 2: 0 });
     expect(node.sentOf("timeout-now")).toEqual([]);
   });
 
   test("a failed priority transfer is retried after twice the delay", () => {
     const node = leader({ observing: true });
-    calm(node, calmTicks + 2, { 2: 0, 3: 5 });
+    runTicks(node, stableTicks + 2, { 2: 0, 3: 5 });
     expect(node.raft.status().transferTargetId).toBe(3);
     // The target never campaigns, so the leader aborts the transfer after an election timeout.
-    calm(node, 20, { 2: 0, 3: 5 });
+    runTicks(node, 20, { 2: 0, 3: 5 });
     expect(node.raft.status().transferTargetId).toBeNull();
     node.sent();
-    calm(node, 2 * calmTicks - 25, { 2: 0, 3: 5 });
+    runTicks(node, 2 * stableTicks - 25, { 2: 0, 3: 5 });
     expect(node.sentOf("timeout-now")).toEqual([]);
-    calm(node, 10, { 2: 0, 3: 5 });
+    runTicks(node, 10, { 2: 0, 3: 5 });
     expect(node.sentOf("timeout-now").length).toBeGreaterThan(0);
   });
 
   test("the leader tries the second-highest priority while the highest is in backoff", () => {
     const node = leader({ priority: 0 });
-    calm(node, 2 * calmTicks + 20, { 2: 2, 3: 5 });
+    runTicks(node, 2 * stableTicks + 20, { 2: 2, 3: 5 });
     expect(node.raft.status().transferTargetId).toBe(2);
   });
 
-  const unfit = [
+  const partialLinks = [
     ["receives only from the leader", false, true],
     ["can send only to the leader", true, false],
   ] as const;
-  test.each(unfit)(
+  test.each(partialLinks)(
     "transfers to a preferred node that %s block writes less and less often",
-    (_what, hears, speaks) => {
+    (_description, canReceive, canSend) => {
       const quick = { electionTicksMin: 4, electionTicksMax: 6, heartbeatTicks: 1 };
       const overridesOf = (id: number) => ({ ...quick, priority: id === 4 ? 1 : 0 });
       const nodes = new Cluster({ seed: 2, voterCount: 4, overridesOf });
       nodes.crash(4);
-      for (let round = 0; round < 50; round++) nodes.calm();
+      for (let round = 0; round < 50; round++) nodes.runRound();
       for (const other of [1, 2, 3]) {
         if (other === nodes.leader!.id) continue;
-        if (!speaks) nodes.cutLink(4, other);
-        if (!hears) nodes.cutLink(other, 4);
+        if (!canSend) nodes.cutLink(4, other);
+        if (!canReceive) nodes.cutLink(other, 4);
       }
       nodes.restart(4);
       /** The rounds in which the cluster stopped accepting writes. */
       const stops: number[] = [];
-      let goesOn = true;
+      let wasAccepting = true;
       for (let round = 0; round < 400; round++) {
-        nodes.calm();
+        nodes.runRound();
         const before = nodes.acceptedCount;
         nodes.propose("x");
-        if (goesOn && nodes.acceptedCount === before) stops.push(round);
-        goesOn = nodes.acceptedCount > before;
+        if (wasAccepting && nodes.acceptedCount === before) stops.push(round);
+        wasAccepting = nodes.acceptedCount > before;
       }
       const [first, second, third, ...more] = stops;
       expect(more).toEqual([]);
@@ -172,7 +172,7 @@ describe("priority", () => {
       overridesOf: (id) => ({ priority: id === 2 ? 1 : 0 }),
     });
     const rounds = (count: number): void => {
-      for (let i = 0; i < count; i++) nodes.calm();
+      for (let i = 0; i < count; i++) nodes.runRound();
     };
     rounds(300);
     expect(nodes.leader?.id).toBe(2);

@@ -161,9 +161,9 @@ describe("thesis §4.2.3 and §6.2 check-quorum", () => {
   test("a node stuck in a later term makes the leader step down by rejecting its append", () => {
     const leader = new Driver(optionsFor(1, checkQuorum)).lead(2);
     const stuck = new Driver(optionsFor(3, { ...checkQuorum, recovered: recovered(6, []) }));
-    const [answer] = messages(stuck.receive(1, append(1, [0, 0])), "append-entries-response");
-    expect(answer).toMatchObject({ term: 6, success: false });
-    leader.receive(3, answer!);
+    const [response] = messages(stuck.receive(1, append(1, [0, 0])), "append-entries-response");
+    expect(response).toMatchObject({ term: 6, success: false });
+    leader.receive(3, response!);
     expect(leader.raft.status()).toMatchObject({ role: "follower", term: 6 });
   });
 });

@@ -10,7 +10,7 @@ import { encodeConfiguration } from "./index.ts";
 import { append } from "./testing/messages.ts";
 import { requestVote, vote } from "./testing/messages.ts";
 
-const watched = (id: number, overrides: Partial<RaftOptions> = {}): Driver =>
+const observedNode = (id: number, overrides: Partial<RaftOptions> = {}): Driver =>
   new Driver(optionsFor(id, { observing: true, ...overrides }));
 
 const reasons = (effects: readonly Effect[]): [Role, RoleReason][] =>
@@ -30,7 +30,7 @@ describe("reasons for campaigning", () => {
   ])(
     "election timeouts report heard-no-leader first and then undecided (pre-vote: %s)",
     (preVote, role) => {
-      const node = watched(1, { preVote });
+      const node = observedNode(1, { preVote });
       const { electionTimeoutTicks } = node.raft.status();
       expect(reasons(node.timeOut())).toEqual([
         [role, { kind: "heard-no-leader", ticks: electionTimeoutTicks }],
@@ -40,12 +40,12 @@ describe("reasons for campaigning", () => {
   );
 
   test("a campaign input reports told-to-campaign", () => {
-    const effects = watched(1).step({ kind: "campaign" });
+    const effects = observedNode(1).step({ kind: "campaign" });
     expect(reasons(effects)).toEqual([["candidate", { kind: "told-to-campaign" }]]);
   });
 
   test("TimeoutNow reports leader-handed-over", () => {
-    const effects = watched(2).receive(1, { type: "timeout-now", term: 1 });
+    const effects = observedNode(2).receive(1, { type: "timeout-now", term: 1 });
     expect(reasons(effects)).toEqual([
       ["follower", { kind: "heard-term", from: 1 }],
       ["candidate", { kind: "leader-handed-over" }],
@@ -53,14 +53,14 @@ describe("reasons for campaigning", () => {
   });
 
   test("a successful pre-vote reports would-win", () => {
-    const node = watched(1, { preVote: true });
+    const node = observedNode(1, { preVote: true });
     node.step({ kind: "campaign" });
     const effects = node.receive(2, vote(1, true, true));
     expect(reasons(effects)).toEqual([["candidate", { kind: "would-win" }]]);
   });
 
   test("the pre-vote of a single voter reports votes-alone", () => {
-    const node = watched(1, { preVote: true, initialConfiguration: voters(1) });
+    const node = observedNode(1, { preVote: true, initialConfiguration: voters(1) });
     expect(reasons(node.step({ kind: "campaign" }))).toEqual([
       ["pre-candidate", { kind: "told-to-campaign" }],
       ["candidate", { kind: "votes-alone" }],
@@ -71,7 +71,7 @@ describe("reasons for campaigning", () => {
 
 describe("reasons for becoming leader", () => {
   test("a new leader reports its voters in the order in which their votes arrived", () => {
-    const node = watched(2, { initialConfiguration: voters(1, 2, 3, 4, 5) });
+    const node = observedNode(2, { initialConfiguration: voters(1, 2, 3, 4, 5) });
     node.step({ kind: "campaign" });
     node.receive(4, vote(1, true));
     expect(reasons(node.receive(1, vote(1, true)))).toEqual([
@@ -82,14 +82,14 @@ describe("reasons for becoming leader", () => {
 
 describe("reasons for becoming a follower", () => {
   test("granting a vote reports voted", () => {
-    expect(reasons(watched(2).receive(1, requestVote(1, [0, 0])))).toEqual([
+    expect(reasons(observedNode(2).receive(1, requestVote(1, [0, 0])))).toEqual([
       ["follower", { kind: "heard-term", from: 1 }],
       ["follower", { kind: "voted", candidateId: 1 }],
     ]);
   });
 
   test("the first append from a leader of the current or a later term reports heard-leader", () => {
-    const node = watched(2);
+    const node = observedNode(2);
     expect(reasons(node.receive(1, append(1, [0, 0])))).toEqual([
       ["follower", { kind: "heard-leader", leaderId: 1 }],
     ]);
@@ -102,7 +102,7 @@ describe("reasons for becoming a follower", () => {
 
   test("a snapshot chunk from a new leader reports heard-leader", () => {
     const configuration = voters(1, 2, 3);
-    const effects = watched(2).receive(1, {
+    const effects = observedNode(2).receive(1, {
       type: "install-snapshot",
       term: 4,
       snapshot: { index: 5, term: 3, configuration, configurationIndex: 0 },
@@ -114,21 +114,21 @@ describe("reasons for becoming a follower", () => {
   });
 
   test("a candidate rejected by a majority reports refused", () => {
-    const node = watched(1);
+    const node = observedNode(1);
     node.step({ kind: "campaign" });
     node.receive(2, vote(1, false));
     expect(reasons(node.receive(3, vote(1, false)))).toEqual([["follower", { kind: "refused" }]]);
   });
 
   test("a leader that loses its quorum reports heard-no-majority", () => {
-    const node = watched(1, { checkQuorum: true }).lead(2);
+    const node = observedNode(1, { checkQuorum: true }).lead(2);
     expect(reasons(node.tick(19))).toEqual([
       ["follower", { kind: "heard-no-majority", ticks: 19 }],
     ]);
   });
 
   test("a leader whose own removal is committed reports removed", () => {
-    const node = watched(1).lead(2, 3);
+    const node = observedNode(1).lead(2, 3);
     node.acknowledge(2, 1);
     node.step({ kind: "change-configuration", id: 1, change: { kind: "remove", nodeId: 1 } });
     node.acknowledge(2, 2);
@@ -137,45 +137,45 @@ describe("reasons for becoming a follower", () => {
 });
 
 describe("reasons for rejecting a vote", () => {
-  const hears = (node: Driver) => node.receive(4, append(3, [2, 2]));
-  const voted = (node: Driver) => node.receive(5, requestVote(3, [2, 2]));
-  const silent = (node: Driver) => [hears(node), node.tick(10)];
+  const withLeader = (node: Driver) => node.receive(4, append(3, [2, 2]));
+  const withVote = (node: Driver) => node.receive(5, requestVote(3, [2, 2]));
+  const withExpiredLease = (node: Driver) => [withLeader(node), node.tick(10)];
   const nothing = () => [];
 
   test.each([
-    ["it has a leader", hears, requestVote(3, [2, 2]), "hears-leader", 4],
-    ["it has a leader in a later term", hears, requestVote(2, [2, 2]), "hears-leader", 4],
+    ["it has a leader", withLeader, requestVote(3, [2, 2]), "hears-leader", 4],
+    ["it has a leader in a later term", withLeader, requestVote(2, [2, 2]), "hears-leader", 4],
     [
       "it is in a leader lease",
-      hears,
+      withLeader,
       requestVote(4, [2, 2], { preVote: true }),
       "hears-leader",
       4,
     ],
-    ["it has voted for another candidate", voted, requestVote(3, [2, 2]), "has-voted", 5],
+    ["it has voted for another candidate", withVote, requestVote(3, [2, 2]), "has-voted", 5],
     ["its log is longer", nothing, requestVote(3, [1, 2]), "longer-log", null],
     ["its last term is later", nothing, requestVote(3, [2, 1]), "longer-log", null],
     ["it is in a later term", nothing, requestVote(1, [2, 2]), "later-term", null],
     [
       "its log is longer and its leader lease has expired",
-      silent,
+      withExpiredLease,
       requestVote(4, [1, 2], { preVote: true }),
       "longer-log",
       null,
     ],
   ] as const)(
     "a voter reports the reason for its rejection when %s",
-    (_name, before, question, why, heededId) => {
+    (_name, before, request, why, heededId) => {
       const overrides = { checkQuorum: true, initialConfiguration: voters(1, 2, 3, 4, 5) };
-      const node = watched(1, { ...overrides, recovered: recovered(2, logOf(1, 2)) });
+      const node = observedNode(1, { ...overrides, recovered: recovered(2, logOf(1, 2)) });
       before(node);
-      const [answer] = messages(node.receive(2, question), "request-vote-response");
-      expect(answer).toMatchObject({ voteGranted: false, refusal: { why, heededId } });
+      const [response] = messages(node.receive(2, request), "request-vote-response");
+      expect(response).toMatchObject({ voteGranted: false, refusal: { why, heededId } });
     },
   );
 
   test("a candidate observes a rejection reason only with the response that carried it", () => {
-    const node = watched(1, { initialConfiguration: voters(1, 2, 3, 4, 5) });
+    const node = observedNode(1, { initialConfiguration: voters(1, 2, 3, 4, 5) });
     node.step({ kind: "campaign" });
     const refusal: VoteRefusal = { why: "has-voted", heededId: 4 };
     const refused = node.receive(2, { ...vote(1, false), refusal });
@@ -189,7 +189,7 @@ describe("reasons for rejecting a vote", () => {
 
 describe("reasons reported by learners", () => {
   test("a demoted voter reports lost-vote, and a promoted learner reports became-voter", () => {
-    const node = watched(3);
+    const node = observedNode(3);
     node.receive(1, append(1, [0, 0]));
     const removed = node.receive(1, append(1, [0, 0], [configuration(1, 1, 2)]));
     expect(reasons(removed)).toEqual([["learner", { kind: "lost-vote" }]]);
@@ -198,7 +198,7 @@ describe("reasons reported by learners", () => {
   });
 
   test("a learner reports heard-no-leader once when its leader times out, and keeps waiting", () => {
-    const node = watched(4);
+    const node = observedNode(4);
     node.receive(1, append(1, [0, 0]));
     const { electionTimeoutTicks } = node.raft.status();
     expect(reasons(node.timeOut())).toEqual([

@@ -1,6 +1,6 @@
 /** Tests of disaster recovery from a single surviving node (recovery.ts). */
 import { describe, expect, test } from "vitest";
-import { configurationEntry, known, member } from "../test/directories.ts";
+import { configurationEntry, registeredConfiguration, member } from "../test/directories.ts";
 import { Driver, command, logOf, optionsFor, recovered, voters } from "../test/driver.ts";
 import { createRandom } from "../test/random.ts";
 import { loggedState, recoverAlone } from "./index.ts";
@@ -20,7 +20,7 @@ function after(before: RecoveredState, members: Configuration): RecoveredState {
 }
 
 describe("recovery from a single survivor", () => {
-  const members = { ...known, addresses: { 1: "one:1", 5: "" } };
+  const members = { ...registeredConfiguration, addresses: { 1: "one:1", 5: "" } };
   // As far as the survivor knows, its last two entries were never committed.
   const log = [configurationEntry(1, 1, members), command(2, 1), command(3, 4), command(4, 4)];
   const before = recovered(6, log, { commitIndex: 2 });
@@ -59,15 +59,18 @@ describe("recovery from a single survivor", () => {
   test("recovery starts a term above the survivor's persisted term", () => {
     const found = recovered(6, logOf(1, 2));
     expect(loggedState(found).configuration).toBeNull();
-    expect(recoverAlone(found, known, survivor).hardState).toMatchObject({ term: 7, votedFor: 3 });
+    expect(recoverAlone(found, registeredConfiguration, survivor).hardState).toMatchObject({
+      term: 7,
+      votedFor: 3,
+    });
   });
 });
 
 describe("old members whose disks reappear after a recovery", () => {
   /** Runs `nodes` for `rounds` ticks, delivering all messages with random delay and order. */
-  function live(nodes: readonly Driver[], rounds: number, seed: number): void {
+  function runNodes(nodes: readonly Driver[], rounds: number, seed: number): void {
     const random = createRandom(seed);
-    const flights: (() => void)[] = [];
+    const inFlight: (() => void)[] = [];
     for (let round = 0; round < rounds; round += 1) {
       for (const node of nodes) {
         const from = node.raft.basicStatus().id;
@@ -75,11 +78,11 @@ describe("old members whose disks reappear after a recovery", () => {
         for (const { to, message } of node.sent()) {
           const sender = node.raft.senderTo(to);
           const target = nodes.find(({ raft }) => raft.basicStatus().id === to);
-          flights.push(() => target?.step({ kind: "message", from, message, sender }));
+          inFlight.push(() => target?.step({ kind: "message", from, message, sender }));
         }
       }
-      while (flights.length > 0 && random.integer(0, 3) > 0) {
-        flights.splice(random.integer(0, flights.length - 1), 1)[0]!();
+      while (inFlight.length > 0 && random.integer(0, 3) > 0) {
+        inFlight.splice(random.integer(0, inFlight.length - 1), 1)[0]!();
       }
     }
   }
@@ -94,12 +97,19 @@ describe("old members whose disks reappear after a recovery", () => {
         const random = createRandom(seed);
         const found = [1, 2].map((id) => member(id, { ...overrides, random }));
         // The survivor is not running yet, and the other two nodes are a majority of the old cluster.
-        live(found, seed % 2 === 0 ? 100 : 0, seed);
-        const before = recovered(1, [command(1, 1), configurationEntry(2, 1, known)]);
+        runNodes(found, seed % 2 === 0 ? 100 : 0, seed);
+        const before = recovered(1, [
+          command(1, 1),
+          configurationEntry(2, 1, registeredConfiguration),
+        ]);
         const node = new Driver(
-          optionsFor(3, { ...overrides, directoryId: 103, recovered: after(before, known) }),
+          optionsFor(3, {
+            ...overrides,
+            directoryId: 103,
+            recovered: after(before, registeredConfiguration),
+          }),
         );
-        live([...found, node], 300, seed);
+        runNodes([...found, node], 300, seed);
         expect(found.map(({ raft }) => raft.status().exclusion)).toEqual([
           "superseded",
           "superseded",

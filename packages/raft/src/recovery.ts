@@ -50,12 +50,12 @@ export function recoverAlone(
 ): { readonly hardState: HardState; readonly entries: readonly [Entry] } {
   const index = loggedState(recovered).lastIndex + 1;
   const term = Math.max(recovered.hardState.term, recovered.snapshot?.term ?? 0) + 1;
-  const known = [id, ...membersOf(members), ...Object.keys(members.addresses).map(Number)];
+  const usedIds = [id, ...membersOf(members), ...Object.keys(members.addresses).map(Number)];
   const data = encodeConfiguration({
     voters: [id],
     votersOutgoing: [],
     learners: [],
-    addresses: { [Math.max(...known)]: "", [id]: address },
+    addresses: { [Math.max(...usedIds)]: "", [id]: address },
     identities: { clusterId, directories: { [id]: directoryId } },
   });
   return {

@@ -27,7 +27,7 @@ const snapshotAt = (index: number, term: number): SnapshotMetadata => ({
 
 describe("option bounds", () => {
   const hardState = nothingRecovered.hardState;
-  const mistakes: [Partial<RaftOptions>, string][] = [
+  const invalidOptions: [Partial<RaftOptions>, string][] = [
     [{ incarnation: 0 }, "incarnation: expected a whole number from 1 up, got 0"],
     [{ electionTicksMax: 9 }, "electionTicksMax: expected a whole number from 10 up, got 9"],
     [{ entriesPerAppendMax: 0 }, "entriesPerAppendMax: expected a whole number from 1 up, got 0"],
@@ -51,9 +51,9 @@ describe("option bounds", () => {
       "recovered.hardState.votedFor: expected a whole number from 1 up, got 0",
     ],
   ];
-  for (const [mistake, text] of mistakes) {
+  for (const [overrides, text] of invalidOptions) {
     test(`createRaft rejects ${text}`, () => {
-      const refused = () => createRaft(optionsFor(1, mistake));
+      const refused = () => createRaft(optionsFor(1, overrides));
       expect(refused).toThrow(new RegExp(`^cannot create the core: ${text}$`));
     });
   }

@@ -1,6 +1,12 @@
 /** Tests of how a node learns that it was removed while it was unreachable (removal.ts). */
 import { describe, expect, test } from "vitest";
-import { configurationEntry, directories, known, member, receive } from "../test/directories.ts";
+import {
+  configurationEntry,
+  directories,
+  registeredConfiguration,
+  member,
+  receive,
+} from "../test/directories.ts";
 import { Driver, command, optionsFor, recovered, voters } from "../test/driver.ts";
 import type { Configuration, Message, RaftOptions, Sender } from "./index.ts";
 import { append, requestVote } from "./testing/messages.ts";
@@ -12,7 +18,7 @@ const without3: Configuration = {
 };
 
 /** Creates node 1 with a log that ends with `configuration` at index 4. */
-function knowing(configuration: Configuration, commitIndex = 4): Driver {
+function nodeWithConfiguration(configuration: Configuration, commitIndex = 4): Driver {
   const node = member(1);
   const entries = [...node.raft.entries(1, 3), configurationEntry(4, 1, configuration)];
   const state = recovered(1, entries, { commitIndex });
@@ -20,64 +26,71 @@ function knowing(configuration: Configuration, commitIndex = 4): Driver {
 }
 
 /** Delivers `message` to `node` and returns the messages that it sends back to `from`. */
-function answersOf(node: Driver, from: number, message: Message, sender: Partial<Sender>) {
+function responsesOf(node: Driver, from: number, message: Message, sender: Partial<Sender>) {
   return receive(node, from, message, sender).flatMap((effect) =>
     effect.kind === "send" && effect.to === from ? [effect.message] : [],
   );
 }
 
-const ofThree = { directoryId: 103, clusterId: 101, targetDirectoryId: 101 };
-const observed = { type: "request-vote-response", voteGranted: false, removed: true };
+const senderThree = { directoryId: 103, clusterId: 101, targetDirectoryId: 101 };
+const removalNotice = { type: "request-vote-response", voteGranted: false, removed: true };
 
 describe("a vote request from a removed node", () => {
   test.each([true, false])(
     "a voter responds to a removed candidate with a removal notice and keeps its term (preVote: %s)",
     (preVote) => {
-      const node = knowing(without3);
-      const answers = answersOf(node, 3, requestVote(9, [9, 9], { preVote }), ofThree);
-      expect(answers).toEqual([{ ...observed, term: 1, preVote }]);
+      const node = nodeWithConfiguration(without3);
+      const responses = responsesOf(node, 3, requestVote(9, [9, 9], { preVote }), senderThree);
+      expect(responses).toEqual([{ ...removalNotice, term: 1, preVote }]);
       expect(node.raft.basicStatus()).toMatchObject({ term: 1, votedFor: null });
     },
   );
 
   test("a removed candidate without a cluster id gets the notice if it knows the voter's directory id", () => {
-    const question = requestVote(9, [9, 9]);
-    const sender = { ...ofThree, clusterId: 0 };
-    expect(answersOf(knowing(without3), 3, question, sender)).toMatchObject([observed]);
+    const request = requestVote(9, [9, 9]);
+    const sender = { ...senderThree, clusterId: 0 };
+    expect(responsesOf(nodeWithConfiguration(without3), 3, request, sender)).toMatchObject([
+      removalNotice,
+    ]);
   });
 
   test.each<[string, Driver, number, Partial<Sender>]>([
-    ["if the removal is not known to be committed", knowing(without3, 3), 3, ofThree],
-    ["if the candidate has not been added yet", knowing(without3), 4, ofThree],
+    [
+      "if the removal is not known to be committed",
+      nodeWithConfiguration(without3, 3),
+      3,
+      senderThree,
+    ],
+    ["if the candidate has not been added yet", nodeWithConfiguration(without3), 4, senderThree],
     [
       "if the candidate belongs to another cluster",
-      knowing(without3),
+      nodeWithConfiguration(without3),
       3,
-      { ...ofThree, clusterId: 7, targetDirectoryId: 0 },
+      { ...senderThree, clusterId: 7, targetDirectoryId: 0 },
     ],
     [
       "if only the initial configuration omits the candidate",
       new Driver(optionsFor(1, { directoryId: 101, initialConfiguration: without3 })),
       3,
-      ofThree,
+      senderThree,
     ],
-    ["if the candidate is a member", member(1), 3, ofThree],
+    ["if the candidate is a member", member(1), 3, senderThree],
   ])("a voter sends no removal notice %s", (_, node, from, sender) => {
-    const answers = answersOf(node, from, requestVote(9, [9, 9], { preVote: true }), sender);
-    expect(answers).not.toContainEqual(expect.objectContaining({ removed: true }));
+    const responses = responsesOf(node, from, requestVote(9, [9, 9], { preVote: true }), sender);
+    expect(responses).not.toContainEqual(expect.objectContaining({ removed: true }));
   });
 });
 
 describe("receiving a removal notice", () => {
-  const notice = { ...observed, term: 5, preVote: false } as Message;
-  const asking = (overrides: Partial<RaftOptions> = {}): Driver => {
+  const notice = { ...removalNotice, term: 5, preVote: false } as Message;
+  const candidate = (overrides: Partial<RaftOptions> = {}): Driver => {
     const node = member(3, overrides);
     node.step({ kind: "campaign" });
     return node;
   };
 
   test("a node that receives a removal notice excludes itself and stops sending messages", () => {
-    const node = asking();
+    const node = candidate();
     const effects = receive(node, 1, notice, { clusterId: 101 });
     expect(effects).toContainEqual({ kind: "excluded", exclusion: "removed" });
     expect(node.raft.status()).toMatchObject({ role: "follower", exclusion: "removed" });
@@ -87,40 +100,40 @@ describe("receiving a removal notice", () => {
   });
 
   test("a removal notice with a different cluster id excludes the node as superseded", () => {
-    const node = asking();
+    const node = candidate();
     receive(node, 1, notice, { clusterId: 555 });
     expect(node.raft.status().exclusion).toBe("superseded");
   });
 
   test("a node with only an uncommitted cluster id is excluded as removed, not superseded", () => {
-    const other = { ...known, identities: { clusterId: 103, directories } };
+    const other = { ...registeredConfiguration, identities: { clusterId: 103, directories } };
     const state = recovered(1, [command(1, 1), configurationEntry(2, 1, other)]);
-    const node = asking({ recovered: state });
+    const node = candidate({ recovered: state });
     receive(node, 1, notice, { clusterId: 101 });
     expect(node.raft.status().exclusion).toBe("removed");
   });
 
   test("a removal notice without a cluster id excludes the node as removed", () => {
-    const node = asking();
+    const node = candidate();
     receive(node, 1, notice, { clusterId: 0 });
     expect(node.raft.status().exclusion).toBe("removed");
   });
 
   test("a node ignores a removal notice from a mismatched directory", () => {
-    const node = asking();
+    const node = candidate();
     receive(node, 1, notice, { directoryId: 999, clusterId: 101 });
     expect(node.raft.status().exclusion).toBeUndefined();
   });
 
   test("a learner without a leader sends pre-vote requests and so learns of its removal", () => {
-    const configuration = { ...known, voters: [1, 2], learners: [3] };
+    const configuration = { ...registeredConfiguration, voters: [1, 2], learners: [3] };
     const recoveredState = recovered(1, [configurationEntry(1, 1, configuration)], {
       commitIndex: 1,
     });
     const node = new Driver(optionsFor(3, { directoryId: 103, recovered: recoveredState }));
     node.tick(20);
-    const question = { type: "request-vote", preVote: true };
-    expect(node.sent()).toMatchObject([1, 2].map((to) => ({ to, message: question })));
+    const request = { type: "request-vote", preVote: true };
+    expect(node.sent()).toMatchObject([1, 2].map((to) => ({ to, message: request })));
     expect(node.raft.status()).toMatchObject({ role: "learner", term: 1 });
     receive(node, 1, { ...notice, preVote: true } as Message, { clusterId: 101 });
     expect(node.raft.status().exclusion).toBe("removed");
@@ -136,15 +149,15 @@ describe("a cluster that was recovered from one node", () => {
   const heartbeat = append(9, [7, 8]);
 
   test("a recovered node responds to a leader of its old cluster with a removal notice", () => {
-    const node = knowing(alone).lead();
-    expect(answersOf(node, 3, heartbeat, ofThree)).toMatchObject([observed]);
+    const node = nodeWithConfiguration(alone).lead();
+    expect(responsesOf(node, 3, heartbeat, senderThree)).toMatchObject([removalNotice]);
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 2 });
   });
 
   test("a recovered node ignores an old leader that has no cluster id or a different one", () => {
     const grown = { ...alone, voters: [1, 4], addresses: { 4: "" } };
-    const node = knowing(grown);
-    expect(answersOf(node, 3, heartbeat, { clusterId: 0 })).toEqual([]);
+    const node = nodeWithConfiguration(grown);
+    expect(responsesOf(node, 3, heartbeat, { clusterId: 0 })).toEqual([]);
     receive(node, 3, heartbeat, { clusterId: 7 });
     expect(node.raft.status()).toMatchObject({ term: 1, leaderId: null });
     expect(node.raft.status().exclusion).toBeUndefined();

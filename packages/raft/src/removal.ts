@@ -6,14 +6,14 @@
 import { configurationAt } from "./configurations.ts";
 import type { Core } from "./core.ts";
 import { clusterIdOf, exclude, senderTo } from "./identity.ts";
-import { isGone, isMember } from "./quorum.ts";
+import { isRetiredId, isMember } from "./quorum.ts";
 import type { Message, NodeId, Sender } from "./types.ts";
 
 /**
  * Handles a removal notice, or a message from a removed node. Returns true if the message needs no
  * further handling.
  */
-export function settles(
+export function handleRemoval(
   core: Core,
   from: NodeId,
   sender: Sender | undefined,
@@ -21,22 +21,23 @@ export function settles(
 ): boolean {
   if (core.exclusion !== null) return false;
   if (message.type === "request-vote-response" && message.removed === true) {
-    if (sender !== undefined) learn(core, from, sender);
+    if (sender !== undefined) handleRemovalNotice(core, from, sender);
     return true;
   }
   const leads = message.type === "append-entries" || message.type === "install-snapshot";
   if (!(leads || message.type === "request-vote") || !wasRemoved(core, from)) return false;
   const { clusterId } = senderTo(core, from);
-  const { clusterId: itsClusterId, targetDirectoryId } = sender ?? { clusterId: 0 };
-  const isOfOurs = clusterId !== 0 && itsClusterId === clusterId;
+  const { clusterId: senderClusterId, targetDirectoryId } = sender ?? { clusterId: 0 };
+  const isSameCluster = clusterId !== 0 && senderClusterId === clusterId;
   // A leader that removes itself keeps leading until the removal is committed, so its last entries
   // may still count. Before directory ids are registered, the sender is assumed to be in this
   // cluster.
-  if (leads && (isOfOurs || clusterId === 0)) return false;
+  if (leads && (isSameCluster || clusterId === 0)) return false;
   // A node id is meaningful only within its cluster. The sender belonged to this cluster if it has
   // the same cluster id, or if it lists this node's directory as a member's.
-  const knowsUs = Boolean(targetDirectoryId) && targetDirectoryId === core.options.directoryId;
-  if (isOfOurs || knowsUs) {
+  const knowsOwnDirectory =
+    Boolean(targetDirectoryId) && targetDirectoryId === core.options.directoryId;
+  if (isSameCluster || knowsOwnDirectory) {
     const preVote = message.type !== "request-vote" || message.preVote;
     const { term } = core;
     const type = "request-vote-response";
@@ -45,7 +46,7 @@ export function settles(
   }
   // Ignore a leader of the cluster from which this one was recovered, if that cluster had not
   // registered its directory ids yet.
-  return leads && clusterId !== 0 && itsClusterId === 0;
+  return leads && clusterId !== 0 && senderClusterId === 0;
 }
 
 /**
@@ -57,10 +58,10 @@ function wasRemoved(core: Core, nodeId: NodeId): boolean {
   const { configuration, configurationIndex } = configurationAt(core, core.commitIndex);
   // The initial configuration comes from a file and was never committed, so it cannot prove a
   // removal.
-  return configurationIndex > 0 && isGone(configuration, nodeId);
+  return configurationIndex > 0 && isRetiredId(configuration, nodeId);
 }
 
-function learn(core: Core, from: NodeId, { directoryId, clusterId }: Sender): void {
+function handleRemovalNotice(core: Core, from: NodeId, { directoryId, clusterId }: Sender): void {
   const expected = core.configuration.identities?.directories[from];
   if (expected !== undefined && expected !== directoryId) return;
   // The cluster counts as a different one only if both cluster ids are known.

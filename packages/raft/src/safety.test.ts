@@ -25,21 +25,21 @@ const variants: (Omit<ClusterOptions, "seed"> & { name: string; seeds: number })
 ];
 
 /** The cluster must make progress within this many rounds after all faults are healed. */
-const calmRounds = 300;
+const recoveryRounds = 300;
 
 /** STORY=40 prints the last 40 steps before a violation. SEED=7 SEEDS=1 runs only seed 7. */
-const storyLength = Number(process.env["STORY"] ?? 1);
+const traceLength = Number(process.env["STORY"] ?? 1);
 
 function run(options: ClusterOptions, steps: number): Cluster {
   const cluster = new Cluster(options);
   try {
-    for (let i = 0; i < steps; i++) cluster.chance(1);
+    for (let i = 0; i < steps; i++) cluster.randomEvent(1);
     cluster.heal();
     let proposedAt = 0;
-    for (let round = 0; round < calmRounds; round++) {
-      cluster.calm();
+    for (let round = 0; round < recoveryRounds; round++) {
+      cluster.runRound();
       const { leader } = cluster;
-      if (leader !== undefined && proposedAt === 0 && round > calmRounds / 2) {
+      if (leader !== undefined && proposedAt === 0 && round > recoveryRounds / 2) {
         cluster.propose("after all that");
         proposedAt = leader.raft.status().lastIndex;
       }
@@ -51,8 +51,8 @@ function run(options: ClusterOptions, steps: number): Cluster {
     }
     expect(configuration.votersOutgoing, "stuck in a joint configuration").toEqual([]);
   } catch (error) {
-    const story = cluster.history.slice(-storyLength).join("\n");
-    throw new Error(`seed ${options.seed}: ${String(error)}\n${story}`, { cause: error });
+    const trace = cluster.history.slice(-traceLength).join("\n");
+    throw new Error(`seed ${options.seed}: ${String(error)}\n${trace}`, { cause: error });
   }
   return cluster;
 }
@@ -63,23 +63,23 @@ const properties =
 describe(`Figure 3: ${properties}`, () => {
   for (const { name, seeds, ...variant } of variants) {
     test(`${name}: ${seeds} random runs stay safe and recover`, { timeout: 60_000 }, () => {
-      const happened = { accepted: 0, reads: 0, leaders: 0, restored: 0, configurations: 0 };
+      const totals = { accepted: 0, reads: 0, leaders: 0, restored: 0, configurations: 0 };
       const first = Number(process.env["SEED"] ?? 1);
       const count = Number(process.env["SEEDS"] ?? seeds);
       for (let seed = first; seed < first + count; seed++) {
         const cluster = run({ ...variant, seed }, 4_000);
-        happened.accepted += cluster.acceptedCount;
-        happened.reads += cluster.readsReady;
-        happened.leaders += cluster.checks.leadersCount;
-        happened.restored += cluster.restoredCount;
-        happened.configurations += cluster.checks.configurationsCommitted;
+        totals.accepted += cluster.acceptedCount;
+        totals.reads += cluster.readsReady;
+        totals.leaders += cluster.checks.leadersCount;
+        totals.restored += cluster.restoredCount;
+        totals.configurations += cluster.checks.configurationsCommitted;
       }
       // Guard against vacuous runs: the random schedules must exercise each feature.
-      expect(happened.accepted / count).toBeGreaterThan(20);
-      expect(happened.reads / count).toBeGreaterThan(5);
-      expect(happened.leaders / count).toBeGreaterThan(2);
-      expect(happened.restored / count).toBeGreaterThan(0.2);
-      if (variant.membership === true) expect(happened.configurations / count).toBeGreaterThan(1);
+      expect(totals.accepted / count).toBeGreaterThan(20);
+      expect(totals.reads / count).toBeGreaterThan(5);
+      expect(totals.leaders / count).toBeGreaterThan(2);
+      expect(totals.restored / count).toBeGreaterThan(0.2);
+      if (variant.membership === true) expect(totals.configurations / count).toBeGreaterThan(1);
     });
   }
 });

@@ -26,12 +26,12 @@ function leader(overrides: Partial<RaftOptions> = {}): Driver {
 }
 
 /** A rejection from node 3, which has none of the entries that the leader assumed. */
-const refusal = (rejectedIndex = 5) => appendResponse(2, { success: false, rejectedIndex });
+const rejection = (rejectedIndex = 5) => appendResponse(2, { success: false, rejectedIndex });
 
 const reads = (effects: readonly Effect[]) => only(effects, "read-snapshot-chunk");
 const chunk = { kind: "snapshot-chunk", to: 3, snapshotIndex: 5, offset: 0 } as const;
 const data = new Uint8Array(4);
-const answer = (nextOffset: number, done = false, snapshotIndex = 5): Message => ({
+const response = (nextOffset: number, done = false, snapshotIndex = 5): Message => ({
   type: "install-snapshot-response",
   term: 2,
   snapshotIndex,
@@ -51,7 +51,7 @@ describe("the leader's side", () => {
     node.step({ kind: "snapshot-saved", index: 6 });
     expect(reads(node.propose("a"))).toEqual([]);
     expect(reads(node.tick(4))).toEqual([]);
-    expect(reads(node.receive(3, refusal()))).toMatchObject([
+    expect(reads(node.receive(3, rejection()))).toMatchObject([
       { to: 3, snapshotIndex: 6, offset: 0, bytesMax: 4 },
     ]);
   });
@@ -74,14 +74,14 @@ describe("the leader's side", () => {
 
   test("the leader does not send a chunk that it did not request from storage", () => {
     const node = leader();
-    expect(reads(node.receive(3, refusal()))).toHaveLength(1);
-    const strange = [
+    expect(reads(node.receive(3, rejection()))).toHaveLength(1);
+    const unexpected = [
       { ...chunk, to: 9 },
       { ...chunk, to: 2 },
       { ...chunk, offset: 4 },
       { ...chunk, snapshotIndex: 4 },
     ];
-    for (const input of strange) expect(node.step({ ...input, data, done: false })).toEqual([]);
+    for (const input of unexpected) expect(node.step({ ...input, data, done: false })).toEqual([]);
     expect(messages(node.step({ ...chunk, data, done: false }), "install-snapshot")).toHaveLength(
       1,
     );
@@ -91,24 +91,24 @@ describe("the leader's side", () => {
 
   test("the leader ignores a response about another snapshot or from another node", () => {
     const node = leader();
-    node.receive(3, refusal());
+    node.receive(3, rejection());
     node.step({ ...chunk, data, done: false });
-    expect(reads(node.receive(3, answer(4, false, 4)))).toEqual([]);
-    expect(reads(node.receive(9, answer(4)))).toEqual([]);
-    expect(reads(node.receive(2, answer(4)))).toEqual([]);
-    expect(reads(node.receive(3, answer(4)))).toMatchObject([{ offset: 4 }]);
+    expect(reads(node.receive(3, response(4, false, 4)))).toEqual([]);
+    expect(reads(node.receive(9, response(4)))).toEqual([]);
+    expect(reads(node.receive(2, response(4)))).toEqual([]);
+    expect(reads(node.receive(3, response(4)))).toMatchObject([{ offset: 4 }]);
     // While storage is reading, a duplicate or reordered response triggers no further read.
-    expect(reads(node.receive(3, answer(4)))).toEqual([]);
-    expect(reads(node.receive(3, answer(0)))).toEqual([]);
+    expect(reads(node.receive(3, response(4)))).toEqual([]);
+    expect(reads(node.receive(3, response(0)))).toEqual([]);
   });
 
   test("delayed append responses do not interrupt a snapshot transfer", () => {
     const node = leader();
-    node.receive(3, refusal());
+    node.receive(3, rejection());
     node.step({ ...chunk, data, done: false });
-    node.receive(3, answer(4));
+    node.receive(3, response(4));
     const state = () => node.raft.status().progress.find(({ nodeId }) => nodeId === 3)?.state;
-    expect(reads(node.receive(3, refusal()))).toEqual([]);
+    expect(reads(node.receive(3, rejection()))).toEqual([]);
     expect(reads(node.acknowledge(3, 0))).toEqual([]);
     expect(state()).toBe("snapshot");
     // An acknowledgement that reaches the snapshot's index does end the transfer.
@@ -118,7 +118,7 @@ describe("the leader's side", () => {
 
   test("the leader resumes appends after the snapshot once the follower has installed it", () => {
     const node = leader({ observing: true });
-    node.receive(3, refusal());
+    node.receive(3, rejection());
     const sent = node.step({ ...chunk, data, done: true });
     expect(observations(sent, "snapshot-transfer")).toEqual([
       {
@@ -130,7 +130,7 @@ describe("the leader's side", () => {
         done: false,
       },
     ]);
-    const effects = node.receive(3, answer(4, true));
+    const effects = node.receive(3, response(4, true));
     expect(observations(effects, "snapshot-transfer")).toMatchObject([
       { direction: "sending", peerId: 3, snapshotIndex: 5, offset: 4, done: true },
     ]);

@@ -30,9 +30,9 @@ describe("§7 InstallSnapshot: the leader", () => {
   }
 
   const hint = { hintIndex: 2, hintTerm: 1, rejectedIndex: 11 };
-  const refusal = () => appendResponse(6, { success: false, ...hint });
+  const rejection = () => appendResponse(6, { success: false, ...hint });
 
-  function answerRead(node: Driver, offset: number) {
+  function completeRead(node: Driver, offset: number) {
     return node.step({
       kind: "snapshot-chunk",
       to: 2,
@@ -45,20 +45,20 @@ describe("§7 InstallSnapshot: the leader", () => {
 
   test("a follower that needs compacted entries receives the snapshot in chunks", () => {
     const node = leader({ observing: true });
-    const asked = only(node.receive(2, refusal()), "read-snapshot-chunk");
-    expect(asked).toEqual([
+    const reads = only(node.receive(2, rejection()), "read-snapshot-chunk");
+    expect(reads).toEqual([
       { kind: "read-snapshot-chunk", to: 2, snapshotIndex: 10, offset: 0, bytesMax: 4 },
     ]);
     expect(node.raft.status().progress[0]?.state).toBe("snapshot");
-    const first = messages(answerRead(node, 0), "install-snapshot");
+    const first = messages(completeRead(node, 0), "install-snapshot");
     expect(first).toMatchObject([
       { term: 6, snapshot: { index: 10, term: 4 }, offset: 0, done: false },
     ]);
     const next = only(node.receive(2, installed(10, 4)), "read-snapshot-chunk");
     expect(next).toMatchObject([{ offset: 4 }]);
-    answerRead(node, 4);
+    completeRead(node, 4);
     node.receive(2, installed(10, 8));
-    expect(messages(answerRead(node, 8), "install-snapshot")).toMatchObject([{ done: true }]);
+    expect(messages(completeRead(node, 8), "install-snapshot")).toMatchObject([{ done: true }]);
     node.sent();
     node.receive(2, installed(10, 10, true));
     expect(node.sentOf("append-entries", 2)).toMatchObject([
@@ -78,17 +78,17 @@ describe("§7 InstallSnapshot: the leader", () => {
 
   test("a duplicate snapshot response does not make the leader read a chunk twice", () => {
     const node = leader();
-    node.receive(2, refusal());
-    answerRead(node, 0);
+    node.receive(2, rejection());
+    completeRead(node, 0);
     node.receive(2, installed(10, 4));
     expect(node.receive(2, installed(10, 4))).toEqual([]);
-    answerRead(node, 4);
+    completeRead(node, 4);
     expect(node.receive(2, installed(10, 4))).toEqual([]);
   });
 
   test("heartbeats continue during a snapshot transfer, with prevLogIndex 0", () => {
     const node = leader();
-    node.receive(2, refusal());
+    node.receive(2, rejection());
     node.sent();
     node.tick(2);
     expect(node.sentOf("append-entries", 2)).toMatchObject([
@@ -98,8 +98,8 @@ describe("§7 InstallSnapshot: the leader", () => {
 
   test("the leader resends a lost chunk as long as the follower responds to heartbeats", () => {
     const node = leader();
-    node.receive(2, refusal());
-    answerRead(node, 0);
+    node.receive(2, rejection());
+    completeRead(node, 0);
     node.tick(8);
     node.acknowledge(2, 0);
     const effects = node.tick(2);
@@ -109,16 +109,16 @@ describe("§7 InstallSnapshot: the leader", () => {
 
   test("the chunk timeout adapts to a slow link so that chunks are not resent repeatedly", () => {
     const node = leader();
-    node.receive(2, refusal());
+    node.receive(2, rejection());
     const chunkTicks = 60;
-    let answered = 0;
+    let readCount = 0;
     const sent = [0, 4].map((offset) => {
-      const before = answered;
+      const before = readCount;
       for (let tick = 0; tick < chunkTicks; tick += 1) {
-        for (const read of only(node.effects, "read-snapshot-chunk").slice(answered)) {
+        for (const read of only(node.effects, "read-snapshot-chunk").slice(readCount)) {
           expect(read).toMatchObject({ offset });
-          answerRead(node, offset);
-          answered += 1;
+          completeRead(node, offset);
+          readCount += 1;
         }
         // The follower still receives heartbeats while the chunk is in transit, and responds to
         // them.
@@ -126,7 +126,7 @@ describe("§7 InstallSnapshot: the leader", () => {
         node.tick(1);
       }
       node.receive(2, installed(10, offset + 4));
-      return answered - before;
+      return readCount - before;
     });
     expect(sent[0]).toBeLessThan(5);
     expect(sent[1]).toBe(1);
@@ -134,17 +134,17 @@ describe("§7 InstallSnapshot: the leader", () => {
 
   test("the leader restarts the transfer at offset 0 for a follower that restarted", () => {
     const node = leader();
-    node.receive(2, refusal());
-    answerRead(node, 0);
+    node.receive(2, rejection());
+    completeRead(node, 0);
     node.receive(2, installed(10, 4));
-    answerRead(node, 4);
+    completeRead(node, 4);
     const effects = node.receive(2, installed(10, 0));
     expect(only(effects, "read-snapshot-chunk")).toMatchObject([{ offset: 0 }]);
   });
 
   test("the leader switches to the newer snapshot if storage no longer has the current one", () => {
     const node = leader();
-    node.receive(2, refusal());
+    node.receive(2, rejection());
     node.step({ kind: "snapshot-saved", index: 12 });
     node.step({
       kind: "snapshot-chunk",
@@ -163,13 +163,13 @@ describe("§7 InstallSnapshot: the leader", () => {
     node.tick(30);
     node.step({ kind: "unreachable", nodeId: 2 });
     expect(only(node.effects, "read-snapshot-chunk")).toEqual([]);
-    node.receive(2, refusal());
+    node.receive(2, rejection());
     expect(only(node.effects, "read-snapshot-chunk")).toHaveLength(1);
   });
 
   test("an acknowledgement of an entry that is still in the log ends the snapshot transfer", () => {
     const node = leader();
-    node.receive(2, refusal());
+    node.receive(2, rejection());
     node.acknowledge(2, 11);
     expect(node.raft.status().progress[0]).toMatchObject({ state: "replicate", matchIndex: 11 });
   });

@@ -14,7 +14,7 @@ const electionTicksMax = 19;
  * Delivers a response in which `from` acknowledges the whole log and reports whether its disk is
  * full.
  */
-function answer(node: Driver, from: NodeId, diskFull: boolean): void {
+function respond(node: Driver, from: NodeId, diskFull: boolean): void {
   const { term, lastIndex } = node.raft.status();
   node.receive(
     from,
@@ -29,13 +29,13 @@ function answer(node: Driver, from: NodeId, diskFull: boolean): void {
 function leader(fullPeers: readonly NodeId[], overrides = {}): Driver {
   const node = new Driver(optionsFor(1, overrides)).lead(2, 3);
   for (let tick = 0; tick < 2 * electionTicksMax; tick++) {
-    for (const peer of [2, 3]) answer(node, peer, fullPeers.includes(peer));
+    for (const peer of [2, 3]) respond(node, peer, fullPeers.includes(peer));
     node.tick();
   }
   return node;
 }
 
-function refusals(node: Driver, freesSpace = false): string[] {
+function rejections(node: Driver, freesSpace = false): string[] {
   const proposals = [{ id: 1, data: bytes("x"), freesSpace }];
   const effects = node.step({ kind: "propose", proposals });
   return effects.flatMap((effect) => (effect.kind === "proposal-refused" ? effect.reason : []));
@@ -54,7 +54,7 @@ describe("full disks", () => {
   test("proposals are rejected as transferring if only the leader's disk is full", () => {
     const node = leader([]);
     node.step({ kind: "disk-space", full: true });
-    expect(refusals(node)).toEqual(["transferring"]);
+    expect(rejections(node)).toEqual(["transferring"]);
   });
 
   test("a leader with a full disk retries a failed transfer after a delay", () => {
@@ -62,8 +62,8 @@ describe("full disks", () => {
     node.step({ kind: "disk-space", full: true });
     const wait = (ticks: number): void => {
       for (let tick = 0; tick < ticks; tick++) {
-        answer(node, 2, true);
-        answer(node, 3, false);
+        respond(node, 2, true);
+        respond(node, 3, false);
         node.tick();
       }
     };
@@ -78,8 +78,8 @@ describe("full disks", () => {
       const node = leader([2, 3]);
       expect(node.raft.shortOfSpace()).toBe(true);
       node.step({ kind: "disk-space", full: own });
-      expect(refusals(node)).toEqual(["disk-full"]);
-      expect(refusals(node, true)).toEqual([]);
+      expect(rejections(node)).toEqual(["disk-full"]);
+      expect(rejections(node, true)).toEqual([]);
       node.tick(5);
       expect(node.sentOf("timeout-now")).toEqual([]);
     }
@@ -88,16 +88,16 @@ describe("full disks", () => {
   test("the leader accepts proposals if only a minority of disks is full", () => {
     const node = leader([2]);
     expect(node.raft.shortOfSpace()).toBe(false);
-    expect(refusals(node)).toEqual([]);
+    expect(rejections(node)).toEqual([]);
   });
 
   test("an inactive peer does not count as having free space", () => {
     const node = leader([2]);
     for (let tick = 0; tick < electionTicksMax; tick++) {
-      answer(node, 2, true);
+      respond(node, 2, true);
       node.tick();
     }
-    expect(refusals(node)).toEqual(["disk-full"]);
+    expect(rejections(node)).toEqual(["disk-full"]);
   });
 
   test("the leader does not transfer leadership to a node with a full disk, even on request", () => {
@@ -110,10 +110,10 @@ describe("full disks", () => {
 
   test("a follower with a full disk reports it in its responses and delays its campaign", () => {
     const node = new Driver(optionsFor(2));
-    const hear = () => messages(node.receive(1, append(1, [0, 0])), "append-entries-response");
-    expect(hear()[0]).not.toHaveProperty("diskFull");
+    const heartbeat = () => messages(node.receive(1, append(1, [0, 0])), "append-entries-response");
+    expect(heartbeat()[0]).not.toHaveProperty("diskFull");
     node.step({ kind: "disk-space", full: true });
-    expect(hear()).toMatchObject([{ diskFull: true }]);
+    expect(heartbeat()).toMatchObject([{ diskFull: true }]);
     node.tick(electionTicksMax);
     expect(node.raft.status().role).toBe("follower");
     node.tick(electionTicksMax);
@@ -124,8 +124,8 @@ describe("full disks", () => {
     for (const full of [false, true]) {
       const node = leader([2, 3], { trailingEntries: 2 });
       node.step({ kind: "disk-space", full });
-      for (let count = 0; count < 4; count++) refusals(node, true);
-      answer(node, 2, true);
+      for (let count = 0; count < 4; count++) rejections(node, true);
+      respond(node, 2, true);
       const { appliedIndex, firstIndex } = node.raft.status();
       expect(firstIndex).toBe(1);
       node.step({ kind: "snapshot-saved", index: appliedIndex });
@@ -136,21 +136,21 @@ describe("full disks", () => {
   test("a cluster elects a stable leader even if all disks are full", () => {
     const nodes = new Cluster({ seed: 3, voterCount: 3 });
     for (const id of [1, 2, 3]) nodes.step(id, { kind: "disk-space", full: true });
-    for (let round = 0; round < 200; round++) nodes.calm();
+    for (let round = 0; round < 200; round++) nodes.runRound();
     const first = nodes.leader!.raft.status();
-    for (let round = 0; round < 400; round++) nodes.calm();
+    for (let round = 0; round < 400; round++) nodes.runRound();
     expect(nodes.leader?.raft.status()).toMatchObject({ id: first.id, term: first.term });
   });
 
   test("leadership moves to the only node with free space", () => {
-    for (const roomy of [1, 2, 3]) {
-      const nodes = new Cluster({ seed: roomy, voterCount: 3 });
-      for (let round = 0; round < 100; round++) nodes.calm();
+    for (const nodeWithSpace of [1, 2, 3]) {
+      const nodes = new Cluster({ seed: nodeWithSpace, voterCount: 3 });
+      for (let round = 0; round < 100; round++) nodes.runRound();
       for (const id of [1, 2, 3]) {
-        if (id !== roomy) nodes.step(id, { kind: "disk-space", full: true });
+        if (id !== nodeWithSpace) nodes.step(id, { kind: "disk-space", full: true });
       }
-      for (let round = 0; round < 2 * electionTicksMax; round++) nodes.calm();
-      expect(nodes.leader?.id).toBe(roomy);
+      for (let round = 0; round < 2 * electionTicksMax; round++) nodes.runRound();
+      expect(nodes.leader?.id).toBe(nodeWithSpace);
     }
   });
 });
@@ -180,8 +180,8 @@ describe("incoming snapshots", () => {
     expect(kinds(node.tick())).toContain("drop-snapshot");
     expect(kinds(node.tick(100))).not.toContain("drop-snapshot");
     // If the leader resumes with a later chunk, the follower requests the snapshot from offset 0.
-    const answers = messages(chunk(node, 8), "install-snapshot-response");
-    expect(answers).toMatchObject([{ nextOffset: 0, done: false }]);
+    const responses = messages(chunk(node, 8), "install-snapshot-response");
+    expect(responses).toMatchObject([{ nextOffset: 0, done: false }]);
   });
 
   test("an incomplete snapshot is not dropped while the write of a chunk is pending", () => {

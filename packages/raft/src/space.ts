@@ -12,12 +12,12 @@ import type { ProposalRefusal } from "./types.ts";
  * leader's own disk is full, it will transfer leadership shortly (see `transferToPreferred` in
  * transfer.ts).
  */
-export function refusal(core: Core): ProposalRefusal | null {
+export function rejectionReason(core: Core): ProposalRefusal | null {
   if (core.role !== "leader" || !isAnyFull(core)) return null;
-  const room = core.quorum(Number(!core.diskFull), (peer) =>
+  const quorumHasSpace = core.quorum(Number(!core.diskFull), (peer) =>
     Number(!peer.diskFull && peer.isActive(core.now)),
   );
-  if (room === 0) return "disk-full";
+  if (quorumHasSpace === 0) return "disk-full";
   return core.diskFull ? "transferring" : null;
 }
 

@@ -12,19 +12,19 @@ const lease = { preVote: true, checkQuorum: true, leaseReads: true };
 
 test("§5.2 two candidates split the vote, and randomized timeouts resolve the tie", () => {
   const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: lease });
-  while (nodes.leader === undefined) nodes.calm();
-  for (let round = 0; round < 20; round++) nodes.calm();
+  while (nodes.leader === undefined) nodes.runRound();
+  for (let round = 0; round < 20; round++) nodes.runRound();
   const { id: old, raft } = nodes.leader;
   const { term } = raft.status();
   nodes.crash(old);
   const others = [1, 2, 3].filter((id) => id !== old);
   for (const id of others) nodes.step(id, { kind: "campaign", endedTerm: term });
-  for (let round = 0; round < 5; round++) nodes.calm();
+  for (let round = 0; round < 5; round++) nodes.runRound();
   for (const id of others) {
     const status = nodes.nodes.get(id)!.raft.status();
     expect(status).toMatchObject({ role: "candidate", term: term + 1, votesGranted: [id] });
   }
-  for (let round = 0; round < 400 && nodes.leader === undefined; round++) nodes.calm();
+  for (let round = 0; round < 400 && nodes.leader === undefined; round++) nodes.runRound();
   expect(nodes.leader?.raft.status().term).toBeGreaterThan(term + 1);
 });
 

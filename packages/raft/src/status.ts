@@ -1,7 +1,7 @@
 /** Read-only views of the core's state. */
 import type { Core } from "./core.ts";
 import { isPromotable } from "./configurations.ts";
-import { isVoteUnwritten } from "./election.ts";
+import { isVotePending } from "./election.ts";
 import type { Progress } from "./progress.ts";
 import type { BasicStatus, PeerProgress, RaftStatus, Waiting } from "./types.ts";
 
@@ -16,7 +16,7 @@ export function waitingOf(core: Core): Waiting {
     role === "leader"
       ? options.heartbeatTicks - core.heartbeatElapsedTicks
       : Math.max(1, core.electionTimeoutTicks - core.electionElapsedTicks);
-  const runs = role === "leader" || (isPromotable(core) && !isVoteUnwritten(core));
+  const runs = role === "leader" || (isPromotable(core) && !isVotePending(core));
   return {
     timerTicks: runs ? timerTicks : null,
     writes: core.persistedTicket < core.lastTicket || appliedIndex < commitIndex,

@@ -20,7 +20,7 @@ import { createRandom } from "./random.ts";
 import { SafetyChecks, Violation, readState, writeState } from "./safety-checks.ts";
 import type { Disk, TestNode } from "./safety-checks.ts";
 
-interface Flight {
+interface InFlightMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message;
@@ -37,7 +37,7 @@ export interface ClusterOptions {
 export class Cluster {
   readonly nodes = new Map<NodeId, TestNode>();
   readonly random;
-  private flights: Flight[] = [];
+  private inFlight: InFlightMessage[] = [];
   private cut = new Set<string>();
   private readonly options: ClusterOptions;
   private nextId = 0;
@@ -73,8 +73,8 @@ export class Cluster {
       starts: 0,
       up: false,
       writes: [],
-      chores: [],
-      machine: 0,
+      tasks: [],
+      stateHash: 0,
       appliedIndex: 0,
     };
     this.nodes.set(id, node);
@@ -118,10 +118,10 @@ export class Cluster {
         },
       }),
     );
-    node.machine = disk.snapshot === null ? 0 : readState(disk.snapshotData);
+    node.stateHash = disk.snapshot === null ? 0 : readState(disk.snapshotData);
     node.appliedIndex = disk.snapshot?.index ?? 0;
     node.writes = [];
-    node.chores = [];
+    node.tasks = [];
     disk.incoming = [];
     node.up = true;
   }
@@ -131,7 +131,7 @@ export class Cluster {
     const node = this.nodes.get(id)!;
     node.up = false;
     node.writes = [];
-    node.chores = [];
+    node.tasks = [];
   }
 
   step(id: NodeId, input: Input): void {
@@ -139,11 +139,11 @@ export class Cluster {
     if (!node.up) return;
     if (input.kind !== "tick") this.history.push(`${id} < ${brief(input)}`);
     const effects = node.raft.step(input);
-    for (const effect of effects) this.carryOut(node, effect);
+    for (const effect of effects) this.execute(node, effect);
     this.checks.check(node);
   }
 
-  private carryOut(node: TestNode, effect: Effect): void {
+  private execute(node: TestNode, effect: Effect): void {
     const { disk } = node;
     switch (effect.kind) {
       case "persist":
@@ -158,11 +158,11 @@ export class Cluster {
       case "send":
         this.checks.sent(node, effect.message, effect.to);
         this.history.push(`${node.id} > ${effect.to} ${brief(effect.message)}`);
-        this.flights.push({ from: node.id, to: effect.to, message: effect.message });
+        this.inFlight.push({ from: node.id, to: effect.to, message: effect.message });
         break;
       case "apply":
         for (const entry of effect.entries) this.checks.apply(node, entry);
-        node.chores.push({ kind: "applied", index: effect.entries.at(-1)!.index });
+        node.tasks.push({ kind: "applied", index: effect.entries.at(-1)!.index });
         break;
       case "restore": {
         if (effect.snapshot.index <= node.appliedIndex)
@@ -171,10 +171,10 @@ export class Cluster {
           throw new Violation("the state machine was restored from a snapshot that is not durable");
         }
         this.restoredCount++;
-        node.machine = readState(disk.snapshotData);
+        node.stateHash = readState(disk.snapshotData);
         node.appliedIndex = effect.snapshot.index;
         this.checks.restored(node);
-        node.chores.push({ kind: "applied", index: node.appliedIndex });
+        node.tasks.push({ kind: "applied", index: node.appliedIndex });
         break;
       }
       case "compact":
@@ -182,7 +182,7 @@ export class Cluster {
       case "excluded":
         break;
       case "read-snapshot-chunk":
-        node.chores.push(readChunk(disk, effect));
+        node.tasks.push(readChunk(disk, effect));
         break;
       case "proposal-accepted":
         this.acceptedCount++;
@@ -207,26 +207,27 @@ export class Cluster {
   // --- random events ------------------------------------------------------------------------
 
   /** Performs one random event. If `faults` is 0, no faults are injected. */
-  chance(faults: number): void {
-    const dice = this.random.integer(1, 1000);
-    if (dice <= 500 && this.flights.length > 0) this.deliverOne(faults);
-    else if (dice <= 680) this.completeWrite(this.pick());
-    else if (dice <= 800) this.chore(this.pick());
-    else if (dice <= 930) this.step(this.pick(), { kind: "tick" });
-    else if (dice <= 980) this.request();
-    else if (dice <= 990) this.snapshot(this.pick());
+  randomEvent(faults: number): void {
+    const roll = this.random.integer(1, 1000);
+    if (roll <= 500 && this.inFlight.length > 0) this.deliverOne(faults);
+    else if (roll <= 680) this.completeWrite(this.pick());
+    else if (roll <= 800) this.runTask(this.pick());
+    else if (roll <= 930) this.step(this.pick(), { kind: "tick" });
+    else if (roll <= 980) this.request();
+    else if (roll <= 990) this.snapshot(this.pick());
     else if (faults > 0) this.fault();
   }
 
   private deliverOne(faults: number): void {
-    const place = faults > 0 ? this.random.integer(0, Math.min(this.flights.length - 1, 20)) : 0;
-    const flight = this.flights[place]!;
-    const dice = this.random.integer(1, 100);
-    if (faults === 0 || dice > 5) this.flights.splice(place, 1);
-    if (this.flights.length > 200) this.flights.splice(0, 100);
-    if (faults > 0 && dice > 95) return;
-    if (this.cut.has(`${flight.from} ${flight.to}`)) return;
-    this.step(flight.to, { kind: "message", from: flight.from, message: flight.message });
+    const position =
+      faults > 0 ? this.random.integer(0, Math.min(this.inFlight.length - 1, 20)) : 0;
+    const envelope = this.inFlight[position]!;
+    const roll = this.random.integer(1, 100);
+    if (faults === 0 || roll > 5) this.inFlight.splice(position, 1);
+    if (this.inFlight.length > 200) this.inFlight.splice(0, 100);
+    if (faults > 0 && roll > 95) return;
+    if (this.cut.has(`${envelope.from} ${envelope.to}`)) return;
+    this.step(envelope.to, { kind: "message", from: envelope.from, message: envelope.message });
   }
 
   private completeWrite(id: NodeId): void {
@@ -240,26 +241,26 @@ export class Cluster {
     if (ticket !== null) this.step(id, { kind: "persisted", ticket });
   }
 
-  private chore(id: NodeId): void {
-    const chore = this.nodes.get(id)!.chores.shift();
-    if (chore !== undefined) this.step(id, chore);
+  private runTask(id: NodeId): void {
+    const runTask = this.nodes.get(id)!.tasks.shift();
+    if (runTask !== undefined) this.step(id, runTask);
   }
 
   private request(): void {
     const id = this.pick();
-    const dice = this.random.integer(1, 10);
+    const roll = this.random.integer(1, 10);
     const requestId = ++this.nextId;
-    if (dice <= 5) {
+    if (roll <= 5) {
       const count = this.random.integer(1, 4);
       const proposals = Array.from({ length: count }, () => {
         const proposalId = ++this.nextId;
         return { id: proposalId, data: new TextEncoder().encode(`c${proposalId}`) };
       });
       this.step(this.leader?.id ?? id, { kind: "propose", proposals });
-    } else if (dice <= 8) {
-      this.checks.readAsked(requestId);
+    } else if (roll <= 8) {
+      this.checks.readRequested(requestId);
       this.step(id, { kind: "read", id: requestId });
-    } else if (dice === 9) {
+    } else if (roll === 9) {
       this.step(this.leader?.id ?? id, { kind: "transfer-leadership", to: this.pick() });
     } else if (this.options.membership === true) {
       this.changeMembership(requestId);
@@ -271,18 +272,18 @@ export class Cluster {
     if (leader === undefined) return;
     const { configuration } = leader.raft.status();
     const nodeId = this.pick();
-    const everybody = [...this.nodes.keys()];
-    const dice = this.random.integer(1, 4);
-    const target = everybody.filter(() => this.random.integer(0, 2) > 0);
+    const allIds = [...this.nodes.keys()];
+    const roll = this.random.integer(1, 4);
+    const target = allIds.filter(() => this.random.integer(0, 2) > 0);
     this.step(leader.id, {
       kind: "change-configuration",
       id,
       change:
-        dice === 1
+        roll === 1
           ? { kind: "add-learner", nodeId, address: `node ${nodeId}` }
-          : dice === 2
+          : roll === 2
             ? { kind: "promote", nodeId: configuration.learners[0] ?? nodeId }
-            : dice === 3 && configuration.voters.length > 2
+            : roll === 3 && configuration.voters.length > 2
               ? { kind: "remove", nodeId }
               : { kind: "replace", voters: target, learners: [], addresses: {} },
     });
@@ -297,7 +298,7 @@ export class Cluster {
     if (!node.up) return;
     const metadata = node.raft.snapshotMetadata(node.raft.status().appliedIndex);
     if (metadata === null || metadata.index <= node.raft.status().snapshotIndex) return;
-    const data = writeState(this.checks.machineAt.get(metadata.index)!);
+    const data = writeState(this.checks.stateHashAt.get(metadata.index)!);
     node.writes.push({
       ticket: null,
       run: () => {
@@ -306,7 +307,7 @@ export class Cluster {
         disk.snapshot = metadata;
         disk.snapshotData = data;
         disk.entries = disk.entries.filter((entry) => entry.index > metadata.index);
-        node.chores.push({ kind: "snapshot-saved", index: metadata.index });
+        node.tasks.push({ kind: "snapshot-saved", index: metadata.index });
       },
     });
   }
@@ -314,19 +315,19 @@ export class Cluster {
   private fault(): void {
     const id = this.pick();
     const node = this.nodes.get(id)!;
-    const dice = this.random.integer(1, 6);
-    if (dice <= 2) {
+    const roll = this.random.integer(1, 6);
+    if (roll <= 2) {
       if (node.up) this.crash(id);
       else this.restart(id);
       this.history.push(`${id} ${node.up ? "restarted" : "crashed"}`);
-    } else if (dice === 3) {
+    } else if (roll === 3) {
       this.cut.add(`${id} ${this.pick()}`);
-    } else if (dice === 4) {
+    } else if (roll === 4) {
       for (const other of this.nodes.keys()) {
         this.cut.add(`${id} ${other}`);
         this.cut.add(`${other} ${id}`);
       }
-    } else if (dice === 5) {
+    } else if (roll === 5) {
       this.cut.clear();
     } else {
       for (const other of this.nodes.values()) if (!other.up) this.restart(other.id);
@@ -336,7 +337,7 @@ export class Cluster {
   /** Restores all links and restarts all crashed nodes. The cluster must then make progress. */
   heal(): void {
     this.cut.clear();
-    this.flights = [];
+    this.inFlight = [];
     for (const node of this.nodes.values()) if (!node.up) this.restart(node.id);
   }
 
@@ -370,15 +371,15 @@ export class Cluster {
    * Runs one fault-free round: completes all pending messages, writes and tasks, then ticks every
    * node.
    */
-  calm(): void {
+  runRound(): void {
     for (let i = 0; i < 10_000; i++) {
       const busy = [...this.nodes.values()].find(
-        (node) => node.writes.length > 0 || node.chores.length > 0,
+        (node) => node.writes.length > 0 || node.tasks.length > 0,
       );
-      if (this.flights.length > 0) this.deliverOne(0);
+      if (this.inFlight.length > 0) this.deliverOne(0);
       else if (busy === undefined) break;
       else if (busy.writes.length > 0) this.completeWrite(busy.id);
-      else this.chore(busy.id);
+      else this.runTask(busy.id);
       if (i === 9_999) throw new Violation("the cluster did not become idle within 10,000 events");
     }
     for (const id of this.nodes.keys()) this.step(id, { kind: "tick" });

@@ -5,7 +5,7 @@ import { appendResponse } from "../src/testing/messages.ts";
 import { Driver, command, optionsFor, recovered, voters } from "./driver.ts";
 
 export const directories = { 1: 101, 2: 102, 3: 103 };
-export const known: Configuration = {
+export const registeredConfiguration: Configuration = {
   ...voters(1, 2, 3),
   identities: { clusterId: 101, directories },
 };
@@ -20,7 +20,7 @@ export function configurationEntry(
 
 /** Creates node `id` with a log that registers the directory ids of all members. */
 export function member(id: NodeId, overrides: Partial<RaftOptions> = {}): Driver {
-  const entries = [command(1, 1), configurationEntry(2, 1, known), command(3, 1)];
+  const entries = [command(1, 1), configurationEntry(2, 1, registeredConfiguration), command(3, 1)];
   const recoveredState = recovered(1, entries, { commitIndex: 2 });
   return new Driver(
     optionsFor(id, { directoryId: 100 + id, recovered: recoveredState, ...overrides }),

@@ -43,9 +43,9 @@ export interface TestNode {
   /** The pending writes, which complete in FIFO order. */
   writes: Write[];
   /** The pending inputs from the state machine and the snapshot reader. */
-  chores: Input[];
+  tasks: Input[];
   /** The state of the state machine: a running hash of the applied entries. */
-  machine: number;
+  stateHash: number;
   appliedIndex: LogIndex;
 }
 
@@ -55,7 +55,7 @@ export class SafetyChecks {
   private readonly entryOf = new Map<string, string>();
   private readonly committed = new Map<LogIndex, string>();
   /** The state of the state machine after applying each index. */
-  readonly machineAt = new Map<LogIndex, number>([[0, 0]]);
+  readonly stateHashAt = new Map<LogIndex, number>([[0, 0]]);
   committedMax: LogIndex = 0;
   /**
    * The lowest index that each read must observe: the highest committed index when it was
@@ -81,7 +81,7 @@ export class SafetyChecks {
     this.refused.add(`c${id}`);
   }
 
-  readAsked(id: RequestId): void {
+  readRequested(id: RequestId): void {
     this.readFloor.set(id, this.committedMax);
   }
 
@@ -94,7 +94,7 @@ export class SafetyChecks {
   }
 
   restored(node: TestNode): void {
-    if (this.machineAt.get(node.appliedIndex) === node.machine) return;
+    if (this.stateHashAt.get(node.appliedIndex) === node.stateHash) return;
     throw new Violation(
       `the snapshot at index ${node.appliedIndex} differs from the state applied up to that index`,
     );
@@ -119,8 +119,8 @@ export class SafetyChecks {
     if (known === undefined && entry.kind === "configuration") this.configurationsCommitted++;
     this.committed.set(entry.index, text);
     node.appliedIndex = entry.index;
-    node.machine = (Math.imul(node.machine, 31) + hash(text)) | 0;
-    this.machineAt.set(entry.index, node.machine);
+    node.stateHash = (Math.imul(node.stateHash, 31) + hash(text)) | 0;
+    this.stateHashAt.set(entry.index, node.stateHash);
   }
 
   sent(node: TestNode, message: Message, to: NodeId): void {

@@ -18,8 +18,8 @@ export function append(
   entries: readonly Entry[] = [],
   rest: Partial<AppendEntries> = {},
 ): AppendEntries {
-  const place = { prevLogIndex, prevLogTerm, leaderCommit: 0, readRound: 0 };
-  return { type: "append-entries", term, entries, ...place, ...rest };
+  const defaults = { prevLogIndex, prevLogTerm, leaderCommit: 0, readRound: 0 };
+  return { type: "append-entries", term, entries, ...defaults, ...rest };
 }
 
 export function appendResponse(
@@ -27,8 +27,8 @@ export function appendResponse(
   rest: Partial<AppendEntriesResponse> = {},
 ): AppendEntriesResponse {
   const hint = { hintIndex: 0, hintTerm: 0, rejectedIndex: 0 };
-  const about = { success: true, matchIndex: 0, readRound: 0, heartbeat: false, priority: 0 };
-  return { type: "append-entries-response", term, ...about, ...hint, ...rest };
+  const defaults = { success: true, matchIndex: 0, readRound: 0, heartbeat: false, priority: 0 };
+  return { type: "append-entries-response", term, ...defaults, ...hint, ...rest };
 }
 
 export function requestVote(
@@ -36,8 +36,8 @@ export function requestVote(
   [lastLogIndex, lastLogTerm]: LogPosition,
   rest: Partial<RequestVote> = {},
 ): RequestVote {
-  const asked = { preVote: false, leadershipTransfer: false, lastLogIndex, lastLogTerm };
-  return { type: "request-vote", term, ...asked, ...rest };
+  const defaults = { preVote: false, leadershipTransfer: false, lastLogIndex, lastLogTerm };
+  return { type: "request-vote", term, ...defaults, ...rest };
 }
 
 export function vote(term: Term, voteGranted: boolean, preVote = false): RequestVoteResponse {
