@@ -1,12 +1,12 @@
 /** Runs one bounded model checking search with the standard core settings. */
 import type { createRaft } from "@raftarium/raft";
 import type { Bounds } from "./bounds.ts";
-import { NodeStates } from "./nodes.ts";
-import { THREE_NEW_NODES } from "./start.ts";
-import type { InitialState } from "./start.ts";
+import { NodeStates } from "./node-states.ts";
+import { THREE_NEW_NODES } from "./initial-states.ts";
+import type { InitialState } from "./initial-states.ts";
 import { Search } from "./search.ts";
 import type { SearchOptions, SearchResult } from "./search.ts";
-import { formatTrace } from "./story.ts";
+import { formatTrace } from "./trace.ts";
 
 export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {
   readonly preVote?: boolean;

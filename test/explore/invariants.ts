@@ -3,9 +3,9 @@
  * durability of committed entries.
  */
 import type { Violation } from "@raftarium/checker";
-import type { NodeStates } from "./nodes.ts";
+import type { NodeStates } from "./node-states.ts";
 import type { NodeState } from "./steps.ts";
-import type { Histories } from "./past.ts";
+import type { Histories } from "./history.ts";
 
 export class Invariants {
   readonly #nodes: NodeStates;

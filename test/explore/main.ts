@@ -7,9 +7,9 @@ import { explore } from "./explore.ts";
 import type { ExploreResult } from "./explore.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
-import { loadWindowedCore } from "./window.ts";
-import { describePreset, PRESETS } from "./worlds.ts";
-import type { Preset } from "./worlds.ts";
+import { loadWindowedCore } from "./inspectable-core.ts";
+import { describePreset, PRESETS } from "./presets.ts";
+import type { Preset } from "./presets.ts";
 
 await runCommand({ usage: USAGE, readOptions, run: main });
 

@@ -4,9 +4,9 @@ import { MUTANTS } from "../mutants/mutants.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { COUNTER_MAX, COUNTED_EVENTS, ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds, CountedEvent } from "./bounds.ts";
-import { THREE_NEW_NODES } from "./start.ts";
-import { PRESETS } from "./worlds.ts";
-import type { Preset } from "./worlds.ts";
+import { THREE_NEW_NODES } from "./initial-states.ts";
+import { PRESETS } from "./presets.ts";
+import type { Preset } from "./presets.ts";
 import { wholeNumber } from "../command.ts";
 
 export const USAGE = `usage: pnpm explore [options]

@@ -6,14 +6,14 @@
 import type { Violation } from "@raftarium/checker";
 import type { Bounds, CountedEvent } from "./bounds.ts";
 import { FingerprintSet, mixed } from "./fingerprint.ts";
-import { EventGenerator } from "./happenings.ts";
+import { EventGenerator } from "./events.ts";
 import type { ClusterEvent } from "./steps.ts";
 import { Invariants } from "./invariants.ts";
 import { incrementCounter, layoutOf } from "./layout.ts";
 import type { Layout } from "./layout.ts";
-import type { NodeStates } from "./nodes.ts";
-import { runSetup } from "./opening.ts";
-import { Histories } from "./past.ts";
+import type { NodeStates } from "./node-states.ts";
+import { runSetup } from "./setup.ts";
+import { Histories } from "./history.ts";
 
 export interface SearchOptions {
   readonly bounds: Bounds;

@@ -1,7 +1,7 @@
 /** `pnpm mutants`: see `options.ts` for what it takes. */
 import { print, runCommand } from "../command.ts";
-import { hunt } from "../explore/hunt.ts";
-import { loadWindowedCore } from "../explore/window.ts";
+import { hunt } from "../explore/find-violation.ts";
+import { loadWindowedCore } from "../explore/inspectable-core.ts";
 import { loadMutant } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
 import { firstAccusation, NAMED_WORLDS } from "./no-bug.ts";

@@ -1,8 +1,8 @@
 /** Runs a scenario's commands on the real core and records their output. */
 import { loggedCommand, openSession } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";
-import { parseScenario, renderBlock } from "./grammar.ts";
-import { ScenarioCluster } from "./world.ts";
+import { parseScenario, renderBlock } from "./parser.ts";
+import { ScenarioCluster } from "./cluster.ts";
 
 /** Runs a scenario and returns its text with the actual output below each command. */
 export function runScenario(text: string): string {

@@ -1,7 +1,7 @@
 /** Tests of lease reads (thesis 6.4.1). */
 import { describe, expect, test } from "vitest";
 import { Driver, messages, observations, optionsFor, voters, leader } from "../test/driver.ts";
-import { read, ready } from "../test/reading.ts";
+import { read, ready } from "../test/reads.ts";
 import { requestVote } from "./testing/messages.ts";
 
 describe("thesis §6.4.1 lease reads", () => {

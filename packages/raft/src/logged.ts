@@ -1,5 +1,5 @@
 /** Reads the membership from a recovered log, before a core has been created. */
-import { decodeConfiguration } from "./configuration.ts";
+import { decodeConfiguration } from "./configuration-codec.ts";
 import type { Configuration, DirectoryId, NodeId, RecoveredState } from "./types.ts";
 
 /**

@@ -4,7 +4,7 @@
  * are stopped. Uncommitted entries may become committed, and entries that the lost majority
  * committed without this node are lost.
  */
-import { encodeConfiguration } from "./configuration.ts";
+import { encodeConfiguration } from "./configuration-codec.ts";
 import { loggedConfiguration } from "./logged.ts";
 import { membersOf } from "./quorum.ts";
 import type { Configuration, DirectoryId, Entry, HardState, NodeId } from "./types.ts";

@@ -1,11 +1,11 @@
 /** Formats a counterexample as a readable step-by-step trace. */
 import type { ConfigurationChange, Message } from "@raftarium/raft";
-import type { NodeStates, SentMessage, Transition } from "./nodes.ts";
+import type { NodeStates, SentMessage, Transition } from "./node-states.ts";
 import type { NodeState, Step } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
 import type { Counterexample } from "./search.ts";
-import { entryText } from "./nodes.ts";
-import { runSetup } from "./opening.ts";
+import { entryText } from "./node-states.ts";
+import { runSetup } from "./setup.ts";
 
 /** Returns the lines of the trace, without line terminators. */
 export function formatTrace(nodes: NodeStates, { path, violation }: Counterexample): string[] {

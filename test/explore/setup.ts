@@ -1,6 +1,6 @@
 /** Runs the scripted setup steps that bring a cluster into the initial state of a search. */
 import type { Violation } from "@raftarium/checker";
-import type { NodeStates } from "./nodes.ts";
+import type { NodeStates } from "./node-states.ts";
 import type { Step } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
 

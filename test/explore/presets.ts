@@ -11,8 +11,8 @@ import {
   THREE_NEW_NODES,
   THREE_AND_A_LEARNER,
   TWO_REPLACED,
-} from "./start.ts";
-import type { InitialState } from "./start.ts";
+} from "./initial-states.ts";
+import type { InitialState } from "./initial-states.ts";
 
 export interface Preset {
   readonly name: string;

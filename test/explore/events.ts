@@ -3,9 +3,9 @@ import type { ClusterEvent } from "./steps.ts";
 import type { Bounds, CountedEvent } from "./bounds.ts";
 import { counterOf } from "./layout.ts";
 import type { Layout } from "./layout.ts";
-import type { NodeStates } from "./nodes.ts";
+import type { NodeStates } from "./node-states.ts";
 import type { Step } from "./steps.ts";
-import type { Histories } from "./past.ts";
+import type { Histories } from "./history.ts";
 
 export class EventGenerator {
   readonly #nodes: NodeStates;

@@ -13,10 +13,10 @@ import { EMPTY_DISK, applyWrite } from "./disk.ts";
 import type { Disk, PendingWrite } from "./disk.ts";
 import { encodeMessage, encodeNode, ignoredFields } from "./encode.ts";
 import { checkDurableBeforeSend, checkTransition, checkReadIndex } from "./local-invariants.ts";
-import { THREE_NEW_NODES } from "./start.ts";
-import type { InitialState } from "./start.ts";
+import { THREE_NEW_NODES } from "./initial-states.ts";
+import type { InitialState } from "./initial-states.ts";
 import { Fingerprints, IDENTITY } from "./symmetry.ts";
-import type { InspectableRaft } from "./window.ts";
+import type { InspectableRaft } from "./inspectable-core.ts";
 
 export interface Transition {
   readonly to: number;

@@ -19,7 +19,7 @@ import { coreOptions } from "./core-options.ts";
 import type { ClusterOptions } from "./core-options.ts";
 import { Disk } from "./disk.ts";
 import { Replica } from "./replica.ts";
-import { entryText } from "./words.ts";
+import { entryText } from "./format.ts";
 
 interface Member {
   readonly nodeId: number;

@@ -4,9 +4,9 @@ import { ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
 import type { ExploreResult } from "./explore.ts";
-import { THREE_NEW_NODES } from "./start.ts";
-import { JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./worlds.ts";
-import type { Preset } from "./worlds.ts";
+import { THREE_NEW_NODES } from "./initial-states.ts";
+import { JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
+import type { Preset } from "./presets.ts";
 
 const ANY = Number.POSITIVE_INFINITY;
 const STATES_MAX = 400_000;
