@@ -95,7 +95,7 @@ describe("model checking of a core with an injected bug", () => {
 });
 
 /** Reduced bounds that take a second or two. `pnpm explore` uses the full bounds of each preset. */
-const SMALLER: readonly (readonly [world: Preset, bounds: Partial<Bounds>, states: number])[] = [
+const SMALLER: readonly (readonly [preset: Preset, bounds: Partial<Bounds>, states: number])[] = [
   [MEMBERS, { changes: 1, drops: 1 }, 30_000],
   [REMOVALS, { terms: 2 }, 8_000],
   [TRUNCATION, { drops: 2 }, 12_000],
@@ -104,16 +104,17 @@ const SMALLER: readonly (readonly [world: Preset, bounds: Partial<Bounds>, state
   [LEASES, { transfers: 0, ticks: 4 }, 40_000],
 ];
 
-const KILLED_FROM_A_START: readonly (readonly [bug: string, world: Preset, invariant: string])[] = [
-  ["before this term has a committed entry", REMOVALS, "leader completeness"],
-  ["taken while another is under way", MEMBERS, "state-machine safety"],
-  ["by a majority of all its voters together", JOINT, "leader completeness"],
-  ["in force though its entry was replaced", TRUNCATION, "state-machine safety"],
-  ["a later term made forget its leader", LEASES, "linearizability"],
-  ["campaigns out of turn counts its own vote", LEASES, "linearizability"],
-  ["reads by its lease after it has handed over", LEASES, "linearizability"],
-  ["has just restarted votes", LEASES, "linearizability"],
-];
+const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, invariant: string])[] =
+  [
+    ["before this term has a committed entry", REMOVALS, "leader completeness"],
+    ["taken while another is under way", MEMBERS, "state-machine safety"],
+    ["by a majority of all its voters together", JOINT, "leader completeness"],
+    ["in force though its entry was replaced", TRUNCATION, "state-machine safety"],
+    ["a later term made forget its leader", LEASES, "linearizability"],
+    ["campaigns out of turn counts its own vote", LEASES, "linearizability"],
+    ["reads by its lease after it has handed over", LEASES, "linearizability"],
+    ["has just restarted votes", LEASES, "linearizability"],
+  ];
 
 describe("model checking of membership changes and leases", () => {
   test.each(SMALLER.map(([preset, ...rest]) => [preset.name, ...rest, preset] as const))(

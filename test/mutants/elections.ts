@@ -22,8 +22,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     patches: [
       {
         file: "persistence.ts",
-        from: "hardState: goesAlong ? core.hardStateGiven : null,",
-        to: "hardState: goesAlong ? { ...core.hardStateGiven, votedFor: null } : null,",
+        from: "hardState: includesHardState ? core.hardStateGiven : null,",
+        to: "hardState: includesHardState ? { ...core.hardStateGiven, votedFor: null } : null,",
       },
     ],
   },
@@ -55,7 +55,9 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     bug: "votes are given without looking at the candidate's log",
     world: worlds.ELECTIONS,
     packageName: "raft",
-    patches: [{ file: "election.ts", from: "if (!isUpToDate(core, message))", to: "if (!free)" }],
+    patches: [
+      { file: "election.ts", from: "if (!isUpToDate(core, message))", to: "if (!mayVote)" },
+    ],
   },
   {
     bug: "logs are compared by length only, not by last term",
@@ -153,8 +155,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     patches: [
       {
         file: "follower.ts",
-        from: "accepted(core, message, lastNewIndex)",
-        to: "accepted(core, message, log.lastIndex)",
+        from: "successResponse(core, message, lastNewIndex)",
+        to: "successResponse(core, message, log.lastIndex)",
       },
     ],
   },
@@ -165,8 +167,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     patches: [
       {
         file: "replication.ts",
-        from: "progress.becomeProbe(meeting + 1);",
-        to: "progress.becomeProbe(meeting + 2);",
+        from: "progress.becomeProbe(commonIndex + 1);",
+        to: "progress.becomeProbe(commonIndex + 2);",
       },
     ],
   },

@@ -96,8 +96,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     patches: [
       {
         file: "membership.ts",
-        from: "if ([...next.voters, ...next.learners].some(isLeaver)) return null;",
-        to: "void isLeaver;",
+        from: "if ([...next.voters, ...next.learners].some(wasRemoved)) return null;",
+        to: "void wasRemoved;",
       },
     ],
   },

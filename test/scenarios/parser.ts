@@ -9,6 +9,7 @@
  *
  * `README.md` lists the commands. The runner generates the output below each `----` line.
  */
+
 export interface Block {
   /** The lines of the comment above the command, verbatim. */
   readonly comment: readonly string[];
