@@ -62,7 +62,7 @@ export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      preset: { type: "string" },
+      world: { type: "string" },
       list: { type: "boolean", default: false },
       states: { type: "string", default: "50000000" },
       mutant: { type: "string" },
