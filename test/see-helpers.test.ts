@@ -7,7 +7,7 @@ import { createReader } from "@raftarium/any-raft";
 import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 
-const HELPERS = join(import.meta.dirname, "../apps/see/helpers");
+const HELPERS = join(import.meta.dirname, "../apps/playground/helpers");
 
 interface Language {
   readonly helper: string;

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { end, eventually, run } from "./processes/spawn.ts";
 
-const program = join(import.meta.dirname, "../apps/see/src/main.ts");
+const program = join(import.meta.dirname, "../apps/playground/src/see/main.ts");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-see-"));
 
 const leads = (node: number, term: number): string =>

@@ -14,7 +14,7 @@ import { end, eventually, run, type Running } from "./spawn.ts";
 
 const apps = join(import.meta.dirname, "../../apps");
 const attach = join(apps, "playground/src/attach-main.ts");
-const agent = join(apps, "agent/src/main.ts");
+const agent = join(apps, "playground/src/agent/main.ts");
 const TOKEN = "shown-by-who-may-watch";
 const directory = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
 const logs = new Map<number, () => string>();

@@ -13,6 +13,6 @@ process.env["NODE_COMPILE_CACHE"] = keepCompiled();
 const [{ run }, { checkoutParts }, { addBugOption }] = await Promise.all([
   import("./run.ts"),
   import("./checkout.ts"),
-  import("./known-bug.ts"),
+  import("./local/known-bug.ts"),
 ]);
 await run(process.argv.slice(2), checkoutParts(root), addBugOption);

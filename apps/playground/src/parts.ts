@@ -1,5 +1,5 @@
 import type { Page } from "./gateway.ts";
-import type { PlaygroundOptions } from "./options.ts";
+import type { PlaygroundOptions } from "./base/options.ts";
 
 /** What a playground starts and serves: a checkout builds it, an installed package has it. */
 export interface Parts {

@@ -3,8 +3,8 @@ import { ConnectError } from "@connectrpc/connect";
 import { CommanderError } from "commander";
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/launch";
 import { parseAttachOptions } from "./attached/options.ts";
-import { parseOptions, type PlaygroundOptions } from "./options.ts";
-import { isEverywhere } from "./page-address.ts";
+import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
+import { isEverywhere } from "./http/page-address.ts";
 import type { PartsOf } from "./parts.ts";
 import { startPlayground } from "./playground.ts";
 

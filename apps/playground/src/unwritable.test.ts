@@ -3,8 +3,8 @@ import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { buildDirectory } from "./build-directory.ts";
-import { prepareClusterDirectory } from "./cluster-directory.ts";
+import { buildDirectory } from "./web-ui/build-directory.ts";
+import { prepareClusterDirectory } from "./local/cluster-directory.ts";
 
 const isRoot = process.geteuid?.() === 0;
 let checkout = "";

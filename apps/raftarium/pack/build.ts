@@ -1,7 +1,7 @@
 /** Builds all that an installed package runs and serves. */
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { renderPage } from "../../playground/src/build-page.ts";
+import { renderPage } from "@raftarium/app-playground/web-ui/build-page";
 import { buildLibraries } from "./libraries.ts";
 import { noticesOf } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
@@ -14,7 +14,7 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
     buildLibraries(root, join(outDir, "lib")),
     renderPage(root, join(outDir, "page")),
   ]);
-  const helpers = join(root, "apps/see/helpers");
+  const helpers = join(root, "apps/playground/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });
   const bundled = [programs, ...libraries].flatMap(({ inputs }) =>
     Object.keys(inputs).map((path) => join(root, path)),

@@ -1,7 +1,7 @@
 /** `raftarium attach`, with the page that is built already. */
 import { fileURLToPath } from "node:url";
-import { staticPage } from "../../playground/src/page.ts";
-import { runAttached } from "../../playground/src/run.ts";
+import { staticPage } from "@raftarium/app-playground/web-ui/page";
+import { runAttached } from "@raftarium/app-playground/run";
 import { DATA } from "./places.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

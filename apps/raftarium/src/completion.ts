@@ -1,13 +1,13 @@
 /** `raftarium completion SHELL`: all commands, with those of the client and their options. */
 import { visible } from "@raftarium/bytes";
 import { Command } from "commander";
-import { processIo } from "../../cli/src/io.ts";
-import { createProgram } from "../../cli/src/program.ts";
-import { completionScript, type Shell } from "../../cli/src/commands/completion.ts";
-import { createAgentCommand } from "../../agent/src/options.ts";
-import { createAttachCommand } from "../../playground/src/attached/options.ts";
-import { createCommand } from "../../playground/src/options.ts";
-import { createCommand as createSeeCommand } from "../../see/src/options.ts";
+import { processIo } from "@raftarium/app-cli/io";
+import { createProgram } from "@raftarium/app-cli/program";
+import { completionScript, type Shell } from "@raftarium/app-cli/commands/completion";
+import { createAgentCommand } from "@raftarium/app-playground/agent/options";
+import { createAttachCommand } from "@raftarium/app-playground/attached/options";
+import { createCommand } from "@raftarium/app-playground/base/options";
+import { createCommand as createSeeCommand } from "@raftarium/app-playground/see/options";
 import { COMMANDS } from "./commands.ts";
 
 const SHELLS: readonly string[] = ["bash", "zsh", "fish"] satisfies Shell[];

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { parseConfig } from "../../node/src/config.ts";
+import { parseConfig } from "@raftarium/app-node/config";
 import { expect, test } from "vitest";
 import { fileOf, fileOfHost, quoted } from "./init-words.ts";
 

@@ -4,7 +4,7 @@ import type { CommandName } from "./commands.ts";
 /** One of the client's commands, under a name of its own. */
 function clientCommand(name: string): Promise<unknown> {
   process.argv.splice(2, 0, name);
-  return import("../../cli/src/main.ts");
+  return import("@raftarium/app-cli/main");
 }
 
 /** Each is read only when it is wanted, and finds its words in `process.argv`. */
@@ -20,7 +20,7 @@ export const PROGRAMS: Readonly<Record<CommandName, () => Promise<unknown>>> = {
     return import("./node.ts");
   },
   client() {
-    if (process.argv[2] !== "completion") return import("../../cli/src/main.ts");
+    if (process.argv[2] !== "completion") return import("@raftarium/app-cli/main");
     // Shells complete one word's arguments, and that word is `raftarium`.
     process.argv.splice(2, 1);
     return import("./completion.ts");
@@ -28,6 +28,6 @@ export const PROGRAMS: Readonly<Record<CommandName, () => Promise<unknown>>> = {
   import: () => clientCommand("import"),
   "check-history": () => clientCommand("check-history"),
   see: () => import("./see.ts"),
-  simulate: () => import("../../../packages/simulator/bin/simulate.ts"),
+  simulate: () => import("@raftarium/simulator/bin/simulate"),
   completion: () => import("./completion.ts"),
 };

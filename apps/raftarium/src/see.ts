@@ -1,7 +1,7 @@
 /** `raftarium see`, with the page that is built already. */
 import { fileURLToPath } from "node:url";
-import { staticPage } from "../../playground/src/page.ts";
-import { see } from "../../see/src/see.ts";
+import { staticPage } from "@raftarium/app-playground/web-ui/page";
+import { see } from "@raftarium/app-playground/see/see";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 

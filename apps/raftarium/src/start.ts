@@ -1,7 +1,7 @@
 /** `raftarium start`: the playground, with a page and a node's program that are built already. */
 import { fileURLToPath } from "node:url";
-import { staticPage } from "../../playground/src/page.ts";
-import { run } from "../../playground/src/run.ts";
+import { staticPage } from "@raftarium/app-playground/web-ui/page";
+import { run } from "@raftarium/app-playground/run";
 import { DATA } from "./places.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

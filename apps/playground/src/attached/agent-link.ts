@@ -5,7 +5,7 @@ import type { Health } from "@raftarium/observer";
 import { healths } from "@raftarium/protocol";
 import { readCertificates } from "@raftarium/protocol/bounded-files";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { failed } from "../refusals.ts";
+import { failed } from "../base/errors.ts";
 import type { HandAction } from "./hand-commands.ts";
 
 export interface AgentAccess {

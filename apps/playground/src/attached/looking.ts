@@ -13,10 +13,10 @@ import { Auth, Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/protocol/grpc";
 import { ATTACH_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
-import { nowUs, sleep } from "../clock.ts";
+import { nowUs, sleep } from "../base/clock.ts";
 import { hostIn, identityOf, type CertificateFiles } from "@raftarium/protocol/tls";
 import { lookAtEtcd, type EtcdSight, type Query } from "./etcd.ts";
-import type { LinkOptions } from "../node-link.ts";
+import type { LinkOptions } from "../cluster/node-link.ts";
 
 const LOOK_MS = 1_000;
 /** Without a pause: the quickest answer says most about its clock. */

@@ -9,7 +9,7 @@ import {
   whole,
   withPageOptions,
   type PlaygroundOptions,
-} from "../options.ts";
+} from "../base/options.ts";
 
 const EXAMPLES = `
 Examples:

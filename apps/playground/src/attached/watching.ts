@@ -1,10 +1,10 @@
 /** Watches the nodes at some addresses: who is there, how they end, and what their clocks say. */
 import { nodeById, type ObservationBody } from "@raftarium/observer";
-import { nowUs } from "../clock.ts";
-import type { Cluster } from "../cluster.ts";
-import type { LinkOptions } from "../node-link.ts";
-import type { ObservationStream } from "../observation-stream.ts";
-import type { Way } from "../processes.ts";
+import { nowUs } from "../base/clock.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { LinkOptions } from "../cluster/node-link.ts";
+import type { ObservationStream } from "../observations/observation-stream.ts";
+import type { Way } from "../cluster/processes.ts";
 import type { AttachedProcesses } from "./attached-processes.ts";
 import { EtcdNumbers, addressesOf, viewOfEtcd, type EtcdSight } from "./etcd.ts";
 import { reportingRequests, watchMember } from "./etcd-clients.ts";

@@ -1,0 +1,11 @@
+/** `pnpm agent`. */
+import { fileURLToPath } from "node:url";
+import { keepCompiled } from "@raftarium/launch";
+
+// The nodes, processes of ours, share it.
+process.env["NODE_COMPILE_CACHE"] = keepCompiled();
+const { agent } = await import("./agent.ts");
+await agent(
+  process.argv.slice(2),
+  fileURLToPath(new URL("../../../node/src/main.ts", import.meta.url)),
+);

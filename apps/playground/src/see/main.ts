@@ -1,0 +1,18 @@
+/** `pnpm see`: the page is built from its sources if they are newer. */
+import { fileURLToPath } from "node:url";
+import { keepCompiled } from "@raftarium/launch";
+
+keepCompiled();
+const root = fileURLToPath(new URL("../../../..", import.meta.url));
+const [{ see }, { builtPage }, { staticPage }] = await Promise.all([
+  import("./see.ts"),
+  import("../web-ui/build-page.ts"),
+  import("../web-ui/page.ts"),
+]);
+const report = (text: string): void => void process.stderr.write(`${text}\n`);
+process.exit(
+  await see(process.argv.slice(2), {
+    page: async () => staticPage(await builtPage(root, null, report)),
+    helpers: fileURLToPath(new URL("../../helpers", import.meta.url)),
+  }),
+);
