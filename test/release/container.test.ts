@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { openNamespace, type Namespace } from "../network/namespace.ts";
-import { openNetwork } from "../network/network.ts";
-import { root } from "../package/installed.ts";
-import { eventually, type Running } from "../processes/spawn.ts";
+import { openNamespace, type Namespace } from "../e2e/network/namespace.ts";
+import { openNetwork } from "../e2e/network/network.ts";
+import { root } from "../e2e/package/installed.ts";
+import { eventually, type Running } from "../e2e/processes/spawn.ts";
 import { Image, whatBuildingLacks } from "./container.ts";
 
 const missing = whatBuildingLacks();

@@ -6,10 +6,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { chownSync, copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Namespace } from "../network/namespace.ts";
-import { whatIsMissing } from "../network/namespace.ts";
-import { packed, root } from "../package/installed.ts";
-import { run, type Running } from "../processes/spawn.ts";
+import type { Namespace } from "../e2e/network/namespace.ts";
+import { whatIsMissing } from "../e2e/network/namespace.ts";
+import { packed, root } from "../e2e/package/installed.ts";
+import { run, type Running } from "../e2e/processes/spawn.ts";
 
 const DEBIAN = "docker.io/library/debian:trixie-slim";
 const NODE = "docker.io/library/node:24-trixie-slim";

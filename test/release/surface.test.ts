@@ -9,9 +9,9 @@ import { join } from "node:path";
 import type { Observation } from "@raftarium/observer";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { run as client } from "../../apps/cli/src/testing/run.ts";
-import { playgroundOf, type Playground } from "../processes/playground.ts";
-import { freePorts } from "../processes/ports.ts";
-import { end, eventually, run } from "../processes/spawn.ts";
+import { playgroundOf, type Playground } from "../e2e/processes/playground.ts";
+import { freePorts } from "../e2e/processes/ports.ts";
+import { end, eventually, run } from "../e2e/processes/spawn.ts";
 import { COMMANDS, TXN } from "./surface/client.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -6,9 +6,9 @@ import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
 import sirv from "sirv";
 import { afterAll, expect, test } from "vitest";
-import { findBrowser } from "../browser/find-browser.ts";
-import { Elsewhere, packed, root } from "../package/installed.ts";
-import { playgroundOf } from "../processes/playground.ts";
+import { findBrowser } from "../e2e/browser/find-browser.ts";
+import { Elsewhere, packed, root } from "../e2e/package/installed.ts";
+import { playgroundOf } from "../e2e/processes/playground.ts";
 
 const places: Elsewhere[] = [];
 afterAll(() => {

@@ -1,4 +1,4 @@
-/** The rules are etcd's: test/parity/users.test.ts holds them against it. */
+/** The rules are etcd's: test/e2e/parity/users.test.ts holds them against it. */
 import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import type { Asker } from "./asker.ts";

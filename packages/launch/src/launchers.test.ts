@@ -98,7 +98,7 @@ test.each([
   ["sh -c 'pnpm' start", false],
   ["node /usr/lib/node_modules/.bin/raftarium --port 0", true],
   ["bash", false],
-  ["node test/run.ts pnpm", false],
+  ["node test/support/run.ts pnpm", false],
   ["vim npm", false],
 ])("%s: %s", (commandLine, expected) => {
   expect(isLauncher(commandLine.split(" "))).toBe(expected);

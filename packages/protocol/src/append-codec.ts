@@ -1,6 +1,6 @@
 /**
  * Frames of appends and of their answers, by hand: a leader writes each entry once for each peer,
- * and each peer reads it. `node test/bench/codec.ts` compares with the generated code, which does
+ * and each peer reads it. `node test/tools/bench/codec.ts` compares with the generated code, which does
  * everything else; the bytes are the same.
  */
 import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";

@@ -1,4 +1,4 @@
-/** By HTTP and JSON; test/parity holds the answers to requests of a kind against etcd's own. */
+/** By HTTP and JSON; test/e2e/parity holds the answers to requests of a kind against etcd's own. */
 import { bind, listen } from "@raftarium/protocol/testing/servers";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
  * `--bug NAME`, in a checkout: one node is bundled with a classic bug, so that people see it caught. The
- * patches are those of test/mutants; no program that is shipped has this file.
+ * patches are those of test/tools/mutants; no program that is shipped has this file.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ interface Patch {
   readonly to: string;
 }
 
-/** As test/mutants/shown.ts has them. */
+/** As test/tools/mutants/shown.ts has them. */
 interface ShownBug {
   readonly bug: string;
   readonly see: string;
@@ -36,7 +36,7 @@ export function addBugOption(command: Command): void {
 
 /** @throws Error if there is no such bug: it lists those there are. */
 export async function findBug(root: string, name: string): Promise<ShownBug> {
-  const file = pathToFileURL(join(root, "test/mutants/shown.ts")).href;
+  const file = pathToFileURL(join(root, "test/tools/mutants/shown.ts")).href;
   const { shownBug, SHOWN_NAMES } = (await import(file)) as Shown;
   const found = shownBug(name);
   if (found !== null) return found;

@@ -15,7 +15,7 @@ test("each of etcd's methods has a path, but the one that has none in etcd", () 
   expect(without.map(({ name }) => name)).toEqual(["RangeStream"]);
 });
 
-// Transactions have themselves in them: test/parity asks for such.
+// Transactions have themselves in them: test/e2e/parity asks for such.
 const outputs = new Map(methods.map(({ output }) => [output.typeName.replace(/.*\./, ""), output]));
 outputs.delete("TxnResponse");
 

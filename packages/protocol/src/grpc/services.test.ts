@@ -1,4 +1,4 @@
-/** Health and reflection, called directly; test/parity has real clients call them. */
+/** Health and reflection, called directly; test/e2e/parity has real clients call them. */
 import { EventEmitter } from "node:events";
 import { fromBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";

@@ -1,0 +1,89 @@
+/** Lives of our own clusters, printed as any Raft would print them, and read back. */
+import { createReader, type Run } from "@raftarium/any-raft";
+import { createObservationChecker } from "@raftarium/checker";
+import { createFold, type ClusterView, type Observation } from "@raftarium/observer";
+import { watchLife, type Sabotage } from "@raftarium/simulator";
+import { describe, expect, test } from "vitest";
+import { loadMutant } from "../../tools/mutants/load.ts";
+import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import type { World } from "../../tools/mutants/worlds.ts";
+import { Printer } from "./printer.ts";
+
+const SECONDS = 5;
+
+interface ReadBack {
+  readonly run: Run | undefined;
+  readonly original: ClusterView;
+  readonly read: ClusterView;
+  /** What who watches the cluster itself finds. */
+  readonly broken: readonly string[];
+}
+
+function readBack(seed: number, overrides: World = {}, sabotage: Sabotage = {}): ReadBack {
+  const [original, read] = [createFold(), createFold()];
+  const checker = createObservationChecker({ restarts: true });
+  const reader = createReader({ onObservation: (observation) => read.apply(observation) });
+  const nodeCount = seed % 2 === 0 ? 3 : 5;
+  const printer = new Printer(nodeCount, (line) => reader.read(`${line}\n`));
+  const hear = (observation: Observation): void => {
+    original.apply(observation);
+    checker.observe(observation);
+    printer.take(observation);
+  };
+  watchLife({ seed, nodeCount, seconds: SECONDS, overrides, sabotage, toTheEnd: true }, hear);
+  printer.end();
+  reader.end();
+  return {
+    run: reader.runs()[0],
+    original: original.snapshot(),
+    read: read.snapshot(),
+    broken: checker.violations.map(({ invariant }) => invariant),
+  };
+}
+
+/** What a program prints of its nodes. Entries that a snapshot has may be there still, or not. */
+function reported({ nodes }: ClusterView, original: ClusterView) {
+  const begins = new Map(original.nodes.map((node) => [node.nodeId, node.snapshotIndex]));
+  return nodes
+    .filter(({ known }) => known)
+    .map(({ nodeId, role, term, votedFor, commitIndex, lastIndex, entries }) => {
+      const log = entries
+        .filter(({ index }) => index > (begins.get(nodeId) ?? 0))
+        .map(({ index, term: of, description }) => [index, of, description]);
+      return { nodeId, role, term, votedFor, commitIndex, lastIndex, log: log.slice(-50) };
+    });
+}
+
+describe("without a bug", () => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])("life %i: the same roles and logs, no alarm", (seed) => {
+    const { run, original, read, broken } = readBack(seed);
+    const known = new Set(reported(original, original).map(({ nodeId }) => nodeId));
+    expect(known.size).toBeGreaterThan(0);
+    expect(reported(read, original).filter(({ nodeId }) => known.has(nodeId))).toEqual(
+      reported(original, original),
+    );
+    expect(run?.findings).toEqual([]);
+    expect(broken).toEqual([]);
+  });
+});
+
+describe("with a bug", () => {
+  test.each([
+    ["votes are given without looking at the candidate's log", "leader completeness"],
+    ["a node votes for two candidates in one term", "election safety"],
+    ["a follower keeps its own entry where the leader has another", "log matching"],
+    ["a vote is not on disk before it is given", "persist before promise"],
+  ])("%s: %s", async (bug, promise) => {
+    const mutant = MUTANTS.find((other) => other.bug === bug);
+    if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
+    using loaded = await loadMutant(mutant);
+    const found = new Map<string, number>();
+    for (let seed = 1; seed <= 40 && !found.has(promise); seed += 1) {
+      const { run, broken } = readBack(seed, mutant.world ?? {}, loaded.sabotage);
+      const first = run?.findings.find(({ kind }) => kind === "promise")?.name;
+      expect(first, `seed ${seed}`).toBe(broken[0]);
+      if (first !== undefined) found.set(first, seed);
+    }
+    expect([...found.keys()]).toContain(promise);
+  });
+});

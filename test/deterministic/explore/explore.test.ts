@@ -1,0 +1,257 @@
+/**
+ * Bounded model checking of the real core, and tests that the model checker detects injected bugs.
+ * `pnpm explore` uses larger bounds, with millions of states.
+ */
+import type { Raft } from "@raftarium/raft";
+import { describe, expect, test } from "vitest";
+import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import { ELECTIONS_ONLY } from "./bounds.ts";
+import type { Bounds } from "./bounds.ts";
+import { EMPTY_DISK } from "./disk.ts";
+import { IGNORED_FIELDS } from "./encode.ts";
+import { explore } from "./explore.ts";
+import { hunt } from "./find-violation.ts";
+import { optionsOf } from "./node-states.ts";
+import { readOptions } from "./options.ts";
+import { loadWindowedCore } from "./inspectable-core.ts";
+import type { InspectableRaft } from "./inspectable-core.ts";
+import { ELECTIONS, EVERYTHING, JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
+import type { Preset } from "./presets.ts";
+
+const ALL = Number.POSITIVE_INFINITY;
+const TIMEOUT_MS = 300_000;
+
+const create = await loadWindowedCore();
+
+/** The smallest bounds that reach Figure 8: it needs seven dropped messages. */
+const FIGURE_8: Bounds = { ...ELECTIONS.bounds, drops: 7 };
+
+describe("model checking of the correct core", () => {
+  test.each([
+    ["enough elections for Figure 8", FIGURE_8, 450_000],
+    ["all kinds of fault", { ...EVERYTHING.bounds, requests: 1, drops: 1 }, 90_000],
+  ] as const)(
+    "an exhaustive search with %s finds no violation",
+    { timeout: TIMEOUT_MS },
+    (_name, bounds, statesMin) => {
+      const { trace, isExhausted, states } = explore(create, bounds, { statesMax: ALL });
+      expect(trace).toEqual([]);
+      expect(isExhausted).toBe(true);
+      expect(states).toBeGreaterThan(statesMin);
+    },
+  );
+
+  test("the first 100,000 states with reads have no violation", { timeout: TIMEOUT_MS }, () => {
+    const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
+    expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
+  });
+
+  test("the first 100,000 states with PreVote have no violation", { timeout: TIMEOUT_MS }, () => {
+    const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
+    expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).trace).toEqual([]);
+  });
+});
+
+/** Pairs of a mutant, given by part of its description, and the invariant that it violates. */
+const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
+  ["a vote is not on disk", "persist before promise"],
+  ["a new term is not written", "persist before promise"],
+  ["promises are sent before", "persist before promise"],
+  ["without looking at the candidate's log", "leader completeness"],
+  ["votes for two candidates", "election safety"],
+  ["votes of an earlier election", "election safety"],
+  ["truncates on every append", "committed is durable"],
+  ["keeps its own entry", "committed is durable"],
+  ["prevLogTerm is not", "log matching"],
+  ["commits beyond the last entry", "state-machine safety"],
+  ["acknowledges its whole log", "committed is durable"],
+  ["reads without asking anybody", "linearizability"],
+  ["reads before it has committed", "linearizability"],
+];
+
+describe("model checking of a core with an injected bug", () => {
+  test.each(KILLED)(
+    "the model checker finds the bug '%s' as a violation of %s",
+    { timeout: TIMEOUT_MS },
+    async (bug, invariant) => {
+      const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
+      const { found } = hunt(await loadWindowedCore(mutant.patches), 200_000);
+      expect(found?.found?.violation.invariant).toBe(invariant);
+    },
+  );
+
+  test("the model checker prints the complete trace of the Figure 8 bug", async () => {
+    const mutant = MUTANTS.find(({ bug }) => bug.includes("earlier terms by counting replicas"))!;
+    const broken = await loadWindowedCore(mutant.patches);
+    const { trace } = explore(broken, FIGURE_8, { statesMax: ALL });
+    const text = trace.join("\n");
+    expect(trace[0]).toMatch(/^ {3}1 {2}node 1 times out$/);
+    expect(text).toContain("leader of term 1");
+    expect(text).toMatch(/commits up to index 1[^]*leader of term 4/);
+    expect(text).toMatch(
+      /leader completeness: node \d leads term 4 without 1- at index 1, which was committed in term/,
+    );
+  });
+});
+
+/** Reduced bounds that take a second or two. `pnpm explore` uses the full bounds of each preset. */
+const SMALLER: readonly (readonly [preset: Preset, bounds: Partial<Bounds>, states: number])[] = [
+  [MEMBERS, { changes: 1, drops: 1 }, 30_000],
+  [REMOVALS, { terms: 2 }, 8_000],
+  [TRUNCATION, { drops: 2 }, 12_000],
+  [JOINT, {}, 4_000],
+  [LEASES, { transfers: 0, crashes: 0, drops: ALL, ticks: 9 }, 30_000],
+  [LEASES, { transfers: 0, ticks: 4 }, 40_000],
+];
+
+const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, invariant: string])[] =
+  [
+    ["before this term has a committed entry", REMOVALS, "leader completeness"],
+    ["taken while another is under way", MEMBERS, "state-machine safety"],
+    ["by a majority of all its voters together", JOINT, "leader completeness"],
+    ["in force though its entry was replaced", TRUNCATION, "state-machine safety"],
+    ["a later term made forget its leader", LEASES, "linearizability"],
+    ["campaigns out of turn counts its own vote", LEASES, "linearizability"],
+    ["reads by its lease after it has handed over", LEASES, "linearizability"],
+    ["has just restarted votes", LEASES, "linearizability"],
+  ];
+
+describe("model checking of membership changes and leases", () => {
+  test.each(SMALLER.map(([preset, ...rest]) => [preset.name, ...rest, preset] as const))(
+    "an exhaustive search of the preset %s with %o finds no violation",
+    { timeout: TIMEOUT_MS },
+    (_name, smaller, statesMin, { bounds, start }) => {
+      const within = { ...bounds, ...smaller };
+      const { trace, isExhausted, states } = explore(create, within, { statesMax: ALL, start });
+      expect(trace).toEqual([]);
+      expect(isExhausted).toBe(true);
+      expect(states).toBeGreaterThan(statesMin);
+    },
+  );
+
+  test.each(KILLED_FROM_A_START)(
+    "the model checker finds the bug '%s' from a preset's initial state",
+    { timeout: TIMEOUT_MS },
+    async (bug, { bounds, start }, invariant) => {
+      const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
+      const broken = await loadWindowedCore(mutant.patches);
+      const { found, trace } = explore(broken, bounds, { statesMax: 400_000, start });
+      expect(found?.violation.invariant).toBe(invariant);
+      expect(trace[0]).toMatch(/^ {3}· {2}/);
+      expect(trace.filter((line) => /^ +\d+ {2}/.test(line)).length).toBe(found?.path.length);
+    },
+  );
+
+  test(
+    "the model checker finds a stale read if the lease lasts one tick too long",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
+      const to = "core.now - reads.leaseTick < options.electionTicksMin";
+      const broken = await loadWindowedCore([{ file: "reads.ts", from, to }]);
+      const { start } = LEASES;
+      const bounds = { ...LEASES.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
+      const { found } = explore(broken, bounds, { statesMax: 400_000, start });
+      expect(found?.violation.invariant).toBe("linearizability");
+    },
+  );
+});
+
+/** Creates the leader of term 1 in a three-node cluster, with a pending read. */
+function leaderWithRead(): Raft {
+  const settings = { preVote: false, entriesPerAppendMax: 1, inflightAppendsMax: 1 };
+  const raft = create(optionsOf(1, EMPTY_DISK, settings));
+  raft.step({ kind: "campaign" });
+  raft.step({ kind: "persisted", ticket: 1 });
+  const vote = { type: "request-vote-response", preVote: false, voteGranted: true } as const;
+  raft.step({ kind: "message", from: 2, message: { ...vote, term: 1 } });
+  raft.step({ kind: "read", id: 1 });
+  return raft;
+}
+
+describe("the search algorithm", () => {
+  const small: readonly Bounds[] = [
+    { ...ELECTIONS_ONLY, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
+    { ...ELECTIONS_ONLY, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
+    { ...ELECTIONS_ONLY, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
+  ];
+
+  test.each(small)("symmetry reduction skips only equivalent states: %o", (bounds) => {
+    const folded = explore(create, bounds, { statesMax: ALL });
+    const unfolded = explore(create, bounds, { statesMax: ALL, symmetry: false });
+    expect(unfolded.isExhausted).toBe(true);
+    expect(unfolded.namedStates).toBe(unfolded.states);
+    expect(folded.namedStates).toBe(unfolded.states);
+    expect(folded.depth).toBe(unfolded.depth);
+    expect(folded.states).toBeLessThan(unfolded.states / 5);
+  });
+
+  test("every field that the state encoding ignores exists in the core", () => {
+    const found = new Set<string>();
+    const walk = (value: unknown): void => {
+      if (value instanceof Map) for (const cell of value.values()) walk(cell);
+      else if (typeof value === "object" && value !== null) {
+        for (const [name, field] of Object.entries(value)) {
+          found.add(name);
+          if (name !== "options") walk(field);
+        }
+      }
+    };
+    const raft = leaderWithRead();
+    const request = { type: "request-vote", term: 1, lastLogIndex: 0, lastLogTerm: 0 } as const;
+    const message = { ...request, preVote: false, leadershipTransfer: false };
+    raft.step({ kind: "message", from: 3, message });
+    walk((raft as InspectableRaft).core);
+    expect([...IGNORED_FIELDS].filter((name) => !found.has(name))).toEqual([]);
+  });
+
+  test("a search that reaches its state limit reports that it is not exhaustive", () => {
+    const { isExhausted, waiting, states } = explore(create, small[0]!, { statesMax: 100 });
+    expect(isExhausted).toBe(false);
+    expect(waiting).toBeGreaterThan(0);
+    expect(states).toBeGreaterThanOrEqual(100);
+  });
+
+  test("raising a bound increases the number of states", () => {
+    const [bounds] = small;
+    const count = (more: Partial<Bounds>): number =>
+      explore(create, { ...bounds!, ...more }, { statesMax: 200_000 }).states;
+    const states = count({});
+    expect(count({ drops: 2 })).toBeGreaterThan(states);
+    expect(count({ crashes: 1 })).toBeGreaterThan(states);
+    expect(count({ requests: 1 })).toBeGreaterThan(states);
+    expect(count({ heartbeats: 1 })).toBeGreaterThan(states);
+    expect(count({ inFlight: 3 })).toBeGreaterThan(states);
+  });
+});
+
+describe("options", () => {
+  test("bound flags without --world define a custom preset", () => {
+    const { presets } = readOptions(["--terms", "2", "--drops", "any", "--slow-disks"]);
+    expect(presets.map(({ bounds }) => bounds)).toEqual([
+      { ...ELECTIONS_ONLY, terms: 2, drops: ALL, slowDisks: true },
+    ]);
+  });
+
+  test("--world selects one preset, and all presets run by default", () => {
+    expect(readOptions([]).presets.length).toBeGreaterThan(2);
+    expect(readOptions(["--world", "reads"]).presets.map(({ name }) => name)).toEqual(["reads"]);
+  });
+
+  test("bound flags with --world override the bounds of that preset", () => {
+    const { presets } = readOptions(["--world", "leases", "--ticks", "9"]);
+    expect(presets).toEqual([{ ...LEASES, bounds: { ...LEASES.bounds, ticks: 9 } }]);
+  });
+
+  test.each([
+    [["--terms", "none"], /--terms: expected a whole number from 1 to 20, got "none"/],
+    [["--crashes", "any"], /--crashes: expected a whole number from 0 to 31, got "any"/],
+    [["--world", "moon"], /expected one of everything, elections, reads/],
+    [["--changes", "1"], /add --world members/],
+    [["--ticks", "1"], /add --world leases/],
+    [["--mutant", "moon"], /expected part of the description of a core bug in .*, got "moon"/],
+    [["--mutant", "a retry is executed again"], /description of a core bug/],
+  ])("the invalid arguments %o are rejected with an explanation", (args, message) => {
+    expect(() => readOptions(args)).toThrow(message);
+  });
+});

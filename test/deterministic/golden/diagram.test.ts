@@ -1,0 +1,39 @@
+/** The diagram of time is pure, too: see scenes.test.ts. */
+import { EMPTY_VIEW } from "@raftarium/observer";
+import { DARK, LIGHT, svgOf, type Palette } from "@raftarium/scene";
+import { FAMILIES, createStretch, diagramOf, drawDiagram } from "@raftarium/scene/time";
+import { expect, test } from "vitest";
+import type { Scene } from "../../support/fixtures/scene.ts";
+import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/stories.ts";
+
+const SIZE = { width: 960, height: 240 };
+
+function picture({ observations }: Scene, seconds: number, palette: Palette): string {
+  const stretch = createStretch(EMPTY_VIEW);
+  for (const observation of observations) stretch.take(observation);
+  const nowUs = stretch.toUs;
+  const diagram = diagramOf({
+    stretches: [stretch],
+    bands: [],
+    window: { fromUs: nowUs - seconds * 1_000_000, toUs: nowUs + 200_000 },
+    nowUs,
+    size: SIZE,
+    nodeIds: [1, 2, 3, 4, 5],
+    families: new Set(FAMILIES.filter((family) => family !== "heartbeats")),
+    nodeId: null,
+    isFound: null,
+  });
+  return svgOf(SIZE, palette, (pen) => drawDiagram(pen, diagram, palette));
+}
+
+const stories = {
+  "split-vote": () => picture(splitVote(), 3, DARK),
+  "crashed-and-paused": () => picture(crashedAndPaused(), 5, LIGHT),
+  partition: () => picture(partition(), 16, DARK),
+};
+
+for (const [name, draw] of Object.entries(stories)) {
+  test(`the diagram of ${name}`, async () => {
+    await expect(draw()).toMatchFileSnapshot(`diagrams/${name}.svg`);
+  });
+}

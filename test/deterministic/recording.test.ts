@@ -1,0 +1,238 @@
+/** Recordings: any moment again, from memory and from files, whatever happened in them. */
+import * as fc from "fast-check";
+import { createChunker, createFold, type ClusterView, type Observation } from "@raftarium/observer";
+import {
+  createRecording,
+  type PackedChunk,
+  type Playback,
+  type Recording,
+} from "@raftarium/recording";
+import {
+  createFileWriter,
+  openRecording,
+  recordingFile,
+  RecordingError,
+} from "@raftarium/recording/file";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { describe, expect, test } from "vitest";
+import { Scene } from "../support/fixtures/scene.ts";
+
+/** What may be done to a cluster, and how long it then lives on. */
+const deed = fc.record({
+  kind: fc.constantFrom("put", "crash", "restart", "pause", "resume", "cut", "heal"),
+  nodeId: fc.integer({ min: 1, max: 3 }),
+  ms: fc.integer({ min: 1, max: 2500 }),
+});
+type Deed = typeof deed extends fc.Arbitrary<infer Value> ? Value : never;
+
+function lived(deeds: readonly Deed[], seed: number): readonly Observation[] {
+  const scene = new Scene({ nodeCount: 3, speed: 0.5, seed }).run(1500);
+  for (const { kind, nodeId, ms } of deeds) {
+    if (kind === "put") scene.put(`key${nodeId}`, String(ms));
+    else if (kind === "cut") scene.link(nodeId, (nodeId % 3) + 1, { cut: true });
+    else if (kind === "heal") scene.heal();
+    else scene[kind](nodeId);
+    scene.run(ms);
+  }
+  return scene.observations;
+}
+
+/** Some of what nodes send gets lost: there are holes, and messages of which nobody hears again. */
+const life = fc.record({
+  deeds: fc.array(deed, { minLength: 4, maxLength: 16 }),
+  lostEvery: fc.integer({ min: 5, max: 300 }),
+});
+
+function linesOf({ deeds, lostEvery }: { deeds: readonly Deed[]; lostEvery: number }) {
+  return lived(deeds, lostEvery).filter((_, at) => at < 50 || at % lostEvery !== 0);
+}
+
+function recorded(
+  observations: readonly Observation[],
+  options: { readonly chunkSize?: number; readonly bytesMax?: number } = {},
+): Recording {
+  const recording = createRecording({ chunkSize: 64, bytesMax: Infinity, ...options });
+  for (const observation of observations) recording.append(observation);
+  return recording;
+}
+
+/** From the first observation on, up to the first that is stamped later. */
+function replayed(observations: readonly Observation[], timeUs: number): ClusterView {
+  const folding = createFold();
+  for (const observation of observations) {
+    if (observation.timeUs > timeUs) break;
+    folding.apply(observation);
+  }
+  return folding.snapshot();
+}
+
+const PATIENCE = { timeout: 60_000, interval: 5 };
+
+async function viewAt(playback: Playback, timeUs: number): Promise<ClusterView> {
+  await expect.poll(() => playback.at(timeUs), PATIENCE).not.toBeNull();
+  return playback.at(timeUs) as ClusterView;
+}
+
+async function saved(chunks: readonly PackedChunk[]): Promise<Uint8Array<ArrayBuffer>> {
+  const parts = await recordingFile(chunks, 1);
+  return new Uint8Array(await new Blob([...parts]).arrayBuffer());
+}
+
+function momentsOf(observations: readonly Observation[], shares: readonly number[]): number[] {
+  const [first = 0, last = 0] = [observations[0]?.timeUs, observations.at(-1)?.timeUs];
+  return shares.map((share) => Math.round(first + (last - first) * share));
+}
+
+const shares = fc.array(fc.double({ min: -0.01, max: 1.01, noNaN: true }), {
+  minLength: 5,
+  maxLength: 10,
+});
+
+test("to seek any moment, in any order, is to replay from the beginning up to it", async () => {
+  await fc.assert(
+    fc.asyncProperty(life, shares, async (lives, sought) => {
+      const observations = linesOf(lives);
+      const recording = recorded(observations);
+      await recording.packed();
+      const playback = recording.playback();
+      for (const timeUs of momentsOf(observations, sought)) {
+        expect(await viewAt(playback, timeUs)).toEqual(replayed(observations, timeUs));
+      }
+    }),
+    { numRuns: 15 },
+  );
+});
+
+test("what is saved and opened is the same: observations, moments, and the file itself", async () => {
+  await fc.assert(
+    fc.asyncProperty(life, shares, async (lives, sought) => {
+      const observations = linesOf(lives);
+      const file = await saved(await recorded(observations).packed());
+      const { begunUs, chunks, start, observations: last } = await openRecording(file);
+      expect(begunUs).toBe(1);
+      const all = await openRecording(file, (count) => count);
+      expect(all.observations).toEqual(observations);
+
+      const recording = createRecording({ start, before: chunks, chunkSize: Infinity });
+      for (const observation of last) recording.append(observation);
+      const playback = recording.playback();
+      for (const timeUs of momentsOf(observations, sought)) {
+        expect(await viewAt(playback, timeUs)).toEqual(replayed(observations, timeUs));
+      }
+      expect(await saved(await recording.packed())).toEqual(file);
+    }),
+    { numRuns: 8 },
+  );
+});
+
+describe("a file", () => {
+  const observations = lived([{ kind: "crash", nodeId: 1, ms: 900 }], 1);
+  const lines = `${observations.map((observation) => JSON.stringify(observation)).join("\n")}\n`;
+  const bytesOf = (text: string) => new TextEncoder().encode(text);
+  const observationsIn = async (file: Uint8Array<ArrayBuffer>) =>
+    (await openRecording(file, (count) => count)).observations;
+  const refused = async (file: Uint8Array<ArrayBuffer>) => {
+    const error: unknown = await openRecording(file).catch((reason: unknown) => reason);
+    expect(error).toBeInstanceOf(RecordingError);
+    return (error as RecordingError).message;
+  };
+
+  test("is the same when it is written while the run goes on", async () => {
+    const parts: Uint8Array<ArrayBuffer>[] = [];
+    const writer = createFileWriter(1, gzipSync, (part) => void parts.push(part));
+    const chunker = createChunker({ chunkSize: 64, onChunk: writer.take });
+    const written: number[] = [];
+    for (const observation of observations) {
+      chunker.append(observation);
+      written.push(parts.length);
+    }
+    // The first line at once, then each chunk when the next one begins.
+    expect(written).toEqual(observations.map((_, at) => 1 + Math.floor(at / 64)));
+    writer.take(chunker.current());
+    writer.end();
+    expect(new Uint8Array(Buffer.concat(parts))).toEqual(
+      await saved(await recorded(observations).packed()),
+    );
+  });
+
+  test("is one gzip file of JSON lines to every other program", async () => {
+    const text = gunzipSync(await saved(await recorded(observations).packed())).toString();
+    const described = text
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line) as object);
+    expect(described[0]).toEqual({ raftarium: "recording", version: 1, begunUs: 1 });
+    expect(described.filter((line) => "body" in line)).toEqual(observations);
+    expect(await observationsIn(bytesOf(text))).toEqual(observations);
+  });
+
+  test("as /recording.jsonl serves it opens, and so does what was made of it on the way", async () => {
+    expect(await observationsIn(bytesOf(lines))).toEqual(observations);
+    expect(await observationsIn(new Uint8Array(gzipSync(lines)))).toEqual(observations);
+    expect(await observationsIn(bytesOf(`\uFEFF${lines.replaceAll("\n", "\r\n")}`))).toEqual(
+      observations,
+    );
+  });
+
+  test("that is cut off or damaged is refused, wherever it is", async () => {
+    const file = await saved(await recorded(observations).packed());
+    for (const share of [0.02, 0.3, 0.7, 0.99]) {
+      const at = Math.floor(file.length * share);
+      expect(await refused(file.slice(0, at))).toMatch(
+        /(cut off|damaged).*; copy or download it again$/,
+      );
+      const damaged = file.slice();
+      damaged[at] = (damaged[at] ?? 0) ^ 0x55;
+      expect(await refused(damaged)).toMatch(/damaged.*; copy or download it again$/);
+    }
+    expect(await refused(bytesOf(lines.slice(0, -20)))).toContain("it ends in the middle of line");
+    expect(await refused(new Uint8Array(gzipSync(lines)).slice(0, -9))).toContain("cut off");
+  });
+
+  test("that is something else, or of a newer version, is refused with what to do", async () => {
+    const expected = "expected a recording of Raftarium (.jsonl.gz or .jsonl), got";
+    expect(await refused(new Uint8Array())).toContain(`${expected} an empty file`);
+    expect(await refused(bytesOf("<!doctype html>"))).toContain(`${expected} HTML`);
+    expect(await refused(bytesOf('{"name":"x"}\n'))).toContain(`${expected} other JSON`);
+    expect(await refused(bytesOf("Dear diary,\n"))).toContain(`${expected} other text`);
+    expect(await refused(new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0, 1]))).toContain("no text");
+    const asked = '{"client":1,"op":"put","key":"x","value":"1","call":10}\n';
+    expect(await refused(bytesOf(asked))).toContain("raft-client check-history");
+    const header = '{"raftarium":"recording","version":7,"begunUs":1}\n';
+    expect(await refused(bytesOf(header + lines))).toContain(
+      "format 7, which a newer Raftarium wrote",
+    );
+  });
+});
+
+test("a run that is too long keeps its beginning: what mattered, in bounds", async () => {
+  const scene = new Scene({ nodeCount: 3, speed: 1, seed: 3 }).run(3000);
+  const first = scene.leader();
+  scene.crash(first).run(3000).restart(first);
+  for (let at = 0; at < 120; at += 1) scene.put(`key${at % 9}`, String(at)).run(30);
+  const { observations } = scene;
+  const whole = await recorded(observations, { chunkSize: 200 }).packed();
+  const bytesOf = (chunks: readonly PackedChunk[]) =>
+    chunks.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const bytesMax = bytesOf(whole) / 2;
+  const recording = recorded(observations, { chunkSize: 200, bytesMax });
+  const packedCount = () => recording.summaries().reduce((sum, { count }) => sum + count, 0);
+  await expect.poll(packedCount, PATIENCE).toBeGreaterThan(observations.length - 201);
+  // The newest chunk comes on top.
+  await expect
+    .poll(async () => bytesOf(await recording.packed()), PATIENCE)
+    .toBeLessThan(bytesMax * 1.2);
+  expect(recording.firstUs()).toBe(observations[0]?.timeUs);
+
+  const standing = ({ lostCount, nodes }: ClusterView) => ({
+    lostCount,
+    nodes: nodes.map(({ health, role, term }) => ({ health, role, term })),
+  });
+  const killedUs = recording.summaries().flatMap(({ tape }) => tape.kills)[0]?.atUs ?? 0;
+  const playback = recording.playback();
+  for (const timeUs of [killedUs - 100_000, killedUs + 100_000, killedUs + 2_500_000]) {
+    expect(standing(await viewAt(playback, timeUs))).toEqual(
+      standing(replayed(observations, timeUs)),
+    );
+  }
+});

@@ -1,0 +1,125 @@
+/**
+ * The simulation is worth what it catches: the classic bugs, each put into a copy of the real
+ * source, in a world in which it shows soon.
+ */
+import { simulate } from "@raftarium/simulator";
+import { describe, expect, test } from "vitest";
+import { loadMutant } from "../../tools/mutants/load.ts";
+import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import { firstAccusation, NAMED_WORLDS } from "../../tools/mutants/no-bug.ts";
+import { askOracles, oracleOf, ORACLES } from "../../tools/mutants/oracles.ts";
+import { readOptions } from "../../tools/mutants/options.ts";
+import { nodeCountOf } from "../../tools/mutants/worlds.ts";
+
+const SEEDS_MAX = 1000;
+/** `pnpm mutants --no-bug` has more. */
+const CLEAN_SEEDS = 3;
+
+/**
+ * Of bugs that the first seeds don't show: one that does, and is tried first. Lives change with the
+ * code; where it shows nothing any more, another one will.
+ */
+const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
+  ["though it acknowledges no more", 136],
+  ["votes of an earlier election", 90],
+  ["stays full, whatever takes its place", 89],
+  ["another client's command is acknowledged", 52],
+  ["reads that come while a round is out", 49],
+  ["directories are forgotten", 46],
+  ["compared by length only", 37],
+  ["election timeouts are all the same", 31],
+  ["before this term has a committed entry", 26],
+  ["a leader that hears no majority", 25],
+  ["after what it had no room for", 25],
+  ["called failed before that is certain", 21],
+  ["reads before it has committed", 20],
+  ["page cache is taken for durable", 20],
+  ["acknowledges its whole log", 17],
+  ["taken for a member of another", 17],
+  ["refuses what others have room for", 14],
+  ["reads where members were long ago", 13],
+  ["prevLogTerm is not", 12],
+  ["after the snapshot that it is being sent", 12],
+  ["commits beyond the last entry", 12],
+  ["with the chunks of another one", 12],
+  ["any message puts the election off", 11],
+  ["an answer to a follower's earlier question", 11],
+  ["counts itself until that is committed", 11],
+];
+
+describe("a bug in the production code is caught", () => {
+  for (const mutant of MUTANTS) {
+    const { bug, world } = mutant;
+    if (world === null) continue;
+    test(bug, { timeout: 300_000 }, async () => {
+      using loaded = await loadMutant(mutant);
+      let killedBy = "";
+      const [, first = 1] = SHOWN_BY.find(([part]) => bug.includes(part)) ?? [];
+      const seeds = [first, ...Array.from({ length: SEEDS_MAX }, (_, before) => before + 1)];
+      for (const seed of seeds) {
+        const { sabotage } = loaded;
+        const nodeCount = nodeCountOf(seed, world);
+        const result = simulate({ seed, nodeCount, seconds: 6, sabotage, overrides: world });
+        killedBy = result.violation?.invariant ?? "";
+        if (killedBy !== "") break;
+      }
+      expect(killedBy).not.toBe("");
+    });
+  }
+});
+
+test("without a bug nothing is accused in any of these worlds", { timeout: 300_000 }, () => {
+  const used = new Set(MUTANTS.flatMap(({ world }) => (world === null ? [] : [world])));
+  const all = NAMED_WORLDS.map(([, world]) => world);
+  expect(all).toEqual(expect.arrayContaining([...used]));
+  for (const world of all) expect(firstAccusation(world, CLEAN_SEEDS)).toBeNull();
+});
+
+test("each oracle is asked as if it were the only one", { timeout: 60_000 }, async () => {
+  const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a reply sets matchIndex"))!;
+  const world = mutant.world!;
+  using loaded = await loadMutant(mutant);
+  const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: 60_000, anyMsMax: 60_000 };
+  const { first } = askOracles(world, loaded.sabotage, limits);
+  expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
+  // A run that ends at the first broken promise does not come to what the second oracle sees.
+  const { seed } = first.get("second oracle")!;
+  const options = { seed, nodeCount: nodeCountOf(seed, world), seconds: 6, overrides: world };
+  const stopped = simulate({ ...options, sabotage: loaded.sabotage });
+  expect(stopped.violations.map(({ invariant }) => oracleOf(invariant))).toEqual(["invariants"]);
+});
+
+test("who goes on to the end runs the same where nothing is broken", { timeout: 60_000 }, () => {
+  const options = { seed: 1, nodeCount: 5, seconds: 6 };
+  const { traceHash, violations } = simulate({ ...options, toTheEnd: true });
+  expect(violations).toEqual([]);
+  expect(traceHash).toBe(simulate(options).traceHash);
+});
+
+test("the patches of bugs without a world fit the source, too", async () => {
+  const worldless = MUTANTS.filter(({ world }) => world === null);
+  expect(worldless.length).toBeGreaterThan(0);
+  for (const mutant of worldless) (await loadMutant(mutant))[Symbol.dispose]();
+});
+
+test("a patch that does not fit any more says so", async () => {
+  const [first] = MUTANTS;
+  const patches = [{ file: "replication.ts", from: "no such line", to: "" }];
+  await expect(loadMutant({ ...first!, patches })).rejects.toThrow(
+    /expected replication.ts of raft to have this once, found it 0 times: no such line/,
+  );
+});
+
+test("options choose among the bugs", () => {
+  expect(readOptions([]).chosen).toEqual(MUTANTS);
+  expect(readOptions(["--first", "2", "--count", "3"]).chosen).toEqual(MUTANTS.slice(1, 4));
+  expect(readOptions(["--only", "counting replicas"]).chosen).toEqual(MUTANTS.slice(0, 1));
+});
+
+test.each([
+  [["--only", "moon"], 'expected part of a sentence of docs/proof/mutants.md, got "moon"'],
+  [["--first", "1000"], `cannot begin with bug 1000: expected 1 to ${MUTANTS.length}`],
+  [["--count", "0"], 'cannot read --count: expected a whole number from 1, got "0"'],
+])("%o is refused in words", (args, words) => {
+  expect(() => readOptions(args)).toThrow(words);
+});

@@ -1,0 +1,262 @@
+/** The panels: client, inspector, what happened, logs, stores and the tape. */
+import type { Browser, Page } from "playwright-core";
+import { beforeAll, describe, expect, test } from "vitest";
+import { barriersInThemes } from "./barriers.ts";
+import { busy, evening } from "../../support/fixtures/stories.ts";
+import type { Scene } from "../../support/fixtures/scene.ts";
+import { choose, form, node, page, playground, result, useLivePage } from "./live-page.ts";
+import { buildPage, launch, openRecording, type BuiltPage } from "./recorded-page.ts";
+
+describe("on a real cluster", () => {
+  useLivePage(["--speed", "0.5"]);
+
+  const happened = () => page.getByRole("region", { name: "What happened" }).textContent();
+
+  async function ask(button: "Put" | "Get" | "Delete", key: string, value = ""): Promise<void> {
+    await form().getByRole("textbox", { name: "Key" }).fill(key);
+    await form().getByRole("textbox", { name: "Value" }).fill(value);
+    await form().getByRole("button", { name: button, exact: true }).click();
+  }
+  const chooseNode = (id: string) =>
+    form().getByRole("combobox", { name: "Which node to ask" }).selectOption(id);
+  const said = (pattern: RegExp) => expect.poll(() => result().textContent()).toMatch(pattern);
+
+  test("a put, a get, a delete, and what came of each", async () => {
+    await ask("Put", "fruit", "pear");
+    await said(/^put fruit = pear ?revision \d+, 5 of 5 on disk, node \d, \d/);
+    await ask("Get", "fruit");
+    await said(/^get fruit ?pear ?revision \d+, node \d/);
+    await ask("Delete", "fruit");
+    await said(/^delete fruit ?deleted ?revision \d+/);
+    await ask("Get", "fruit");
+    await said(/^get fruit ?no such key/);
+    await form().getByText("Earlier (3)").waitFor();
+  });
+
+  test("Enter puts, and a follower that is asked forwards", async () => {
+    const leader = await playground.leader();
+    const follower = leader.id === "1" ? "2" : "1";
+    await chooseNode(follower);
+    await form().getByRole("textbox", { name: "Key" }).fill("fig");
+    await form().getByRole("textbox", { name: "Value" }).fill("1");
+    await page.keyboard.press("Enter");
+    await said(new RegExp(`^put fig = 1 ?revision .*node ${follower} via node ${leader.id}`));
+    await expect
+      .poll(happened)
+      .toContain(
+        `A client asked node ${follower} to put fig = 1; ` +
+          `node ${follower} forwarded it to node ${leader.id}`,
+      );
+    await chooseNode("");
+  });
+
+  test("what cannot be asked is explained before it is sent", async () => {
+    await ask("Get", "");
+    await said(/^To get, name a key\.$/);
+    const focused = await page.evaluate("document.activeElement.getAttribute('name')");
+    expect(focused).toBe("key");
+    await form().getByRole("textbox", { name: "Key" }).fill("big");
+    // To type two million letters takes a while.
+    await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
+    await form().getByRole("button", { name: "Put", exact: true }).click();
+    await said(/1\.5 MiB together; these have 2\.0 MiB/);
+  });
+
+  test("keys and values are only ever text", async () => {
+    const value = "<img src=x onerror=document.title='broken'>";
+    await ask("Put", "<b id=evil>", value);
+    await said(/^put <b id=evil> = <img.*revision/);
+    await page.getByRole("tab", { name: "Store" }).click();
+    await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
+    await expect.poll(happened).toContain(value);
+    expect(await page.locator("#evil").count()).toBe(0);
+    expect(await page.title()).toBe("Raftarium");
+    await page.getByRole("tab", { name: "Log" }).click();
+  });
+
+  test("'Connect your program' names the nodes, and its programs do, too", async () => {
+    const opener = form().getByRole("button", { name: "Connect your program" });
+    await opener.click();
+    const panel = page.getByRole("region", { name: "Connect your program" });
+    const addresses = (await playground.nodes()).map(({ address }) => address);
+    await panel.getByText(`ETCDCTL_ENDPOINTS=${addresses.join(",")}`).waitFor();
+    await page.keyboard.press("Tab");
+    for (let step = 0; step < 6; step += 1) await page.keyboard.press("ArrowRight");
+    await panel.getByText(`{${addresses.map((address) => `"${address}"`).join(", ")}}`).waitFor();
+    await panel.getByRole("button", { name: "Now crash the leader here" }).waitFor();
+    expect(await barriersInThemes(page)).toEqual([]);
+    await panel.getByRole("button", { name: "close" }).click();
+    expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
+  });
+
+  test("a dead node shows how it died, and can be restarted from the inspector", async () => {
+    const leader = await playground.leader();
+    const victim = leader.id === "1" ? "2" : "1";
+    await choose(victim, "Crash");
+    const inspector = page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*killed`) });
+    await inspector.getByText(/killed \d+ s ago, signal 9/).waitFor();
+    await expect.poll(happened).toContain(`Node ${victim} was killed (SIGKILL)`);
+    await chooseNode(victim);
+    await ask("Put", "a", "1");
+    await said(/failed: .*Nothing was changed/);
+    await chooseNode("");
+    await inspector.getByRole("button", { name: "Restart" }).click();
+    await page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*follower`) }).waitFor();
+    await expect.poll(happened).toContain(`Node ${victim} is up`);
+  });
+
+  test("of a write that was rolled back it says that it was", async () => {
+    const leader = await playground.leader();
+    // So slow that it believes to lead until the write is in its log, on a slow machine, too.
+    await playground.call("SetSpeed", { speed: 0.01 });
+    await choose(leader.id, "Isolate");
+    await page.locator(".wall-label").waitFor();
+    await chooseNode(leader.id);
+    await ask("Put", "lost", "write");
+    await said(new RegExp(`waiting for node ${leader.id}`));
+    await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
+    await page.getByRole("button", { name: "Stop waiting" }).click();
+    await said(/unknown: it may or may not have taken effect \(you stopped waiting\)/);
+    await playground.call("SetSpeed", { speed: 0.5 });
+    await playground.leader([leader.id]);
+    await page.getByRole("button", { name: "Heal all" }).click();
+    await said(/it did not take effect, another entry was committed at index \d+/);
+    await expect
+      .poll(happened)
+      .toMatch(new RegExp(`Node ${leader.id} took back index \\d+.*, never committed`));
+    await chooseNode("");
+  });
+
+  test("the tape leads back into the past and out of it", async () => {
+    const slider = page.getByRole("slider", { name: "Moment shown" });
+    const live = page.getByRole("button", { name: "Live", exact: true });
+    await slider.press("Home");
+    await expect.poll(() => slider.getAttribute("aria-valuetext")).toMatch(/^00:\d\d\.\d, in the/);
+    expect(await live.getAttribute("aria-pressed")).toBe("false");
+    await expect.poll(happened).not.toContain("was killed");
+    await slider.press("End");
+    await expect.poll(() => live.getAttribute("aria-pressed")).toBe("true");
+    await expect.poll(happened).toContain("was killed");
+    await page.getByRole("button", { name: "Pause here" }).click();
+    await expect.poll(() => live.getAttribute("aria-pressed")).toBe("false");
+    await live.click();
+    await expect.poll(() => live.getAttribute("aria-pressed")).toBe("true");
+  });
+
+  test("no barrier with the store, the followers and the earlier requests open", async () => {
+    await page.getByRole("tab", { name: "Store" }).click();
+    await form()
+      .getByText(/^Earlier/)
+      .click();
+    await node((await playground.leader()).id).click();
+    await page.keyboard.press("Escape");
+    await page.getByText("more", { exact: true }).click();
+    expect(await barriersInThemes(page)).toEqual([]);
+  });
+});
+
+describe("on recordings", () => {
+  let browser: Browser;
+  let built: BuiltPage;
+  beforeAll(async () => {
+    built = buildPage();
+    browser = await launch();
+    return async () => {
+      await browser.close();
+      built[Symbol.dispose]();
+    };
+  });
+
+  async function on(
+    { observations }: Scene,
+    viewport: { width: number; height: number },
+    act: (page: Page) => Promise<void>,
+  ): Promise<void> {
+    const opened = await openRecording(browser, built, observations, "&at=end", { viewport });
+    try {
+      await act(opened.page);
+      expect(opened.complaints).toEqual([]);
+    } finally {
+      await opened.page.context().close();
+    }
+  }
+  const DESK = { width: 1440, height: 900 };
+
+  test("of a long log only the columns in sight exist; the newest are followed", async () => {
+    await on(busy(4, 1000), DESK, async (page) => {
+      const grid = page.getByRole("grid", { name: "Logs of all nodes" });
+      const cells = grid.getByRole("gridcell");
+      await cells.first().waitFor();
+      expect(await cells.count()).toBeLessThan(5 * 45);
+      const newest = page.getByRole("button", { name: "Newest" });
+      expect(await newest.count()).toBe(0);
+      const last = () => grid.getByRole("columnheader").last().textContent().then(Number);
+      const before = await last();
+      // The first column is whole: empty ones at the right give the room.
+      const name = await grid.getByRole("rowheader").first().boundingBox();
+      const lefts = await Promise.all((await cells.all()).map((cell) => cell.boundingBox()));
+      const first = Math.min(...lefts.map((box) => box?.x ?? Infinity));
+      expect(first).toBeCloseTo((name?.x ?? 0) + (name?.width ?? 0));
+      await grid.hover();
+      await page.mouse.wheel(-50_000, 0);
+      await expect.poll(last).toBeLessThan(before);
+      await newest.click();
+      await expect.poll(last).toBe(before);
+      await expect.poll(() => newest.count()).toBe(0);
+    });
+  });
+
+  test("the log can be read by keyboard, entry by entry", async () => {
+    await on(evening(), DESK, async (page) => {
+      await page.getByRole("grid", { name: "Logs of all nodes" }).focus();
+      const tip = page.getByRole("tooltip");
+      await expect.poll(() => tip.textContent()).toMatch(/^Index \d+, term \d/);
+      const indexOf = async () => Number(/Index (\d+)/.exec((await tip.textContent()) ?? "")?.[1]);
+      const from = await indexOf();
+      await page.keyboard.press("ArrowLeft");
+      await expect.poll(indexOf).toBe(from - 1);
+      await page.keyboard.press("Home");
+      await expect.poll(indexOf).toBe(1);
+      const active = page.locator(".cell.active");
+      expect(await active.getAttribute("id")).toBe("log-active");
+      await page.keyboard.press("End");
+      await expect.poll(indexOf).toBe(from);
+      await page.keyboard.press("Escape");
+      await expect.poll(() => tip.count()).toBe(0);
+    });
+  });
+
+  test("an evening is painted on the tape: terms, gaps, a kill", async () => {
+    await on(evening(), DESK, async (page) => {
+      const painted = (what: string) => page.locator(`.tape-paint ${what}`).count();
+      await expect.poll(() => painted(".band")).toBeGreaterThanOrEqual(3);
+      expect(await painted(".kill")).toBe(1);
+    });
+  });
+
+  test("on a phone logs, stores and the tape are sheets that open and close", async () => {
+    await on(evening(), { width: 390, height: 844 }, async (page) => {
+      const grid = page.getByRole("grid", { name: "Logs of all nodes" });
+      const store = page.getByRole("region", { name: "Stores of all nodes" });
+      const tape = page.getByRole("slider", { name: "Moment shown" });
+      expect(await grid.isVisible()).toBe(false);
+      expect(await tape.isVisible()).toBe(false);
+      await page.getByRole("button", { name: "Log", exact: true }).click();
+      await grid.waitFor();
+      await page.getByRole("button", { name: "Store", exact: true }).click();
+      await store.waitFor();
+      await page.getByRole("button", { name: "Store", exact: true }).click();
+      await store.waitFor({ state: "hidden" });
+      await page.getByRole("button", { name: "History", exact: true }).click();
+      await tape.waitFor();
+    });
+  });
+
+  test("a recording cannot be asked, and says so", async () => {
+    await on(evening(), DESK, async (page) => {
+      await page.getByRole("button", { name: "Put", exact: true }).click({ force: true });
+      const result = page.getByRole("region", { name: "Result" });
+      await expect.poll(() => result.textContent()).toContain("nothing can be asked of it");
+    });
+  });
+});

@@ -1,0 +1,119 @@
+/**
+ * `pnpm picture`: the README's pictures, and the one that those see who get a link to the public
+ * page, taken from the running page of a running cluster.
+ */
+import { join } from "node:path";
+import { chromium, type Page } from "playwright-core";
+import { startPlayground, type Playground } from "../processes/playground.ts";
+import { eventually } from "../processes/spawn.ts";
+import { bringBrowser, findBrowser } from "./find-browser.ts";
+import { PATIENCE_MS, settled } from "./recorded-page.ts";
+
+const SIZE = { width: 1440, height: 900 };
+/** As sites show a link. */
+const PREVIEW_SIZE = { width: 1200, height: 630 };
+const WORDS = ["a=1", "b=7", "k=q", "a=2", "b=8", "z=0", "a=3", "fig=1", "b=9", "n=4"];
+
+async function put(playground: Playground, word: string): Promise<void> {
+  const [key = "", value = ""] = word.split("=");
+  await playground.put(key, value);
+}
+
+/** Some history: three terms with a few writes each, at full speed. */
+async function live(playground: Playground): Promise<void> {
+  await playground.call("SetSpeed", { speed: 1 });
+  for (const [position, word] of WORDS.entries()) {
+    await put(playground, word);
+    if (position !== 3 && position !== 6) continue;
+    const leader = await playground.leader();
+    const next = (Number(leader.id) % 5) + 1;
+    await playground.call("TransferLeadership", { nodeId: String(next) });
+    await playground.leader([leader.id]);
+  }
+}
+
+/**
+ * People's own programs: a lock with a line, and one that wants to hear of what is written. In slow motion
+ * their leases last, however busy the machine is.
+ */
+async function programs(
+  playground: Playground,
+  page: Page,
+  leaderId: string,
+  nodeId: string,
+): Promise<void> {
+  const begin = (name: string, does: string, key: string, asked: string) =>
+    playground.call("SetClient", { name, does: `CLIENT_DEED_${does}`, key, nodeId: asked });
+  await begin("billing", "WATCH", "fruit", nodeId);
+  await begin("pg1", "LOCK", "db/leader", leaderId);
+  await page.getByText("pg1 has the lock", { exact: true }).waitFor();
+  await begin("pg2", "LOCK", "db/leader", leaderId);
+  await page.getByText("pg2 waits", { exact: true }).waitFor();
+  // How they asked for it is no news any more.
+  await page
+    .getByText(/^get .*: answered$/)
+    .first()
+    .waitFor({ state: "hidden" });
+}
+
+/** One node killed, one cut off and asking for votes, a write on its way. */
+async function breakThings(playground: Playground, page: Page): Promise<void> {
+  const leader = await playground.leader();
+  const [killed = "", isolated = "", ...rest] = (await playground.nodes())
+    .map(({ id }) => id)
+    .filter((id) => id !== leader.id);
+  await playground.call("CrashNode", { nodeId: killed });
+  await put(playground, "x=5");
+  await playground.call("Partition", {
+    groups: [{ nodeIds: [isolated] }, { nodeIds: [leader.id, killed, ...rest] }],
+  });
+  await page
+    .getByRole("button", { name: new RegExp(`^Node ${isolated}, pre-candidate`) })
+    .waitFor();
+  await playground.call("SetSpeed", { speed: 0.05 });
+  await programs(playground, page, leader.id, rest[0] ?? leader.id);
+  await page.getByLabel("Key", { exact: true }).fill("fruit");
+  await page.getByLabel("Value", { exact: true }).fill("pear");
+  await page.getByRole("button", { name: "Put", exact: true }).click();
+  await eventually("the write on its way to the followers", async () => {
+    const status = (await playground.nodes()).find(({ id }) => id === leader.id);
+    return Number(status?.lastIndex) > Number(status?.commitIndex);
+  });
+}
+
+const browserPath = findBrowser() ?? (await bringBrowser());
+if (browserPath === null) throw new Error("expected a Chromium: install one, or set CHROMIUM");
+const playground = await startPlayground(["--nodes", "5"]);
+const browser = await chromium.launch({
+  executablePath: browserPath,
+  args: ["--no-sandbox", "--disable-gpu"],
+});
+try {
+  const page = await browser.newPage({ viewport: SIZE, colorScheme: "dark", bypassCSP: true });
+  page.setDefaultTimeout(PATIENCE_MS);
+  await page.goto(playground.url);
+  await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
+  await live(playground);
+  await breakThings(playground, page);
+  for (const [scheme, file] of [
+    ["dark", "page-dark.png"],
+    ["light", "page-light.png"],
+  ] as const) {
+    await page.emulateMedia({ colorScheme: scheme });
+    // The colours fade into each other, a moment later: none of them may still be on its way.
+    await page.waitForFunction(`(() => {
+      const fading = document.getAnimations().some((moving) => moving instanceof CSSTransition);
+      if (fading || window.fadedTo !== "${scheme}") window.fadedAtMs = performance.now();
+      window.fadedTo = "${scheme}";
+      return performance.now() - window.fadedAtMs > 200;
+    })()`);
+    await page.screenshot({ path: join(import.meta.dirname, "../../../docs", file) });
+  }
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.setViewportSize(PREVIEW_SIZE);
+  await settled(page);
+  await page.screenshot({ path: join(import.meta.dirname, "../../../apps/web/bin/preview.png") });
+} finally {
+  await browser.close();
+  await playground.close();
+}

@@ -1,0 +1,52 @@
+/** `pnpm build:static`, on a file server that knows nothing but files. */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { extname, join } from "node:path";
+import { TYPES } from "./recorded-page.ts";
+
+/** Not at the root. */
+export const BASE = "/some/where/";
+
+/** Knows files, and nothing else. */
+function serve(directory: string): Promise<Server> {
+  const server = createServer((request, response) => {
+    const { pathname } = new URL(request.url ?? "/", "http://localhost");
+    const name = pathname === BASE ? "index.html" : pathname.slice(BASE.length);
+    const answer = async () => {
+      if (!pathname.startsWith(BASE)) throw new Error("outside");
+      const body = await readFile(join(directory, name));
+      response.writeHead(200, { "content-type": TYPES[extname(name)] ?? "text/plain" }).end(body);
+    };
+    answer().catch(() => response.writeHead(404).end());
+  });
+  return new Promise((resolve) => {
+    server.listen(0, "127.0.0.1", () => resolve(server));
+  });
+}
+
+export interface Site {
+  /** Where its files are. */
+  readonly directory: string;
+  readonly url: string;
+  close(): void;
+}
+
+export async function buildSite(): Promise<Site> {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-public-"));
+  const script = join(import.meta.dirname, "../../../apps/web/bin/build-static.ts");
+  const built = spawnSync(process.execPath, [script, "--out", directory], { encoding: "utf8" });
+  if (built.stderr !== "") throw new Error(`the page could not be built: ${built.stderr}`);
+  const server = await serve(directory);
+  return {
+    directory,
+    url: `http://localhost:${(server.address() as AddressInfo).port}${BASE}`,
+    close() {
+      server.close();
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}

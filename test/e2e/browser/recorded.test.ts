@@ -1,0 +1,396 @@
+/** The page on recordings: what must hold at every size and in every state, with no cluster. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { createFold } from "@raftarium/observer";
+import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { barriersInThemes } from "./barriers.ts";
+import { boxesOf, overlapping, overlaps, type Box } from "./boxes.ts";
+import {
+  crashedAndPaused,
+  healthy,
+  isolated,
+  lostDirectory,
+  partition,
+  programs,
+  slowLink,
+  splitVote,
+} from "../../support/fixtures/stories.ts";
+import type { Scene } from "../../support/fixtures/scene.ts";
+import { buildPage, launch, openRecording, settled, type BuiltPage } from "./recorded-page.ts";
+
+const SIZES = [
+  { width: 1280, height: 720 },
+  { width: 1440, height: 900 },
+  { width: 1920, height: 1080 },
+  { width: 390, height: 844 },
+];
+
+let browser: Browser;
+let built: BuiltPage;
+beforeAll(async () => {
+  built = buildPage();
+  browser = await launch();
+});
+afterAll(async () => {
+  await browser.close();
+  built[Symbol.dispose]();
+});
+
+/** Opens the end of a story, does something there, and closes the page whatever happens. */
+async function on(
+  story: () => Scene,
+  options: Parameters<typeof openRecording>[4],
+  act: (page: Page) => Promise<void>,
+): Promise<void> {
+  const { observations } = story();
+  const { page, complaints } = await openRecording(
+    browser,
+    built,
+    observations,
+    "&at=end",
+    options,
+  );
+  try {
+    await act(page);
+    expect(complaints).toEqual([]);
+  } finally {
+    await page.context().close();
+  }
+}
+
+const DESK = { viewport: { width: 1440, height: 900 } };
+
+test("what the page loads at first is made for use, and under 250 kB as it is sent", () => {
+  const page = readFileSync(join(built.directory, "index.html"), "utf8");
+  const names = [...page.matchAll(/(?:src|href)="\/([^"]+\.js)"/g)].map(([, name]) => name ?? "");
+  const scripts = names.map((name) => readFileSync(join(built.directory, name), "utf8"));
+  const bytes = scripts.map((script) => gzipSync(script).length).reduce((a, b) => a + b, 0);
+  expect(bytes).toBeGreaterThan(50_000);
+  expect(bytes).toBeLessThan(250_000);
+  // React's development version, which is larger and much slower.
+  expect(scripts.filter((script) => script.includes("jsxDEV"))).toEqual([]);
+});
+
+describe("no barrier in either theme: axe finds nothing", () => {
+  const stories = { healthy, splitVote, crashedAndPaused, lostDirectory, slowLink };
+  test.each(Object.entries(stories))("%s", async (_name, story) => {
+    await on(story, DESK, async (page) => {
+      expect(await barriersInThemes(page)).toEqual([]);
+    });
+  });
+
+  test("with a menu, the help and a link open", async () => {
+    await on(healthy, DESK, async (page) => {
+      await page.getByRole("button", { name: /^Node 1,/ }).click();
+      expect(await barriersInThemes(page)).toEqual([]);
+      await page.keyboard.press("Escape");
+      await page.getByRole("button", { name: /^Link between 1 and 2/ }).press("Enter");
+      expect(await barriersInThemes(page)).toEqual([]);
+      await page.keyboard.press("Escape");
+      await page.keyboard.press("?");
+      expect(await barriersInThemes(page)).toEqual([]);
+    });
+  });
+});
+
+const CLIENTS =
+  ".clients-title, .clients-count, .client-title, .client-name, .client-note, .client-state, .client";
+
+describe("nothing overlaps, nothing is cut off", () => {
+  for (const viewport of SIZES) {
+    test(`at ${viewport.width}x${viewport.height}`, async () => {
+      await on(
+        () => programs(isolated()),
+        { viewport },
+        async (page) => {
+          // On a phone the log and the tape are sheets: they may lie over the rest.
+          const sheets = viewport.width < 500 ? "" : ", .log-area, .tape-area";
+          const regions = `.top, .stage-area, .side${sheets}`;
+          expect(overlapping(await boxesOf(page, regions))).toEqual([]);
+          expect(overlapping(await boxesOf(page, ".top button, .speed, .wordmark"))).toEqual([]);
+          expect(overlapping(await boxesOf(page, ".node-button"))).toEqual([]);
+          expect(overlapping(await boxesOf(page, ".node .name, .legend"))).toEqual([]);
+          expect(overlapping(await boxesOf(page, ".node .word, .legend"))).toEqual([]);
+          expect(overlapping(await boxesOf(page, ".node .name, .node-button"))).toEqual([]);
+          const clients = await boxesOf(page, `${CLIENTS}, .node .name, .legend`);
+          expect(clients.some(({ name }) => /clients/i.test(name))).toBe(true);
+          expect(overlapping(clients)).toEqual([]);
+          const scrolls = await page.evaluate(
+            "document.documentElement.scrollWidth > document.documentElement.clientWidth",
+          );
+          expect(scrolls).toBe(false);
+          for (const box of await boxesOf(page, ".node .name, .node .word")) {
+            expect(box.x, box.name).toBeGreaterThanOrEqual(0);
+            expect(box.x + box.width, box.name).toBeLessThanOrEqual(viewport.width);
+          }
+        },
+      );
+    });
+  }
+});
+
+/** What must stand apart wherever a cluster is shown. */
+async function expectWhole(page: Pick<Page, "locator">, frame: Box): Promise<void> {
+  const nodes = await boxesOf(page, ".node-button, .node .ring");
+  expect(nodes.length).toBeGreaterThanOrEqual(5);
+  const names = await boxesOf(page, ".node .name");
+  const words = await boxesOf(page, ".node .word");
+  for (const each of [names, words]) expect(overlapping(each)).toEqual([]);
+  for (const box of [...nodes, ...names, ...words]) {
+    expect(box.x, box.name).toBeGreaterThanOrEqual(frame.x);
+    expect(box.y, box.name).toBeGreaterThanOrEqual(frame.y);
+    expect(box.x + box.width, box.name).toBeLessThanOrEqual(frame.x + frame.width);
+    expect(box.y + box.height, box.name).toBeLessThanOrEqual(frame.y + frame.height);
+  }
+}
+
+test("on a slide, in a frame of 640x360, the cluster is whole, and nothing scrolls", async () => {
+  await on(healthy, { viewport: { width: 700, height: 400 } }, async (page) => {
+    const address = page.url();
+    await page.setContent(
+      `<iframe src="${address}" width="640" height="360" style="border: 0"></iframe>`,
+    );
+    const slide = page.frameLocator("iframe");
+    await slide.getByRole("button", { name: /^Node 1,/ }).waitFor();
+    const [frame] = await boxesOf(page, "iframe");
+    const [tape] = await boxesOf(slide, ".tape-area");
+    if (frame === undefined || tape === undefined) throw new Error("expected a frame and a tape");
+    expect(tape.y + tape.height).toBeLessThanOrEqual(frame.y + frame.height);
+    await expectWhole(slide, { ...frame, height: tape.y - frame.y });
+    expect(overlapping(await boxesOf(slide, ".node-button"))).toEqual([]);
+  });
+});
+
+test("on paper the stage and the logs are whole, on one sheet", async () => {
+  await on(partition, { ...DESK, colorScheme: "dark" }, async (page) => {
+    // A4 and Letter, without their margins.
+    for (const [width, height] of [
+      [1046, 718],
+      [740, 980],
+    ] as const) {
+      await page.emulateMedia({ media: "print" });
+      await page.setViewportSize({ width, height });
+      await settled(page);
+      const sheet = { name: "sheet", x: 0, y: 0, width, height };
+      await expectWhole(page, sheet);
+      const logs = await boxesOf(page, ".log-row");
+      expect(logs).toHaveLength(5);
+      for (const { name, x, y, ...size } of logs) {
+        expect(x + size.width, name).toBeLessThanOrEqual(width);
+        expect(y + size.height, name).toBeLessThanOrEqual(height);
+      }
+      expect(overlapping(await boxesOf(page, ".stage, .log-area"))).toEqual([]);
+      expect(await page.evaluate("document.documentElement.dataset.theme")).toBe("light");
+    }
+  });
+});
+
+test("in the system's contrast themes entries, the commit line and the chosen tab are seen", async () => {
+  const forced = { ...DESK, colorScheme: "dark", forcedColors: "active" } as const;
+  await on(healthy, forced, async (page) => {
+    const colour = (selector: string, property: string) =>
+      page.evaluate(`getComputedStyle(document.querySelector('${selector}')).${property}`);
+    const ground = await colour("body", "backgroundColor");
+    expect(await colour(".cell.committed", "backgroundColor")).not.toBe(ground);
+    expect(await colour(".commit-line", "backgroundColor")).not.toBe(ground);
+    const [chosen, other] = ["[aria-selected=true]", "[aria-selected=false]"];
+    expect(await colour(`[role=tab]${other}`, "borderBottomColor")).toBe(ground);
+    expect(await colour(`[role=tab]${chosen}`, "borderBottomColor")).not.toBe(ground);
+  });
+});
+
+test("the sentence keeps its line, and the page its place, whatever it says", async () => {
+  for (const viewport of [
+    { width: 1280, height: 720 },
+    { width: 390, height: 844 },
+  ]) {
+    await on(healthy, { viewport }, async (page) => {
+      const line = "document.querySelector('.sentence')";
+      const isCut = `${line}.scrollWidth > ${line}.clientWidth || ${line}.scrollHeight > 60`;
+      const top = async () => (await page.locator(".stage-area").boundingBox())?.y;
+      const before = await top();
+      await page.evaluate(`${line}.textContent = "Nobody leads. ".repeat(20)`);
+      expect(await top()).toBe(before);
+      expect(await page.evaluate(isCut)).toBe(true);
+      await page.locator(".sentence").focus();
+      await page.locator(".sentence[data-whole]").waitFor();
+      expect(await page.evaluate(`${line}.scrollHeight > ${line}.clientHeight`)).toBe(false);
+      expect(await top()).toBe(before);
+    });
+  }
+});
+
+test("beside the bar's buttons a sentence has two lines", async () => {
+  await on(partition, DESK, async (page) => {
+    const line = "document.querySelector('.sentence')";
+    await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(4)`);
+    const heights = `[${line}.scrollWidth - ${line}.clientWidth, ${line}.scrollHeight, ${line}.clientHeight]`;
+    expect(await page.evaluate(heights)).toEqual([0, 42, 42]);
+  });
+});
+
+test("a node's menu hides no other node", async () => {
+  await on(healthy, { viewport: { width: 1280, height: 720 } }, async (page) => {
+    for (const nodeId of [1, 2, 3, 4, 5]) {
+      await page.getByRole("button", { name: new RegExp(`^Node ${nodeId},`) }).click();
+      const [menu] = await boxesOf(page, ".menu");
+      expect(menu, `the menu of node ${nodeId}`).toBeDefined();
+      const nodes = await boxesOf(page, ".node-button");
+      expect(nodes.filter((node) => menu !== undefined && overlaps(menu, node))).toEqual([]);
+      await page.keyboard.press("Escape");
+    }
+  });
+});
+
+describe("by keyboard", () => {
+  test("a node's menu opens, moves by arrows, closes, and gives the focus back", async () => {
+    await on(crashedAndPaused, DESK, async (page) => {
+      const node = page.getByRole("button", { name: /^Node 1,/ });
+      await node.focus();
+      await page.keyboard.press("Enter");
+      const items = page.getByRole("menuitem");
+      for (const name of ["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]) {
+        await page.getByRole("menuitem", { name, exact: true }).waitFor();
+      }
+      await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
+      const focused = () => page.evaluate("document.activeElement.getAttribute('aria-label')");
+      expect(await focused()).toBe("Crash");
+      await page.keyboard.press("ArrowDown");
+      expect(await focused()).toBe("Restart");
+      await page.keyboard.press("ArrowUp");
+      await page.keyboard.press("ArrowUp");
+      const names = await items.allTextContents();
+      expect(await focused()).toBe(names.at(-1));
+      await page.keyboard.press("Home");
+      expect(await focused()).toBe("Crash");
+      await page.keyboard.press("Escape");
+      expect(await items.count()).toBe(0);
+      expect(await focused()).toMatch(/^Node 1,/);
+    });
+  });
+
+  test("K takes up the hammer and lays it down, but not while somebody writes", async () => {
+    await on(healthy, DESK, async (page) => {
+      const hammer = page.getByRole("button", { name: /^Hammer/ });
+      await page.keyboard.press("k");
+      expect(await hammer.getAttribute("aria-pressed")).toBe("true");
+      await page.keyboard.press("k");
+      expect(await hammer.getAttribute("aria-pressed")).toBe("false");
+      await page.getByLabel("Key", { exact: true }).press("k");
+      expect(await hammer.getAttribute("aria-pressed")).toBe("false");
+    });
+  });
+});
+
+test("each node, and nothing else, is a button named Node", async () => {
+  await on(partition, DESK, async (page) => {
+    const names = await page
+      .getByRole("button", { name: /^Node / })
+      .evaluateAll((buttons) => buttons.map((button) => button.getAttribute("aria-label")));
+    expect(names).toHaveLength(5);
+    for (const name of names) expect(name).toMatch(/^Node \d, [a-z-]+, term \d+, [a-z]+$/);
+  });
+});
+
+test("a node that lost its data directory says so: on the stage, in its box and in its name", async () => {
+  await on(lostDirectory, DESK, async (page) => {
+    const why = "takes no part: its data directory was lost";
+    await page.getByRole("button", { name: new RegExp(`^Node \\d, ${why}, term`) }).click();
+    await page.keyboard.press("Escape");
+    await page.getByText(`It ${why}.`).waitFor();
+    await page.locator(".stage .node.gone", { hasText: "takes no part: data lost" }).waitFor();
+    await page.getByText(/^Node \d takes no part: its data directory was lost$/).waitFor();
+  });
+});
+
+test("what cannot be done now says why", async () => {
+  await on(healthy, DESK, async (page) => {
+    await page.getByRole("button", { name: "Freeze" }).click({ force: true });
+    await page.getByText("nothing can be asked of it").waitFor();
+  });
+});
+
+test("a message says what it carries when it is clicked", async () => {
+  const folding = createFold();
+  for (const observation of healthy().observations) folding.apply(observation);
+  const view = folding.snapshot();
+  await on(healthy, DESK, async (page) => {
+    const stage = await page.locator(".stage").boundingBox();
+    if (stage === null) throw new Error("expected a stage");
+    const options = { expectedFlightUs: 240_000, marksMax: 240 };
+    const { motion } = sceneOf(view, view.timeUs, stage, options);
+    const mark = motion.messages.find(({ flight }) => flight.message.reply && flight.end === null);
+    if (mark === undefined) throw new Error("expected a reply in flight");
+    await page.mouse.click(stage.x + mark.x, stage.y + mark.y);
+    const said = page.getByRole("dialog", { name: "A message" });
+    await said.getByText("AppendEntries, reply").waitFor();
+    await said.getByText(`${mark.flight.source} → ${mark.flight.target}`).waitFor();
+    await page.mouse.click(stage.x + 5, stage.y + stage.height - 5);
+    await said.waitFor({ state: "detached" });
+  });
+});
+
+/** What an SVG document says of these parts, in its order. */
+function looksOf(svg: string, part: string): Record<string, string>[] {
+  return [...svg.matchAll(new RegExp(`<\\w+ class="${part}"[^>]*>`, "g"))].map(([element]) =>
+    Object.fromEntries(
+      [...element.matchAll(/([\w-]+)="([^"]*)"/g)]
+        .filter(([, name = ""]) => /^(?:fill|stroke|opacity|font-weight)/.test(name))
+        .map(([, name = "", value = ""]) => [name, value]),
+    ),
+  );
+}
+
+test("the page draws its nodes and links as the exported picture does", async () => {
+  for (const story of [splitVote, crashedAndPaused]) {
+    const folding = createFold();
+    for (const observation of story().observations) folding.apply(observation);
+    const view = folding.snapshot();
+    await on(story, { ...DESK, colorScheme: "light" }, async (page) => {
+      const size = await page.locator(".stage").boundingBox();
+      if (size === null) throw new Error("expected a stage");
+      const options = { expectedFlightUs: 240_000, marksMax: 240 };
+      const picture = toSvg(sceneOf(view, view.timeUs, size, options), LIGHT);
+      const shown = await page.locator(".stage > svg").innerHTML();
+      for (const part of ["ring", "term", "name", "link-line"]) {
+        expect(looksOf(picture, part).length).toBeGreaterThan(4);
+        expect(looksOf(shown, part)).toEqual(looksOf(picture, part));
+      }
+    });
+  }
+});
+
+test("a stroke across a link asks for its cut, a stroke across nothing does not", async () => {
+  await on(healthy, DESK, async (page) => {
+    const stage = await page.locator(".stage").boundingBox();
+    const line = await page.getByRole("button", { name: /^Link between 3 and 4/ }).boundingBox();
+    if (stage === null || line === null) throw new Error("expected a stage and a link");
+    const stroke = async (x: number, fromY: number, toY: number) => {
+      await page.mouse.move(x, fromY);
+      await page.mouse.down();
+      await page.mouse.move(x, toY, { steps: 6 });
+      await page.mouse.up();
+    };
+    const refused = page.locator(".notice", { hasText: "This is a recording" });
+    await stroke(stage.x + 40, stage.y + 150, stage.y + 250);
+    expect(await refused.count()).toBe(0);
+    const [x, y] = [line.x + line.width / 2, line.y + line.height / 2];
+    await stroke(x, y - 30, y + 30);
+    await refused.first().waitFor();
+  });
+});
+
+test("the theme is kept", async () => {
+  await on(healthy, { ...DESK, colorScheme: "dark" }, async (page) => {
+    const theme = () => page.evaluate("document.documentElement.dataset.theme");
+    expect(await theme()).toBe("dark");
+    await page.getByRole("button", { name: "Use the light theme" }).click();
+    expect(await theme()).toBe("light");
+    await page.reload();
+    await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
+    expect(await theme()).toBe("light");
+  });
+});

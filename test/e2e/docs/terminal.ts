@@ -1,0 +1,99 @@
+/**
+ * Terminals of somebody who reads the docs: in a checkout of their own, with all ports free (a network
+ * namespace), and with `pnpm` and `npx`, which would look for packages first, cut short.
+ */
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openNamespace, type Namespace } from "../network/namespace.ts";
+import { end, run, type Running } from "../processes/spawn.ts";
+
+const root = join(import.meta.dirname, "../../..");
+
+export class Terminals {
+  readonly #folder: string;
+  readonly #namespace: Namespace;
+  readonly #open = new Set<Running>();
+
+  private constructor(folder: string, namespace: Namespace) {
+    this.#folder = folder;
+    this.#namespace = namespace;
+  }
+
+  static async open(): Promise<Terminals> {
+    const folder = mkdtempSync(join(tmpdir(), "raftarium-docs-"));
+    for (const name of readdirSync(root)) {
+      // What nodes write stays in this folder.
+      if (name !== ".raftarium") symlinkSync(join(root, name), join(folder, name));
+    }
+    mkdirSync(join(folder, ".bin"));
+    writeProgram(join(folder, ".bin/pnpm"), pnpmScript());
+    writeProgram(join(folder, ".bin/npx"), 'shift 2; exec pnpm "$@"');
+    return new Terminals(folder, await openNamespace());
+  }
+
+  save(name: string, text: string): void {
+    writeFileSync(join(this.#folder, name), text);
+  }
+
+  /** Types a command; it goes on. */
+  start(command: string): Running {
+    const path = `PATH=${join(this.#folder, ".bin")}:${process.env["PATH"]}`;
+    const [program, ...args] = this.#namespace.inside("env", [path, "bash", "-c", command]);
+    const running = run(program, args, this.#folder);
+    this.#open.add(running);
+    void running.ended.then(() => this.#open.delete(running));
+    return running;
+  }
+
+  /** Types a command and waits for its end. Throws if it fails, with what it said. */
+  async do(command: string): Promise<string> {
+    const running = this.start(command);
+    running.child.stdin?.end();
+    const exit = await running.ended;
+    if (exit !== 0) throw new Error(`${command}: exit ${exit}\n${running.output()}`);
+    return running.output();
+  }
+
+  /** Ctrl-C in each. */
+  async interruptAll(): Promise<(number | string)[]> {
+    const open = [...this.#open];
+    for (const { child } of open) child.kill("SIGINT");
+    return Promise.all(open.map(({ ended }) => ended));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#open].map((running) => end(running)));
+    await this.#namespace.close();
+  }
+}
+
+function writeProgram(file: string, text: string): void {
+  writeFileSync(file, `#!/bin/sh\n${text}\n`);
+  chmodSync(file, 0o755);
+}
+
+/** `pnpm NAME …` runs the script of package.json, `pnpm exec PROGRAM …` a package's program. */
+function pnpmScript(): string {
+  const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+    readonly scripts: Readonly<Record<string, string>>;
+  };
+  const cases = Object.entries(scripts).map(([name, text]) => `${name}) exec ${text} "$@" ;;`);
+  return [
+    `PATH=${join(root, "node_modules/.bin")}:$PATH`,
+    "name=$1; shift",
+    "case $name in",
+    'exec) exec "$@" ;;',
+    ...cases,
+    '*) echo "package.json has no script $name" >&2; exit 1 ;;',
+    "esac",
+  ].join("\n");
+}

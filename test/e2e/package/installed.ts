@@ -1,0 +1,86 @@
+/** The package as others get it: packed once, installed by npm into a folder of its own. */
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { run, type Running } from "../processes/spawn.ts";
+
+export const root = join(import.meta.dirname, "../../..");
+
+/** Packs the checkout, or takes what was packed already: `PACKED` names it. */
+export function packed(directory: string): string {
+  const made = process.env["PACKED"];
+  if (made !== undefined) return made;
+  finish(process.execPath, [join(root, "apps/raftarium/pack/main.ts"), "--out", directory]);
+  const name = readdirSync(directory).find((each) => each.endsWith(".tgz"));
+  if (name === undefined) throw new Error(`expected a .tgz in ${directory}, found none`);
+  return join(directory, name);
+}
+
+/** A folder outside of the checkout, with a home of its own, that nothing of ours is known to. */
+export class Elsewhere {
+  readonly directory: string;
+  readonly #env: NodeJS.ProcessEnv;
+
+  /** @param node the Node.js that its programs run on. */
+  constructor(node = process.execPath) {
+    this.directory = mkdtempSync(join(tmpdir(), "raftarium package "));
+    writeFileSync(join(this.directory, "package.json"), '{ "private": true, "type": "module" }\n');
+    const { PATH = "", ...others } = process.env;
+    this.#env = {
+      ...Object.fromEntries(
+        Object.entries(others).filter(
+          ([name]) => !/^(npm_|NODE_(ENV|OPTIONS|COMPILE_CACHE)$)/.test(name),
+        ),
+      ),
+      PATH: [dirname(node), ...PATH.split(delimiter).filter((path) => !path.startsWith(root))].join(
+        delimiter,
+      ),
+      XDG_DATA_HOME: join(this.directory, "data"),
+      XDG_CACHE_HOME: join(this.directory, "cache"),
+    };
+  }
+
+  path(...names: readonly string[]): string {
+    return join(this.directory, ...names);
+  }
+
+  write(name: string, text: string): void {
+    mkdirSync(dirname(this.path(name)), { recursive: true });
+    writeFileSync(this.path(name), text);
+  }
+
+  /** Copies a file of the checkout, by its path there. */
+  bring(source: string, name: string): void {
+    cpSync(join(root, source), this.path(name));
+  }
+
+  /** Runs a command to its end, and returns what it said on standard output. */
+  do(program: string, ...args: readonly string[]): string {
+    return finish(program, args, { cwd: this.directory, env: this.#env });
+  }
+
+  start(program: string, ...args: readonly string[]): Running {
+    return run(program, args, this.directory, this.#env);
+  }
+
+  remove(): void {
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}
+
+interface Surroundings {
+  readonly cwd?: string;
+  readonly env?: NodeJS.ProcessEnv;
+}
+
+function finish(program: string, args: readonly string[], surroundings: Surroundings = {}): string {
+  const { status, stdout, stderr, error } = spawnSync(program, args, {
+    ...surroundings,
+    encoding: "utf8",
+  });
+  if (status === 0) return stdout;
+  throw new Error(
+    `${[program, ...args].join(" ")} ended with ${error?.message ?? status}:\n${stdout}${stderr}`,
+  );
+}

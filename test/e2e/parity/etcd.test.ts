@@ -1,0 +1,157 @@
+/**
+ * The same random requests to etcd itself, the one on PATH, and to a raft-node: the same answers,
+ * revisions and refusals. Tried with 3.4.23 and 3.7.4; what differs by version is in `isOtherRefusal`.
+ */
+import { join } from "node:path";
+import type { Client } from "@grpc/grpc-js";
+import { bytesOf, textOf, type KeyCommand, type RangeRequest } from "@raftarium/kv";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
+import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/protocol/grpc";
+import { eventually, run } from "../processes/spawn.ts";
+import { answerOf, ask, endsEtcd, type Way } from "./ask.ts";
+import { both, installed, useBoth } from "./both.ts";
+
+useBoth();
+
+const requestsArbitrary = fc.array(
+  fc.oneof({ weight: 3, arbitrary: commandArbitrary }, { weight: 1, arbitrary: rangeArbitrary }),
+  { minLength: 1200, maxLength: 1200, size: "max" },
+);
+
+/** So each is compared with itself, too: by HTTP and JSON it says what it says by gRPC. */
+const WAYS: readonly (readonly [Way, Way])[] = [
+  ["grpc", "grpc"],
+  ["grpc", "json"],
+  ["json", "json"],
+];
+
+/** Refusals that depend on what is stored. */
+const OF_STATE = new Set([
+  "etcdserver: key not found",
+  "etcdserver: mvcc: required revision has been compacted",
+  "etcdserver: mvcc: required revision is a future revision",
+  "etcdserver: requested lease not found",
+]);
+
+/**
+ * A txn with two reasons to refuse it is refused by all, but they name different ones: etcd up to 3.5 looks at
+ * the puts first and then at the ranges, and so do we; from 3.6 on at each in its turn. Of a put, 3.4 looks for
+ * its key before it looks for its lease, later ones the other way round, and so do we.
+ */
+function isOtherRefusal(request: KeyCommand | RangeRequest, answers: readonly unknown[]): boolean {
+  const names = answers.map((answer) => (answer as { readonly details?: string }).details ?? "");
+  return request.kind === "txn" && names.every((name) => OF_STATE.has(name));
+}
+
+/** From 3.7 on, etcd leaves out the leases where keys only were asked for. */
+function asComparable(answer: unknown): unknown {
+  if (both.theirMinor < 7) return answer;
+  const isKept = (name: string, value: unknown): unknown => (name === "lease" ? undefined : value);
+  return JSON.parse(JSON.stringify(answer, isKept));
+}
+
+const title = `etcd and a raft-node answer the same requests alike${
+  installed ? "" : " (etcd is not installed)"
+}`;
+test.skipIf(!installed)(title, async () => {
+  const [requests = []] = fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
+  const kinds = new Set<string>();
+  const { theirs, ours } = both;
+  for (const [position, request] of requests.entries()) {
+    if (endsEtcd(request, both.theirMinor)) continue;
+    const [theirWay, ourWay] = WAYS[position % WAYS.length]!;
+    const answers = [ask(theirs, request, theirWay), ask(ours, request, ourWay)];
+    const [expected, found] = (await Promise.all(answers)).map(asComparable);
+    if (!isOtherRefusal(request, [expected, found])) {
+      expect({ position, request, answer: found }).toEqual({ position, request, answer: expected });
+    }
+    kinds.add((expected as { details?: string }).details ?? "ok");
+  }
+  // The comparison is worth something only if most of the rules were touched.
+  expect([...kinds].toSorted()).toEqual([
+    "etcdserver: duplicate key given in txn request",
+    "etcdserver: key not found",
+    "etcdserver: lease already exists",
+    "etcdserver: mvcc: required revision has been compacted",
+    "etcdserver: mvcc: required revision is a future revision",
+    "etcdserver: requested lease not found",
+    "ok",
+  ]);
+});
+
+test.skipIf(!installed)("what operators ask for", async () => {
+  const { alarm, defragment, downgrade, hash, hashKV, status } = Maintenance.method;
+  const { theirs, ours, theirMinor } = both;
+  const newest = Number((await callUnary(ours, status, {})).header?.revision);
+  /** Hashes are compared among our own nodes only. */
+  const withoutHash = (answer: unknown) => ({ ...(answer as object), hash: 0, hashRevision: "" });
+  const same = async (ask: (client: Client) => Promise<unknown>): Promise<void> => {
+    const [expected, found] = await Promise.all([theirs, ours].map(ask));
+    expect(found).toEqual(expected);
+  };
+  for (const revision of [0, 1, newest, newest + 1]) {
+    await same(async (client) =>
+      withoutHash(await answerOf(client, hashKV, { revision: BigInt(revision) })),
+    );
+  }
+  await same(async (client) => withoutHash(await answerOf(client, hash, {})));
+  // Those of earlier versions carry no revision.
+  const withoutHeader = (answer: unknown) => ({ ...(answer as object), header: null });
+  await same(async (client) => withoutHeader(await answerOf(client, alarm, {})));
+  await same(async (client) => withoutHeader(await answerOf(client, defragment, {})));
+  // 3.5 refuses to cancel a downgrade that isn't under way.
+  if (theirMinor < 6) return;
+  for (const [action, version] of [
+    [2, ""],
+    [0, "three"],
+    [0, "2.0"],
+    [1, "2.0"],
+  ] as const) {
+    await same(async (client) => {
+      const answer = (await answerOf(client, downgrade, { action, version })) as object;
+      return "version" in answer ? { ...answer, version: "" } : answer;
+    });
+  }
+});
+
+test.skipIf(!installed)("keys and leases move here from an etcd, and back", async () => {
+  const { theirs, ours } = both;
+  const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+  const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
+  const move = (from: Client, to: Client, ...more: string[]) => {
+    const places = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
+    return run(process.execPath, [program, ...places, "--replace", ...more]);
+  };
+  const put = (client: Client, key: string, lease = 0n) =>
+    callUnary(client, KV.method.put, { key: bytesOf(key), value: bytesOf(key), lease });
+  const stored = async (client: Client) => {
+    const all = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
+    const { kvs } = await callUnary(client, KV.method.range, all);
+    return kvs.map(({ key, value, lease }) => [textOf(key), textOf(value), lease]);
+  };
+  const ID = 2n ** 62n + 1n;
+  await callUnary(theirs, Lease.method.leaseGrant, { ID, TTL: 600n });
+  await put(theirs, "leased", ID);
+  await put(theirs, "short");
+  await put(ours, "not theirs");
+
+  const moving = move(theirs, ours);
+  await eventually("all is copied", () => moving.output().includes("All keys are here"));
+  await put(theirs, "late");
+  await callUnary(theirs, KV.method.deleteRange, { key: bytesOf("short") });
+  moving.child.kill("SIGINT");
+  expect(await moving.ended, moving.output()).toBe(0);
+  expect(moving.output()).toContain("Nothing was written there since");
+  const moved = await stored(ours);
+  expect(moved).toEqual(await stored(theirs));
+  expect(moved).toContainEqual(["leased", "leased", ID]);
+  expect(moved.map(([key]) => key)).toContain("late");
+
+  await put(ours, "new");
+  const back = move(ours, theirs, "--once");
+  expect(await back.ended, back.output()).toBe(0);
+  expect(await stored(theirs)).toEqual(await stored(ours));
+});

@@ -1,0 +1,173 @@
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Metadata } from "@grpc/grpc-js";
+import { Auth, Cluster } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/protocol/grpc";
+import { createAuthority, type CertificateOf } from "@raftarium/protocol/testing";
+import { stringify } from "yaml";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { startCluster, type TestCluster } from "./cluster.ts";
+import { playgroundOf, type Playground } from "./playground.ts";
+import { freePorts } from "./ports.ts";
+import { end, eventually, run, type Running } from "./spawn.ts";
+
+const apps = join(import.meta.dirname, "../../../apps");
+const attach = join(apps, "playground/src/attach-main.ts");
+const agent = join(apps, "playground/src/agent/main.ts");
+const TOKEN = "shown-by-who-may-watch";
+const directory = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
+const logs = new Map<number, () => string>();
+let cluster: TestCluster;
+let page: Playground;
+let agentRunning: Running | undefined;
+/** Of the nodes and the agent. */
+let certificate: CertificateOf;
+let tls: object;
+const tokenFile = join(directory, "token");
+
+beforeAll(async () => {
+  const authority = createAuthority(directory);
+  certificate = authority.node("node");
+  tls = { ...certificate, trustedCaFile: authority.file };
+  const attached = { token: TOKEN, control: true };
+  writeFileSync(tokenFile, attached.token);
+  // This test's own clients come without TLS.
+  cluster = await startCluster(3, { tls: { ...tls, allowPlain: true }, attach: attached });
+  for (const { id } of cluster.members) keepLog(id);
+  await cluster.leader();
+  const { certFile, keyFile } = authority.client("page");
+  const shown = ["--cacert", authority.file, "--cert", certFile, "--key", keyFile];
+  const tokens = ["--token-file", tokenFile, "--agent-token-file", tokenFile];
+  const args = [attach, cluster.member(2).address, "--port", "0", ...shown, ...tokens];
+  page = await playgroundOf(run(process.execPath, args));
+}, 240_000);
+
+afterAll(async () => {
+  if (agentRunning !== undefined) await end(agentRunning);
+  await page?.close();
+  await cluster?.close();
+});
+
+/** Of this process and those before it. */
+function keepLog(id: number): void {
+  const before = logs.get(id)?.() ?? "";
+  const { process: running } = cluster.member(id);
+  logs.set(id, () => before + (running?.output() ?? ""));
+}
+
+interface Line {
+  readonly msg?: string;
+  readonly term?: number;
+}
+
+/** Who led which term from that one on, as the nodes' own logs have it. */
+function leadersByLogs(sinceTerm: number): string[] {
+  return [...logs].flatMap(([id, log]) =>
+    log()
+      .split("\n")
+      .filter((line) => line.startsWith('{"level"'))
+      .map((line) => JSON.parse(line) as Line)
+      .filter(({ msg, term = 0 }) => msg === "became leader" && term >= sinceTerm)
+      .map(({ term }) => `node ${id} leads term ${term}`),
+  );
+}
+
+const healthOf = async (id: number) =>
+  (await page.nodes()).find((node) => node.id === String(id))?.health;
+
+test("a page finds all nodes from one, and shows what their logs have while two are lost and come back", async () => {
+  expect((await page.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
+  const first = await cluster.leader();
+  const { term } = await page.leader();
+  const other = cluster.members.find(({ id }) => id !== first.id)!;
+  const pid = first.process?.pid;
+  await expect(page.call("CrashNode", { nodeId: first.id })).rejects.toThrow(`kill -KILL ${pid}`);
+
+  const rest = cluster.members.filter(({ id }) => id !== first.id).map(({ id }) => id);
+  await page.call("Partition", { groups: [{ nodeIds: [first.id] }, { nodeIds: rest }] });
+  await page.leader([String(first.id)]);
+  await page.call("Heal");
+
+  await cluster.kill(first.id);
+  await end(other.process!);
+  other.process = null;
+  await eventually("both are seen to have ended", async () => {
+    const healths = [await healthOf(first.id), await healthOf(other.id)];
+    return String(healths) === "HEALTH_CRASHED,HEALTH_STOPPED";
+  });
+  for (const { id } of [first, other]) {
+    cluster.start(id);
+    keepLog(id);
+  }
+  await cluster.leader();
+  await page.put("fruit", "pear");
+
+  const told = await eventually("the page has every leader", async () => {
+    // Looked up each time: on a busy machine there may be one more by now.
+    const expected = leadersByLogs(Number(term));
+    expect(expected.length).toBeGreaterThan(1);
+    const all = await page.recorded();
+    const led = all.flatMap(({ nodeId, body }) => {
+      const told = body.kind === "node-view" ? body.view : body;
+      const leads = "role" in told && told.role === "leader";
+      return leads ? [`node ${nodeId} leads term ${told.term}`] : [];
+    });
+    const seen = [...new Set(led)].toSorted();
+    if (String(seen) === String(expected.toSorted())) return all;
+    throw new Error(`the page has: ${seen.join(", ")}; the logs: ${expected.join(", ")}`);
+  });
+  const early = told.filter(({ body, timeUs }) => "sentAtUs" in body && body.sentAtUs > timeUs);
+  expect(early).toEqual([]);
+});
+
+test("a member that joins later is found, and its agent can stop it, for a page with the token", async () => {
+  const [port, agentPort] = await freePorts(2);
+  const address = `127.0.0.1:${port}`;
+  const file = join(directory, "node4.yaml");
+  const peers = cluster.members.map(({ id, address: at }) => ({ id, address: at }));
+  const node = { cluster: "test", id: 4, listen: address, dataDir: join(directory, "node-4") };
+  writeFileSync(file, stringify({ ...node, join: true, peers, tls }));
+  const { certFile, keyFile } = certificate;
+  const listen = ["--listen", `127.0.0.1:${agentPort}`, "--token-file", tokenFile];
+  const args = [agent, file, ...listen, "--cert", certFile, "--key", keyFile];
+  agentRunning = run(process.execPath, args);
+  const asked = { peerURLs: [`https://${address}`], isLearner: true };
+  await callUnary(cluster.member(1).client, Cluster.method.memberAdd, asked);
+
+  const isRunning = async () => (await healthOf(4)) === "HEALTH_RUNNING";
+  await eventually("node 4 is found", isRunning);
+  await expect(page.call("Freeze")).rejects.toThrow(`attach.control: true in ${file}`);
+  await page.call("CrashNode", { nodeId: 4 });
+  await eventually("it is gone", async () => !(await isRunning()));
+  await page.call("RestartNode", { nodeId: 4 });
+  await eventually("node 4 is back", isRunning);
+  await page.call("PauseNode", { nodeId: 4 });
+  expect(await healthOf(4)).toBe("HEALTH_PAUSED");
+  await page.call("ResumeNode", { nodeId: 4 });
+  await eventually("node 4 goes on", isRunning);
+});
+
+test("with --user the web UI observes and writes while auth is enabled, and logs in again when its token ends", async () => {
+  const single = await startCluster(1);
+  onTestFinished(() => single.close());
+  const { client, address } = await single.leader();
+  const root = { name: "root", password: "secret" };
+  const { userAdd, userGrantRole, authEnable, authenticate, userChangePassword } = Auth.method;
+  await callUnary(client, userAdd, root);
+  await callUnary(client, userGrantRole, { user: "root", role: "root" });
+  await callUnary(client, authEnable, {});
+
+  const env = { ...process.env, ETCDCTL_PASSWORD: root.password };
+  const args = [attach, address, "--port", "0", "--user", "root"];
+  const asRoot = await playgroundOf(run(process.execPath, args, undefined, env));
+  onTestFinished(() => asRoot.close());
+  await asRoot.leader();
+  await asRoot.put("fruit", "pear");
+
+  // Setting a password ends the user's tokens, even if it is the same password.
+  const metadata = new Metadata();
+  metadata.set("token", (await callUnary(client, authenticate, root)).token);
+  await callUnary(client, userChangePassword, root, { metadata });
+  expect(await asRoot.get("fruit")).toBe("pear");
+});

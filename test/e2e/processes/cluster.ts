@@ -1,0 +1,152 @@
+/** Real raft-node processes, as a person would start them: one YAML file each. */
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { credentials, Client } from "@grpc/grpc-js";
+import { stringify } from "yaml";
+import { Maintenance } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/protocol/grpc";
+import { bundleNode } from "../../../apps/playground/src/local/bundle.ts";
+import { freePorts } from "./ports.ts";
+import { end, eventually, run, type Running } from "./spawn.ts";
+
+export interface Member {
+  readonly id: number;
+  readonly address: string;
+  readonly config: string;
+  readonly client: Client;
+  /** null: not running. */
+  process: Running | null;
+}
+
+export interface TestCluster {
+  /** Of its configurations, and of the data of node N: `node-N`. */
+  readonly directory: string;
+  readonly members: readonly Member[];
+  /** Of all members, as host:port. */
+  readonly addresses: readonly string[];
+  start(id: number): void;
+  kill(id: number): Promise<void>;
+  member(id: number): Member;
+  /** The one leader that all running members agree on. */
+  leader(): Promise<Member>;
+  close(): Promise<void>;
+}
+
+/** A node that was away is found again soon: by default a client waits longer and longer. */
+const QUICK_TO_RETURN = {
+  "grpc.initial_reconnect_backoff_ms": 50,
+  "grpc.max_reconnect_backoff_ms": 500,
+};
+
+/** The longest election timeout of a node that nobody configured otherwise, milliseconds. */
+export const ELECTION_TIMEOUT_MS_MAX = 600;
+
+/** As `pnpm raft-node` and the playground start one (docs/configuration.md, Memory). */
+const NODE_FLAGS = ["--max-semi-space-size=16"];
+
+/** Where a node runs. */
+export interface NodeHost {
+  /** Where it listens, and its peers find it. */
+  readonly address: string;
+  /** Where this process finds it, in gRPC's words. */
+  readonly target: string;
+  /** The command line that starts a program there. */
+  inside(program: string, args: readonly string[]): readonly [string, ...string[]];
+}
+
+async function loopback(count: number): Promise<NodeHost[]> {
+  return (await freePorts(count)).map((port) => ({
+    address: `127.0.0.1:${port}`,
+    target: `127.0.0.1:${port}`,
+    inside: (program, args) => [program, ...args],
+  }));
+}
+
+/** The file of raft-node, as playgrounds start it: built once, for all tests and for them. */
+export const nodeProgram = (): Promise<string> =>
+  bundleNode(join(import.meta.dirname, "../../.."), null);
+
+/**
+ * Writes the configurations of `count` nodes and starts them all.
+ *
+ * @param settings more of the configuration, for every node, or by its id
+ * @param directory by default an empty one
+ * @param places one for each node; by default they all listen on the loopback interface
+ */
+export async function startCluster(
+  count: number,
+  settings: object | ((id: number) => object) = {},
+  directory = mkdtempSync(join(tmpdir(), "raftarium-cluster-")),
+  places?: readonly NodeHost[],
+): Promise<TestCluster> {
+  mkdirSync(directory, { recursive: true });
+  const program = await nodeProgram();
+  const hosts = places ?? (await loopback(count));
+  const peers = hosts.map(({ address }, index) => ({ id: index + 1, address }));
+  const members = hosts.map(({ address, target }, index): Member => {
+    const id = index + 1;
+    const config = join(directory, `node${id}.yaml`);
+    const dataDir = join(directory, `node-${id}`);
+    const more =
+      typeof settings === "function" ? (settings as (id: number) => object)(id) : settings;
+    writeFileSync(
+      config,
+      stringify({ cluster: "test", id, listen: address, dataDir, peers, ...more }),
+    );
+    const client = new Client(target, credentials.createInsecure(), QUICK_TO_RETURN);
+    return { id, address, config, client, process: null };
+  });
+
+  const cluster: TestCluster = {
+    directory,
+    members,
+    addresses: hosts.map(({ address }) => address),
+    member(id) {
+      const member = members.find((each) => each.id === id);
+      if (member === undefined) throw new Error(`no node ${id}`);
+      return member;
+    },
+    start(id) {
+      const member = cluster.member(id);
+      const args = [...NODE_FLAGS, program, "--config", member.config];
+      const [first, ...rest] = (hosts[id - 1] as NodeHost).inside(process.execPath, args);
+      member.process = run(first, rest);
+    },
+    async kill(id) {
+      const member = cluster.member(id);
+      member.process?.child.kill("SIGKILL");
+      await member.process?.ended;
+      member.process = null;
+    },
+    leader() {
+      const running = members.filter((member) => member.process !== null);
+      return eventually("a leader that all agree on", async () => {
+        const leaders = await Promise.all(
+          running.map(async ({ client }) => {
+            const status = await callUnary(
+              client,
+              Maintenance.method.status,
+              {},
+              { deadline: Date.now() + 1000 },
+            );
+            return status.leader;
+          }),
+        );
+        const [first = 0n] = leaders;
+        if (first === 0n || leaders.some((leader) => leader !== first)) return undefined;
+        return running.find((member) => BigInt(member.id) === first);
+      });
+    },
+    async close() {
+      await Promise.all(
+        members.map(async (member) => {
+          member.client.close();
+          if (member.process !== null) await end(member.process);
+        }),
+      );
+    },
+  };
+  for (const { id } of members) cluster.start(id);
+  return cluster;
+}

@@ -1,0 +1,66 @@
+/** `pnpm start --bug`: real processes, one of which breaks a promise; what watches them names it. */
+import { expect, test } from "vitest";
+import { SHOWN_NAMES, shownBug } from "../../tools/mutants/shown.ts";
+import { startPlayground } from "./playground.ts";
+import { end, eventually, run } from "./spawn.ts";
+import { join } from "node:path";
+
+test("a node that votes blindly is caught: a leader lacks what is committed", async () => {
+  const playground = await startPlayground([
+    "--nodes",
+    "3",
+    "--speed",
+    "1",
+    "--bug",
+    "votes-blindly",
+  ]);
+  try {
+    expect(playground.running.output()).toContain("Node 1 has a bug: votes are given without");
+    const broken = await eventually(
+      "a broken promise",
+      async () => {
+        await spoil();
+        const found = await playground.violations();
+        return found.length === 0 ? undefined : found;
+      },
+      200_000,
+    );
+    expect(broken.join("\n")).toContain("leader completeness");
+  } finally {
+    await playground.close();
+  }
+
+  /** Who has missed a write stands for election, with the vote of node 1. */
+  async function spoil(): Promise<void> {
+    let leader = await playground.leader();
+    if (leader.id === "1") {
+      await playground.call("TransferLeadership", { nodeId: "2" });
+      leader = await playground.leader(["1"]);
+    }
+    const late = leader.id === "2" ? "3" : "2";
+    const groups = [{ nodeIds: ["1", leader.id] }, { nodeIds: [late] }];
+    await playground.call("Partition", { groups });
+    await playground.put("fruit", `${performance.now()}`);
+    await playground.call("CrashNode", { nodeId: leader.id });
+    await playground.call("Heal");
+    await eventually("another leader", async () => {
+      await playground.call("Campaign", { nodeId: late });
+      const nodes = await playground.nodes();
+      return nodes.find(({ id, role }) => id !== leader.id && role === "ROLE_LEADER");
+    });
+    await playground.call("RestartNode", { nodeId: leader.id });
+  }
+});
+
+test("every bug that is offered has a patch", () => {
+  expect(SHOWN_NAMES.filter((name) => shownBug(name) === null)).toEqual([]);
+  expect(shownBug("toString")).toBeNull();
+});
+
+test("an unknown name lists the bugs that there are", async () => {
+  const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
+  const running = run(process.execPath, [main, "--port", "0", "--bug", "nonsense"]);
+  await running.ended;
+  await end(running);
+  expect(running.output()).toMatch(/expected --bug votes-blindly \| .*, got nonsense/u);
+});

@@ -1,0 +1,160 @@
+/** A cluster of real nodes changes to TLS while a client writes; then clients of any kind come by it. */
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { connect as connectHttp2 } from "node:http2";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { connect } from "node:tls";
+import { promisify } from "node:util";
+import { bytesOf } from "@raftarium/bytes";
+import { openSession, type Outcome } from "@raftarium/client";
+import { connectNodes, type ConnectOptions } from "@raftarium/client/connect";
+import { createAuthority, type TestAuthority } from "@raftarium/protocol/testing";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { parse, stringify } from "yaml";
+import { startCluster, type TestCluster } from "./cluster.ts";
+import { playgroundOf } from "./playground.ts";
+import { end, eventually, run } from "./spawn.ts";
+
+let authority: TestAuthority;
+let cluster: TestCluster;
+/** The nodes', and ann's. */
+let tls: { certFile: string; keyFile: string; trustedCaFile: string };
+let ann: typeof tls;
+
+beforeAll(async () => {
+  authority = createAuthority(mkdtempSync(join(tmpdir(), "raftarium-tls-")));
+  const trustedCaFile = authority.file;
+  tls = { ...authority.node("node"), trustedCaFile };
+  ann = { ...authority.client("ann"), trustedCaFile };
+  cluster = await startCluster(3);
+  await cluster.leader();
+  return () => cluster.close();
+});
+
+/** Starts a node anew with this in its configuration; resolves when it follows or leads. */
+async function restart(id: number, more: object): Promise<void> {
+  const member = cluster.member(id);
+  await end(member.process!);
+  const config = parse(readFileSync(member.config, "utf8")) as object;
+  writeFileSync(member.config, stringify({ ...config, ...more }));
+  cluster.start(id);
+  const { client, close } = connectNodes([member.address], { tls: ann });
+  await eventually(`node ${id} has a leader`, async () => {
+    const [status] = await client.status();
+    return status?.outcome.outcome === "ok" && status.outcome.value.leader !== 0n
+      ? true
+      : undefined;
+  });
+  close();
+}
+
+const PAUSE_MS = 5;
+
+/** Writes, one after the other, until it is told to stop; then says what was not done. */
+function startWriter(options: ConnectOptions): { stop(): Promise<Outcome<unknown>[]> } {
+  const stopping = new AbortController();
+  const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 60_000, ...options });
+  const writing = (async () => {
+    const opened = await openSession(client);
+    if (opened.outcome !== "ok") return [opened];
+    const missed: Outcome<unknown>[] = [];
+    for (let n = 0; !stopping.signal.aborted; n += 1) {
+      const put = await opened.value.put({ key: bytesOf("n"), value: bytesOf(`${n}`) });
+      if (put.outcome !== "ok") missed.push(put);
+      await setTimeout(PAUSE_MS);
+    }
+    return missed;
+  })();
+  return {
+    async stop() {
+      stopping.abort();
+      return writing.finally(close);
+    },
+  };
+}
+
+test("node by node from plain to TLS, and no write is lost", async () => {
+  const plain = startWriter({});
+  for (const id of [1, 2, 3]) await restart(id, { tls: { ...tls, allowPlain: true } });
+  const secure = startWriter({ tls: ann });
+  expect(await plain.stop()).toEqual([]);
+  for (const id of [1, 2, 3]) await restart(id, { tls });
+  expect(await secure.stop()).toEqual([]);
+  const { client, close } = connectNodes(cluster.addresses);
+  expect(await client.put({ key: bytesOf("a") })).toMatchObject({
+    outcome: "failed",
+    message: expect.stringContaining("expected TLS on this port") as string,
+  });
+  close();
+});
+
+test("the page shows nodes that speak TLS", async () => {
+  const program = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
+  const files = ["--cacert", ann.trustedCaFile, "--cert", ann.certFile, "--key", ann.keyFile];
+  const [one = ""] = cluster.addresses;
+  const page = await playgroundOf(run(process.execPath, [program, one, "--port", "0", ...files]));
+  expect((await page.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
+  await page.close();
+});
+
+test("a client that offers h2 and http/1.1 can use gRPC and JSON on one connection", async () => {
+  const { address } = cluster.member(1);
+  const [ca, cert, key] = [ann.trustedCaFile, ann.certFile, ann.keyFile].map((file) =>
+    readFileSync(file),
+  );
+  const [host = "", port = ""] = address.split(":");
+  const options = { host, port: Number(port), ca, cert, key, ALPNProtocols: ["h2", "http/1.1"] };
+  const session = connectHttp2(`https://${address}`, { createConnection: () => connect(options) });
+  onTestFinished(() => session.destroy());
+  const json = session.request({ ":method": "POST", ":path": "/v3/maintenance/status" }).end("{}");
+  expect(JSON.parse((await json.toArray()).join(""))).toHaveProperty("raftTerm");
+  const headers = { ":method": "POST", "content-type": "application/grpc" };
+  const grpc = session.request({ ...headers, ":path": "/etcdserverpb.Maintenance/Status" });
+  grpc.resume().end(Buffer.alloc(5));
+  expect((await once(grpc, "trailers"))[0]).toMatchObject({ "grpc-status": "0" });
+});
+
+test("etcdctl comes in with a certificate, not without, and is the user whom it names", async () => {
+  const endpoints = cluster.addresses.map((address) => `https://${address}`);
+  const etcdctl = async (...args: readonly string[]): Promise<string> => {
+    const all = ["--endpoints", endpoints.join(), "--cacert", ann.trustedCaFile, ...args];
+    const env = { ...process.env, ETCDCTL_API: "3" };
+    return (await promisify(execFile)("etcdctl", all, { env })).stdout;
+  };
+  await expect(etcdctl("get", "fruit")).rejects.toThrow("found none; give it one");
+  const asAnn = ["--cert", ann.certFile, "--key", ann.keyFile];
+  expect(await etcdctl(...asAnn, "member", "list")).toContain(endpoints[0]);
+  for (const line of [
+    "user add root:secret",
+    "user grant-role root root",
+    "role add fruit",
+    "role grant-permission fruit readwrite fruit",
+    "user add ann:unknown",
+    "user grant-role ann fruit",
+    "auth enable",
+  ]) {
+    await etcdctl(...asAnn, ...line.split(" "));
+  }
+  expect(await etcdctl(...asAnn, "put", "fruit", "pear")).toBe("OK\n");
+  await expect(etcdctl(...asAnn, "put", "bread", "rye")).rejects.toThrow("permission denied");
+  expect(await etcdctl(...asAnn, "--user", "root:secret", "put", "bread", "rye")).toBe("OK\n");
+});
+
+test("a renewed certificate is shown without a restart", async () => {
+  const [host = "", port = ""] = cluster.member(1).address.split(":");
+  const shownName = (): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      const socket = connect({ host, port: Number(port), ca: readFileSync(authority.file) }, () => {
+        resolve(socket.getPeerCertificate().subject.CN);
+        socket.destroy();
+      }).on("error", reject);
+    });
+  expect(await shownName()).toBe("node");
+  const renewed = authority.node("renewed");
+  copyFileSync(renewed.keyFile, tls.keyFile);
+  copyFileSync(renewed.certFile, tls.certFile);
+  expect(await shownName()).toBe("renewed");
+});

@@ -1,0 +1,130 @@
+/** examples/your-own-program: each of them goes on while the cluster's leader is killed. */
+import { spawnSync } from "node:child_process";
+import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connectNodes } from "@raftarium/client/connect";
+import { bytesOf } from "@raftarium/kv";
+import { build } from "esbuild";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startCluster, type TestCluster } from "./cluster.ts";
+import { end, eventually, run, type Running } from "./spawn.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const example = join(root, "examples/your-own-program");
+const directory = mkdtempSync(join(tmpdir(), "raftarium-programs-"));
+const running: Running[] = [];
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await startCluster(3);
+  await cluster.leader();
+});
+afterAll(async () => {
+  await Promise.all(running.map((program) => end(program)));
+  await cluster?.close();
+});
+
+/** The addresses that it has are those of `pnpm dev`. */
+function bring(name: string): string {
+  const source = readFileSync(join(example, name), "utf8");
+  const usual = '"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"';
+  expect(source).toContain(usual);
+  const here = cluster.addresses.map((address) => `"${address}"`).join(", ");
+  const file = join(directory, name);
+  writeFileSync(file, source.replace(usual, here));
+  return file;
+}
+
+function start(program: string, ...args: readonly string[]): Running {
+  const started = run(program, args, directory, { ...process.env, PYTHONUNBUFFERED: "1" });
+  running.push(started);
+  return started;
+}
+
+function says(program: Running, words: string | RegExp): Promise<string> {
+  return eventually(`it says ${words}`, () => {
+    const found = program.output().match(words)?.[0];
+    if (found === undefined) throw new Error(program.output());
+    return found;
+  });
+}
+
+async function replaceLeader(): Promise<void> {
+  const { id } = await cluster.leader();
+  await cluster.kill(id);
+  await cluster.leader();
+  cluster.start(id);
+}
+
+/** What it can't be tried for want of, in words. */
+function missing(program: string, ...args: readonly string[]): string | null {
+  const { status } = spawnSync(program, args, { cwd: example });
+  return status === 0 ? null : `'${[program, ...args].join(" ")}' failed`;
+}
+const noGo = missing("go", "mod", "download");
+const noPython = missing("python3", "-c", "import aetcd");
+
+test.skipIf(noGo !== null)(`election.go${noGo ? ` (not run: ${noGo})` : ""}`, async () => {
+  bring("election.go");
+  for (const file of ["go.mod", "go.sum"]) copyFileSync(join(example, file), join(directory, file));
+  const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
+  expect(built.stderr).toBe("");
+  const first = start("./election");
+  await says(first, " leads");
+  const second = start("./election");
+  await says(second, "waits to lead");
+  await replaceLeader();
+  expect(second.output()).not.toContain(" leads");
+  first.child.kill("SIGINT");
+  await says(second, " leads");
+  expect(first.output().match(/waits to lead/g)).toHaveLength(1);
+});
+
+test.skipIf(noPython !== null)(`watch.py${noPython ? ` (not run: ${noPython})` : ""}`, async () => {
+  const { client, close } = connectNodes(cluster.addresses);
+  const put = async (value: string) =>
+    expect(await client.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
+      outcome: "ok",
+    });
+  await put("1");
+  const watching = start("python3", bring("watch.py"));
+  await says(watching, /PUT seen 1/);
+  for (const { id } of cluster.members) {
+    await cluster.kill(id);
+    await put(`without ${id}`);
+    cluster.start(id);
+    await cluster.leader();
+  }
+  await put("last");
+  await says(watching, /PUT seen last/);
+  expect(watching.output().match(/(?<=PUT seen ).*/g)).toEqual([
+    "1",
+    ...cluster.members.map(({ id }) => `without ${id}`),
+    "last",
+  ]);
+  close();
+});
+
+test("lock.ts", async () => {
+  const outfile = join(directory, "lock.mjs");
+  await build({
+    entryPoints: [bring("lock.ts")],
+    outfile,
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    logLevel: "error",
+    alias: { "raftarium/client": join(root, "apps/raftarium/libraries/client.ts") },
+    banner: {
+      js: 'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);',
+    },
+  });
+  const first = start(process.execPath, outfile);
+  await says(first, "works with the token");
+  const second = start(process.execPath, outfile);
+  await says(second, "waits for the lock");
+  await replaceLeader();
+  await says(first, `: ${(first.output().match(/works/g) ?? []).length + 1} of 60`);
+  expect(second.output()).not.toContain("token");
+});

@@ -1,0 +1,208 @@
+/** What `raftarium see --helper LANGUAGE` prints: it compiles, runs, and is understood, alike in each language. */
+import { spawnSync } from "node:child_process";
+import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createReader } from "@raftarium/any-raft";
+import { createFold, type MessageSummary } from "@raftarium/observer";
+import { describe, expect, test } from "vitest";
+
+const HELPERS = join(import.meta.dirname, "../../../apps/playground/helpers");
+
+interface Language {
+  readonly helper: string;
+  /** Of the program that uses it. */
+  readonly file: string;
+  /** What a person does: a leader of term 1 with two entries sends one, follows in term 2 and has another in its place. */
+  readonly program: string;
+  readonly commands: readonly (readonly [string, ...string[]])[];
+}
+
+const LANGUAGES: Readonly<Record<string, Language>> = {
+  go: {
+    helper: "see.go",
+    file: "see_test.go",
+    program: `package raft
+import "testing"
+type Entry struct { Term int; Command any }
+type Append struct { Term, LeaderId, PrevLogIndex, PrevLogTerm int; Entries []Entry; LeaderCommit int }
+type Reply struct { Term int; Success bool }
+func TestSee(t *testing.T) {
+	s := NewSee(0, 2)
+	log := []Entry{}
+	s.State("Follower", 0, -1, 0, 1, log)
+	log = append(log, Entry{1, "say \\"x\\""}, Entry{1, "y"})
+	s.State("Leader", 1, 0, 1, 1, log)
+	s.Sent(1, Append{1, 0, 1, 1, log[1:], 1})
+	s.Got(1, Reply{1, true})
+	log[1] = Entry{2, "z"}
+	s.State("Follower", 2, 1, 1, 1, log)
+	s.State("Follower", 2, 1, 1, 1, log)
+}`,
+    commands: [["go", "test", "-v", "see.go", "see_test.go"]],
+  },
+  python: {
+    helper: "see.py",
+    file: "program.py",
+    program: `from see import See
+class Message:
+    def __init__(self, **fields): self.__dict__ = fields
+s = See(0, 2)
+log = []
+s.state("follower", 0, None, 0, log)
+log += [(1, 'say "x"'), (1, "y")]
+s.state("leader", 1, 0, 1, log)
+s.sent(1, Message(term=1, leader_id=0, prev_log_index=1, prev_log_term=1, entries=log[1:], leader_commit=1))
+s.got(1, {"term": 1, "success": True})
+log[1] = (2, "z")
+s.state("follower", 2, 1, 1, log)
+s.state("follower", 2, 1, 1, log)
+`,
+    commands: [["python3", "program.py"]],
+  },
+  rust: {
+    helper: "see.rs",
+    file: "main.rs",
+    program: `mod see;
+use see::See;
+#[derive(Debug)]
+enum Role { Follower, Leader }
+struct Entry { term: u64, command: String }
+fn main() {
+    let mut s = See::new(0, 2);
+    let mut log: Vec<Entry> = Vec::new();
+    s.state(Role::Follower, 0, -1, 0, log.iter().map(|e| (e.term, &e.command)), 1);
+    log.push(Entry { term: 1, command: "say \\"x\\"".into() });
+    log.push(Entry { term: 1, command: "y".into() });
+    s.state(Role::Leader, 1, 0, 1, log.iter().map(|e| (e.term, &e.command)), 1);
+    s.sent(1, fields!(term: 1, leader_id: 0, prev_log_index: 1, prev_log_term: 1, entries: 1, leader_commit: 1));
+    s.got(1, fields!(term: 1, success: true));
+    log[1] = Entry { term: 2, command: "z".into() };
+    s.state(Role::Follower, 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
+    s.state(Role::Follower, 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
+}`,
+    commands: [["rustc", "--edition", "2021", "-D", "warnings", "main.rs"], ["./main"]],
+  },
+  java: {
+    helper: "See.java",
+    file: "Program.java",
+    program: `import java.util.*;
+class Program {
+    enum Role { FOLLOWER, LEADER }
+    record Entry(int term, String command) { }
+    record Append(int term, int leaderId, int prevLogIndex, int prevLogTerm, List<Entry> entries, int leaderCommit) { }
+    static class Reply { private int term = 1; private boolean success = true; }
+    public static void main(String[] args) {
+        See s = new See(0, 2);
+        List<Entry> log = new ArrayList<>();
+        s.state(Role.FOLLOWER, 0, -1, 0, log, 1);
+        log.add(new Entry(1, "say \\"x\\""));
+        log.add(new Entry(1, "y"));
+        s.state(Role.LEADER, 1, 0, 1, log, 1);
+        s.sent(1, new Append(1, 0, 1, 1, log.subList(1, 2), 1));
+        s.got(1, new Reply());
+        log.set(1, new Entry(2, "z"));
+        s.state(Role.FOLLOWER, 2, 1, 1, log, 1);
+        s.state(Role.FOLLOWER, 2, 1, 1, log, 1);
+    }
+}`,
+    commands: [
+      ["javac", "-Xlint:all", "-Werror", "See.java", "Program.java"],
+      ["java", "Program"],
+    ],
+  },
+  "c++": {
+    helper: "see.hpp",
+    file: "program.cpp",
+    program: `#include "see.hpp"
+struct Entry { long term; std::string command; };
+int main() {
+  auto read = [](const Entry &entry) { return std::pair(entry.term, entry.command); };
+  std::vector<Entry> log;
+  See s(0, 2);
+  s.state("follower", 0, -1, 0, log, read);
+  log.push_back({1, "say \\"x\\""});
+  log.push_back({1, "y"});
+  s.state("leader", 1, 0, 1, log, read);
+  s.sent(1, "term", 1, "leaderId", 0, "prevLogIndex", 1, "prevLogTerm", 1, "entries", 1, "leaderCommit", 1);
+  s.got(1, "term", 1, "success", true);
+  log[1] = {2, "z"};
+  s.state("follower", 2, 1, 1, log, read);
+  s.state("follower", 2, 1, 1, log, read);
+}`,
+    commands: [
+      ["g++", "-std=c++17", "-Wall", "-Wextra", "-Werror", "program.cpp", "-o", "program"],
+      ["./program"],
+    ],
+  },
+  typescript: {
+    helper: "see.ts",
+    file: "program.ts",
+    program: `import { createSee } from "./see.ts";
+const s = createSee(0, 2);
+const log: { term: number; command: string }[] = [];
+s.state({ role: "follower", term: 0, vote: null, commit: 0 }, log);
+log.push({ term: 1, command: 'say "x"' }, { term: 1, command: "y" });
+s.state({ role: "leader", term: 1, vote: 0, commit: 1 }, log);
+s.sent(1, { term: 1, leaderId: 0, prevLogIndex: 1, prevLogTerm: 1, entries: log.slice(1), leaderCommit: 1 });
+s.got(1, { term: 1, success: true });
+log[1] = { term: 2, command: "z" };
+s.state({ role: "follower", term: 2, vote: 1, commit: 1 }, log);
+s.state({ role: "follower", term: 2, vote: 1, commit: 1 }, log);
+`,
+    commands: [[process.execPath, "program.ts"]],
+  },
+};
+
+const directory = mkdtempSync(join(tmpdir(), "raftarium-helpers-"));
+
+function printedBy({ helper, file, program, commands }: Language): string {
+  copyFileSync(join(HELPERS, helper), join(directory, helper));
+  writeFileSync(join(directory, file), program);
+  let printed = "";
+  for (const [command, ...args] of commands) {
+    const done = spawnSync(command, args, { cwd: directory, encoding: "utf8" });
+    expect(done.status, `${command}: ${done.stderr}${done.stdout}`).toBe(0);
+    printed = done.stdout;
+  }
+  return printed;
+}
+
+describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
+  const [[compiler] = [""]] = language.commands;
+  const isMissing = spawnSync(compiler, ["--help"]).error !== undefined;
+
+  test("its helper is short", () => {
+    const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
+    expect(lines.length).toBeLessThan(50);
+  });
+
+  test("what it prints is read back", ({ skip }) => {
+    skip(isMissing, `${compiler} is not installed, so the helper for ${name} was not tried`);
+    const printed = printedBy(language);
+    expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(6);
+    const fold = createFold();
+    const messages: MessageSummary[] = [];
+    const reader = createReader({
+      onObservation(observation) {
+        fold.apply(observation);
+        if ("message" in observation.body) messages.push(observation.body.message);
+      },
+    });
+    reader.read(printed);
+    reader.end();
+    const [run] = reader.runs();
+    expect(run?.nodes.map((node) => node.name)).toEqual(["0", "1"]);
+    expect(run?.skipped).toEqual([]);
+    const [node] = fold.snapshot().nodes;
+    expect(node).toMatchObject({ role: "follower", term: 2, votedFor: 2, commitIndex: 1 });
+    expect(node?.entries).toMatchObject([
+      { index: 1, term: 1, description: 'say "x"' },
+      { index: 2, term: 2, description: "z" },
+    ]);
+    expect(messages).toMatchObject([
+      { kind: "append", reply: false, prevLogIndex: 1, prevLogTerm: 1, entryCount: 1 },
+      { kind: "append", reply: true, success: true },
+    ]);
+  });
+});

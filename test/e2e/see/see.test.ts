@@ -1,0 +1,88 @@
+/** `pnpm see` as people type it: what goes on to the terminal, the table, the page's text, and how it ends. */
+import { spawn } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { end, eventually, run } from "../processes/spawn.ts";
+
+const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
+const directory = mkdtempSync(join(tmpdir(), "raftarium-see-"));
+
+const leads = (node: number, term: number): string =>
+  `${JSON.stringify({ raft: "state", node, role: "Leader", term, vote: node, commit: 0, us: term })}\n`;
+const GOOD = `=== RUN   TestGood\n${leads(0, 1)}${leads(1, 2)}my own words\n--- PASS: TestGood (0.01s)\n`;
+const BAD = `=== RUN   TestBad\n${leads(0, 1)}${leads(1, 1)}--- FAIL: TestBad (0.01s)\n`;
+
+async function see(input: string, ...args: readonly string[]) {
+  const child = spawn(process.execPath, [program, ...args], { stdio: ["pipe", "pipe", "pipe"] });
+  child.stdin.end(input);
+  const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
+  const [out, err] = await Promise.all([text(child.stdout), text(child.stderr)]);
+  return { code: await ended, out, err };
+}
+
+test("--check passes everything on, and its exit code says whether a promise broke", async () => {
+  const good = await see(GOOD, "--check");
+  expect(good.out.startsWith(GOOD)).toBe(true);
+  expect(good.out).toMatch(/TestGood +passed/);
+  expect(good.code).toBe(0);
+  const bad = await see(GOOD + BAD, "--check");
+  expect(bad.out).toMatch(/TestBad +failed +election safety at 0.000 s\n +Nodes 0 and 1 both lead/);
+  expect(bad.code).toBe(1);
+  const nothing = await see("ok  	raft	1.961s\n", "--check");
+  expect(nothing).toMatchObject({ code: 64, out: "ok  	raft	1.961s\n" });
+  expect(nothing.err).toContain("go test -v");
+});
+
+test("a file that is not text is refused, though it has no end", async () => {
+  expect(await see("", "--check", "/dev/zero")).toMatchObject({
+    code: 64,
+    err: "cannot read /dev/zero: expected a text file, got other bytes\n",
+  });
+});
+
+test("a file that is not there, and a helper that is", async () => {
+  expect(await see("", "--check", "nowhere.log")).toMatchObject({
+    code: 64,
+    err: "cannot read nowhere.log: expected a text file, got no such file\n",
+  });
+  const helper = await see("", "--helper", "go");
+  expect(helper).toMatchObject({ code: 0, err: "" });
+  expect(helper.out).toContain('"raft"');
+  expect(await see("", "--helper", "cobol")).toMatchObject({ code: 64 });
+});
+
+test("the page gets the same text, and stays until Ctrl-C", async () => {
+  const file = join(directory, "run.log");
+  writeFileSync(file, BAD);
+  const running = run(process.execPath, [program, file]);
+  onTestFinished(() => end(running));
+  const [, address = ""] = await eventually("an address", () =>
+    /^ +(http\S+&run=1&at=\S+)$/m.exec(running.output()),
+  );
+  expect(await (await fetch(address)).text()).toContain("<!doctype html>");
+  const { searchParams, origin } = new URL(address);
+  const output = await fetch(new URL(searchParams.get("output") ?? "", origin));
+  expect(await output.text()).toBe(BAD);
+  running.child.kill("SIGINT");
+  expect(await running.ended).toBe(0);
+});
+
+test("what is still being printed reaches the page at once, and its end, too", async () => {
+  const running = run(process.execPath, [program]);
+  onTestFinished(() => end(running));
+  running.child.stdin?.write(GOOD);
+  const [, origin = ""] = await eventually("an address", () =>
+    /(http:\/\/localhost:\d+)\//.exec(running.output()),
+  );
+  const response = await fetch(`${origin}/output/0`);
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+  expect((await reader.read()).value).toBe(GOOD);
+  running.child.stdin?.end(BAD);
+  expect((await reader.read()).value).toBe(BAD);
+  expect((await reader.read()).done).toBe(true);
+  running.child.kill("SIGINT");
+  expect(await running.ended).toBe(0);
+});

@@ -1,0 +1,108 @@
+/** examples/your-own-raft: each of its bugs is found, and nothing where there is none. */
+import { spawn, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createReader, type Finding } from "@raftarium/any-raft";
+import { beforeAll, describe, expect, test } from "vitest";
+
+const root = join(import.meta.dirname, "../../..");
+const example = join(root, "examples/your-own-raft");
+/** testing/synctest is as old as that. */
+const GO_MINOR_MIN = 25;
+const { stdout: goVersion } = spawnSync("go", ["version"], { encoding: "utf8" });
+const hasGo = Number(/go1\.(\d+)/.exec(goVersion ?? "")?.[1] ?? 0) >= GO_MINOR_MIN;
+
+interface Program {
+  readonly command: string;
+  readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** Runs until something is wrong, or to the end. */
+async function firstFinding({ command, args, env }: Program): Promise<Finding | null> {
+  const child = spawn(command, args, {
+    env: { ...process.env, ...env },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const reader = createReader();
+  const find = () => reader.runs().flatMap(({ findings }) => findings)[0];
+  let runCount = 0;
+  for await (const text of child.stdout.setEncoding("utf8")) {
+    reader.read(text as string);
+    const found = find();
+    if (found !== undefined) {
+      child.kill();
+      return found;
+    }
+    runCount = reader.runs().length;
+  }
+  reader.end();
+  expect(runCount).toBeGreaterThan(100);
+  return find() ?? null;
+}
+
+/** And what its author is asked. */
+const BUGS = Object.entries({
+  "votes-blindly": /^Does RequestVote compare the candidate's log/,
+  "votes-twice": /^Does RequestVote look at votedFor/,
+  "forgets-vote": /on stable storage/,
+  "commits-earlier-term": /^Does the leader commit an entry of an earlier term/,
+  "cuts-log": /^Does AppendEntries cut the log although its entries are there/,
+  "ignores-previous-term": /^Does AppendEntries compare the term at prevLogIndex/,
+  "counts-itself-twice": /^How does the leader count/,
+  "commits-unmatched": /^How far does a follower commit/,
+});
+
+test.each(["go", "ts"])("its helper is the one that people get: %s", (extension) => {
+  const folder = extension === "go" ? "go" : "typescript";
+  expect(readFileSync(join(example, folder, `see.${extension}`), "utf8")).toBe(
+    readFileSync(join(root, `apps/playground/helpers/see.${extension}`), "utf8"),
+  );
+});
+
+describe("in TypeScript", () => {
+  const program = join(example, "typescript/run.ts");
+  const runs = (...options: string[]): Program => ({
+    command: process.execPath,
+    args: [program, "--runs", "200", ...options],
+  });
+
+  test("no alarm without a bug", async () => {
+    expect(await firstFinding(runs())).toBeNull();
+  });
+
+  test.each(BUGS)("%s is found, and its author asked for it", async (bug, cause) => {
+    expect((await firstFinding(runs("--bug", bug)))?.cause).toMatch(cause);
+  });
+});
+
+describe.runIf(hasGo)("in Go", () => {
+  let directory = "";
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), "raftarium-go-"));
+    const { status } = spawnSync("go", ["test", "-c", "-o", join(directory, "raft"), "."], {
+      cwd: join(example, "go"),
+      stdio: "inherit",
+    });
+    expect(status).toBe(0);
+  });
+  const runs = (bug: string): Program => ({
+    command: join(directory, "raft"),
+    args: ["-test.v"],
+    env: { RUNS: "200", BUG: bug },
+  });
+
+  test("no alarm without a bug", async () => {
+    expect(await firstFinding(runs(""))).toBeNull();
+  });
+
+  test.each(BUGS)("%s is found, and its author asked for it", async (bug, cause) => {
+    expect((await firstFinding(runs(bug)))?.cause).toMatch(cause);
+  });
+});
+
+if (!hasGo)
+  process.stderr.write(
+    "examples/your-own-raft: expected Go 1.25 or newer, found none; its half is left out\n",
+  );

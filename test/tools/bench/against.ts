@@ -1,0 +1,183 @@
+/**
+ * Throughput, latency and processor time of three durable nodes; and of etcd's three beside them,
+ * in turns. Requests go to all nodes, as programs send them, or all to the leader.
+ */
+import type { Member, TestCluster } from "../../e2e/processes/cluster.ts";
+import type { EtcdCluster } from "./etcd.ts";
+import type { LoadClient } from "./go-client.ts";
+import {
+  median,
+  quantile,
+  runLoad,
+  type LoadOptions,
+  type LoadResult,
+  type Operation,
+} from "./load.ts";
+import { processorUs } from "./processes.ts";
+
+/** Processes that serve. */
+export interface Side extends Pick<LoadOptions, "trust"> {
+  readonly name: string;
+  /** Whoever leads now is the first. */
+  readonly members: () => Promise<EtcdCluster["members"]>;
+}
+
+export type Contender = Side & Pick<EtcdCluster, "restartLast">;
+
+export type Target = "all" | "leader";
+
+export interface Shape {
+  readonly operations: readonly Operation[];
+  readonly targets: readonly Target[];
+  readonly clients: readonly number[];
+  readonly seconds: number;
+  readonly rounds: number;
+  /** Of each operation, before anything is measured. */
+  readonly warmingSeconds: number;
+}
+
+export interface Measured extends LoadResult {
+  /** Of each process, the leader first: microseconds an operation. */
+  readonly processorUs: readonly number[];
+}
+
+interface Asked {
+  readonly operation: Operation;
+  readonly target: Target;
+  readonly clients: number;
+}
+
+export interface Row extends Asked {
+  /** Of each side the median round, by name. */
+  readonly results: Readonly<Record<string, Measured>>;
+  /** The first side over the second: that of neighbours, the median of all rounds. */
+  readonly ratios: Readonly<Record<keyof typeof RATIOS, number>> | null;
+}
+
+export function contenders(ours: TestCluster, etcd: EtcdCluster | null): readonly Contender[] {
+  const ordered = async (): Promise<Member[]> => {
+    const leader = await ours.leader();
+    return [leader, ...ours.members.filter((member) => member !== leader)];
+  };
+  const raftarium: Contender = {
+    name: "raftarium",
+    members: async () =>
+      (await ordered()).map(({ address, process }) => ({ address, pid: process?.pid ?? 0 })),
+    async restartLast() {
+      const last = (await ordered()).at(-1)!;
+      await ours.kill(last.id);
+      ours.start(last.id);
+      return last.process?.pid ?? 0;
+    },
+  };
+  if (etcd === null) return [raftarium];
+  return [raftarium, { ...etcd, name: "etcd", members: async () => etcd.members }];
+}
+
+/** Node.js compiles what runs often: a server that has run for a while is faster. */
+export const WARMING_SECONDS = 3;
+
+/** For two clusters of ours that differ in one thing: short turns, and many. */
+export const BESIDE = {
+  client: { description: "load by grpc-js", run: runLoad },
+  shape: {
+    operations: ["put"],
+    targets: ["leader"],
+    clients: [64, 256],
+    seconds: 1,
+    rounds: 15,
+    warmingSeconds: WARMING_SECONDS,
+  },
+} as const;
+
+/** In turns: who comes first changes from round to round, for a machine may be slow for a while. */
+export async function compare(
+  sides: readonly Side[],
+  client: LoadClient,
+  shape: Shape,
+  say: (line: string) => void,
+): Promise<Row[]> {
+  const load = { valueBytes: 256, keys: 10_000 };
+  const measure = async (
+    side: Side,
+    { target, ...asked }: Asked,
+    seconds = shape.seconds,
+  ): Promise<Measured> => {
+    const members = await side.members();
+    const asking = target === "all" ? members : members.slice(0, 1);
+    const addresses = asking.map(({ address }) => address);
+    const before = members.map(({ pid }) => processorUs(pid));
+    const result = await client.run({ ...load, ...asked, seconds, addresses, trust: side.trust });
+    const used = members.map(({ pid }, at) => processorUs(pid) - before[at]!);
+    return { ...result, processorUs: used.map((us) => us / result.count) };
+  };
+  // Each operation before all, so that nobody is measured cold.
+  for (const operation of shape.operations) {
+    const warming = { operation, target: "all", clients: 256 } as const;
+    for (const side of sides) await measure(side, warming, shape.warmingSeconds);
+  }
+  const rows: Row[] = [];
+  for (const operation of shape.operations) {
+    for (const target of shape.targets) {
+      for (const clients of shape.clients) {
+        const asked = { operation, target, clients };
+        const results = new Map(sides.map((side) => [side, [] as Measured[]]));
+        for (let round = 0; round < shape.rounds; round += 1) {
+          for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
+            results.get(side)!.push(await measure(side, asked));
+          }
+        }
+        const row = rowOf(asked, results);
+        rows.push(row);
+        for (const line of describeRow(row)) say(line);
+      }
+    }
+  }
+  return rows;
+}
+
+const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
+
+const RATIOS = {
+  throughput: ({ operationsPerSecond }: Measured) => operationsPerSecond,
+  p50: ({ p50Ms }: Measured) => p50Ms,
+  p99: ({ p99Ms }: Measured) => p99Ms,
+  "processor time": ({ processorUs: each }: Measured) => sum(each),
+};
+
+function rowOf(asked: Asked, results: ReadonlyMap<Side, readonly Measured[]>): Row {
+  const medians = [...results].map(([{ name }, rounds]) => [name, median(rounds)]);
+  const [ours = [], theirs] = results.values();
+  const ratios = Object.entries(RATIOS).map(([name, of]) => {
+    const ofRounds = ours.map((each, round) => of(each) / of(theirs?.[round] ?? each));
+    return [name, quantile(ofRounds, 0.5)];
+  });
+  return {
+    ...asked,
+    results: Object.fromEntries(medians) as Row["results"],
+    ratios: theirs === undefined ? null : (Object.fromEntries(ratios) as Row["ratios"]),
+  };
+}
+
+function describeRow({ operation, target, clients, results, ratios }: Row): string[] {
+  const where = target === "all" ? "at all nodes" : "at the leader";
+  const ratio = Object.entries(ratios ?? {}).map(([name, value]) => `${name} ${value.toFixed(2)}`);
+  return [
+    `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
+    ...Object.entries(results).map(
+      ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasured(measured)}`,
+    ),
+    ...(ratios === null ? [] : [`  ratio       ${ratio.join(", ")}`]),
+  ];
+}
+
+function describeMeasured(measured: Measured): string {
+  const { operationsPerSecond, p50Ms, p99Ms, errors, processorUs: each } = measured;
+  const [leader = Number.NaN, ...followers] = each.map((us) => us.toFixed(0));
+  return (
+    `${operationsPerSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2).padStart(6)} ms  ` +
+    `p99 ${p99Ms.toFixed(2).padStart(6)} ms  ${sum(each).toFixed(0).padStart(5)} µs of processor ` +
+    `time an operation (leader ${leader}, followers ${followers.join(" and ")})` +
+    (errors > 0 ? `  ${errors} errors` : "")
+  );
+}

@@ -1,0 +1,141 @@
+/**
+ * `node test/tools/bench/frame.ts [--nodes N] [--messages N] [--seconds S] [--diagram] [--steady] [--trace FILE] [--json]`:
+ * what a frame of the stage costs while so many nodes exchange so many messages a second; with `--diagram`,
+ * one of the diagram of time that is moved over 100,000 observations. The built page is fed with
+ * a recording; no cluster runs beside it. Scripting and rendering are what the page's main thread
+ * did between two frames, from Chromium's own trace (kept in FILE for its developer tools);
+ * rasterising (other threads) is printed beside it.
+ */
+import { writeFileSync } from "node:fs";
+import { cpus } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { busy } from "../../support/fixtures/stories.ts";
+import { buildPage, launch, openRecording } from "../../e2e/browser/recorded-page.ts";
+import { moveDiagram, openDiagram } from "./diagram.ts";
+import { CATEGORIES, framesOf, meanKinds, rasterMs, type TraceEvent } from "./frame-trace.ts";
+import { quantile } from "./load.ts";
+
+const GOAL_MS = 8;
+
+/**
+ * In the page: its clock goes on by a sixtieth of a second with each frame, however long that took. So each has as
+ * much to do as on an idle machine, and its processor time can be compared.
+ */
+const STEADY = `(() => {
+  const clock = performance.now.bind(performance);
+  const request = requestAnimationFrame.bind(window);
+  let count = 0;
+  let begunMs = clock();
+  performance.now = () => (count * 1000) / 60 + Math.min(clock() - begunMs, 16);
+  const tick = () => {
+    count += 1;
+    begunMs = clock();
+    request(tick);
+  };
+  request(tick);
+})()`;
+
+/** At 1000 messages a second: more than 100,000 observations. */
+const DIAGRAM_SECONDS = 40;
+
+const { values } = parseArgs({
+  options: {
+    nodes: { type: "string", default: "5" },
+    messages: { type: "string", default: "1000" },
+    seconds: { type: "string", default: "8" },
+    trace: { type: "string" },
+    diagram: { type: "boolean", default: false },
+    /** Each frame has the same to do, on a busy machine, too: compare the processor time. */
+    steady: { type: "boolean", default: false },
+    json: { type: "boolean", default: false },
+  },
+});
+const messagesPerSecond = Number(values.messages);
+const seconds = Number(values.seconds);
+if (!(messagesPerSecond > 0) || !(seconds > 0)) {
+  process.stderr.write("expected --messages and --seconds to be numbers above 0\n");
+  process.exit(64);
+}
+
+function rounded(value: number): number {
+  return Math.round(value * 100) / 100;
+}
+
+function words(kinds: Readonly<Record<string, number>>): string {
+  return Object.entries(kinds)
+    .map(([kind, ms]) => `${kind} ${ms}`)
+    .join(", ");
+}
+
+using built = buildPage();
+const browser = await launch();
+try {
+  const { diagram } = values;
+  const storySeconds = diagram ? DIAGRAM_SECONDS : seconds + 6;
+  const { observations } = busy(storySeconds, messagesPerSecond, Number(values.nodes));
+  const query = diagram ? "&at=end" : "&from=1.2&live";
+  const newContext: typeof browser.newContext = async (options) => {
+    const context = await browser.newContext(options);
+    if (values.steady) await context.addInitScript(STEADY);
+    return context;
+  };
+  const { page, complaints } = await openRecording({ newContext }, built, observations, query, {
+    viewport: { width: 1440, height: 900 },
+    colorScheme: "dark",
+  });
+  if (diagram) {
+    await openDiagram(page);
+    process.stderr.write(`${observations.length} observations\n`);
+    await moveDiagram(page);
+  }
+  // The first seconds compile and fill caches.
+  await sleep(2000);
+  await browser.startTracing(page, { categories: CATEGORIES });
+  await sleep(seconds * 1000);
+  const trace = await browser.stopTracing();
+  if (values.trace !== undefined) writeFileSync(values.trace, trace);
+  const { traceEvents } = JSON.parse(trace.toString()) as { traceEvents: TraceEvent[] };
+  const frames = framesOf(traceEvents);
+  const walls = frames.map((frame) => frame.wallMs);
+  const own = frames.map((frame) => frame.cpuMs);
+  const worst = frames
+    .toSorted((a, b) => b.wallMs - a.wallMs)
+    .slice(0, Math.ceil(frames.length / 10));
+  const result = {
+    messagesPerSecond,
+    cpus: cpus().length,
+    frames: frames.length,
+    framesPerSecond: Math.round(frames.length / seconds),
+    p50Ms: rounded(quantile(walls, 0.5)),
+    p95Ms: rounded(quantile(walls, 0.95)),
+    maxMs: rounded(quantile(walls, 1)),
+    cpuP50Ms: rounded(quantile(own, 0.5)),
+    cpuP95Ms: rounded(quantile(own, 0.95)),
+    goalMs: GOAL_MS,
+    overGoal: walls.filter((ms) => ms >= GOAL_MS).length,
+    meanMs: meanKinds(frames),
+    worstTenthMs: meanKinds(worst),
+    rasterMs: rounded(rasterMs(traceEvents) / Math.max(1, frames.length)),
+    complaints,
+  };
+  if (values.json) process.stdout.write(`${JSON.stringify(result)}\n`);
+  else {
+    process.stdout.write(
+      `${messagesPerSecond} messages/s, ${result.cpus} CPUs: ${result.frames} frames ` +
+        `(${result.framesPerSecond} a second), main thread per frame ` +
+        `p50 ${result.p50Ms} ms, p95 ${result.p95Ms} ms, max ${result.maxMs} ms ` +
+        `(goal: p95 under ${GOAL_MS} ms; ${result.overGoal} frames were not)\n` +
+        `  processor time alone: p50 ${result.cpuP50Ms} ms, p95 ${result.cpuP95Ms} ms\n` +
+        `  a frame on average: ${words(result.meanMs)} ms; other threads: raster ` +
+        `${result.rasterMs} ms\n` +
+        `  the worst tenth of them: ${words(result.worstTenthMs)} ms\n`,
+    );
+  }
+  if (frames.length === 0 || complaints.length > 0) {
+    process.stderr.write(`expected frames and a quiet console: ${complaints.join("; ")}\n`);
+    process.exitCode = 1;
+  }
+} finally {
+  await browser.close();
+}

@@ -1,0 +1,68 @@
+/**
+ * A million keys: what each node has in memory then, and what processor time one takes until it is
+ * back after SIGKILL.
+ */
+import { Client, credentials } from "@grpc/grpc-js";
+import { eventually } from "../../e2e/processes/spawn.ts";
+import type { Contender } from "./against.ts";
+import { VALUE_BYTES, fill } from "./fill.ts";
+import { appliedIndex, processorUs, residentMb } from "./processes.ts";
+
+const KEYS = 1_000_000;
+const KEYS_PER_LINE = 100_000;
+/** Shares no factor with their number: so each is written once, in no order. */
+const STRIDE = 7919;
+
+export interface LargeFigures {
+  readonly name: string;
+  readonly residentMb: readonly number[];
+  readonly restartSeconds: number;
+}
+
+export async function measureLarge(
+  contenders: readonly Contender[],
+  say: (line: string) => void,
+): Promise<LargeFigures[]> {
+  const figures: LargeFigures[] = [];
+  for (const contender of contenders) {
+    const { name } = contender;
+    const members = await contender.members();
+    const client = new Client(members[0]!.address, credentials.createInsecure());
+    const begunMs = performance.now();
+    const keyOf = (at: number): string => {
+      if (at % KEYS_PER_LINE === 0) {
+        const seconds = ((performance.now() - begunMs) / 1000).toFixed(0);
+        say(`${name}: ${at} of ${KEYS} keys are written, in ${seconds} s`);
+      }
+      return `key-${String((at * STRIDE) % KEYS).padStart(8, "0")}`;
+    };
+    await fill(client, KEYS, keyOf).finally(() => client.close());
+    const resident = members.map(({ pid }) => residentMb(pid));
+    const restartSeconds = await measureRestart(contender);
+    figures.push({ name, residentMb: resident, restartSeconds });
+    say(
+      `${name}: ${KEYS} keys of ${VALUE_BYTES} bytes: ` +
+        `${resident.map((mb) => mb.toFixed(0)).join(", ")} MB resident; ` +
+        `back after ${restartSeconds.toFixed(1)} s of processor time`,
+    );
+  }
+  return figures;
+}
+
+/** Until it has applied what it had applied before. */
+async function measureRestart({ members, restartLast }: Contender): Promise<number> {
+  const { address } = (await members()).at(-1)!;
+  const applied = async (): Promise<number> => {
+    const client = new Client(address, credentials.createInsecure());
+    return appliedIndex(client).finally(() => client.close());
+  };
+  // On a busy machine it still writes what it was given.
+  const before = await eventually("how far the last one is", applied);
+  const pid = await restartLast();
+  await eventually(
+    "what was applied before the restart",
+    async () => ((await applied()) >= before ? true : undefined),
+    120_000,
+  );
+  return processorUs(pid) / 1e6;
+}

@@ -1,0 +1,50 @@
+/** Resident memory of three nodes: idle, and after a million puts over 10,000 keys. */
+import type { TestCluster } from "../../e2e/processes/cluster.ts";
+import { runLoad } from "./load.ts";
+import { residentMb } from "./processes.ts";
+
+const PUTS = 1_000_000;
+const KEYS = 10_000;
+const CLIENTS = 512;
+/** One piece of the load, after which progress is printed. */
+const PIECE_SECONDS = 10;
+
+export interface MemoryFigures {
+  readonly idleMb: readonly number[];
+  readonly loadedMb: readonly number[];
+  /** The most each ever had. */
+  readonly peakMb: readonly number[];
+  readonly puts: number;
+}
+
+function residentOf(cluster: TestCluster, field?: "VmHWM"): number[] {
+  return cluster.members.map(({ process: running }) => residentMb(running?.pid ?? 0, field));
+}
+
+const megabytes = (values: readonly number[]): string =>
+  `${values.map((mb) => mb.toFixed(0)).join(", ")} MB`;
+
+export async function measureMemory(
+  cluster: TestCluster,
+  say: (line: string) => void,
+): Promise<MemoryFigures> {
+  const leader = await cluster.leader();
+  const idleMb = residentOf(cluster);
+  say(`idle ${megabytes(idleMb)}`);
+  let puts = 0;
+  while (puts < PUTS) {
+    const { count } = await runLoad({
+      addresses: [leader.address],
+      operation: "put",
+      clients: CLIENTS,
+      seconds: PIECE_SECONDS,
+      valueBytes: 256,
+      keys: KEYS,
+    });
+    puts += count;
+    say(`${puts} puts, resident ${megabytes(residentOf(cluster))}`);
+  }
+  const peakMb = residentOf(cluster, "VmHWM");
+  say(`at most ${megabytes(peakMb)}`);
+  return { idleMb, loadedMb: residentOf(cluster), peakMb, puts };
+}

@@ -1,0 +1,264 @@
+/**
+ * How long each node's event loop stands still at most for each kind of request, with many keys in the
+ * store, and whether the cluster keeps its leader. The nodes' own metrics say so.
+ */
+import { Client, credentials } from "@grpc/grpc-js";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import type { DescMethodUnary, MessageInitShape, DescMessage } from "@bufbuild/protobuf";
+import { KV, Maintenance } from "@raftarium/protocol/etcd";
+import {
+  RangeRequest_SortOrder as Order,
+  RangeRequest_SortTarget as Target,
+} from "@raftarium/protocol/etcd";
+import { callForBytes, callUnary } from "@raftarium/protocol/grpc";
+import { startCluster, type Member, type TestCluster } from "../../e2e/processes/cluster.ts";
+import { freePorts } from "../../e2e/processes/ports.ts";
+import { eventually } from "../../e2e/processes/spawn.ts";
+import { PUTS_PER_TXN, VALUE_BYTES, fill } from "./fill.ts";
+import { appliedIndex } from "./processes.ts";
+
+const CALL_MS_MAX = 300_000;
+const LOOK_MS = 250;
+const KEY = new TextEncoder().encode("k/");
+const END = new TextEncoder().encode("k0");
+const ALL = { key: KEY, rangeEnd: END };
+
+/** The longest of all nodes, and the most that one computed without a pause. */
+interface Stall {
+  readonly stallMs: number;
+  readonly processorMs: number;
+}
+
+export interface StallFigures extends Stall {
+  readonly request: string;
+  readonly seconds: number;
+  readonly answerBytes: number;
+  readonly leaderChanged: boolean;
+  readonly error: string;
+}
+
+export async function measureStalls(
+  directory: string,
+  options: { readonly keys: number; readonly only: string },
+  say: (line: string) => void,
+): Promise<StallFigures[]> {
+  const ports = await freePorts(3);
+  const cluster = await startCluster(
+    3,
+    (id) => ({
+      log: { level: "warn" },
+      timing: { requestTimeoutMs: CALL_MS_MAX },
+      limits: { snapshotEntries: 2000, trailingEntries: 100 },
+      metrics: { listen: `127.0.0.1:${ports[id - 1]}` },
+    }),
+    join(directory, "stalls"),
+  );
+  try {
+    return await new Stalls(cluster, ports, options, say).measureAll();
+  } finally {
+    await cluster.close();
+  }
+}
+
+class Stalls {
+  readonly #cluster: TestCluster;
+  readonly #ports: readonly number[];
+  readonly #keys: number;
+  readonly #only: string;
+  readonly #say: (line: string) => void;
+  readonly #figures: StallFigures[] = [];
+  #leader!: Member;
+  #stolenMs = stolenMs();
+
+  constructor(
+    cluster: TestCluster,
+    ports: readonly number[],
+    { keys, only }: { readonly keys: number; readonly only: string },
+    say: (line: string) => void,
+  ) {
+    this.#cluster = cluster;
+    this.#ports = ports;
+    this.#keys = keys;
+    this.#only = only;
+    this.#say = say;
+  }
+
+  async measureAll(): Promise<StallFigures[]> {
+    const range = (name: string, more: MessageInitShape<typeof KV.method.range.input> = {}) =>
+      this.#measure(`range: ${name}`, () => this.#ask(KV.method.range, { ...ALL, ...more }));
+    await this.#measure("fill", () => this.#fill(), true);
+    const before = await this.#revision();
+    await range("all");
+    await range("all, of a follower", { serializable: true });
+    await range("count only", { countOnly: true });
+    await range("keys only", { keysOnly: true });
+    await range("ten of all", { limit: 10n });
+    await range("descending", { sortOrder: Order.DESCEND });
+    await range("by value", { sortOrder: Order.ASCEND, sortTarget: Target.VALUE });
+    await range("ten by revision", {
+      limit: 10n,
+      sortOrder: Order.DESCEND,
+      sortTarget: Target.MOD,
+    });
+    const ranged = { request: { case: "requestRange" as const, value: ALL } };
+    const put = {
+      request: { case: "requestPut" as const, value: { key: KEY, value: new Uint8Array(1) } },
+    };
+    await this.#measure("txn: 4 ranges", () =>
+      this.#ask(KV.method.txn, { success: [ranged, ranged, ranged, ranged] }),
+    );
+    await this.#measure("txn: put and range", () =>
+      this.#ask(KV.method.txn, { success: [put, ranged] }),
+    );
+    await this.#measure("txn: compare all", () =>
+      this.#ask(KV.method.txn, {
+        compare: [{ ...ALL, result: 0, target: 0, targetUnion: { case: "version", value: 1n } }],
+        success: [put],
+      }),
+    );
+    await this.#measure("a follower restarts", () => this.#restart());
+    await this.#measure("a follower catches up by a snapshot", () =>
+      this.#restart(() => this.#fill()),
+    );
+    await this.#measure("delete all", () => this.#ask(KV.method.deleteRange, ALL), true);
+    await this.#measure("range: all, before the delete", () =>
+      this.#ask(KV.method.range, { ...ALL, revision: before }),
+    );
+    await this.#measure("a follower restarts, of deleted keys", () => this.#restart());
+    await this.#measure(
+      "compact",
+      async () => {
+        const revision = await this.#revision();
+        const bytes = await this.#ask(KV.method.compact, { revision });
+        await eventually(
+          "the memory of what was deleted",
+          async () => ((await this.#keptBytes()) < VALUE_BYTES * PUTS_PER_TXN ? true : undefined),
+          CALL_MS_MAX,
+        );
+        return bytes;
+      },
+      true,
+    );
+    await this.#measure("fill again", () => this.#fill(), true);
+    await this.#measure(
+      "delete all, answer with them",
+      () => this.#ask(KV.method.deleteRange, { ...ALL, prevKv: true }),
+      true,
+    );
+    return this.#figures;
+  }
+
+  async #measure(request: string, act: () => Promise<number>, always = false): Promise<void> {
+    if (!always && !request.includes(this.#only)) return;
+    this.#leader = await this.#cluster.leader();
+    const term = await this.#term();
+    await this.#stall();
+    const started = performance.now();
+    const acting = act().then(
+      (answerBytes) => ({ answerBytes, error: "" }),
+      (caught: unknown) => ({ answerBytes: 0, error: String(caught) }),
+    );
+    let [stallMs, processorMs] = [0, 0];
+    let ended: Awaited<typeof acting> | null;
+    do {
+      ended = await Promise.race([acting, setTimeout(LOOK_MS, null)]);
+      const stall = await this.#stall();
+      stallMs = Math.max(stallMs, stall.stallMs);
+      processorMs = Math.max(processorMs, stall.processorMs);
+    } while (ended === null);
+    const { answerBytes, error } = ended;
+    const seconds = (performance.now() - started) / 1000;
+    await this.#cluster.leader();
+    const leaderChanged = (await this.#term()) !== term;
+    const figures = { request, seconds, stallMs, processorMs, answerBytes, leaderChanged, error };
+    this.#figures.push(figures);
+    this.#say(
+      `${request.padEnd(40)} ${seconds.toFixed(1).padStart(6)} s  stall ${stallMs.toFixed(0).padStart(5)} ms ` +
+        `(computing ${processorMs.toFixed(0).padStart(5)})  ${(answerBytes / 1e6).toFixed(0).padStart(4)} MB` +
+        `${leaderChanged ? "  LEADER CHANGED" : ""}${error === "" ? "" : `  ${error}`}`,
+    );
+  }
+
+  /**
+   * Since this was asked last, without what the machine's host took of a processor: a node counts that as its
+   * own time.
+   */
+  async #stall(): Promise<Stall> {
+    // A follower is down for as long as it takes to write all keys.
+    const stalls = await Promise.all(
+      this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_MS_MAX)),
+    );
+    const before = this.#stolenMs;
+    this.#stolenMs = stolenMs();
+    const taken = Math.max(0, ...this.#stolenMs.map((ms, at) => ms - before[at]!));
+    const most = (at: 0 | 1): number => Math.max(0, ...stalls.map((each) => each[at] - taken));
+    return { stallMs: most(0), processorMs: most(1) };
+  }
+
+  async #term(): Promise<bigint> {
+    return (await callUnary(this.#leader.client, Maintenance.method.status, {})).raftTerm;
+  }
+
+  /** Of all keys, and of what they were before. */
+  async #keptBytes(): Promise<number> {
+    return Number(
+      (await callUnary(this.#leader.client, Maintenance.method.status, {})).dbSizeInUse,
+    );
+  }
+
+  async #revision(): Promise<bigint> {
+    const { header } = await callUnary(this.#leader.client, KV.method.range, { key: KEY });
+    return header?.revision ?? 0n;
+  }
+
+  /** Gives how many bytes the answer has, and reads none of them. */
+  #ask<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+  ): Promise<number> {
+    const client = new Client(this.#leader.address, credentials.createInsecure(), {
+      "grpc.max_receive_message_length": -1,
+      "grpc.use_local_subchannel_pool": 1,
+    });
+    return callForBytes(client, method, request, { deadline: Date.now() + CALL_MS_MAX })
+      .then(({ length }) => length)
+      .finally(() => client.close());
+  }
+
+  async #fill(): Promise<number> {
+    await fill(this.#leader.client, this.#keys, (at) => `k/${String(at).padStart(8, "0")}`);
+    return 0;
+  }
+
+  /** Until a follower that was killed, and missed what `meanwhile` does, has all that was applied. */
+  async #restart(meanwhile?: () => Promise<number>): Promise<number> {
+    const follower = this.#cluster.members.find((member) => member !== this.#leader)!;
+    await this.#cluster.kill(follower.id);
+    await meanwhile?.();
+    const index = await appliedIndex(this.#leader.client);
+    this.#cluster.start(follower.id);
+    await eventually(
+      "a follower that has caught up",
+      async () => ((await appliedIndex(follower.client)) >= index ? true : undefined),
+      CALL_MS_MAX,
+    );
+    return 0;
+  }
+}
+
+/** Of the node with this port for metrics: how long it stood still, and computed; milliseconds. */
+async function stallAt(port: number): Promise<readonly [number, number]> {
+  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  const read = (name: string): number =>
+    1000 * Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
+  return [read("stall_seconds"), read("stall_processor_seconds")];
+}
+
+/** What the host of a virtual machine took of each processor, in ticks of 10 ms (proc_stat(5)). */
+function stolenMs(): number[] {
+  if (process.platform !== "linux") return [];
+  const lines = readFileSync("/proc/stat", "utf8").matchAll(/^cpu\d+(?: \d+){7} (\d+)/gm);
+  return Array.from(lines, ([, ticks]) => 10 * Number(ticks));
+}

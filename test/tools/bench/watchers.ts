@@ -1,0 +1,82 @@
+/** What watchers cost a node: its processor time for a put with many of them, to that without any. */
+import { Client, credentials } from "@grpc/grpc-js";
+import { KV, Watch } from "@raftarium/protocol/etcd";
+import { callUnary, toMethodDefinition } from "@raftarium/protocol/grpc";
+import { startCluster, type Member } from "../../e2e/processes/cluster.ts";
+import { eventually } from "../../e2e/processes/spawn.ts";
+import { processorUs } from "./processes.ts";
+
+const WATCHERS = 100;
+/** They share connections, as those of one program do. */
+const WATCHERS_PER_CLIENT = 10;
+const PUTS = 5000;
+const WRITERS = 16;
+const VALUE = new Uint8Array(256);
+const KEY = new TextEncoder().encode("k");
+const END = new TextEncoder().encode("l");
+
+export interface WatcherFigures {
+  /** Of the node, for a put, microseconds. */
+  readonly aloneUs: number;
+  readonly watchedUs: number;
+}
+
+export async function measureWatchers(
+  directory: string,
+  say: (line: string) => void,
+): Promise<WatcherFigures> {
+  const cluster = await startCluster(1, { log: { level: "warn" } }, directory);
+  try {
+    const figures = await measureAt(await cluster.leader());
+    const { aloneUs, watchedUs } = figures;
+    say(
+      `processor time of a put: ${aloneUs.toFixed(0)} us, with ${WATCHERS} watchers ` +
+        `${watchedUs.toFixed(0)} us (x ${(watchedUs / aloneUs).toFixed(2)})`,
+    );
+    return figures;
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function measureAt({ client, address, process }: Member): Promise<WatcherFigures> {
+  let answers = 0;
+  const write = async (count: number): Promise<void> => {
+    for (let left = count; left > 0; left -= 1) {
+      await callUnary(client, KV.method.put, { key: KEY, value: VALUE });
+    }
+  };
+  const writeAll = async (count: number): Promise<void> => {
+    await Promise.all(Array.from({ length: WRITERS }, () => write(count / WRITERS)));
+  };
+  const measure = async (watchers: number): Promise<number> => {
+    // Until the code is compiled.
+    await writeAll(PUTS);
+    const before = processorUs(process!.pid);
+    answers = 0;
+    await writeAll(PUTS);
+    await eventually("all answers", () => answers >= watchers || undefined);
+    return (processorUs(process!.pid) - before) / PUTS;
+  };
+  const aloneUs = await measure(0);
+  const clients = Array.from(
+    { length: WATCHERS / WATCHERS_PER_CLIENT },
+    () =>
+      new Client(address, credentials.createInsecure(), { "grpc.use_local_subchannel_pool": 1 }),
+  );
+  const { path, requestSerialize } = toMethodDefinition(Watch.method.watch);
+  for (let index = 0; index < WATCHERS; index += 1) {
+    const call = clients[index % clients.length]!.makeBidiStreamRequest(
+      path,
+      requestSerialize,
+      (bytes: Buffer) => bytes.length,
+    );
+    call.on("data", () => (answers += 1));
+    call.on("error", () => undefined);
+    call.write({ requestUnion: { case: "createRequest", value: { key: KEY, rangeEnd: END } } });
+  }
+  await eventually("all watches", () => answers >= WATCHERS || undefined);
+  const watchedUs = await measure(WATCHERS);
+  for (const each of clients) each.close();
+  return { aloneUs, watchedUs };
+}

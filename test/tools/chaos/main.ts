@@ -1,0 +1,42 @@
+/** `pnpm chaos`: see `options.ts` for what it takes. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { print, runCommand } from "../../support/command.ts";
+import { OURS, whatIsMissing } from "../../e2e/network/namespace.ts";
+import { readOptions, USAGE, type Options } from "./options.ts";
+import { plannedFor } from "./plan-actions.ts";
+import { describeFault } from "./plan.ts";
+
+const NOT_JUDGED = 2;
+
+await runCommand({ usage: USAGE, readOptions, run: main });
+
+async function main(options: Options): Promise<number> {
+  if (options.plan) return printPlan(options);
+  const missing = whatIsMissing();
+  if (missing !== undefined) {
+    process.stderr.write(`cannot start: ${missing}\n`);
+    return NOT_JUDGED;
+  }
+  // The run itself is a host of the network, and what it mounts is seen by nobody else.
+  const [first, ...rest] = OURS;
+  const inside = [process.execPath, join(import.meta.dirname, "run.ts"), JSON.stringify(options)];
+  const run = spawn(first, [...rest, "unshare", "--net", "--mount", ...inside], {
+    stdio: ["ignore", "inherit", "inherit"],
+  });
+  // It decides how to end: after the first signal with a verdict, after the second at once.
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => run.kill(signal));
+  const [code] = (await once(run, "exit")) as [number | null];
+  return code ?? NOT_JUDGED;
+}
+
+function printPlan(options: Options): number {
+  const { tracks, leftOut } = plannedFor(options);
+  if (leftOut.length > 0) print(`left out, for they do nothing here: ${leftOut.join(", ")}`);
+  for (const { fromMs, untilMs, fault } of tracks.flat().toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const [from, until] = [fromMs, untilMs].map((ms) => (ms / 1000).toFixed(1).padStart(7));
+    print(`${from} s to ${until} s  ${describeFault(fault)}`);
+  }
+  return 0;
+}
