@@ -24,8 +24,8 @@ const steps: readonly Step[] = [
     cure: "run pnpm format",
   },
   {
-    name: "house rules: the import table, sizes, words, links",
-    command: ["vitest", "run", "--project", "whole", "test/repo/conventions.test.ts"],
+    name: "repository conventions",
+    command: ["vitest", "run", "--project", "repo"],
     cure: "see ARCHITECTURE.md and CONTRIBUTING.md",
   },
   ...breaking(),

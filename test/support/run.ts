@@ -1,133 +1,130 @@
 /**
- * `pnpm test`: every check and every test, then what failed, then `N passed, N failed` alone on a line,
- * counted from the checks' results and vitest's own report.
+ * `pnpm test`: runs every check and every test tier, prints the failures last, and ends with
+ * `N passed, N failed` on a line of its own.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { setPriority } from "node:os";
 import { resolve } from "node:path";
-import { runChecks } from "./check.ts";
 import { bringBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
+import { runChecks } from "./check.ts";
+import { print } from "./command.ts";
 import { VERSION_TESTS, bringNodes } from "./node-versions.ts";
+import { ProgressDisplay, formatDuration } from "./progress-display.ts";
+import type { Progress } from "./progress-reporter.ts";
 import { REPORTS, SUMMARY, readReport } from "./reports.ts";
 
-/** Pure packages (ARCHITECTURE.md): nothing there has state of its own, so test files may share what they load. */
-const PURE = [
-  "any-raft",
-  "bytes",
-  "checker",
-  "faults",
-  "kv",
-  "lessons",
-  "linearizability",
-  "node",
-  "observer",
-  "raft",
-  "scene",
-  "simulator",
-  "storage",
-  "words",
-].map((name) => `packages/${name}/`);
+/** The CPU-bound groups and their vitest projects, in the order in which they run. */
+const CPU_BOUND = { unit: "unit:*", sim: "sim:*", integration: "e2e:packages" };
 
-/** What each run of vitest that computes is to do. Its report has the name. */
-const COMPUTING: Readonly<Record<string, readonly string[]>> = {
-  // The house rules are among the checks.
-  whole: ["--project=whole", "--exclude=test/repo/conventions.test.ts"],
-  pure: ["--project=unit", "--no-isolate", ...PURE],
-  others: ["--project=unit", ...PURE.map((folder) => `--exclude=${folder}**`)],
-};
+/** The nice value of CPU-bound groups. They get a third of a core that the e2e tests also want. */
+const LOW_PRIORITY = 5;
 
-/** As nice(1) has it: a third of what others get, where both want the same core. */
-const LOWER = 5;
-
-const report = (line: string): void => void process.stdout.write(`${line}\n`);
+/** Vitest's default reporter begins each section of failure details with a rule of these. */
+const FAILURE_RULE = "⎯⎯⎯";
 
 let passed = 0;
 let skipped = 0;
-/** One for each failure: its name, and below it the reason where that is known. */
+/** The name of each failed check or test, followed by its reason if that is known. */
 const failed: string[] = [];
+/** The diffs and stack traces of the failures. */
+const failureDetails: string[] = [];
 
 rmSync(REPORTS, { recursive: true, force: true });
 mkdirSync(REPORTS, { recursive: true });
 
-const nodes = bringNodes();
+const nodeVersions = bringNodes();
 const browser = findBrowser() ?? (await bringBrowser());
 if (browser === null) {
-  report(
+  print(
     "The browser tests need Chromium: install it (Debian: apt-get install chromium-headless-shell) or set CHROMIUM.",
   );
 }
 
-for (const result of runChecks(report)) {
+for (const result of runChecks(print)) {
   if (result.passed) passed += 1;
   else failed.push(result.name);
 }
 
-const page = buildPage();
+const webUi = buildWebUi();
 const env = {
-  // Each test file has a process of its own, and most of them load the same.
+  // Most test files start a process of their own and load the same modules.
   NODE_COMPILE_CACHE: resolve("node_modules/.cache/raftarium"),
   ...process.env,
   ...(browser === null ? {} : { CHROMIUM: browser }),
-  ...(page === null ? {} : { BUILT_PAGE: page }),
+  ...(webUi === null ? {} : { BUILT_PAGE: webUi }),
 };
-// Real processes mostly wait for one another. Beside them half of the cores compute; all, once they are done.
-let share = "50%";
-const processes = runTests("processes", ["--project=processes"], env).then(() => (share = "100%"));
-for (const [name, options] of Object.entries(COMPUTING)) {
-  await runTests(name, [...options, `--maxWorkers=${share}`], env);
+const display = new ProgressDisplay();
+
+// The e2e tests mostly wait, so the CPU-bound groups use half of the cores until those are done.
+let workers = "50%";
+const e2e = runGroup("e2e", ["--project=e2e:system"], env).then(() => (workers = "100%"));
+for (const [name, projects] of Object.entries(CPU_BOUND)) {
+  await runGroup(name, [`--project=${projects}`, `--maxWorkers=${workers}`], env);
 }
-const versions = await nodes;
+const versions = await nodeVersions;
 for (const { version, path } of versions) {
-  // All of the above ran with this one.
+  // The groups above have already run on this version.
   if (version === process.version) continue;
-  const withNode = { ...env, PATH: `${path}:${process.env["PATH"]}` };
-  await runTests(`node-${version}`, [...VERSION_TESTS, `--maxWorkers=${share}`], withNode);
+  const versionEnv = { ...env, PATH: `${path}:${process.env["PATH"]}` };
+  await runGroup(`node-${version}`, [...VERSION_TESTS, `--maxWorkers=${workers}`], versionEnv);
 }
-await processes;
+await e2e;
 if (versions.length < 3) {
-  report(`Of Node.js 22, 24 and 26 only ${versions.length} could be had here, to run tests with.`);
+  print(`Only ${versions.length} of Node.js 22, 24 and 26 could be installed and tested here.`);
 }
 
 const counts = `${passed} passed, ${failed.length} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`;
-const summary = [...failed.map((what) => `failed: ${what}`), counts].join("\n");
+const summary = [...failed.map((failure) => `failed: ${failure}`), counts].join("\n");
 writeFileSync(SUMMARY, `${summary}\n`);
-report(summary);
+print([...failureDetails, summary].join("\n"));
 process.exitCode = failed.length === 0 && passed > 0 ? 0 : 1;
 
-async function runTests(
+/** Runs vitest once, with its output in a log file, and adds its results to the totals. */
+async function runGroup(
   name: string,
   options: readonly string[],
-  withEnv: NodeJS.ProcessEnv,
+  groupEnv: NodeJS.ProcessEnv,
 ): Promise<void> {
-  const file = `${REPORTS}/${name}.json`;
-  const where = name.startsWith("node-") ? ` (${name})` : "";
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile=${file}`];
-  report(`${name}:`);
+  const startedMs = performance.now();
+  const reportFile = `${REPORTS}/${name}.json`;
+  const logFile = `${REPORTS}/${name}.log`;
+  const reporters = ["default", "json", resolve(import.meta.dirname, "progress-reporter.ts")];
+  const args = [...options, ...reporters.map((reporter) => `--reporter=${reporter}`)];
+  const log = openSync(logFile, "w");
   const vitest = spawn(
     "node",
-    ["node_modules/vitest/vitest.mjs", "run", ...options, ...reporters],
-    { stdio: ["ignore", "inherit", "inherit"], env: withEnv },
+    ["node_modules/vitest/vitest.mjs", "run", ...args, `--outputFile=${reportFile}`],
+    { stdio: ["ignore", log, log, "ipc"], env: groupEnv },
   );
-  // What waits for others gets its turn at once; what computes takes the rest.
-  if (name !== "processes" && vitest.pid !== undefined) {
-    setPriority(vitest.pid, LOWER);
+  closeSync(log);
+  vitest.on("message", (progress) => display.update(name, progress as Progress));
+  if (name !== "e2e" && vitest.pid !== undefined) setPriority(vitest.pid, LOW_PRIORITY);
+  const [status] = (await once(vitest, "close")) as [number | null];
+
+  const report = readReport(reportFile, name.startsWith("node-") ? ` (${name})` : "");
+  passed += report.passed;
+  failed.push(...report.failed);
+  skipped += report.skipped;
+  if (status !== 0) {
+    // An unhandled error or a crash fails the run without failing any test.
+    if (report.failed.length === 0) failed.push(`the test group '${name}' (see ${logFile})`);
+    const output = readFileSync(logFile, "utf8");
+    failureDetails.push(
+      `\n${logFile}:\n${output.slice(Math.max(0, output.indexOf(FAILURE_RULE)))}`,
+    );
   }
-  const [status] = (await once(vitest, "exit")) as [number | null];
-  const content = readReport(file, where);
-  passed += content.passed;
-  failed.push(...content.failed);
-  skipped += content.skipped;
-  // A run that ended badly with nothing counted as failed is a failure all the same.
-  if (status !== 0 && content.failed.length === 0) failed.push(`the run '${name}' as a whole`);
+  const duration = formatDuration(performance.now() - startedMs);
+  const tests = report.passed + report.failed.length;
+  display.finish(name, `${status === 0 ? "ok  " : "FAIL"} ${name}: ${tests} tests (${duration})`);
 }
 
 /**
- * Builds the page once for all: where playgrounds of the checkout look for it, too. null: it can't be
- * built; the tests that need it will try again, and say why.
+ * Builds the web UI once for all tests, where the checkout's playground also looks for it. Returns
+ * null if the build fails; the tests that need it then try again and report the cause.
  */
-function buildPage(): string | null {
+function buildWebUi(): string | null {
   const { status } = spawnSync("apps/web/node_modules/.bin/vite", ["build", "apps/web"]);
   return status === 0 ? resolve("apps/web/dist/page") : null;
 }

@@ -25,7 +25,7 @@ const named = [
 const optionsByCommand = new Map<string, Set<string>>();
 for (const command of named) {
   const words = command.split(/\s+/).slice(1);
-  const end = words.findIndex((word) => !/^[a-z][a-z:-]*$/.test(word));
+  const end = words.findIndex((word) => !/^[a-z][a-z\d:-]*$/.test(word));
   const key = words.slice(0, end === -1 ? undefined : end).join(" ");
   const options = optionsByCommand.get(key) ?? new Set();
   for (const word of words) if (/^--[a-z]/.test(word)) options.add(word.split("=")[0] as string);

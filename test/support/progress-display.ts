@@ -1,0 +1,49 @@
+/** One status line for all running test groups: redrawn in a terminal, printed periodically in a log. */
+import type { Progress } from "./progress-reporter.ts";
+
+const TERMINAL_INTERVAL_MS = 1000;
+const LOG_INTERVAL_MS = 60_000;
+
+export class ProgressDisplay {
+  readonly #groups = new Map<string, Progress>();
+  readonly #output = process.stdout;
+
+  constructor() {
+    const intervalMs = this.#output.isTTY ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS;
+    setInterval(() => this.#draw(), intervalMs).unref();
+  }
+
+  update(group: string, progress: Progress): void {
+    this.#groups.set(group, progress);
+  }
+
+  /** Removes a group from the status line and prints its result on a line of its own. */
+  finish(group: string, result: string): void {
+    this.#groups.delete(group);
+    this.#clear();
+    this.#output.write(`${result}\n`);
+  }
+
+  #draw(): void {
+    if (this.#groups.size === 0) return;
+    const groups = [...this.#groups].map(([name, { files, filesDone, filesFailed }]) => {
+      const failures = filesFailed === 0 ? "" : ` (${filesFailed} failed)`;
+      return `${name} ${filesDone}/${files} files${failures}`;
+    });
+    const line = `     ${formatDuration(performance.now())}  ${groups.join(", ")}`;
+    this.#clear();
+    this.#output.write(this.#output.isTTY ? line.slice(0, this.#output.columns) : `${line}\n`);
+  }
+
+  #clear(): void {
+    if (!this.#output.isTTY) return;
+    this.#output.cursorTo(0);
+    this.#output.clearLine(0);
+  }
+}
+
+/** Formats a duration as minutes and seconds, such as `12:05`. */
+export function formatDuration(durationMs: number): string {
+  const seconds = Math.round(durationMs / 1000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+}
