@@ -187,7 +187,7 @@ async function amongOthers(config: NodeConfig, node: NodeApi<never>, transport: 
       ),
     clientUrlsOf: transport.clientUrlsOf.bind(transport),
     ask: transport.ask.bind(transport),
-    credentialsOf: transport.credentialsOf.bind(transport),
+    secureFor: transport.secureFor.bind(transport),
   };
 }
 

@@ -2,7 +2,6 @@
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
-import { credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { identityOf, type CertificateFiles } from "@raftarium/protocol/tls";
 
 /**
@@ -14,8 +13,6 @@ export const PEER_NAME = "node.raftarium.internal";
 export interface PeerSecurity {
   /** Goes on by TLS, as a node that looks for the one at `host`. */
   readonly secure: (socket: Socket, host: string) => TLSSocket;
-  /** The same for a client of grpc-js, whose `grpc.ssl_target_name_override` is PEER_NAME. */
-  readonly credentialsFor: (host: string) => ChannelCredentials;
   /** Peers without TLS are accepted, and dialled so if they know no other way. */
   readonly allowsPlain: boolean;
 }
@@ -31,8 +28,6 @@ export function createPeerSecurity(files: CertificateFiles, allowsPlain: boolean
         checkServerIdentity: identityOf(host),
         ALPNProtocols: ["h2"],
       }),
-    credentialsFor: (host) =>
-      credentials.createFromSecureContext(files.context, { checkServerIdentity: identityOf(host) }),
   };
 }
 

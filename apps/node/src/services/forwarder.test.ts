@@ -1,4 +1,4 @@
-import { constants, createServer } from "node:http2";
+import { constants, createServer, type ServerHttp2Stream } from "node:http2";
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { KV } from "@raftarium/protocol/etcd";
@@ -6,7 +6,7 @@ import { callUnary } from "@raftarium/protocol/grpc";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
 import { listen } from "@raftarium/protocol/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { serveScriptedNode } from "../testing/scripted-node.ts";
+import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
 test("a node looks for the leader again if the one it knows refuses the stream", async () => {
   await using follower = await serveScriptedNode(1);
@@ -23,6 +23,36 @@ test("a node looks for the leader again if the one it knows refuses the stream",
     header: { memberId: 1n, revision: 2n },
   });
   expect(refused).toHaveBeenCalledOnce();
+});
+
+const failWith = (text: string) => (stream: ServerHttp2Stream) =>
+  stream.respond(
+    { "content-type": "application/grpc", "grpc-status": "14", "grpc-message": encodeURI(text) },
+    { endStream: true },
+  );
+
+test.each<[string, (stream: ServerHttp2Stream) => void]>([
+  ["an error with grpc-js's text for a refused stream", failWith("Stream refused by server")],
+  ["an error with grpc-js's text for no connection", failWith("No connection established")],
+  ["a reset that is not a refusal", (stream) => stream.close(constants.NGHTTP2_CANCEL)],
+  ["a closed connection", (stream) => stream.session?.destroy()],
+  [
+    "a GOAWAY with the code of a refusal",
+    (stream) => stream.session?.goaway(constants.NGHTTP2_REFUSED_STREAM),
+  ],
+])("a forwarded write is not sent again after %s", async (_, fail) => {
+  await using follower = await serveScriptedNode(1);
+  const leader = createServer().on("stream", (stream) => {
+    // A second attempt would now succeed at the follower itself.
+    follower.leaderId = 1;
+    fail(stream.on("error", () => undefined));
+  });
+  onTestFinished(() => void leader.close());
+  follower.leaderId = 2;
+  follower.addresses[2] = `127.0.0.1:${await listen(leader)}`;
+  const put = callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") });
+  expect(await refusalOf(put)).toMatch(/^UNAVAILABLE, unknown/);
+  expect(follower.machine.stats().revision).toBe(1);
 });
 
 test("a request that says it was forwarded by nobody there is, is a client's", async () => {

@@ -1,5 +1,4 @@
 /** What the client-facing services need of the node they stand in. */
-import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { NodeApi, NodeId, RequestHost, SessionNotice, StateMachine } from "@raftarium/node";
 import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
 import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
@@ -66,7 +65,7 @@ export interface ServiceHost extends RequestHost {
    */
   readonly timeouts?: ConnectionTimeouts;
   /** How to connect to another node by gRPC. Left out: without TLS. */
-  readonly credentialsOf?: (nodeId: NodeId, address: string) => ChannelCredentials;
+  readonly secureFor?: PeerTransport["secureFor"];
   /** Where clients reach a member, as it says; empty: where its peers do. null: it was not heard yet. */
   readonly clientUrlsOf?: (nodeId: NodeId) => readonly string[] | null;
   /** Clients find the members by TLS. */

@@ -219,8 +219,6 @@ export interface CallSettings extends CallOptions {
   readonly metadata?: Metadata;
   /** Aborting it cancels the call. */
   readonly signal?: AbortSignal;
-  /** Receives the trailers of a unary call before the continuations of its promise run. */
-  readonly onTrailers?: (trailers: Metadata) => void;
 }
 
 /** One unary call by a grpc-js client. Rejects with grpc-js's ServiceError. */
@@ -250,7 +248,7 @@ function call<I extends DescMessage, O extends DescMessage, Answer>(
   settings: CallSettings,
   read: (bytes: Buffer) => Answer,
 ): Promise<Answer> {
-  const { metadata = new Metadata(), signal, onTrailers, ...options } = settings;
+  const { metadata = new Metadata(), signal, ...options } = settings;
   const definition = toMethodDefinition<I, O>(method);
   return new Promise((resolve, reject) => {
     const called = client.makeUnaryRequest<Init<I>, Answer>(
@@ -268,7 +266,6 @@ function call<I extends DescMessage, O extends DescMessage, Answer>(
         else resolve(response);
       },
     );
-    if (onTrailers !== undefined) called.on("status", (status) => onTrailers(status.metadata));
     const cancel = (): void => called.cancel();
     if (signal?.aborted === true) cancel();
     else signal?.addEventListener("abort", cancel, { once: true });

@@ -1,0 +1,80 @@
+/** Tests what a PeerConnection reports about a call when the peer misbehaves or shuts down. */
+import { once } from "node:events";
+import { createServer, type ServerHttp2Stream } from "node:http2";
+import { connect, createServer as createTcpServer, type Server, type Socket } from "node:net";
+import { listen } from "@raftarium/protocol/testing/servers";
+import { expect, onTestFinished, test } from "vitest";
+import { PeerConnection, type PeerConnectionOptions, type PeerResult } from "./peer-connection.ts";
+
+const ignore = (): void => undefined;
+
+async function open(server: Server, options: Partial<PeerConnectionOptions> = {}) {
+  const address = `127.0.0.1:${await listen(server)}`;
+  const defaults = { connectMs: 60_000, silenceMs: undefined, secure: undefined };
+  const connection = new PeerConnection(address, { ...defaults, ...options });
+  onTestFinished(() => {
+    connection.destroy();
+    server.close();
+  });
+  const isReady = await new Promise<boolean>((resolve) => connection.whenReady(resolve));
+  const call = (timeoutMs?: number): Promise<PeerResult> =>
+    new Promise((resolve) => {
+      connection.call({ path: "/a/b", message: Buffer.alloc(1), headers: {}, timeoutMs }, resolve);
+    });
+  return { connection, isReady, call };
+}
+
+async function nextStream(server: Server): Promise<ServerHttp2Stream> {
+  const [stream] = (await once(server, "stream")) as [ServerHttp2Stream];
+  return stream.on("error", ignore).resume();
+}
+
+function respond(stream: ServerHttp2Stream, body: readonly number[]): void {
+  stream.respond({}, { waitForTrailers: true });
+  stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
+  stream.end(Buffer.from(body));
+}
+
+test("a peer that accepts the connection but says nothing is never ready", async () => {
+  const paused = createTcpServer((socket) => socket.on("error", ignore).resume());
+  const { isReady, call } = await open(paused, { connectMs: 20 });
+  expect(isReady).toBe(false);
+  expect(await call()).toEqual({ kind: "unprocessed" });
+});
+
+test("a graceful shutdown completes the open call and leaves the next one unprocessed", async () => {
+  const server = createServer();
+  const { connection, call } = await open(server);
+  const first = call();
+  const stream = await nextStream(server);
+  stream.session?.close();
+  expect(await call()).toEqual({ kind: "unprocessed" });
+  respond(stream, [0, 0, 0, 0, 1, 7]);
+  expect(await first).toMatchObject({ kind: "response", message: Buffer.from([7]) });
+  expect(connection.isClosed).toBe(true);
+});
+
+test("a truncated response is not a success, and a missing one times out", async () => {
+  const server = createServer();
+  const { call } = await open(server);
+  const truncated = call();
+  respond(await nextStream(server), [0, 0, 0, 0, 2, 7]);
+  expect(await truncated).toEqual({ kind: "connection-lost" });
+  void nextStream(server);
+  expect(await call(10)).toEqual({ kind: "timed-out" });
+});
+
+test("a call is lost when the network drops all packets", async () => {
+  const server = createServer();
+  onTestFinished(() => void server.close());
+  const port = await listen(server);
+  let upstream: Socket | undefined;
+  const relay = createTcpServer((socket) => {
+    upstream = connect(port, "127.0.0.1").on("error", ignore);
+    socket.on("error", ignore).pipe(upstream).pipe(socket);
+  });
+  const { connection, call } = await open(relay, { silenceMs: 20 });
+  upstream?.unpipe();
+  expect(await call()).toEqual({ kind: "connection-lost" });
+  expect(connection.isClosed).toBe(true);
+});

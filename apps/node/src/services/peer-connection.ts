@@ -1,0 +1,220 @@
+/**
+ * A connection for unary gRPC calls to another node. It uses node:http2 directly, because a write may be
+ * sent again only if HTTP/2 guarantees that it was not processed (RFC 9113, section 8.7), and grpc-js
+ * reports that only in the text of its errors.
+ */
+import { connect, constants } from "node:http2";
+import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from "node:http2";
+import { connect as connectSocket, type Socket } from "node:net";
+import { Metadata, status as Status } from "@grpc/grpc-js";
+import { PREFIX_BYTES } from "@raftarium/protocol/grpc";
+import { hostIn } from "@raftarium/protocol/tls";
+import type { PeerSecurity } from "@raftarium/transport";
+
+export interface PeerConnectionOptions {
+  /** The time that the peer's process has to respond to the connection attempt. */
+  readonly connectMs: number;
+  /** Open calls are lost if a PING stays unanswered for this long. Undefined disables the check. */
+  readonly silenceMs: number | undefined;
+  /** Starts TLS on the socket; undefined for a plaintext connection. */
+  readonly secure: PeerSecurity["secure"] | undefined;
+}
+
+export interface PeerRequest {
+  readonly path: string;
+  readonly message: Uint8Array;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly timeoutMs: number | undefined;
+}
+
+export type PeerResult =
+  | { readonly kind: "response"; readonly message: Buffer; readonly metadata: Metadata }
+  | {
+      readonly kind: "error";
+      readonly code: Status;
+      readonly details: string;
+      readonly metadata: Metadata;
+    }
+  /** The peer did not process the request and never will. */
+  | { readonly kind: "unprocessed" }
+  /** The peer may have processed the request. */
+  | { readonly kind: "timed-out" | "connection-lost" };
+
+const WINDOW_BYTES = 1024 * 1024;
+/** The grpc-timeout header has at most eight digits. */
+const TIMEOUT_MS_MAX = 99_999_999;
+/** The first silent check sends a PING, and the peer has two more intervals to answer it. */
+const SILENT_CHECKS_MAX = 3;
+
+const ignore = (): void => undefined;
+
+export class PeerConnection {
+  readonly #socket: Socket;
+  readonly #session: ClientHttp2Session;
+  readonly #connectTimer: NodeJS.Timeout;
+  readonly #silenceTimer: NodeJS.Timeout | undefined;
+  #state: "connecting" | "ready" | "closed" = "connecting";
+  #waiting: ((isReady: boolean) => void)[] = [];
+  #openCount = 0;
+  #bytesRead = 0;
+  #silentChecks = 0;
+  /** Set by a GOAWAY with an error, whose code Node.js gives to all open streams, even processed ones. */
+  #isAborted = false;
+
+  /** @throws Error if the address is not `host:port` */
+  constructor(address: string, { connectMs, silenceMs, secure }: PeerConnectionOptions) {
+    const host = hostIn(address);
+    const port = Number(new URL(`http://${address}`).port || 80);
+    const plain = connectSocket({ host, port, noDelay: true }).on("error", ignore);
+    const socket = secure?.(plain, host) ?? plain;
+    const session = connect(`${secure === undefined ? "http" : "https"}://${address}`, {
+      createConnection: () => socket,
+      settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
+      // The default of 10 MB would fail calls while a few large requests are queued.
+      maxSessionMemory: 2 ** 31 - 1,
+    });
+    this.#socket = socket;
+    this.#session = session;
+    // A paused process accepts connections too, so only its SETTINGS frame proves that it is there.
+    session.once("remoteSettings", () => {
+      if (this.#state !== "connecting" || session.destroyed) return;
+      session.setLocalWindowSize(WINDOW_BYTES);
+      this.#enter("ready");
+    });
+    session.on("goaway", (code: number) => {
+      this.#isAborted ||= code !== constants.NGHTTP2_NO_ERROR;
+      this.close();
+    });
+    session.on("error", () => this.close());
+    session.on("close", () => this.close());
+    this.#connectTimer = setTimeout(() => this.close(), connectMs);
+    if (silenceMs !== undefined) {
+      this.#silenceTimer = setInterval(() => this.#checkSilence(), silenceMs / 2).unref();
+    }
+  }
+
+  /** True once the connection takes no new calls. */
+  get isClosed(): boolean {
+    return this.#state === "closed";
+  }
+
+  /** Calls `done` exactly once, as soon as it is known whether the connection can take a call. */
+  whenReady(done: (isReady: boolean) => void): void {
+    if (this.#state === "connecting") this.#waiting.push(done);
+    else done(this.#state === "ready");
+  }
+
+  /** Sends the request once, and calls `done` exactly once and asynchronously. */
+  call(request: PeerRequest, done: (result: PeerResult) => void): void {
+    const stream = this.#open(request);
+    if (stream === null) return process.nextTick(done, { kind: "unprocessed" });
+    this.#openCount += 1;
+    const chunks: Buffer[] = [];
+    let headers: IncomingHttpHeaders | null = null;
+    let isOver = false;
+    const finish = (result: PeerResult): void => {
+      if (isOver) return;
+      isOver = true;
+      clearTimeout(timer);
+      this.#openCount -= 1;
+      if (this.isClosed) this.close();
+      done(result);
+    };
+    const expire = (): void => {
+      stream.close(constants.NGHTTP2_CANCEL);
+      finish({ kind: "timed-out" });
+    };
+    const timer =
+      request.timeoutMs === undefined ? undefined : setTimeout(expire, request.timeoutMs);
+    // A response without a message has its status in the headers.
+    stream.on("response", (received) => (headers = received));
+    stream.on("trailers", (received: IncomingHttpHeaders) => (headers = received));
+    stream.on("data", (chunk: Buffer) => chunks.push(chunk));
+    stream.on("error", ignore);
+    stream.on("close", () => {
+      const isRefused = stream.rstCode === constants.NGHTTP2_REFUSED_STREAM && !this.#isAborted;
+      if (headers !== null) finish(resultOf(headers, Buffer.concat(chunks)));
+      else finish({ kind: isRefused ? "unprocessed" : "connection-lost" });
+    });
+    const prefix = Buffer.alloc(PREFIX_BYTES);
+    prefix.writeUInt32BE(request.message.length, 1);
+    stream.end(Buffer.concat([prefix, request.message]));
+  }
+
+  /** Takes no new calls, and disconnects when the open ones have ended. */
+  close(): void {
+    this.#enter("closed");
+    if (this.#openCount === 0) this.destroy();
+  }
+
+  /** Disconnects at once. Open calls end with `connection-lost`. */
+  destroy(): void {
+    this.#enter("closed");
+    clearInterval(this.#silenceTimer);
+    this.#session.destroy();
+    this.#socket.destroy();
+  }
+
+  #open({ path, headers, timeoutMs }: PeerRequest): ClientHttp2Stream | null {
+    if (this.#state !== "ready") return null;
+    try {
+      return this.#session.request({
+        ...headers,
+        ":method": "POST",
+        ":path": path,
+        te: "trailers",
+        "content-type": "application/grpc",
+        "user-agent": "raftarium",
+        ...(timeoutMs !== undefined && {
+          "grpc-timeout": `${Math.min(timeoutMs, TIMEOUT_MS_MAX)}m`,
+        }),
+      });
+    } catch {
+      // The session has ended, and its event is still to come.
+      this.close();
+      return null;
+    }
+  }
+
+  #enter(state: "ready" | "closed"): void {
+    this.#state = state;
+    clearTimeout(this.#connectTimer);
+    for (const done of this.#waiting.splice(0)) done(state === "ready");
+  }
+
+  #checkSilence(): void {
+    const { bytesRead } = this.#socket;
+    const isSilent = this.#openCount > 0 && bytesRead === this.#bytesRead;
+    this.#bytesRead = bytesRead;
+    this.#silentChecks = isSilent ? this.#silentChecks + 1 : 0;
+    if (this.#silentChecks >= SILENT_CHECKS_MAX) this.destroy();
+    else if (this.#silentChecks === 1 && !this.#session.destroyed) this.#ping();
+  }
+
+  #ping(): void {
+    // Node.js sends no PING after a GOAWAY, but the peer also acknowledges a SETTINGS frame.
+    if (this.#session.closed) this.#session.settings({ enablePush: false });
+    else this.#session.ping(ignore);
+  }
+}
+
+function resultOf(trailers: IncomingHttpHeaders, body: Buffer): PeerResult {
+  const { "grpc-status": status, "grpc-message": text = "", ...others } = trailers;
+  if (status === undefined) return { kind: "connection-lost" };
+  const code = Status[Status[Number(status)] as keyof typeof Status] ?? Status.UNKNOWN;
+  const metadata = Metadata.fromHttp2Headers(others);
+  if (code !== Status.OK) return { kind: "error", code, details: decode(String(text)), metadata };
+  const isWhole =
+    body.length >= PREFIX_BYTES && body.length === PREFIX_BYTES + body.readUInt32BE(1);
+  if (!isWhole) return { kind: "connection-lost" };
+  return { kind: "response", message: body.subarray(PREFIX_BYTES), metadata };
+}
+
+/** Decodes the percent-encoding of grpc-message. */
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
