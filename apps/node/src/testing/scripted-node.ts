@@ -1,6 +1,13 @@
 /** For tests: a node that does as it is told, and the services of it on a real port. */
 import { BLANK_NODE, type ObservationBody } from "@raftarium/observer";
-import { Client, Server, credentials, status, type ServiceError } from "@grpc/grpc-js";
+import {
+  Client,
+  Server,
+  credentials,
+  status,
+  type ServerOptions,
+  type ServiceError,
+} from "@grpc/grpc-js";
 import { createKv, decodeResult, DEFAULT_LIMITS, encodeResult } from "@raftarium/kv";
 import type { KvMachine, KvResult } from "@raftarium/kv";
 import { ADVICE_HEADER, OUTCOME_HEADER } from "@raftarium/protocol/refusal";
@@ -208,6 +215,7 @@ function progressOf(node: ScriptedNode, nodeId: number, index: number): PeerProg
 export interface ServedNode extends ScriptedNode, AsyncDisposable {
   readonly address: string;
   readonly client: Client;
+  readonly server: Server;
   readonly services: ClientServices;
 }
 
@@ -233,9 +241,10 @@ export async function servePair(
 export async function serveScriptedNode(
   id: number,
   overrides: Partial<ServiceHost> = {},
+  serverOptions: ServerOptions = {},
 ): Promise<ServedNode> {
   const node = createScriptedNode(id);
-  const server = new Server();
+  const server = new Server(serverOptions);
   const services = addClientServices(
     server,
     {
@@ -267,6 +276,7 @@ export async function serveScriptedNode(
   return Object.assign(node, {
     address,
     client,
+    server,
     services,
     async [Symbol.asyncDispose]() {
       services.close();
