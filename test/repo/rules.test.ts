@@ -1,6 +1,6 @@
 /**
- * docs/proof/rules.md says which test holds which rule: the tests, and the scenarios, must be there.
- * docs/proof/mutants.md says what finds each planted bug.
+ * Checks that the tests and scenarios listed in docs/proof/rules.md exist, and that
+ * docs/proof/mutants.md lists every mutant.
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { MUTANTS } from "../tools/mutants/mutants.ts";
 const root = join(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-/** The cells of each row of the tables, by the names in the tables' heads. */
+/** Parses all tables of a Markdown file into rows, keyed by column heading. */
 function rowsOf(markdown: string): Readonly<Record<string, string>>[] {
   const rows: Record<string, string>[] = [];
   let head: readonly string[] = [];
@@ -32,14 +32,14 @@ const rows = rowsOf(read("docs/proof/rules.md"));
 const scenariosOf = (row: Readonly<Record<string, string>>): string[] =>
   (row["scenario"] ?? row["scenarios"] ?? "").split(", ").filter((name) => name !== "");
 
-/** What stands in quotes after `test(`, `describe(` or their `each`. */
+/** Returns the titles passed to `test`, `describe` and their `each` variants in a file. */
 function titlesIn(file: string): string[] {
   return [...read(file).matchAll(/\b(?:test|describe)(?:\.each)?\([^"'`]*(["'`])(.*?)\1/g)].map(
     ([, , title = ""]) => title.replaceAll("\\", ""),
   );
 }
 
-test("every rule has a test of that title", () => {
+test("every rule in rules.md names an existing test", () => {
   expect(rows.length).toBeGreaterThan(70);
   const missing = rows.filter(({ in: file = "", test: title = "" }) => {
     return (
@@ -51,14 +51,14 @@ test("every rule has a test of that title", () => {
   expect(missing).toEqual([]);
 });
 
-test("every capability is on the page, in a scenario, in processes, and in the simulation", () => {
+test("every capability in rules.md is covered by the web UI, a scenario, a process test and the simulation", () => {
   const capabilities = rows.filter((row) => row["capability"] !== undefined);
   expect(capabilities.length).toBeGreaterThan(10);
   const gaps = capabilities.filter((row) => Object.values(row).includes(""));
   expect(gaps).toEqual([]);
 });
 
-test("every scenario is there, and shows some rule", () => {
+test("rules.md names exactly the scenario files that exist", () => {
   const named = new Set(rows.flatMap(scenariosOf));
   const files = readdirSync(join(root, "test/deterministic/scenarios"))
     .filter((file) => file.endsWith(".txt"))
@@ -66,7 +66,7 @@ test("every scenario is there, and shows some rule", () => {
   expect([...named].toSorted()).toEqual(files.toSorted());
 });
 
-test("every planted bug has its row, and every row its bug", () => {
+test("mutants.md lists exactly the mutants that exist", () => {
   const named = rowsOf(read("docs/proof/mutants.md")).map((row) => row["Bug"]);
   expect(new Set(named)).toEqual(new Set(MUTANTS.map(({ bug }) => bug)));
 });
