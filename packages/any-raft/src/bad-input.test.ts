@@ -1,4 +1,4 @@
-/** Whatever a text holds, it is read to its end, and what made no sense is counted. */
+/** Tests that the reader consumes any input to its end and counts the lines that it skips. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LINE_LENGTH_MAX } from "./lines.ts";
@@ -11,7 +11,7 @@ function cluster(): PrintedCluster {
   return made;
 }
 
-test("lines that are cut, doubled, lost or in another order end nothing", () => {
+test("the reader survives truncated, duplicated, lost and reordered lines", () => {
   const { lines } = cluster();
   const change = fc.record({
     at: fc.nat(lines.length - 1),
@@ -37,7 +37,7 @@ test("lines that are cut, doubled, lost or in another order end nothing", () => 
   );
 });
 
-test("any value of any field is taken or refused", () => {
+test("the reader accepts or skips any value in any field without throwing", () => {
   const name = fc.constantFrom("raft", "node", "peers", "role", "term", "vote", "commit", "from");
   const more = fc.constantFrom("first", "log", "to", "message", "life", "us", "run", "name");
   const word = fc.constantFrom(
@@ -64,20 +64,20 @@ test("any value of any field is taken or refused", () => {
   );
 });
 
-test("what was skipped is counted, with its first line and the reason", () => {
+test("skipped lines are counted by reason, with the first line number", () => {
   const made = cluster();
   made.lines.splice(2, 0, '{"raft":"state","node":0,"ro');
   made.lines.push('{"raft":"state","node":0,"te{"raft":"stop","node":1}rm":4}');
   made.print("state", 0, { role: "Boss", term: 1 });
   made.print("guess", 0, {});
   expect(runsOf(made.text)[0]?.skipped).toEqual([
-    { reason: "half a line", count: 2, firstLine: 3 },
-    { reason: "a state without a role that is known", count: 1, firstLine: made.lines.length - 1 },
+    { reason: "a truncated event", count: 2, firstLine: 3 },
+    { reason: "a state event with an unknown role", count: 1, firstLine: made.lines.length - 1 },
     { reason: "an event of an unknown kind", count: 1, firstLine: made.lines.length },
   ]);
 });
 
-test("an event may stand behind a container's name, or among other words", () => {
+test("an event is recognized after a container prefix or among other text", () => {
   const { lines } = cluster();
   const text = lines.map((line, at) => (at % 2 === 0 ? `node-1  | ${line}` : `${line} ok`));
   const [run] = runsOf(text.join("\n"));
@@ -85,7 +85,7 @@ test("an event may stand behind a container's name, or among other words", () =>
   expect(run?.printedCount).toBe(Math.floor(lines.length / 2));
 });
 
-test("a node that was replaced and still prints changes nothing", () => {
+test("events from a replaced incarnation of a node are skipped", () => {
   const made = new PrintedCluster();
   const print = (life: string, raft: string, more: object) =>
     made.print(raft, 1, { life, ...more });
@@ -96,12 +96,12 @@ test("a node that was replaced and still prints changes nothing", () => {
   print("b", "state", { ...follower, vote: 0 });
   print("a", "state", { ...follower, term: 9, role: "Leader" });
   const [run] = runsOf(made.text);
-  expect(run?.skipped).toMatchObject([{ reason: "a node that was replaced", count: 1 }]);
+  expect(run?.skipped).toMatchObject([{ reason: "an event from a replaced node", count: 1 }]);
   expect(run?.findings).toEqual([]);
 });
 
-test("a line as long as a film is no event, and takes no longer than others", () => {
+test("a line of several megabytes is skipped without slowing the reader down", () => {
   const braces = '{"'.repeat(LINE_LENGTH_MAX / 2);
   const text = `${cluster().text}${braces}"raft"\n${cluster().text}`;
-  expect(runsOf(text)[0]?.skipped).toMatchObject([{ reason: "half a line" }]);
+  expect(runsOf(text)[0]?.skipped).toMatchObject([{ reason: "a truncated event" }]);
 });

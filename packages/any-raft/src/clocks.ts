@@ -1,17 +1,17 @@
 /**
- * How far the clocks of several texts are apart, by the quickest messages each way: as far as one seems too
- * quick, the other seems too slow.
+ * Estimates the clock skew between sources from the fastest message in each direction. Skew makes
+ * one direction appear faster by as much as it makes the other appear slower.
  */
 
-/** When a message was sent or got, by its text's own clock. */
+/** The time at which a message was sent or received, by the clock of its source. */
 export interface LinkMoment {
-  /** The same for the sender and the receiver. */
+  /** Key that is identical for the sender and the receiver of a message. */
   readonly link: string;
   readonly isSent: boolean;
   readonly us: number;
 }
 
-/** The quickest from one text's node to another's; they may seem to arrive before they were sent. */
+/** Returns the lowest apparent latency from one source to another, which skew can make negative. */
 function quickest(from: readonly LinkMoment[], to: readonly LinkMoment[]): number | null {
   const sent = new Map<string, number[]>();
   for (const { link, isSent, us } of from) {
@@ -26,14 +26,18 @@ function quickest(from: readonly LinkMoment[], to: readonly LinkMoment[]): numbe
     if (isSent) continue;
     const at = taken.get(link) ?? 0;
     taken.set(link, at + 1);
-    // Where some were lost, a later one is taken for an earlier: that seems slow, never too quick.
+    // After a loss, a receipt is paired with an earlier send, which can only overestimate
+    // latency.
     const sentUs = sent.get(link)?.[at];
     if (sentUs !== undefined) least = Math.min(least ?? Infinity, us - sentUs);
   }
   return least;
 }
 
-/** What to add to the second clock, to have it as the first. null: no message went between them. */
+/**
+ * Returns the offset that aligns the second clock with the first, or null if the sources exchanged
+ * no message.
+ */
 function shiftBetween(one: readonly LinkMoment[], other: readonly LinkMoment[]): number | null {
   const [there, back] = [quickest(one, other), quickest(other, one)];
   if (there !== null && back !== null) return Math.round((back - there) / 2);
@@ -42,10 +46,10 @@ function shiftBetween(one: readonly LinkMoment[], other: readonly LinkMoment[]):
   return null;
 }
 
-/** What to add to each clock, to have all as the first. */
+/** Returns, for each source, the offset that aligns its clock with that of the first source. */
 export function shiftsOf(texts: readonly (readonly LinkMoment[])[]): readonly number[] {
   const shifts = new Map<number, number>([[0, 0]]);
-  // Each text that is reached leads to others.
+  // Breadth-first search: the loop also visits the sources that it adds to the map.
   for (const [at, shiftUs] of shifts) {
     for (const [other, moments] of texts.entries()) {
       const between = shifts.has(other) ? null : shiftBetween(texts[at] ?? [], moments);

@@ -1,10 +1,10 @@
-/** A program's own entries: `[2, "x=1"]`, or whatever its struct looks like, as long as it has a term. */
+/** Parses the log entries that a program prints: `[2, "x=1"]`, or any struct that has a term. */
 import { isFields } from "./events.ts";
 import { byPlainName, integerOf, textOf } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
 
 const COMMANDS = ["command", "cmd", "data", "op", "value"];
-/** A log table has no room for more. */
+/** Longest description that fits in the log table of the web UI. */
 const DESCRIPTION_MAX = 200;
 
 function described(value: unknown): string {
@@ -24,28 +24,28 @@ export function entryOf(value: unknown): PrintedEntry {
   return { term: integerOf(fields.get("term")) ?? 0, description: described(command) };
 }
 
-/** All that an entry says beside its place. */
+/** Returns all fields of an entry except its term and index. */
 function restOf(fields: ReadonlyMap<string, unknown>): unknown {
   const rest = [...fields].filter(([name]) => name !== "term" && name !== "index");
   return rest.length === 0 ? undefined : Object.fromEntries(rest);
 }
 
 export interface PrintedChange {
-  /** Of the first entry in the log; null: unknown. */
+  /** Index of the first entry in the log, or null if unknown. */
   readonly first: number | null;
-  /** From this index on, the log is this; null: it is as it was. */
+  /** Index from which `entries` replaces the log, or null if the log is unchanged. */
   readonly from: number | null;
   readonly entries: readonly PrintedEntry[];
 }
 
-/** What a `state` says of the log. */
+/** Extracts the log change from a `state` event. */
 export function changeOf(event: Readonly<Record<string, unknown>>): PrintedChange {
   const { log } = event;
   const first = integerOf(event["first"]);
   if (!Array.isArray(log)) return { first, from: null, entries: [] };
   const from = integerOf(event["from"]) ?? first ?? 1;
   const entries = log.map(entryOf);
-  // A program whose log begins with an entry that is none may print that, too.
+  // Drop the sentinel entry that some programs keep at index 0.
   if (from < 1)
     return { first: first === null ? null : 1, from: 1, entries: entries.slice(1 - from) };
   return { first, from, entries };

@@ -1,8 +1,8 @@
-/** Reads what a program calls `PrevLogIndex`, `prev_log_index` or `prevLogIndex`, alike. */
+/** Lenient field access that treats `PrevLogIndex`, `prev_log_index` and `prevLogIndex` alike. */
 import type { Fields } from "./events.ts";
 
 const plainNames = new Map<string, string>();
-/** A program has a few dozen; what has thousands is no program's. */
+/** Size limit of the name cache. A real program uses only a few dozen field names. */
 const NAMES_MAX = 10_000;
 
 function plainName(name: string): string {
@@ -14,7 +14,7 @@ function plainName(name: string): string {
   return plain;
 }
 
-/** By names in lower case, without anything between their words. */
+/** Returns the fields keyed by their normalized names: lower case, without separators. */
 export function byPlainName(fields: Fields): ReadonlyMap<string, unknown> {
   return new Map(Object.entries(fields).map(([name, value]) => [plainName(name), value]));
 }
@@ -25,13 +25,13 @@ export function integerOf(value: unknown): number | null {
   return Number.isSafeInteger(Number(value)) ? Number(value) : null;
 }
 
-/** A node's name, however it is typed; null: none. */
+/** Returns a node name given as a number or a non-empty string, or null for any other value. */
 export function nameOf(value: unknown): string | null {
   if (typeof value === "number") return String(value);
   return typeof value === "string" && value !== "" ? value : null;
 }
 
-/** What stands for an entry's command, as text. */
+/** Formats an entry's command as text. */
 export function textOf(value: unknown): string {
   if (typeof value === "string") return value;
   return value === undefined ? "" : JSON.stringify(value);

@@ -1,4 +1,4 @@
-/** Finds the message that was sent for the one that was got: programs don't number them. */
+/** Matches each received message to its send event, since programs print no message ids. */
 import { dropOldest, type MessageId, type MessageSummary } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 
@@ -13,10 +13,10 @@ export interface Link {
   readonly message: MessageSummary;
 }
 
-/** Of equal ones that never arrived, so many are remembered. */
+/** Maximum number of identical undelivered messages that are remembered. */
 const EQUAL_MAX = 100;
 const KEYS_MAX = 20_000;
-/** So many times as long as usual, a message may take. */
+/** A message counts as lost after this multiple of the average latency. */
 const PATIENCE = 8;
 const PATIENCE_US_MIN = 50_000;
 
@@ -40,8 +40,8 @@ export class Unreceived {
   }
 
   /**
-   * Of equal messages the oldest, unless that would have taken much longer than others: then it was
-   * lost, and this is a later one. null: none was sent.
+   * Removes and returns the oldest identical message that is not overdue, dropping older ones as
+   * lost. If all are overdue, returns the newest. Returns null if no such message was sent.
    */
   take(link: Link, atUs: number): SentMessage | null {
     const key = keyOf(link);

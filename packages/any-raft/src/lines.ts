@@ -1,6 +1,6 @@
-/** Text in pieces of any length, cut into lines. */
+/** Splits text that arrives in arbitrary chunks into lines. */
 
-/** No event is nearly as long; without an end to it, a line may not fill the memory. */
+/** Bounds the memory used by an unterminated line. Real events are far shorter. */
 export const LINE_LENGTH_MAX = 4_000_000;
 
 export class Lines {
@@ -23,7 +23,7 @@ export class Lines {
     this.#begunLength += text.length - from;
   }
 
-  /** The last line may have no end. */
+  /** Flushes the last line if it has no trailing newline. */
   end(): void {
     if (this.#begun.length > 0) this.#finish("");
   }

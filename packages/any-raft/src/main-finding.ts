@@ -1,6 +1,9 @@
 import type { Finding, Run } from "./run.ts";
 
-/** What a person wants to see first: a broken promise before any trouble. null: there is neither. */
+/**
+ * Returns the finding to show first, or null if there is none. An invariant violation takes
+ * precedence over a liveness problem.
+ */
 export function mainFinding({ findings }: Run): Finding | null {
   return findings.find(({ kind }) => kind === "promise") ?? findings[0] ?? null;
 }

@@ -1,4 +1,4 @@
-/** What test programs print around a run, and which runs come of it. */
+/** Tests how the output of each supported test runner is divided into runs. */
 import { expect, test } from "vitest";
 import { PrintedCluster, runsOf } from "./testing/cluster.ts";
 
@@ -10,7 +10,7 @@ function nodes(count = 3): string {
 
 const runs = (text: string) => runsOf(text).map(({ name, outcome }) => `${name} ${outcome ?? "-"}`);
 
-test("go test -v, with tests within tests, whose results come at the end", () => {
+test("go test -v: subtests get the outcomes that are printed at the end", () => {
   const text = `=== RUN   TestAll
 === RUN   TestAll/one
 ${nodes()}=== RUN   TestAll/two
@@ -24,7 +24,7 @@ ok  	raft	1.961s
   expect(runs(text)).toEqual(["TestAll/one passed", "TestAll/two failed", "TestOther passed"]);
 });
 
-test("go test -json, which may cut long lines into pieces", () => {
+test("go test -json: lines that were split into chunks are reassembled", () => {
   const output = (Output: string): string =>
     `${JSON.stringify({ Time: "2026-12-24T08:00:00Z", Action: "output", Package: "raft", Test: "TestOne", Output })}\n`;
   const lines = nodes()
@@ -34,7 +34,7 @@ test("go test -json, which may cut long lines into pieces", () => {
   expect(runs([output("=== RUN   TestOne\n"), ...lines, end].join(""))).toEqual(["TestOne passed"]);
 });
 
-test("the tester of 6.5840, which names a test after its nodes have started", () => {
+test("a 6.5840 test is named even though its nodes start before the name is printed", () => {
   const text = `${nodes()}Test (3A): initial election ...
   ... Passed --   3.0  3   60   16576    0
 ${nodes()}Test (3A): election after network failure ...
@@ -46,7 +46,7 @@ ${nodes()}Test (3A): election after network failure ...
   ]);
 });
 
-test("pytest -s, and what pytest prints of failures at the end", () => {
+test("pytest: runs are found in -s output and in the captured output of failures", () => {
   const first = `test_raft.py::test_one ${nodes()}PASSED\ntest_raft.py::test_two ${nodes()}FAILED\n`;
   expect(runs(first)).toEqual(["test_raft.py::test_one passed", "test_raft.py::test_two failed"]);
   const last = `test_raft.py::TestVotes::test_one FAILED                   [100%]
@@ -57,12 +57,12 @@ ${nodes()}`;
   expect(runs(last)).toEqual(["TestVotes.test_one failed"]);
 });
 
-test("unittest -v", () => {
+test("unittest -v: each test becomes a run with its outcome", () => {
   const text = `test_one (raft.Votes.test_one) ... ${nodes()}ok\ntest_two (raft.Votes.test_two) ... ${nodes()}FAIL\n`;
   expect(runs(text)).toEqual(["raft.Votes.test_one passed", "raft.Votes.test_two failed"]);
 });
 
-test("cargo test, with --nocapture and without", () => {
+test("cargo test: runs are found with and without --nocapture", () => {
   const first = `test tests::one ... ${nodes()}ok\ntest tests::two ... ${nodes()}FAILED\n`;
   expect(runs(first)).toEqual(["tests::one passed", "tests::two failed"]);
   const last = `test tests::one ... ok
@@ -73,7 +73,7 @@ ${nodes()}`;
   expect(runs(last)).toEqual(["tests::two failed"]);
 });
 
-test("JUnit by Gradle and by Maven, and googletest", () => {
+test("runs are found in the output of JUnit (Gradle, console, Maven) and googletest", () => {
   const gradle = `RaftTest > election() STANDARD_OUT\n${nodes().replaceAll("{", "    {")}
 RaftTest > election() PASSED\n`;
   expect(runs(gradle)).toEqual(["RaftTest > election() passed"]);
@@ -86,12 +86,12 @@ RaftTest > election() PASSED\n`;
   expect(runs(google)).toEqual(["Raft.Election passed"]);
 });
 
-test("a program that names its runs itself", () => {
+test("a program can name and end its runs with run events", () => {
   const text = `{"raft":"run","name":"one"}\n${nodes()}{"raft":"run","outcome":"failed"}\n${nodes()}`;
   expect(runs(text)).toEqual(["one failed", " -"]);
 });
 
-test("a test within a test may go on with the nodes of the outer one", () => {
+test("a subtest that starts no nodes continues the run of its parent test", () => {
   const cluster = new PrintedCluster();
   const started = cluster.lines.length;
   cluster.elect(0, 1, [1]);

@@ -1,23 +1,26 @@
-/** How test programs say which test is running, and how it ended: Go's, pytest, cargo, JUnit's, googletest. */
+/**
+ * Recognizes the lines with which test runners report the start and outcome of a test: go test,
+ * pytest, cargo, JUnit, googletest and others.
+ */
 import type { Run } from "./run.ts";
 
 type Outcome = Run["outcome"];
 
 export type Mark =
-  /** A test begins. */
+  /** A test starts. */
   | { readonly does: "begin"; readonly name: string }
-  /** What follows was printed by this test, whether it runs still or is listed at the end. */
+  /** The following output belongs to this test, which is running or is listed in the summary. */
   | { readonly does: "in"; readonly name: string }
-  /** Names a test that has begun without a name. */
+  /** Supplies the name of a test that started without one. */
   | { readonly does: "name"; readonly name: string }
-  /** Name null: the test that runs. */
+  /** A test ends. A null name refers to the running test. */
   | { readonly does: "end"; readonly name: string | null; readonly outcome: Outcome };
 
 interface Rule {
-  /** Group 1 is the name, group 2 how it ended. */
+  /** Group 1 captures the test name. In an `end` rule, the unnamed group captures the outcome. */
   readonly pattern: RegExp;
   readonly does: Mark["does"];
-  /** What programs look for in a line before they take it apart. */
+  /** Substring that is checked first, as a fast filter before the pattern. */
   readonly has: string;
 }
 
@@ -27,10 +30,10 @@ const RULES: readonly Rule[] = [
   { has: "=== ", does: "in", pattern: /^=== (?:CONT|NAME) +(\S+)/ },
   { has: "--- ", does: "end", pattern: /^\s*--- (PASS|FAIL|SKIP): (?<name>\S+)/ },
   { has: "panic: test timed out", does: "end", pattern: /^(panic): test timed out/ },
-  // The tester of 6.5840
+  // The test harness of MIT 6.5840
   { has: "Test (", does: "name", pattern: /^Test (\([^)]*\): .*?) ?\.\.\.$/ },
   { has: "... Passed", does: "end", pattern: /^\s*\.\.\. (Passed)/ },
-  // pytest: with -s a test's name stands before what it prints, and its end behind
+  // pytest -s prints the test name before the test's output, and the outcome after it
   { has: "::", does: "begin", pattern: /^(\S+\.py::\S+) (?!PASSED|FAILED|ERROR|SKIPPED)/ },
   {
     has: "::",
@@ -39,7 +42,7 @@ const RULES: readonly Rule[] = [
   },
   { has: "ED", does: "end", pattern: /^(PASSED|FAILED)\s*(?:\[ *\d+%\])?$/ },
   { has: "____", does: "in", pattern: /^_{3,} (?!ERROR)(\S+) _{3,}$/ },
-  // cargo test: -- --nocapture, or what it prints of each test at the end
+  // cargo test, with `-- --nocapture` or with the captured output at the end
   {
     has: "test ",
     does: "end",
@@ -50,7 +53,7 @@ const RULES: readonly Rule[] = [
   // unittest -v
   { has: ") ... ", does: "begin", pattern: /^\w+ \((\S+)\) \.\.\. / },
   { has: " stdout ----", does: "in", pattern: /^---- (\S+) stdout ----$/ },
-  // JUnit, as its console, Gradle and Maven print it
+  // JUnit, as printed by its console launcher, Gradle and Maven
   { has: " STARTED", does: "begin", pattern: /^(\S.* > .+?)(?: ::)? STARTED$/ },
   { has: " STANDARD_OUT", does: "in", pattern: /^(\S.* > .+) STANDARD_OUT$/ },
   {
@@ -71,7 +74,9 @@ const RULES: readonly Rule[] = [
 
 const FAILED = /^(FAIL|FAILED|ERROR|panic|not ok|Tests run: .*(Failures|Errors): [1-9])/;
 
-/** null: the line is none. It may go on with what the test prints. */
+/**
+ * Returns the test marker in a line, or null. The test's own output may follow on the same line.
+ */
 export function markOf(line: string): Mark | null {
   const rule = RULES.find(({ has, pattern }) => line.includes(has) && pattern.test(line));
   if (rule === undefined) return null;
@@ -84,12 +89,12 @@ export function markOf(line: string): Mark | null {
   return { does, name: name ?? null, outcome };
 }
 
-/** A test has one name in the list of results, and another where its output is printed. */
+/** Compares test names, which a runner may spell differently in its results and its output. */
 export function isSameTest(one: string, other: string): boolean {
   return one === other || lastPart(one) === lastPart(other);
 }
 
-/** `test_raft.py::TestVotes::test_split`, `TestVotes.test_split`: the latter. */
+/** Converts `test_raft.py::TestVotes::test_split` to `TestVotes.test_split`. */
 function lastPart(name: string): string {
   return name.replace(/^\S+\.py::/, "").replaceAll("::", ".");
 }

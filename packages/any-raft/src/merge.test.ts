@@ -1,10 +1,10 @@
-/** Several texts, one a node, whose clocks differ. */
+/** Tests the merging of one source per node when the nodes' clocks are skewed. */
 import { wordsText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { createReader, type Reader } from "./reader.ts";
 import { PrintedCluster } from "./testing/cluster.ts";
 
-/** Of each node the lines that it prints, by its own clock. */
+/** Splits the output into one source per node, each with its own clock offset. */
 function split({ lines }: PrintedCluster, shiftsUs: readonly number[]): readonly string[] {
   return shiftsUs.map((shiftUs, node) =>
     lines
@@ -15,7 +15,7 @@ function split({ lines }: PrintedCluster, shiftsUs: readonly number[]): readonly
   );
 }
 
-/** A few characters of whatever is wanted next. */
+/** Feeds the reader small chunks of whichever source it requests next. */
 function feed(reader: Reader, texts: readonly string[]): void {
   const places = texts.map(() => 0);
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
@@ -30,7 +30,7 @@ test.each([
   [0, 0, 0],
   [0, 3_600_000_000, -5_000_000],
   [7_000_000, 0, 300],
-])("clocks that differ by %i, %i and %i µs change nothing of the order", (...shiftsUs) => {
+])("clock offsets of %i, %i and %i µs do not change the merged order", (...shiftsUs) => {
   const cluster = new PrintedCluster();
   cluster.elect(2, 1, [1]);
   cluster.replicate(2, [[1, "x=1"]], [1]);
@@ -40,9 +40,9 @@ test.each([
   const [run, ...others] = reader.runs();
   expect(others).toEqual([]);
   expect(run?.findings.map(({ sentence }) => wordsText(sentence))).toEqual([
-    "Node 0 leads term 2 without index 1, which is committed since term 1. " +
+    "Node 0 leads term 2 without index 1, which was committed in term 1. " +
       "Node 1 voted for it although its log is more up to date.",
   ]);
-  // No clock's lead becomes a time in which nothing happens.
+  // Clock skew must not appear as idle time in the run.
   expect((run?.lastUs ?? 0) - (run?.firstUs ?? 0)).toBeLessThan(1_000_000);
 });

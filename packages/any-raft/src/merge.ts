@@ -1,6 +1,6 @@
 /**
- * Puts the lines of several texts, mostly one a node, in one order: by their clocks, and where those differ by
- * what can't be otherwise: nothing is received before it was sent.
+ * Merges the lines of several sources, usually one per node, into one sequence. Lines are ordered
+ * by timestamp, corrected by causality: a message is never received before it was sent.
  */
 import { dropOldest } from "@raftarium/observer";
 import { shiftsOf, type LinkMoment } from "./clocks.ts";
@@ -12,9 +12,9 @@ import { readEtcdLine } from "./foreign/etcd-lines.ts";
 export interface PlacedLine {
   readonly line: string;
   readonly source: number;
-  /** In its own text, from 1. */
+  /** Line number within the source, starting at 1. */
   readonly number: number;
-  /** What to add to its clock. */
+  /** Offset to add to the source's timestamps. */
   readonly shiftUs: number;
 }
 
@@ -27,7 +27,7 @@ interface Waiting {
 
 interface Source {
   readonly waiting: Waiting[];
-  /** So many of them are placed already. */
+  /** Number of lines at the start of `waiting` that were already emitted. */
   from: number;
   count: number;
   lastUs: number;
@@ -35,7 +35,7 @@ interface Source {
   isOver: boolean;
 }
 
-/** "a>b 3": who sent whom something in which term. */
+/** Returns a key for the sender, receiver and term of a message, such as "a>b 3". */
 function linkOf({ raft, node, to, from, message }: Fields): string | null {
   if (!isFields(message) || (raft !== "send" && raft !== "got")) return null;
   const [source, target] = raft === "send" ? [node, to] : [from, node];
@@ -44,18 +44,18 @@ function linkOf({ raft, node, to, from, message }: Fields): string | null {
 }
 
 const LINKS_MAX = 100_000;
-/** So many lines of each text are read before the first is placed, to compare their clocks. */
+/** Number of lines buffered from each source to estimate clock skew before merging starts. */
 const COMPARED_MAX = 5000;
 
 export class Merger {
   readonly #take: (placed: PlacedLine) => void;
   readonly #sources: readonly Source[];
-  /** Messages that were sent and not yet received, by link. */
+  /** Number of messages in flight, by link key. */
   readonly #open = new Map<string, number>();
-  /** Nodes that print what they send. */
+  /** Nodes that have printed a `send` event. */
   readonly #senders = new Set<string>();
   #nowUs = -Infinity;
-  /** False while lines are gathered to compare the clocks. */
+  /** False while lines are still being buffered to estimate clock skew. */
   #isPlacing = false;
 
   constructor(count: number, take: (placed: PlacedLine) => void) {
@@ -64,7 +64,7 @@ export class Merger {
     this.#sources = Array.from({ length: count }, () => ({ ...blank, waiting: [] }));
   }
 
-  /** Whose text is needed next; null: nobody's. */
+  /** Returns the index of the source to read next, or null if all sources have ended. */
   wants(): number | null {
     const needed = this.#isPlacing ? 1 : COMPARED_MAX;
     const at = this.#sources.findIndex((source) => !source.isOver && left(source) < needed);
@@ -104,7 +104,8 @@ export class Merger {
       const next = (free.length > 0 ? free : ready).reduce((first, other) =>
         atUs(other) < atUs(first) ? other : first,
       );
-      // Its clock is behind, or it had to come first although its clock is ahead.
+      // Adjust the offset if the source's clock is behind, or if causality put its line first
+      // although its clock is ahead.
       const isForced = ready.some((other) => atUs(other) < atUs(next));
       if (this.#nowUs !== -Infinity && (isForced || atUs(next) < this.#nowUs)) {
         next.shiftUs = this.#nowUs - headOf(next).us;

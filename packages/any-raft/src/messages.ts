@@ -1,4 +1,4 @@
-/** A program's own messages, recognized by the fields of Figure 2. */
+/** Recognizes a program's Raft messages by the field names of Figure 2 of the paper. */
 import { BLANK_SUMMARY, type MessageKind, type MessageSummary } from "@raftarium/observer";
 import { byPlainName, integerOf } from "./fields.ts";
 import type { Fields } from "./events.ts";
@@ -13,7 +13,7 @@ function first(fields: Named, ...names: readonly string[]): number {
   return 0;
 }
 
-/** Of what is neither asked for nor answered in Figure 2, the kind is unknown. */
+/** Returns the message kind, or null if the fields match no Raft request or response. */
 function kindOf(fields: Named): { readonly kind: MessageKind; readonly reply: boolean } | null {
   const has = (...names: readonly string[]): boolean => names.some((name) => fields.has(name));
   if (has("votegranted", "granted")) {
@@ -40,8 +40,8 @@ function entryCountOf(fields: Named): number {
 }
 
 /**
- * @param base what the program calls the first index, less 1.
- * @returns null: it is none of Raft's.
+ * Summarizes a printed message, or returns null if it is not a Raft message.
+ * @param base the program's first log index minus 1.
  */
 export function summaryOf(message: Fields, base: number): MessageSummary | null {
   const fields = byPlainName(message);
@@ -64,7 +64,8 @@ export function summaryOf(message: Fields, base: number): MessageSummary | null 
 }
 
 /**
- * An answer, with what it says by what was asked: many programs leave it to the leader to know that.
+ * Completes an AppendEntries response from its request. Many programs omit the match index, because
+ * the leader can derive it from what it sent.
  */
 export function answered(
   message: MessageSummary,
@@ -79,7 +80,7 @@ export function answered(
 
 const INDEXES = new Set(["prevlogindex", "lastlogindex", "leadercommit"]);
 
-/** A program whose first index is 0 says -1 where Figure 2 has 0. */
+/** Detects zero-based log indexes: such a program prints -1 where Figure 2 has 0. */
 export function countsFromZero(fields: Fields): boolean {
   if (!Object.values(fields).includes(-1)) return false;
   return [...byPlainName(fields)].some(([name, value]) => value === -1 && INDEXES.has(name));

@@ -1,8 +1,10 @@
-/** Gives nodes ids of ours: from 1, and a program's own numbers where it counts so, too. */
+/**
+ * Maps a program's node names to node ids, which start at 1. Numeric names are kept if possible.
+ */
 import type { NodeId } from "@raftarium/raft";
 import type { NamedNode } from "./run.ts";
 
-/** So many nodes no picture shows. */
+/** Maximum number of nodes in a run. The web UI could not display this many anyway. */
 export const NODES_MAX = 100;
 
 const ORDER = (a: string, b: string): number => {
@@ -14,11 +16,11 @@ const ORDER = (a: string, b: string): number => {
 export class Names {
   readonly #idByName = new Map<string, NodeId>();
   readonly #nameById = new Map<NodeId, string>();
-  /** 1 if the program counts nodes from 0. */
+  /** Added to numeric names: 1 if the program numbers its nodes from 0, otherwise 0. */
   #shift = 0;
   #nodes: readonly NamedNode[] | null = null;
 
-  /** Names that are listed together get ids in their order. */
+  /** Registers node names. Names that are registered together get ids in sorted order. */
   meet(names: readonly string[]): void {
     const unknown = names.filter((name) => !this.#idByName.has(name)).toSorted(ORDER);
     if (this.#idByName.size === 0 && unknown.includes("0")) this.#shift = 1;
@@ -40,13 +42,13 @@ export class Names {
     return id;
   }
 
-  /** null: there are too many nodes already. */
+  /** Returns the id for a name, registering the name if needed. Returns null beyond `NODES_MAX`. */
   idOf(name: string): NodeId | null {
     if (!this.#idByName.has(name)) this.meet([name]);
     return this.#idByName.get(name) ?? null;
   }
 
-  /** null: nobody is called so. */
+  /** Returns the id for a registered name, or null. */
   knownId(name: string | null): NodeId | null {
     return name === null ? null : (this.#idByName.get(name) ?? null);
   }

@@ -1,4 +1,4 @@
-/** What one node has printed so far, as observations need it. */
+/** The state of one node, reconstructed from the events that it has printed so far. */
 import type { MessageSummary } from "@raftarium/observer";
 import type { NodeId, Role, Term } from "@raftarium/raft";
 import { PrintedLog } from "./printed-log.ts";
@@ -6,11 +6,11 @@ import { PrintedLog } from "./printed-log.ts";
 export interface NodeStory {
   readonly nodeId: NodeId;
   incarnation: number;
-  /** Distinguishes this start of the node from others; null: the program doesn't say. */
+  /** The program's own id for this incarnation (the `life` field), or null if it prints none. */
   life: string | null;
   readonly livesOver: Set<string>;
   sequence: number;
-  /** False until it has printed its state since it started. */
+  /** False until the node has printed a `state` event in this incarnation. */
   isKnown: boolean;
   isStopped: boolean;
   role: Role;
@@ -20,11 +20,11 @@ export interface NodeStory {
   commitIndex: number;
   voters: readonly NodeId[];
   log: PrintedLog;
-  /** The leader whose entries it took last, and in which term. */
+  /** The leader that the node was last seen to follow, and that leader's term. */
   heard: { readonly leaderId: NodeId; readonly term: Term } | null;
   granted: NodeId[];
   rejected: NodeId[];
-  /** The last of each peer, for its answer: see `answered`. */
+  /** The last request received from each peer. See `completeResponse`. */
   readonly requests: Map<NodeId, MessageSummary>;
 }
 
@@ -63,7 +63,7 @@ const ROLES: Readonly<Record<string, Role | "stopped">> = {
   stopped: "stopped",
 };
 
-/** null: no word for a role. */
+/** Parses a role name, or returns null if it is not recognized. */
 export function roleOf(value: unknown): Role | "stopped" | null {
   if (typeof value !== "string") return null;
   const word = value.toLowerCase().replaceAll(/[^a-z]/g, "");

@@ -1,4 +1,4 @@
-/** A node's log, as far as the program has printed it. */
+/** A node's Raft log, reconstructed from what the program has printed. */
 import type { EntryView } from "@raftarium/observer";
 import type { LogIndex, Term } from "@raftarium/raft";
 
@@ -8,15 +8,15 @@ export interface PrintedEntry {
 }
 
 export interface LogChange {
-  /** What was there from this index on is gone; null: nothing went. */
+  /** Index of the first entry that was removed, or null if none was. */
   readonly truncatedFrom: LogIndex | null;
   readonly appended: readonly EntryView[];
 }
 
 export class PrintedLog {
-  /** Of the first entry; what was before is in a snapshot, or unknown. */
+  /** Index of the first entry. Earlier entries are in a snapshot, or unknown. */
   firstIndex: LogIndex = 1;
-  /** Where it ended before it changed last. */
+  /** The value of `lastIndex` before the most recent `replace`. */
   lastIndexBefore: LogIndex = 0;
   #entries: PrintedEntry[] = [];
 
@@ -24,7 +24,7 @@ export class PrintedLog {
     return this.firstIndex + this.#entries.length - 1;
   }
 
-  /** 0: unknown. */
+  /** Returns the term of the entry at an index, or 0 if it is unknown. */
   termAt(index: LogIndex): Term {
     return this.#entries[index - this.firstIndex]?.term ?? 0;
   }
@@ -33,7 +33,7 @@ export class PrintedLog {
     return this.#entries.map((entry, at) => viewOf(entry, this.firstIndex + at));
   }
 
-  /** From this index on, the log is this. */
+  /** Replaces the log from index `from` onwards, and returns the difference. */
   replace(from: LogIndex, entries: readonly PrintedEntry[]): LogChange {
     if (from < this.firstIndex) {
       const known = this.firstIndex - from;
@@ -56,7 +56,7 @@ export class PrintedLog {
     };
   }
 
-  /** What is before this index is no longer in the log. */
+  /** Discards the entries before `firstIndex`. */
   beginAt(firstIndex: LogIndex): void {
     this.#entries = this.#entries.slice(Math.max(0, firstIndex - this.firstIndex));
     this.firstIndex = firstIndex;

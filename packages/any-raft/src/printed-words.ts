@@ -1,7 +1,7 @@
-/** Finds the node that a program's own line is about: `[2] …`, `S2 …`, `node 2: …`. */
+/** Finds the node that a program's own log line refers to: `[2] …`, `S2 …`, `node 2: …`. */
 import type { NodeId } from "@raftarium/raft";
 
-/** Names stand at the beginning; what comes later is mostly about others. */
+/** Number of leading characters to search. Names later in a line usually refer to other nodes. */
 const LOOKED_AT = 100;
 const NAMED =
   /[[(<{]\s*(?:[a-z]+[ :=#]*)?([\w.-]{1,20})\s*[\])>}]|\b(?:node|server|peer|raft|replica|s|n)[ :=#_-]*(\d+|[a-z]\d*)\b/gi;

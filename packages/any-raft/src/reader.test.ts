@@ -1,8 +1,11 @@
+/** Tests the reader on the output of a small, well-formed cluster. */
 import { createFold, nodeById, type Observation } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { createReader } from "./reader.ts";
 
-/** One test of three nodes that count from 0; node 2 is elected and stores two commands. */
+/**
+ * Output of one test with three nodes numbered from 0. Node 2 is elected and stores two commands.
+ */
 const ELECTED = `=== RUN   TestAgree
 {"raft":"start","node":0,"peers":[1,2],"us":10}
 {"raft":"state","node":0,"role":"Follower","term":0,"vote":-1,"commit":0,"us":11}
@@ -32,7 +35,7 @@ function readAll(text: string) {
   return { runs: reader.runs(), observations, view: folding.snapshot() };
 }
 
-test("four events are enough for roles, votes, logs and messages", () => {
+test("start, state, send and got events yield roles, votes, logs and messages", () => {
   const { runs, view } = readAll(ELECTED);
   expect(runs).toMatchObject([
     {
@@ -64,14 +67,14 @@ test("four events are enough for roles, votes, logs and messages", () => {
   expect(view.lostCount).toBe(0);
 });
 
-test("the pieces in which a text comes change nothing", () => {
+test("the runs do not depend on how the text is split into chunks", () => {
   const reader = createReader();
   for (const character of ELECTED) reader.read(character);
   reader.end();
   expect(reader.runs()).toEqual(readAll(ELECTED).runs);
 });
 
-test("two leaders in a term are found, at their moment and line", () => {
+test("two leaders in one term are reported with the time and line number", () => {
   const second =
     '{"raft":"state","node":1,"role":"Leader","term":1,"vote":1,"commit":0,"us":600}\n';
   const { runs, view } = readAll(ELECTED.replace("--- PASS", `${second}--- FAIL`));
@@ -82,7 +85,7 @@ test("two leaders in a term are found, at their moment and line", () => {
   expect(view.violations).toHaveLength(1);
 });
 
-test("a run is read again by its id, without the others", () => {
+test("the only option emits the observations of a single run", () => {
   const all = `${ELECTED}${ELECTED.replaceAll("TestAgree", "TestOther")}`;
   const heard: number[] = [];
   const reader = createReader({
@@ -96,7 +99,7 @@ test("a run is read again by its id, without the others", () => {
   expect(reader.runs()[1]).toEqual(readAll(all).runs[1]);
 });
 
-test("a node that was stopped and starts again is running", () => {
+test("a stopped node is shown as running after it restarts", () => {
   const text = `{"raft":"start","node":1,"peers":[2],"life":1}
 {"raft":"state","node":1,"role":"Leader","term":1,"vote":1,"commit":0}
 {"raft":"state","node":1,"role":"Dead","term":1,"vote":1,"commit":0}

@@ -1,4 +1,4 @@
-/** One run while it is read: its observations are made, judged and passed on here. */
+/** Builds one run during reading: derives its observations, checks them and collects findings. */
 import {
   PROMISES,
   createObservationChecker,
@@ -25,12 +25,12 @@ import type { FoundTrouble } from "./troubles/trouble.ts";
 import { Troubles } from "./troubles/troubles.ts";
 import { nodeNamedIn } from "./printed-words.ts";
 
-/** Gets what happened, in order. */
+/** Receives the observations of a run, in order. */
 export type Hear = (observation: Observation) => void;
 
-/** Without a clock of the program's, a line is a millisecond. */
+/** Time that each event advances the clock by when the program prints no timestamps. */
 const LINE_US = 1000;
-/** One bug breaks promises again and again: after so many, a run is judged no more. */
+/** A run is no longer checked after this many findings, since one bug can cause many violations. */
 const FINDINGS_MAX = 50;
 
 type Draft = { -readonly [Key in keyof Run]: Run[Key] };
@@ -39,22 +39,22 @@ export class RunDraft {
   readonly #draft: Draft;
   readonly #names = new Names();
   readonly #hear: Hear;
-  /** What was handed out; null: something has changed since. */
+  /** Cached result of `run()`, or null if the run has changed since. */
   #shown: Run | null = null;
   readonly #isPassedOver: boolean;
   readonly #lives = new Set<string>();
-  /** null: the run is over. */
+  /** Null once the run is closed. */
   #reading: RunReader | null;
   #checker: ObservationChecker | null = createObservationChecker({ restarts: true });
   #chronicle: Chronicle | null;
   readonly #applied = new AppliedCommands();
   readonly #clients = new ClientHistory();
   readonly #naming = namingBy((nodeId) => this.#names.nameOf(nodeId));
-  /** null: the run is over. */
+  /** Null once the run is closed. */
   #troubles: Troubles | null;
   #nowUs = 0;
 
-  /** @param hear null: nobody wants to know more of it than when it is. */
+  /** @param onObservation null to skip the analysis and track only the extent of the run. */
   constructor(id: number, name: string, line: number, hear: Hear | null) {
     this.#hear = hear ?? (() => {});
     this.#isPassedOver = hear === null;
@@ -95,7 +95,7 @@ export class RunDraft {
     return this.#draft.name;
   }
 
-  /** Whether a test program named it when it began. */
+  /** True if the test runner named the run when it started. */
   readonly isNamed: boolean;
 
   get nowUs(): number {
@@ -106,13 +106,13 @@ export class RunDraft {
     return this.#draft.outcome;
   }
 
-  /** The same object until something changes. */
+  /** Returns a snapshot of the run, which is the same object until the run changes. */
   run(): Run {
     this.#shown ??= { ...this.#draft, nodes: this.#names.nodes() };
     return this.#shown;
   }
 
-  /** @param shiftUs what to add to its clock */
+  /** @param shiftUs offset to add to the event's timestamp. */
   takeEvent(event: Fields, line: number, shiftUs = 0): void {
     const draft = this.#change(line);
     const printedUs = integerOf(event["us"]);
@@ -131,7 +131,7 @@ export class RunDraft {
     this.#learn(us !== null, isLog, isMessage);
   }
 
-  /** @returns why it says nothing; null: it does. */
+  /** Processes an event. Returns the reason for skipping it, or null if it was used. */
   #take(event: Fields): string | null {
     if (event["raft"] === "call" || event["raft"] === "return") {
       return this.#clients.take(event, this.#nowUs);
@@ -156,7 +156,7 @@ export class RunDraft {
     };
   }
 
-  /** @returns the node that a line of the program's own names; null: none. */
+  /** Counts a line of the program's own output. Returns the node that it mentions, or null. */
   takePrinted(text: string, line: number): NodeId | null {
     this.#change(line).printedCount += 1;
     return nodeNamedIn(text, (name) => this.#names.knownId(name));
@@ -172,7 +172,7 @@ export class RunDraft {
 
   ended(outcome: Run["outcome"]): void {
     this.#draft.outcome = outcome;
-    // Troubles explain why a test fails.
+    // Liveness problems only serve to explain a failure, so drop them if the test passed.
     if (outcome === "passed") {
       this.#draft.findings = this.#draft.findings.filter(({ kind }) => kind === "promise");
     }
@@ -184,12 +184,12 @@ export class RunDraft {
     this.#shown = null;
   }
 
-  /** What distinguishes its nodes' starts from others. */
+  /** Returns the incarnation ids that were printed in this run. */
   lives(): Iterable<string> {
     return this.#lives;
   }
 
-  /** Nothing more belongs to it: what only reading needs is let go. */
+  /** Ends the run: performs the final checks and releases the state that only reading needs. */
   close(line: number): void {
     if (this.#reading === null) return;
     const wrong = this.#clients.judge();
@@ -237,7 +237,7 @@ export class RunDraft {
     this.#broken(invariant, nodeIds, explain(violation, this.#chronicle, this.#naming));
   }
 
-  /** @param explained `atUs` is now, unless it says so. */
+  /** Records an invariant violation. `explained.atUs` defaults to the current time. */
   #broken(
     invariant: Invariant,
     nodeIds: readonly NodeId[],
@@ -254,13 +254,13 @@ export class RunDraft {
       nodeIds,
       promise: PROMISES[invariant],
       ...explained,
-      ...(isNext && { cause: "This may follow from what broke before." }),
+      ...(isNext && { cause: "This may be a consequence of an earlier violation." }),
     };
     this.#draft.findings = [...this.#draft.findings, finding];
     if (this.#draft.findings.length >= FINDINGS_MAX) {
       this.#checker = null;
       this.leaveOut(
-        `after ${FINDINGS_MAX} broken promises a run is judged no more`,
+        `checking stops after ${FINDINGS_MAX} invariant violations in a run`,
         this.#draft.toLine,
       );
     }

@@ -1,4 +1,4 @@
-/** Makes observations of what the nodes of one run print. */
+/** Translates the events that the nodes of one run print into observations. */
 import type { MessageId, NodeView, ObservationBody } from "@raftarium/observer";
 import { BLANK_NODE } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
@@ -11,13 +11,13 @@ import { NODES_MAX, type Names } from "./names.ts";
 import { newStory, roleOf, type NodeStory } from "./node-story.ts";
 import type { PrintedLog } from "./printed-log.ts";
 
-/** Why an event says nothing; null: it does. */
+/** The reason for skipping an event, or null if the event was used. */
 export type Refused = string | null;
 
-/** Gets what a node says, in order. */
+/** Receives the observations of each node, in order. */
 export type Emit = (story: NodeStory, body: ObservationBody) => void;
 
-/** Nobody prints more of it. */
+/** Placeholder for process details, which programs do not print. */
 const NO_PROCESS = { pid: 0, address: "", cause: "", lastWords: "" };
 
 export class RunReader {
@@ -27,7 +27,7 @@ export class RunReader {
   readonly #unreceived = new Unreceived();
   #messageCount = 0;
   #voters: readonly NodeId[] = [];
-  /** -1 if the program's first index is 0. */
+  /** The program's first log index minus 1: -1 for zero-based indexes, otherwise 0. */
   #base = 0;
   #nowUs = 0;
 
@@ -36,7 +36,7 @@ export class RunReader {
     this.#emit = emit;
   }
 
-  /** Its messages call the first entry 0. */
+  /** True if the program's messages use zero-based log indexes. */
   get countsFromZero(): boolean {
     return this.#base < 0;
   }
@@ -50,7 +50,7 @@ export class RunReader {
     if (nodeId === null) return "too many nodes";
     const story = this.#storyOf(nodeId);
     const life = nameOf(event["life"]);
-    if (life !== null && story.livesOver.has(life)) return "a node that was replaced";
+    if (life !== null && story.livesOver.has(life)) return "an event from a replaced node";
     const isStart = event["raft"] === "start" && !hasJustBegun(story);
     if (isStart || (life !== null && life !== story.life)) this.#begin(story, life);
     switch (event["raft"]) {
@@ -78,7 +78,7 @@ export class RunReader {
     }
   }
 
-  /** What a node's log is now; null: unknown. */
+  /** Returns a node's current log, or null if the node has printed no state. */
   logOf(nodeId: NodeId): PrintedLog | null {
     const story = this.#stories.get(nodeId);
     return story?.isKnown === true ? story.log : null;
@@ -135,7 +135,9 @@ export class RunReader {
     return null;
   }
 
-  /** Some logs say whom a node follows, and not by which message it knows. */
+  /**
+   * Handles `follows`: some libraries log a node's leader but not the message that announced it.
+   */
   #follow(story: NodeStory, event: Fields): Refused {
     const leaderId = this.#names.idOf(nameOf(event["leader"]) ?? "");
     const term = integerOf(event["term"]) ?? story.term;
@@ -148,7 +150,7 @@ export class RunReader {
     return null;
   }
 
-  /** A candidate's log says who voted for it, and the voter's doesn't. */
+  /** Handles `voted`: some libraries log a vote only on the candidate, not on the voter. */
   #vote(story: NodeStory, event: Fields): Refused {
     const votedFor = this.#names.idOf(nameOf(event["vote"]) ?? "");
     const term = integerOf(event["term"]) ?? 0;
@@ -160,9 +162,9 @@ export class RunReader {
   #takeState(story: NodeStory, event: Fields): Refused {
     const role = "role" in event ? roleOf(event["role"]) : story.role;
     const term = "term" in event ? integerOf(event["term"]) : story.term;
-    if (role === null) return "a state without a role that is known";
-    if (term === null || term < 0) return "a state without a term";
-    // Who doesn't print a vote keeps it as long as the term is the same.
+    if (role === null) return "a state event with an unknown role";
+    if (term === null || term < 0) return "a state event without a term";
+    // If the event omits the vote, the previous vote is kept while the term is unchanged.
     const kept = term === story.term ? story.votedFor : null;
     const next = {
       role: role === "stopped" ? "follower" : role,
@@ -212,7 +214,7 @@ export class RunReader {
   #changeLog(story: NodeStory, { first, from, entries }: PrintedChange): void {
     const { log } = story;
     if (first !== null && first > log.firstIndex) this.#compact(story, first);
-    // Lines are missing: what lies between is as unknown as if a snapshot had it.
+    // Lines are missing, so treat the unknown entries in the gap as compacted.
     else if (from !== null && from > log.lastIndex + 1) this.#compact(story, from);
     if (from === null) return;
     const { truncatedFrom, appended } = log.replace(from, entries);
@@ -225,7 +227,10 @@ export class RunReader {
     this.#emit(story, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
   }
 
-  /** A snapshot has what was before `first`: its own, or a leader's if the log didn't reach there. */
+  /**
+   * Records that a snapshot covers the entries before `first`. If the log did not reach that far,
+   * the snapshot must have come from a leader.
+   */
   #compact(story: NodeStory, first: number): void {
     const { log, nodeId, heard } = story;
     const throughIndex = first - 1;
@@ -275,7 +280,7 @@ export class RunReader {
 
   #takeSend(story: NodeStory, event: Fields): Refused {
     const target = this.#names.idOf(nameOf(event["to"]) ?? "");
-    if (target === null) return "a message to nobody";
+    if (target === null) return "a message without a recipient";
     const summary = this.#messageOf(event);
     if (summary === null) return NOT_RAFTS;
     const message = answered(summary, story.requests.get(target));
@@ -293,7 +298,7 @@ export class RunReader {
 
   #takeGot(story: NodeStory, event: Fields): Refused {
     const source = this.#names.idOf(nameOf(event["from"]) ?? "");
-    if (source === null) return "a message from nobody";
+    if (source === null) return "a message without a sender";
     const message = this.#messageOf(event);
     if (message === null) return NOT_RAFTS;
     const link = { source, target: story.nodeId, message };
@@ -324,14 +329,17 @@ export class RunReader {
   }
 }
 
-/** Some libraries say how a node begins before they say that it does. */
+/** Detects a node that logged its initial state just before its start, as some libraries do. */
 function hasJustBegun({ incarnation, life, isKnown, role, sequence }: NodeStory): boolean {
   return incarnation === 0 && life === null && isKnown && role === "follower" && sequence <= 3;
 }
 
-const NOT_RAFTS = "a message that is none of Raft's";
+const NOT_RAFTS = "a message that is not a Raft RPC";
 
-/** The others by name; or how many nodes there are, if they are called 0, 1, 2… or 1, 2, 3… */
+/**
+ * Returns the names in a `peers` field, which is either a list of names or the cluster size. With a
+ * size, the nodes are named 0, 1, 2… or 1, 2, 3…
+ */
 function peerNames(own: string, peers: unknown): readonly string[] {
   if (Array.isArray(peers)) return peers.map(nameOf).filter((name) => name !== null);
   const count = integerOf(peers) ?? 0;

@@ -1,8 +1,10 @@
-/** `go test -json` puts each line into an object of its own; long ones come in pieces. */
+/**
+ * Unwraps `go test -json` output, which has a JSON object for each line or chunk of a long line.
+ */
 import { isFields } from "./events.ts";
 import { Lines } from "./lines.ts";
 
-/** Takes a line of a test; `test` is its name, or null. */
+/** Receives an unwrapped line and the name of the test that printed it, or null. */
 export type TakeLine = (line: string, test: string | null) => void;
 
 const TESTS_MAX = 1000;
@@ -15,7 +17,7 @@ export class Unwrapping {
     this.#take = take;
   }
 
-  /** @returns whether the line was such an object. */
+  /** Consumes a line if it is a `go test -json` object, and returns whether it was one. */
   takes(line: string): boolean {
     if (!line.startsWith("{") || !line.includes('"Action":')) return false;
     const wrapped = outputOf(line);
@@ -33,7 +35,10 @@ export class Unwrapping {
   }
 }
 
-/** null: it is no object of `go test -json`. Other actions than output say nothing that the output doesn't. */
+/**
+ * Parses a `go test -json` object, or returns null for any other line. Actions other than `output`
+ * yield empty text, because they only repeat what the output says.
+ */
 export function outputOf(
   line: string,
 ): { readonly output: string; readonly test: string | null } | null {

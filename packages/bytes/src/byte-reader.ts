@@ -1,10 +1,12 @@
+/** Decodes the binary values that `ByteWriter` encodes. */
 import { SMALL_BYTES } from "./byte-writer.ts";
 import { getU32, getU64 } from "./numbers.ts";
 import { decodedText, EMPTY } from "./text.ts";
 
 /**
- * Never throws: what isn't there, or makes no sense, reads as zero and sets `failed`. Byte strings
- * are views of the input, unless they are to be kept, or short: a short copy costs less than a view.
+ * Sequential reader that never throws: missing or invalid input reads as zero and sets `failed`.
+ * Byte strings are views of the input, unless the caller keeps them or they are short enough for a
+ * copy to be cheaper than a view.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
@@ -26,7 +28,7 @@ export class ByteReader {
     return this.#end - this.#at;
   }
 
-  /** Reads on from there, whatever failed before. */
+  /** Moves to a position and clears `failed`. */
   goTo(position: number): void {
     this.#at = position;
     this.failed = false;
@@ -47,7 +49,7 @@ export class ByteReader {
     return value;
   }
 
-  /** One byte, 0 or 1. */
+  /** Reads a boolean, encoded as one byte that is 0 or 1. */
   flag(): boolean {
     const value = this.byte();
     if (value > 1) this.fail();
@@ -76,7 +78,7 @@ export class ByteReader {
       const byte = this.byte();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
-        // The only form that is accepted is the shortest, so that equal means equal bytes.
+        // Accept only the shortest encoding, so that equal values always have equal bytes.
         if (value > Number.MAX_SAFE_INTEGER || byte === 0) break;
         return value;
       }
@@ -92,7 +94,7 @@ export class ByteReader {
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + at, 8).getFloat64(0);
   }
 
-  /** Goes behind a byte string and returns its length. */
+  /** Skips a length-prefixed byte string and returns its length. */
   skipBytes(): number {
     const length = this.varint();
     this.#skip(length);
@@ -108,7 +110,7 @@ export class ByteReader {
       : this.#bytes.subarray(start, this.#at);
   }
 
-  /** A copy of the next `length` bytes. */
+  /** Returns a copy of the next `length` bytes. */
   raw(length: number): Uint8Array {
     const at = this.#skip(length);
     return at < 0 ? EMPTY : this.#bytes.slice(at, at + length);
@@ -118,7 +120,7 @@ export class ByteReader {
     return decodedText(this.raw(this.u32()));
   }
 
-  /** A number of things of at least one byte each. */
+  /** Reads an item count, and fails if the remaining input has less than one byte per item. */
   count(): number {
     const value = this.varint();
     if (value <= this.remaining) return value;
@@ -126,14 +128,14 @@ export class ByteReader {
     return 0;
   }
 
-  /** As many things as are announced, or as can be read. */
+  /** Reads `count` items, stopping early if the reader fails. */
   list<Item>(count: number, read: () => Item): Item[] {
     const items: Item[] = [];
     for (let left = count; left > 0 && !this.failed; left -= 1) items.push(read());
     return items;
   }
 
-  /** Goes behind so many bytes and returns where they begin; -1: there are not so many. */
+  /** Advances by `count` bytes and returns their offset, or -1 if the input is too short. */
   #skip(count: number): number {
     if (count > this.remaining) {
       this.fail();

@@ -1,7 +1,8 @@
+/** Encodes integers, byte strings and text into a growable buffer. */
 import { bytesOf } from "./text.ts";
 import { putU32, putU64 } from "./numbers.ts";
 
-/** Engines keep arrays up to this size among other small objects: no memory of their own. */
+/** JavaScript engines store typed arrays up to this size on the heap, without a separate buffer. */
 export const SMALL_BYTES = 64;
 
 /** A byte array that grows as values are appended. */
@@ -29,63 +30,63 @@ export class ByteWriter {
     return this;
   }
 
-  /** A safe integer, from 0 up. */
+  /** Appends a non-negative safe integer as 8 little-endian bytes. */
   u64(value: number): this {
     const at = this.#grow(8);
     putU64(this.#bytes, at, value);
     return this;
   }
 
-  /** The same in as few bytes as it needs: seven bits each, lowest first. */
+  /** Appends a non-negative safe integer as a varint: 7 bits per byte, least significant first. */
   varint(value: number): this {
     let rest = value;
     for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.byte((rest % 0x80) | 0x80);
     return this.byte(rest);
   }
 
-  /** Any number, eight bytes, big-endian. */
+  /** Appends a 64-bit floating-point number, big-endian. */
   double(value: number): this {
     const at = this.#grow(8);
     new DataView(this.#bytes.buffer).setFloat64(at, value);
     return this;
   }
 
-  /** The bytes alone. */
+  /** Appends bytes without a length prefix. */
   raw(value: Uint8Array): this {
     const at = this.#grow(value.length);
     this.#bytes.set(value, at);
     return this;
   }
 
-  /** The bytes after their length as a varint. */
+  /** Appends bytes with a varint length prefix. */
   bytes(value: Uint8Array): this {
     return this.varint(value.length).raw(value);
   }
 
-  /** UTF-8 after its length as a u32. */
+  /** Appends UTF-8 text with a u32 length prefix. */
   text(value: string): this {
     const encoded = bytesOf(value);
     return this.u32(encoded.length).raw(encoded);
   }
 
-  /** What was written, until more is. */
+  /** Returns a view of the written bytes, which is valid until the next write. */
   view(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** Starts anew in the same memory. */
+  /** Empties the writer and keeps its buffer for reuse. */
   clear(): void {
     this.#length = 0;
   }
 
-  /** A copy of what was written; starts anew. */
+  /** Returns a copy of the written bytes and empties the writer. */
   take(): Uint8Array {
     const taken = this.#bytes.slice(0, this.#length);
     this.#length = 0;
     return taken;
   }
 
-  /** Makes room for so many bytes, and returns where they go. */
+  /** Reserves `count` bytes and returns their offset. */
   #grow(count: number): number {
     const at = this.#length;
     this.#length += count;

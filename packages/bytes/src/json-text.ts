@@ -1,11 +1,13 @@
-/** JSON as people and their editors leave it: what keeps it from being read is named, with its line. */
+/** Parses hand-edited JSON, and reports syntax errors with their line number and likely cause. */
 
 export class JsonError extends Error {
   override readonly name = "JsonError";
-  /** From 1. */
+  /** Line number of the error, starting at 1. */
   readonly line: number;
   readonly reason: string;
-  /** What people write and JSON doesn't have, if that is it. */
+  /**
+   * The non-JSON token that caused the error, such as a trailing comma, or null if none was found.
+   */
   readonly culprit: string | null;
 
   constructor(line: number, reason: string, culprit: string | null = null) {
@@ -16,11 +18,11 @@ export class JsonError extends Error {
   }
 }
 
-/** What JSON doesn't have, outside of its strings, which are skipped. */
+/** Matches trailing commas, comments and wrong quotes, and also strings so they can be skipped. */
 const FOREIGN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|,(?=\s*(?:[}\]]|$))|\/[/*]|#|['“”„«»‘’]/g;
 const SHOWN_MAX = 40;
 
-/** @throws JsonError */
+/** Like `JSON.parse`, but throws a `JsonError` that names the line and the likely cause. */
 export function parseJson(text: string, reviver?: (this: unknown, ...all: never[]) => unknown) {
   try {
     return JSON.parse(text, reviver as Parameters<typeof JSON.parse>[1]) as unknown;
@@ -33,18 +35,22 @@ function mistakeIn(text: string, message: string): JsonError {
   for (const { 0: found, index } of text.matchAll(FOREIGN)) {
     if (!found.startsWith('"')) return new JsonError(lineAt(text, index), reasonOf(found), found);
   }
-  // Each engine says it in its own words, and some say where.
+  // Error messages differ between JavaScript engines, and only some include a position.
   const [, position] = /position (\d+)/.exec(message) ?? [];
   const isCutOff = /end of|unterminated|EOF/i.test(message) || Number(position) >= text.length;
-  if (isCutOff) return new JsonError(lineAt(text, text.length), "it ends in the middle: cut off?");
+  if (isCutOff)
+    return new JsonError(
+      lineAt(text, text.length),
+      "unexpected end of JSON: is the file truncated?",
+    );
   const at = Number(position ?? 0);
   const shown = text.slice(at, at + SHOWN_MAX).split("\n", 1)[0] ?? "";
   return new JsonError(lineAt(text, at), `expected JSON, got ${shown}`);
 }
 
 function reasonOf(found: string): string {
-  if (found === ",") return "a comma after the last one; leave it out";
-  if (/^[/#]/.test(found)) return "JSON has no comments; leave it out";
+  if (found === ",") return "JSON does not allow a trailing comma; remove it";
+  if (/^[/#]/.test(found)) return "JSON does not allow comments; remove the comment";
   return `expected straight quotes ("), got ${found}`;
 }
 
@@ -52,7 +58,7 @@ function lineAt(text: string, index: number): number {
   return text.slice(0, index).split("\n").length;
 }
 
-/** One after the other: a list of all lines may take many times the text's memory. */
+/** Yields the lines of a text lazily. An array of them can need many times the text's memory. */
 export function* linesOf(text: string): Generator<string> {
   for (let start = 0; ;) {
     const end = text.indexOf("\n", start);

@@ -1,4 +1,4 @@
-/** The same function, which keeps its latest result: whoever asks twice in a row has it at once. */
+/** Memoizes a function's most recent result, so that repeating a call with one argument is free. */
 export function keepsLatest<Argument, Result>(
   of: (argument: Argument) => Result,
 ): (argument: Argument) => Result {

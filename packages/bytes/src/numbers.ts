@@ -1,4 +1,4 @@
-/** Numbers in byte arrays, little-endian. */
+/** Reads and writes little-endian integers in byte arrays. */
 const TWO_TO_32 = 0x1_0000_0000;
 
 export function putU32(target: Uint8Array, at: number, value: number): void {
@@ -14,13 +14,13 @@ export function getU32(source: Uint8Array, at: number): number {
   );
 }
 
-/** Writes a safe integer, from 0 up, as 8 bytes. */
+/** Writes a non-negative safe integer as 8 bytes. */
 export function putU64(target: Uint8Array, at: number, value: number): void {
   putU32(target, at, value % TWO_TO_32);
   putU32(target, at + 4, Math.floor(value / TWO_TO_32));
 }
 
-/** Reads 8 bytes; NaN when the number is beyond the safe integers. */
+/** Reads an 8-byte integer. Returns NaN if it exceeds `Number.MAX_SAFE_INTEGER`. */
 export function getU64(source: Uint8Array, at: number): number {
   const value = getU32(source, at + 4) * TWO_TO_32 + getU32(source, at);
   return value <= Number.MAX_SAFE_INTEGER ? value : Number.NaN;

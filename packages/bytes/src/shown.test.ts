@@ -1,26 +1,27 @@
+/** Tests the escaping and bidi isolation of user-supplied text. */
 import { expect, test } from "vitest";
 import { shown, visible } from "./index.ts";
 
-test("what steers a terminal, hides or turns the direction is seen", () => {
+test("terminal controls, invisible characters and direction overrides are escaped", () => {
   expect(shown("a\u001b[2Jb\u0007\u009b\r\n")).toBe("a\\u{1b}[2Jb\\u{7}\\u{9b}\\r\\n");
   expect(shown("user\u202etxt.exe\u2066\u200b")).toBe("user\\u{202e}txt.exe\\u{2066}\\u{200b}");
   expect(shown("\ud800 \uffff")).toBe("\\u{d800} \\u{ffff}");
   expect(shown("one\n\ttwo", "\n\t")).toBe("one\n\ttwo");
 });
 
-test("other text stays as it is", () => {
+test("sanitizing leaves ordinary text and emoji unchanged", () => {
   for (const text of ["fruit = pear", "Zürich → 東京", "👩‍👩‍👧 😀"]) {
     expect(shown(text)).toBe(text);
   }
 });
 
-test("words from right to left are isolated each, once", () => {
+test("each right-to-left run is isolated exactly once", () => {
   expect(shown("put שלום = 123")).toBe("put \u2068שלום\u2069 = 123");
   expect(shown("שלום עולם=مرحبا")).toBe("\u2068שלום עולם\u2069=\u2068مرحبا\u2069");
   expect(shown("می‌خواهم")).toBe("\u2068می‌خواهم\u2069");
   expect(shown(shown("put שלום = 123"))).toBe(shown("put שלום = 123"));
   expect(visible("put שלום = 123\u202e")).toBe("put שלום = 123\\u{202e}");
   expect(visible(shown("put שלום = 123"))).toBe(shown("put שלום = 123"));
-  // Those that somebody wrote can be told from ours.
+  // Isolates that the user supplied around left-to-right text are escaped.
   expect(shown("\u2068x\u2069")).toBe("\\u{2068}x\\u{2069}");
 });

@@ -1,54 +1,55 @@
 /**
- * Users' text where people read it: on the page, in pictures, in a terminal. It may neither steer what
- * shows it nor change places with what stands around it.
+ * Sanitizes user-supplied text for the web UI, images and terminals, so that it can neither inject
+ * control sequences nor reorder the surrounding text.
  */
 
 /**
- * Control characters, halves of characters, and whatever else can't be seen and hides something or turns
- * the direction. Joiners (U+200C, U+200D) stay: Persian and emoji need them. XML allows all that is left.
+ * Control characters, lone surrogates, and invisible characters that hide text or change its
+ * direction. The joiners U+200C and U+200D are allowed because Persian and emoji need them. All
+ * remaining characters are valid in XML.
  */
 const STEERING =
   "[\\p{Cc}\\p{Cs}\\u00ad\\u061c\\u180e\\u200b\\u200e\\u200f\\u2028-\\u202e\\u2060-\\u206f\\ufeff" +
   "\\ufff9-\\ufffb\\ufffe\\uffff\\u{e0000}-\\u{e007f}]";
 
-/** From right to left: Hebrew, Arabic and their neighbours. */
+/** Right-to-left scripts: Hebrew, Arabic and the neighbouring Unicode blocks. */
 const LEFTWARD =
   "[\\u0590-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc\\u{10800}-\\u{10fff}\\u{1e800}-\\u{1efff}]";
-/** Words of them, with numbers in between: they are read together. */
+/** A run of right-to-left words, including the spaces and digits between them. */
 const LEFTWARD_WORDS = `${LEFTWARD}+(?:[ \\d\\u200c\\u200d]+${LEFTWARD}+)*`;
 
-/** By their numbers: they belong to texts, and are written as in most languages. */
+/** Conventional escape sequences for tab, line feed and carriage return, by code point. */
 export const WRITTEN: Readonly<Record<number, string>> = { 9: "\\t", 10: "\\n", 13: "\\r" };
 
 const steering = new RegExp(STEERING, "u");
 const noticed = new RegExp(`${STEERING}|${LEFTWARD}`, "u");
-// What was isolated before stays as it is.
+// Match runs that are already isolated, so that sanitizing is idempotent.
 const isolated = `\\u2068${LEFTWARD_WORDS}\\u2069`;
 const seen = new RegExp(`${isolated}|${STEERING}`, "gu");
 const parts = new RegExp(`${isolated}|${LEFTWARD_WORDS}|${STEERING}`, "gu");
 
-/** Whether it holds a character that can't be seen, and does something. */
+/** Returns true if the text contains a control character or an invisible formatting character. */
 export function isSteering(text: string): boolean {
   return steering.test(text);
 }
 
 /**
- * One line of text, safe to show: what steers is written as `\u{1b}`, a line break as `\n`, and words from right to left are
- * isolated (U+2068, U+2069), so that `key=123` stays in this order whatever the key is. Doing it again
- * changes nothing.
+ * Returns a single line that is safe to display. Control characters are escaped as `\u{1b}` and
+ * line breaks as `\n`. Right-to-left runs are wrapped in bidi isolates (U+2068, U+2069), so that
+ * `key=123` keeps its order for any key. The function is idempotent.
  *
- * @param kept characters that may stay, such as a line's end.
+ * @param kept control characters to leave unescaped, such as a newline.
  */
 export function shown(text: string, kept = ""): string {
   return noticed.test(text) ? text.replaceAll(parts, (part) => safe(part, kept)) : text;
 }
 
-/** To cut what was `shown` already; what is left of it must be `shown` again. */
+/** Removes bidi isolates so that sanitized text can be truncated. Sanitize the result again. */
 export function withoutIsolation(text: string): string {
   return text.replaceAll(/[\u2068\u2069]/gu, "");
 }
 
-/** The same without isolating anything, for output that a program may read. */
+/** Escapes control characters without adding bidi isolates, for output that programs may parse. */
 export function visible(text: string, kept = ""): string {
   return isSteering(text) ? text.replaceAll(seen, (part) => safe(part, kept)) : text;
 }

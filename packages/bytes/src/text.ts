@@ -1,9 +1,9 @@
-/** Byte strings: order, names for maps, and text for people. Pure packages have no TextDecoder. */
+/** Ordering, map keys and UTF-8 conversion for byte strings. Pure packages have no TextDecoder. */
 import { WRITTEN, isSteering } from "./shown.ts";
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Negative, 0 or positive, in the order of unsigned bytes; a prefix comes first. */
+/** Compares byte strings lexicographically as unsigned bytes. A prefix sorts first. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   const length = left.length < right.length ? left.length : right.length;
   for (let at = 0; at < length; at += 1) {
@@ -14,12 +14,12 @@ export function compareBytes(left: Uint8Array, right: Uint8Array): number {
 }
 
 const CODES_MAX = 256;
-/** An array for each length: to change the length of one costs more than to fill it. */
+/** One scratch array per length, because resizing an array costs more than filling it. */
 const codesOfLength: number[][] = [];
 
 /**
- * Bytes `start` to `end` as a string of one character per byte. It identifies the bytes, and two
- * such strings compare (`<`) as their bytes do.
+ * Returns bytes `start` to `end` as a string with one character per byte, for use as a map key. Two
+ * such strings compare with `<` in the same order as their bytes.
  */
 export function nameOf(bytes: Uint8Array, start = 0, end = bytes.length): string {
   let name = "";
@@ -34,8 +34,9 @@ export function nameOf(bytes: Uint8Array, start = 0, end = bytes.length): string
 }
 
 /**
- * The end of the range of all keys that begin with `prefix`: the prefix with its last byte below
- * 0xff raised by one, and what follows dropped. Without such a byte: one zero byte, "no end".
+ * Returns the exclusive end of the key range with this prefix: the prefix up to its last byte below
+ * 0xff, with that byte incremented. If there is no such byte, returns a single zero byte, which
+ * means that the range is unbounded.
  */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.length - 1; at >= 0; at -= 1) {
@@ -49,9 +50,9 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return new Uint8Array(1);
 }
 
-/** A text's UTF-8. A lone surrogate becomes U+FFFD. */
+/** Encodes text as UTF-8. A lone surrogate becomes U+FFFD. */
 export function bytesOf(text: string): Uint8Array {
-  // Each unit of UTF-16 takes three bytes at most.
+  // A UTF-16 code unit needs at most three bytes.
   const bytes = new Uint8Array(3 * text.length);
   let length = 0;
   const add = (byte: number): void => {
@@ -78,7 +79,7 @@ export function bytesOf(text: string): Uint8Array {
   return bytes.slice(0, length);
 }
 
-/** The text of UTF-8, all of it and as it is; a byte that is none becomes U+FFFD. */
+/** Decodes UTF-8 without escaping or truncation. An invalid byte becomes U+FFFD. */
 export function decodedText(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length;) {
@@ -89,12 +90,13 @@ export function decodedText(bytes: Uint8Array): string {
   return text;
 }
 
-/** How much of a key or value people are shown. */
+/** Default number of characters of a key or value to display. */
 const CHARACTERS_MAX = 64;
 
 /**
- * Bytes as a person reads them: valid UTF-8 without control characters, or others that can't be seen, as
- * text, with `\n` and `\t` for line breaks and tabs; everything else as `0x…`; cut with `…` after 64 characters (32 bytes of hex), or after as many as are named.
+ * Formats bytes for display. Valid UTF-8 without control or invisible characters is shown as text,
+ * with line breaks and tabs escaped as `\n` and `\t`. Anything else is shown as `0x…`. Text is
+ * truncated with `…` after `charactersMax` characters, and hex after 32 bytes.
  */
 export function textOf(bytes: Uint8Array, charactersMax = CHARACTERS_MAX): string {
   let text = "";
@@ -120,7 +122,7 @@ function hexOf(bytes: Uint8Array): string {
   return `0x${shown.join("")}${bytes.length > CHARACTERS_MAX / 2 ? "…" : ""}`;
 }
 
-/** The code point whose shortest UTF-8 begins at `at`; -1 if there is none. */
+/** Decodes the code point at `at`. Returns -1 if the UTF-8 there is invalid or overlong. */
 function pointAt(bytes: Uint8Array, at: number): number {
   const lead = bytes[at] as number;
   if (lead < 0x80) return lead;

@@ -1,11 +1,14 @@
-/** What is committed, by what any node knows of it, and whether logs and disks agree with it. */
+/** Tracks the committed log across all nodes, and checks each node's log and disk against it. */
 import type { InvariantOptions } from "./facts.ts";
 import { holds, lastIndexOf, termAt } from "./log-mirror.ts";
 import type { NodeFacts, Nodes } from "./node-facts.ts";
 import { Recent } from "./recent.ts";
 import type { Invariant, ViolationFacts } from "./violation.ts";
 
-/** `did` goes on after the node's name; `nodeIds` are the nodes concerned, if others than this. */
+/**
+ * Reports a violation by a node. `description` continues a sentence that starts with the node's
+ * name. `nodeIds` lists the nodes involved and defaults to that node alone.
+ */
 export type Blame = (
   nodeId: number,
   invariant: Invariant,
@@ -20,9 +23,9 @@ export class Commitments {
   readonly #nodes: Nodes;
   readonly #durability: boolean;
   readonly #blame: Blame;
-  /** The voters whose majority made the latest commit: both halves of a joint configuration. */
+  /** The voter sets of the latest commit. A joint configuration has two. */
   #electorates: readonly (readonly number[])[];
-  /** Of each committed entry; and the term in which it was committed. */
+  /** For each committed entry, its term and the term in which it was committed. */
   readonly #terms = new Recent<{ readonly term: number; readonly committedIn: number }>();
 
   constructor(nodes: Nodes, { voters, durability }: InvariantOptions, blame: Blame) {
@@ -32,7 +35,7 @@ export class Commitments {
     this.#blame = blame;
   }
 
-  /** 0: nothing is known to be committed there. */
+  /** Returns the term of the committed entry at `index`, or 0 if none is known. */
   termAt(index: number): number {
     return this.#terms.get(index)?.term ?? 0;
   }
@@ -41,7 +44,7 @@ export class Commitments {
     return this.#terms.get(index)?.committedIn ?? 0;
   }
 
-  /** A leader must have all that was committed in earlier terms. */
+  /** Checks Leader Completeness: a leader must have every entry committed in an earlier term. */
   checkLeader(facts: NodeFacts): void {
     let { index } = this;
     while (index > 0 && this.#committedInAt(index) >= facts.leaderTerm) index -= 1;
@@ -58,7 +61,7 @@ export class Commitments {
       "leader completeness",
       `leads term ${facts.leaderTerm} ` +
         `${found === -1 ? "without an entry" : `with term ${found}`} at index ${index}, ` +
-        `but term ${term} is committed there since term ${this.#committedInAt(index)}`,
+        `but an entry of term ${term} was committed there in term ${this.#committedInAt(index)}`,
       {
         kind: "committed-missing",
         leaderTerm: facts.leaderTerm,
@@ -70,7 +73,7 @@ export class Commitments {
     );
   }
 
-  /** The node knows everything up to `index` to be committed. */
+  /** Records a node's new commit index, and checks its log against the committed log. */
   commit(facts: NodeFacts, index: number): void {
     const { nodeId } = facts;
     if (index < facts.commitIndex) {
@@ -84,7 +87,7 @@ export class Commitments {
     const from = facts.commitIndex + 1;
     facts.commitIndex = Math.max(facts.commitIndex, index);
     const knownThrough = Math.min(index, this.index);
-    // By Log Matching, comparing the highest common index covers all before it.
+    // By Log Matching, comparing the highest common index also covers all earlier indexes.
     if (knownThrough >= from && this.isKnown(knownThrough)) {
       const term = this.termAt(knownThrough);
       if (!holds(facts.log, knownThrough, term)) {
@@ -106,7 +109,7 @@ export class Commitments {
 
   #commitNew(facts: NodeFacts, index: number): void {
     const { nodeId, log } = facts;
-    // Of what lies before the log only the snapshot's own term is known.
+    // Of the entries before the log's first index, only the snapshot's last has a known term.
     const firstKnown = Math.min(log.firstIndex, log.snapshotIndex || log.firstIndex);
     for (let next = Math.max(this.index + 1, firstKnown); next <= index; next += 1) {
       const term = termAt(log, next);
@@ -131,8 +134,8 @@ export class Commitments {
     }
   }
 
-  /** Whether what is committed at `index` is on stable storage of a majority. */
-  checkDurable(facts: NodeFacts, index: number, does: "commits" | "cuts"): void {
+  /** Checks that the committed entry at `index` is on stable storage on a majority of voters. */
+  checkDurable(facts: NodeFacts, index: number, does: "commits" | "truncates"): void {
     if (!this.#durability || !this.isKnown(index)) return;
     const term = this.termAt(index);
     for (const voters of this.#electorates) {
@@ -148,8 +151,8 @@ export class Commitments {
       this.#blame(
         facts.nodeId,
         "committed is durable",
-        `${does} index ${index}, and of the voters ${voters.join(", ")} ` +
-          `only ${count} have the committed entry of term ${term} on stable storage`,
+        `${does} index ${index}, but only ${count} of the voters ${voters.join(", ")} ` +
+          `have the committed entry of term ${term} on stable storage`,
         undefined,
         voters,
       );
@@ -157,8 +160,8 @@ export class Commitments {
   }
 
   /**
-   * False for entries that are too old, or that were committed inside a snapshot that was never
-   * observed.
+   * Returns true if the term of the committed entry at `index` is known. It is unknown if the entry
+   * was evicted, or was committed inside a snapshot without ever being observed.
    */
   isKnown(index: number): boolean {
     return index <= this.index && this.termAt(index) > 0;

@@ -1,18 +1,19 @@
+/** Registry of log entries by index and term, used to check Log Matching. */
 import { Recent } from "./recent.ts";
 
 export interface RegisteredEntry {
   readonly term: number;
   readonly previousTerm: number;
-  /** null: only the entry's existence is known, not its content. */
+  /** Hash of the entry's content, or null if only its index and term were observed. */
   fingerprint: number | null;
-  /** Only commands reach the state machine. */
+  /** True for a command. Other kinds of entries do not reach the state machine. */
   isCommand: boolean;
 }
 
 /**
- * Every entry that any log ever held, by index and term. By induction this proves Log Matching
- * (Raft, section 5.3): if each (index, term) names one content and one predecessor term, then two
- * logs that share an entry share everything before it. So one look-up an entry is enough.
+ * Records every entry that any log has held, by index and term. If each (index, term) has one
+ * content and one predecessor term, then by induction two logs that share an entry share all
+ * earlier ones (Raft, section 5.3). One lookup per entry therefore checks Log Matching.
  */
 export class EntryRegistry {
   readonly #entries = new Recent<RegisteredEntry[]>();

@@ -1,9 +1,9 @@
-/** What is known of the nodes. */
+/** The input types of the invariant checker. */
 export interface EntryFact {
   readonly index: number;
   readonly term: number;
   readonly isCommand: boolean;
-  /** A number that is the same for the same content, and hardly ever otherwise. */
+  /** A hash of the entry's content. */
   readonly fingerprint: number;
 }
 
@@ -12,13 +12,15 @@ export interface StartFact {
   readonly votedFor: number | null;
   readonly snapshotIndex: number;
   readonly snapshotTerm: number;
-  /** Contiguous. What is before the first, and not in the snapshot, is unknown. */
+  /**
+   * Contiguous log entries. Any entries between the snapshot and the first of these are unknown.
+   */
   readonly entries: readonly EntryFact[];
 }
 
 export interface InvariantOptions {
-  /** The voters before any configuration is known. */
+  /** The voters to assume until a configuration is reported. */
   readonly voters: readonly number[];
-  /** False if durability is not observed: the checks that need it are left out. */
+  /** False if durability is not reported, which disables the checks that depend on it. */
   readonly durability: boolean;
 }

@@ -1,9 +1,10 @@
+/** Tests that the invariant checker detects a violation of each invariant. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { createInvariantChecker } from "./invariants.ts";
 import type { EntryFact } from "./facts.ts";
 import type { InvariantChecker } from "./invariants.ts";
 
-/** Entries of the terms given, from index 1 on; the content follows from index and term. */
+/** Creates entries with the given terms from index 1, with content derived from index and term. */
 function entriesOf(...terms: number[]): EntryFact[] {
   return terms.map((term, at) => {
     const index = at + 1;
@@ -22,7 +23,7 @@ function append(nodeId: number, index: number, term: number, content = index * 1
   checker.entryAppended(nodeId, index, term, content, true);
 }
 
-/** The invariants violated so far. */
+/** Returns the names of the invariants violated so far. */
 function broken(): readonly string[] {
   return checker.violations.map(({ invariant }) => invariant);
 }
@@ -31,8 +32,8 @@ beforeEach(() => {
   checker = createInvariantChecker({ voters: [1, 2, 3], durability: true });
 });
 
-describe("figure 3 of the paper", () => {
-  test("election safety: one leader a term, one vote a term", () => {
+describe("Figure 3 of the paper", () => {
+  test("two leaders or two votes in one term violate election safety", () => {
     checker.leads(1, 4);
     checker.leads(1, 4);
     checker.leads(2, 5);
@@ -48,7 +49,7 @@ describe("figure 3 of the paper", () => {
     expect(broken()).toEqual(["election safety", "election safety"]);
   });
 
-  test("leader append-only", () => {
+  test("a leader that overwrites its own entry violates leader append-only", () => {
     start(1, [1, 1]);
     checker.hardStateChanged(1, 2, 1);
     checker.leads(1, 2);
@@ -58,7 +59,7 @@ describe("figure 3 of the paper", () => {
     expect(broken()).toContain("leader append-only");
   });
 
-  test("log matching: one content and one past for each index and term", () => {
+  test("one index and term with two different predecessors violates log matching", () => {
     start(1, [1, 1, 2]);
     start(2, [1, 1, 2]);
     start(3, [1]);
@@ -68,20 +69,20 @@ describe("figure 3 of the paper", () => {
     expect(broken()).toEqual(["log matching"]);
   });
 
-  test("log matching: one content", () => {
+  test("one index and term with two different contents violates log matching", () => {
     start(1, [1, 1]);
     start(2, [1]);
     append(2, 2, 1, 77);
     expect(broken()).toEqual(["log matching"]);
   });
 
-  test("log matching: no holes", () => {
+  test("a gap in a log violates log matching", () => {
     start(1, [1]);
     append(1, 3, 1);
     expect(broken()).toEqual(["log matching"]);
   });
 
-  test("leader completeness, also for what turns out to be committed later", () => {
+  test("a leader without a committed entry violates leader completeness, even if the commit is reported later", () => {
     start(1, [1, 1]);
     start(2, [1, 1]);
     start(3, [1]);
@@ -95,7 +96,7 @@ describe("figure 3 of the paper", () => {
     expect(broken()).toEqual(["leader completeness", "leader completeness"]);
   });
 
-  test("state-machine safety: the same command at the same index, none left out", () => {
+  test("applying a different command or skipping one violates state-machine safety", () => {
     start(1, [1, 1]);
     start(2, [1, 1]);
     checker.committed(1, 2);
@@ -111,8 +112,8 @@ describe("figure 3 of the paper", () => {
   });
 });
 
-describe("disks", () => {
-  test("what is committed is on a majority's disks", () => {
+describe("durability", () => {
+  test("committing an entry that is not on a majority of disks is a violation", () => {
     start(1, [1]);
     start(2, [1]);
     start(3, [1]);
@@ -122,12 +123,12 @@ describe("disks", () => {
     checker.committed(1, 2);
     expect(broken()).toEqual(["committed is durable"]);
     expect(checker.violations[0]!.explanation).toBe(
-      "node 1 commits index 2, and of the voters 1, 2, 3 only 1 have the committed entry of " +
+      "node 1 commits index 2, but only 1 of the voters 1, 2, 3 have the committed entry of " +
         "term 1 on stable storage",
     );
   });
 
-  test("a joint configuration needs a majority of each half", () => {
+  test("a commit in a joint configuration must be durable on a majority of both voter sets", () => {
     for (const nodeId of [1, 2, 3, 4]) start(nodeId, [1]);
     for (const nodeId of [1, 2, 3]) {
       append(nodeId, 2, 1);
@@ -138,7 +139,7 @@ describe("disks", () => {
     expect(broken()).toEqual(["committed is durable"]);
   });
 
-  test("who slept may cut what a quorum has without it; a quorum may not lose it", () => {
+  test("a lagging node may truncate a committed entry only while a quorum still has it", () => {
     for (const nodeId of [1, 2, 3]) start(nodeId, [1, 1]);
     checker.committed(1, 2);
     checker.logTruncated(3, 2);
@@ -147,7 +148,7 @@ describe("disks", () => {
     expect(broken()).toEqual(["committed is durable"]);
   });
 
-  test("nothing is promised before it is on disk", () => {
+  test("sending a vote or acknowledgement before it is durable is a violation", () => {
     start(2, [1]);
     checker.hardStateChanged(2, 3, 1);
     append(2, 2, 3);
@@ -163,7 +164,7 @@ describe("disks", () => {
     expect(broken()).toEqual(["persist before promise", "persist before promise"]);
   });
 
-  test("a restart finds what was called durable, and may find more", () => {
+  test("a restart that loses durable state violates recovery, but extra entries do not", () => {
     start(1, [1, 1]);
     checker.hardStateDurable(1, 2, 3);
     start(1, [1, 1, 2], 2);
@@ -171,13 +172,13 @@ describe("disks", () => {
     expect(checker.violations[0]!.explanation).toContain("term 2 and vote null");
     start(1, [1], 2);
     expect(checker.violations[1]!.explanation).toBe(
-      "node 1 restarted without index 2, but its storage had called the entry of term 1 there " +
+      "node 1 restarted without index 2, but its storage had reported the entry of term 1 there as " +
         "durable",
     );
   });
 });
 
-test("nothing goes back: terms, commit index, applied index", () => {
+test("a decreasing term, commit index or applied index violates monotonicity", () => {
   start(1, [1, 1, 1]);
   checker.hardStateChanged(1, 5, null);
   checker.logDurable(1, 3);

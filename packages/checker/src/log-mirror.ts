@@ -1,6 +1,6 @@
 /**
- * What a watcher knows of one node's log: the term at each index from `firstIndex` on, and the
- * snapshot before it. Plain arrays, so that a check costs no allocation.
+ * The checker's copy of one node's log: the term at each index from `firstIndex` onwards, and the
+ * snapshot before it. It uses a plain array so that checks do not allocate.
  */
 export interface LogMirror {
   /** The first index whose term is in `terms`. */
@@ -10,7 +10,7 @@ export interface LogMirror {
   snapshotTerm: number;
 }
 
-/** Terms below the first index are cut off only in pieces of this size, to copy rarely. */
+/** Minimum number of compacted entries to drop at once, so that the array is rarely copied. */
 const TRIM_ENTRIES = 4096;
 
 export function createLogMirror(): LogMirror {
@@ -21,7 +21,7 @@ export function lastIndexOf(log: LogMirror): number {
   return Math.max(log.snapshotIndex, log.firstIndex + log.terms.length - 1);
 }
 
-/** The term at `index`; -1 where the log does not reach, or no longer does. 0 at index 0. */
+/** Returns the term at `index`, -1 if the log does not contain that index, or 0 for index 0. */
 export function termAt(log: LogMirror, index: number): number {
   const offset = index - log.firstIndex;
   if (offset >= 0 && offset < log.terms.length) return log.terms[offset]!;
@@ -29,10 +29,7 @@ export function termAt(log: LogMirror, index: number): number {
   return index === 0 ? 0 : -1;
 }
 
-/**
- * Whether the node has the entry, in its log or inside its snapshot. Also true if that can't be
- * known.
- */
+/** Returns true if the entry is in the node's log or snapshot, or if that cannot be determined. */
 export function holds(log: LogMirror, index: number, term: number): boolean {
   const found = termAt(log, index);
   if (found !== -1) return found === term;
@@ -43,7 +40,7 @@ export function truncateFrom(log: LogMirror, index: number): void {
   log.terms.length = Math.max(0, Math.min(log.terms.length, index - log.firstIndex));
 }
 
-/** The log is now this snapshot, and what follows it where the log held its last entry. */
+/** Installs a snapshot. Later entries are kept only if the log has the snapshot's last entry. */
 export function installSnapshot(log: LogMirror, index: number, term: number): void {
   if (termAt(log, index) !== term) {
     log.terms.length = 0;
@@ -53,7 +50,7 @@ export function installSnapshot(log: LogMirror, index: number, term: number): vo
   log.snapshotTerm = term;
 }
 
-/** Notes that entries up to `throughIndex` are gone from the log. */
+/** Records that the entries up to and including `throughIndex` were compacted. */
 export function compactThrough(log: LogMirror, throughIndex: number): void {
   const excess = throughIndex + 1 - log.firstIndex;
   if (excess < TRIM_ENTRIES || excess > log.terms.length) return;

@@ -1,4 +1,4 @@
-/** Streams by hand: what breaks a promise is reported, and what merely can't be known is not. */
+/** Tests on handwritten observation streams: violations are reported, but missing data is not. */
 import { expect, test } from "vitest";
 import type { ObservationBody } from "@raftarium/observer";
 import {
@@ -16,7 +16,7 @@ import { createObservationChecker } from "./observation-checks.ts";
 const role = (to: "leader" | "follower", term: number, votedFor: number | null = null) =>
   became(to, term, { votedFor });
 const truncated = (fromIndex: number): ObservationBody => ({ kind: "log-truncated", fromIndex });
-/** Entries of which only the terms are reported. */
+/** Creates an observation of entries of which only the terms are reported. */
 const omitted = (
   ...runs: readonly (readonly [firstIndex: number, count: number, term: number])[]
 ): ObservationBody => ({
@@ -25,10 +25,10 @@ const omitted = (
 });
 const gap: ObservationBody = { kind: "gap", droppedCount: 3 };
 
-/** Who says what, and in which incarnation (1). */
+/** One observation of a node. The incarnation defaults to 1. */
 type Line = readonly [nodeId: number, body: ObservationBody, incarnation?: number];
 
-/** The invariants that the stream shows to be broken. */
+/** Returns the names of the invariants that a stream violates. */
 function broken(lines: readonly Line[]): readonly string[] {
   const checker = createObservationChecker();
   const emit = observer();
@@ -44,7 +44,7 @@ const views: readonly Line[] = [1, 2, 3].map((nodeId) => [nodeId, view(nodeId)] 
 test.each<[says: string, invariant: string, ...lines: Line[]]>([
   ["two leaders of one term", "election safety", [1, role("leader", 4)], [2, role("leader", 4)]],
   [
-    "two leaders of one term, one of them known by its view alone",
+    "two leaders of one term that are known only from their node views",
     "election safety",
     [1, view(1, { role: "leader", term: 4 })],
     [2, view(2, { role: "leader", term: 4 })],
@@ -62,7 +62,7 @@ test.each<[says: string, invariant: string, ...lines: Line[]]>([
     [2, appended(entry(1, 1, "a=2"))],
   ],
   [
-    "the same entry after different ones",
+    "the same entry after different predecessors",
     "log matching",
     [1, appended(entry(1, 1), entry(2, 3))],
     [2, appended(entry(1, 2), entry(2, 3))],
@@ -76,7 +76,7 @@ test.each<[says: string, invariant: string, ...lines: Line[]]>([
     [2, committed(1)],
   ],
   [
-    "a committed entry that is cut off",
+    "a committed entry that is truncated",
     "state-machine safety",
     [1, appended(entry(1, 1), entry(2, 1))],
     [1, committed(1)],
@@ -90,22 +90,22 @@ test.each<[says: string, invariant: string, ...lines: Line[]]>([
     [2, role("leader", 2, 2)],
   ],
   [
-    "a leader that cuts its own log",
+    "a leader that truncates its own log",
     "leader append-only",
     [1, role("leader", 2, 1)],
     [1, appended(entry(1, 2))],
     [1, truncated(1)],
   ],
   [
-    "a commit index that goes back",
+    "a commit index that decreases",
     "monotonic",
     [1, appended(entry(1, 1), entry(2, 1))],
     [1, committed(2)],
     [1, committed(1)],
   ],
-  ["a commit of what is not in the log", "state-machine safety", [1, committed(3)]],
+  ["a commit index beyond the end of the log", "state-machine safety", [1, committed(3)]],
   [
-    "two leaders after a gap, once a full view has come",
+    "two leaders after a gap that a node view has closed",
     "election safety",
     [1, gap],
     [1, view(1, { term: 3 })],
@@ -120,20 +120,20 @@ test.each<[says: string, invariant: string, ...lines: Line[]]>([
     [3, appended(entry(1, 1, "a=2"))],
   ],
   [
-    "a term that follows another one than elsewhere",
+    "omitted entries whose predecessor terms differ between nodes",
     "log matching",
     [1, omitted([1, 4, 1], [5, 1, 3])],
     [2, omitted([1, 3, 1], [4, 1, 2], [5, 1, 3])],
   ],
   [
-    "a term other than that which is committed",
+    "omitted entries whose term differs from the committed term",
     "state-machine safety",
     [1, omitted([1, 9, 1])],
     [1, committed(9)],
     [2, omitted([1, 9, 2])],
     [2, committed(9)],
   ],
-])("a broken promise is reported: %s", (_says, invariant, ...lines) => {
+])("the observation checker reports a violation for %s", (_says, invariant, ...lines) => {
   expect(broken([...views, ...lines])).toEqual([invariant]);
 });
 
@@ -141,7 +141,7 @@ const [from, far] = [{ direction: "receiving", peerId: 1 } as const, 2 ** 33];
 
 test.each<[says: string, ...lines: Line[]]>([
   [
-    "an ordinary change of leaders, with an entry that is lost before it was committed",
+    "a leader change that discards an uncommitted entry",
     [1, role("leader", 1, 1)],
     [1, appended(entry(1, 1), entry(2, 1))],
     [2, appended(entry(1, 1))],
@@ -155,14 +155,14 @@ test.each<[says: string, ...lines: Line[]]>([
     [1, committed(2)],
   ],
   [
-    "a process that has forgotten what was only in its memory",
+    "a restart that loses only volatile state",
     [1, appended(entry(1, 1), entry(2, 1))],
     [1, committed(2)],
     [1, view(1, { incarnation: 2, entries: [entry(1, 1)] }), 2],
     [1, committed(1), 2],
   ],
   [
-    "anything between a gap and the next full view",
+    "any observation between a gap and the next node view",
     [1, appended(entry(1, 1))],
     [1, gap],
     [1, committed(9)],
@@ -171,7 +171,7 @@ test.each<[says: string, ...lines: Line[]]>([
     [1, view(1, { term: 3, commitIndex: 9, entries: [entry(9, 1), entry(10, 3)] })],
     [1, committed(10)],
   ],
-  ["a node that is unknown", [7, committed(3)], [7, appended(entry(9, 2))]],
+  ["a node that has sent no node view", [7, committed(3)], [7, appended(entry(9, 2))]],
   ["a node whose process ended", [1, killed], [1, committed(3)]],
   [
     "a long append of which only the end is observed",
@@ -192,7 +192,7 @@ test.each<[says: string, ...lines: Line[]]>([
     [2, committed(41)],
   ],
   [
-    "a beginning far into the log",
+    "a stream that starts at a very high log index",
     [4, view(4, { commitIndex: far, entries: [entry(far, 5)], firstIndex: far })],
     [4, appended(entry(far + 1, 5))],
     [4, committed(far + 1)],
@@ -206,16 +206,16 @@ test.each<[says: string, ...lines: Line[]]>([
     [1, committed(51)],
   ],
   [
-    "entries that one node reports, and others only by their terms",
+    "entries that one node reports in full and others only by term",
     [1, omitted([1, 3, 1])],
     [2, appended(...entries(1, 3))],
     [3, omitted([1, 3, 1])],
   ],
-])("what cannot be known is no alarm: %s", (_says, ...lines) => {
+])("the observation checker reports no violation for %s", (_says, ...lines) => {
   expect(broken([...views, ...lines])).toEqual([]);
 });
 
-test("an explanation names the nodes, the term and the index", () => {
+test("the explanation of a violation names the nodes and the term", () => {
   const checker = createObservationChecker();
   const emit = observer();
   checker.observe(emit(1, view(1, { role: "leader", term: 4 })));

@@ -1,4 +1,4 @@
-/** What a node must still know when it starts again, and what it may have lost. */
+/** Tests which state a node must keep across a restart, and which it may lose. */
 import { expect, test } from "vitest";
 import type { MessageSummary, NodeView, ObservationBody } from "@raftarium/observer";
 import { entry, message, nodeView, observer } from "@raftarium/observer/testing";
@@ -13,7 +13,7 @@ const sent = (of: Partial<MessageSummary>): ObservationBody => ({
   ...message(1, 2, 1, of),
 });
 
-/** What is wrong with the second start after all this happened in the first life. */
+/** Returns the kinds of violation when a node emits `first` and then restarts with `second`. */
 function forgotten(first: readonly ObservationBody[], second: ObservationBody, restarts = true) {
   const checker = createObservationChecker({ restarts });
   const emit = observer();
@@ -25,13 +25,13 @@ function forgotten(first: readonly ObservationBody[], second: ObservationBody, r
 const voted = sent({ kind: "vote", reply: true, term: 3, success: true });
 const acknowledged = sent({ kind: "append", reply: true, term: 2, success: true, matchIndex: 3 });
 
-test("a term that it spoke of", () => {
+test("a restarted node must keep the term of its messages, except for pre-votes", () => {
   expect(forgotten([view(), voted], view({ term: 2 }))).toEqual(["forgot-term"]);
   expect(forgotten([view(), sent({ kind: "pre-vote", term: 3 })], view())).toEqual([]);
   expect(forgotten([view()], view({ term: 1 }))).toEqual([]);
 });
 
-test("a vote, for another or for itself", () => {
+test("a restarted node must keep its vote, whether for another node or for itself", () => {
   expect(forgotten([view(), voted], view({ term: 3 }))).toEqual(["forgot-vote"]);
   expect(forgotten([view(), voted], view({ term: 3, votedFor: 2 }))).toEqual([]);
   expect(forgotten([view(), voted], view({ term: 4 }))).toEqual([]);
@@ -39,7 +39,7 @@ test("a vote, for another or for itself", () => {
   expect(forgotten([view(), asked], view({ term: 3 }))).toEqual(["forgot-vote"]);
 });
 
-test("entries that it acknowledged, unless a later leader replaced them", () => {
+test("a restarted node must keep acknowledged entries unless a later leader replaced them", () => {
   const short = view({ entries: LOG.slice(0, 2) });
   expect(forgotten([view(), acknowledged], short)).toEqual(["forgot-entries"]);
   expect(forgotten([view(), acknowledged], view())).toEqual([]);
@@ -50,6 +50,6 @@ test("entries that it acknowledged, unless a later leader replaced them", () => 
   expect(forgotten([view(), acknowledged], snapshot)).toEqual([]);
 });
 
-test("whoever may lose its data directory is not judged", () => {
+test("lost state is not reported when the restarts option is off", () => {
   expect(forgotten([view(), voted], view({ term: 0, entries: [] }), false)).toEqual([]);
 });

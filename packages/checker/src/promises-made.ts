@@ -1,20 +1,20 @@
 /**
- * What a node has promised others by its messages, and whether it still knows after a restart: its
- * term, its vote and the entries that it acknowledged (Figure 2, persistent state).
+ * Checks that a restarted node has kept the persistent state (Figure 2) that its messages relied
+ * on: its term, its vote and the entries that it acknowledged.
  */
 import type { BodyOf, NodeView } from "@raftarium/observer";
 import type { ViolationFacts } from "./violation.ts";
 
 interface Promised {
-  /** The highest term of a message that it sent. */
+  /** The highest term in any message that the node sent. */
   term: number;
-  /** The last vote that it gave, to another or to itself. */
+  /** The node's last vote, for another node or for itself. */
   vote: { readonly term: number; readonly candidateId: number } | null;
-  /** It acknowledged all up to here to a leader. */
+  /** The highest index that the node acknowledged to a leader. */
   index: number;
 }
 
-/** Something that it has forgotten, and what to say of it. */
+/** A piece of persistent state that a node lost in a restart. */
 export interface Forgotten {
   readonly did: string;
   readonly facts: ViolationFacts;
@@ -34,7 +34,7 @@ export class PromisesMade {
 
   sent(nodeId: number, { target, message }: BodyOf<"message-sent">): void {
     const { kind, reply, term, success, matchIndex } = message;
-    // A pre-vote speaks of a term that nobody is in yet.
+    // Ignore pre-votes, which carry a term that the node has not entered yet.
     if (kind !== "vote" && kind !== "append" && kind !== "heartbeat") return;
     const promised = this.#of(nodeId);
     promised.term = Math.max(promised.term, term);
@@ -44,25 +44,28 @@ export class PromisesMade {
     else if (success) promised.vote = { term, candidateId: target };
   }
 
-  /** What a later leader replaced it need not keep. */
+  /** Records a truncation. A node need not keep entries that a later leader replaced. */
   truncated(nodeId: number, fromIndex: number): void {
     const promised = this.#of(nodeId);
     promised.index = Math.min(promised.index, fromIndex - 1);
   }
 
-  /** @param termBefore the term that its log had at an index before it ended; -1: unknown. */
+  /**
+   * Returns the required state that is missing from a restarted node's view.
+   * @param termBefore returns the term at an index in the log before the restart, or -1 if unknown.
+   */
   forgottenBy(view: NodeView, termBefore: (index: number) => number): Forgotten[] {
     const { nodeId, term, votedFor } = view;
     const { vote, ...promised } = this.#of(nodeId);
     const forgotten: Forgotten[] = [];
     if (term < promised.term) {
       forgotten.push({
-        did: `was in term ${promised.term}, and starts again in term ${term}`,
+        did: `was in term ${promised.term}, but restarted in term ${term}`,
         facts: { kind: "forgot-term", term: promised.term, foundTerm: term },
       });
     } else if (vote !== null && vote.term === term && vote.candidateId !== votedFor) {
       forgotten.push({
-        did: `voted for ${vote.candidateId} in term ${term}, and starts again without that vote`,
+        did: `voted for ${vote.candidateId} in term ${term}, but restarted without that vote`,
         facts: { kind: "forgot-vote", ...vote },
       });
     }
@@ -73,12 +76,12 @@ export class PromisesMade {
       const isUnknown = index <= view.lastIndex && index < (view.entries[0]?.index ?? 0);
       if (found !== expected && !isUnknown) {
         forgotten.push({
-          did: `acknowledged index ${index} of term ${expected}, and starts again without it`,
+          did: `acknowledged index ${index} of term ${expected}, but restarted without it`,
           facts: { kind: "forgot-entries", index, term: expected, lastIndex: view.lastIndex },
         });
       }
     }
-    // It is said once.
+    // Reset the node's record so that each loss is reported only once.
     this.#byId.delete(nodeId);
     return forgotten;
   }

@@ -1,7 +1,8 @@
+/** Tests the bounded map from log index to item. */
 import { expect, test } from "vitest";
 import { RECENT_MAX, Recent } from "./recent.ts";
 
-test("what was observed is found again; holes are unknown", () => {
+test("the index window returns stored items, and undefined for gaps", () => {
   const recent = new Recent<string>();
   recent.set(1, "a");
   recent.set(4, "b");
@@ -10,7 +11,7 @@ test("what was observed is found again; holes are unknown", () => {
   expect(found).toEqual([undefined, "a", undefined, "c", undefined]);
 });
 
-test("what lies far behind is forgotten, and its indices with it", () => {
+test("the index window evicts old indexes and ignores later writes to them", () => {
   const recent = new Recent<number>();
   for (let index = 1; index <= 1_000_000; index += 1) recent.set(index, index);
   expect(recent.size).toBeLessThan(RECENT_MAX * 1.1);
@@ -21,7 +22,7 @@ test("what lies far behind is forgotten, and its indices with it", () => {
   expect(recent.get(1)).toBeUndefined();
 });
 
-test("a beginning far into a log costs little", () => {
+test("the index window stays small when the first index is very high", () => {
   const recent = new Recent<number>();
   recent.set(2 ** 40, 5);
   expect(recent.size).toBeLessThan(10_000);

@@ -1,13 +1,15 @@
-/** So many items are remembered, at least. */
+/** A bounded map from log index to item. */
+
+/** Minimum number of recent indexes that are retained. */
 export const RECENT_MAX = 200_000;
 const FORGET_PIECE = 8192;
 
-/** Items by log index. What lies far behind the last one is forgotten, to bound memory. */
+/** Stores items by log index, and evicts those far behind the newest one to bound memory. */
 export class Recent<Item> {
   #firstIndex = 1;
   readonly #items: (Item | undefined)[] = [];
 
-  /** How many indices are remembered. */
+  /** The number of indexes currently retained. */
   get size(): number {
     return this.#items.length;
   }
@@ -18,7 +20,7 @@ export class Recent<Item> {
 
   set(index: number, item: Item): void {
     if (index < this.#firstIndex) return;
-    // Who begins far into a log need not keep room for what was before.
+    // After a large jump in the index, start afresh instead of allocating slots for the gap.
     const isFar = index - this.#firstIndex > this.size + RECENT_MAX;
     if (isFar) this.#forget(this.size, index - FORGET_PIECE);
     while (this.size < index - this.#firstIndex) this.#items.push(undefined);

@@ -1,61 +1,64 @@
-/** What each promises, in a sentence or two for people who are about to read how it was broken. */
+/** The catalogue of invariants, and the types that describe a violation. */
+
+/** A short statement of each invariant, keyed by its name, for display next to a violation. */
 export const PROMISES = {
-  // The first five are those of Figure 3 of the paper.
+  // The first five are the properties in Figure 3 of the Raft paper.
   "election safety":
-    "At most one leader in each term: a node gives one vote a term, and no two nodes win one.",
-  "leader append-only": "A leader only appends to its log; it never overwrites or cuts it.",
+    "Each term has at most one leader: a node votes once per term, so only one candidate can win.",
+  "leader append-only": "A leader only appends to its log; it never overwrites or deletes entries.",
   "log matching":
-    "Where two logs have an entry of the same index and term, they are the same up to there.",
-  "leader completeness": "What is committed is in the log of every leader of a later term.",
-  "state-machine safety": "No two nodes carry out different commands at the same index.",
-  "committed is durable": "What is committed is on the disks of a majority, and stays there.",
-  monotonic: "A node's term, commit index and applied index never go back.",
+    "If two logs have an entry with the same index and term, they are identical up to that entry.",
+  "leader completeness": "A committed entry is in the log of every leader of a later term.",
+  "state-machine safety": "No two nodes apply different commands at the same index.",
+  "committed is durable": "A committed entry is on the disks of a majority, and stays there.",
+  monotonic: "A node's term, commit index and applied index never decrease.",
   "persist before promise":
-    "A node votes, and acknowledges entries, only when that is on its disk: after a crash it must " +
-    "know what it promised.",
-  recovery: "A node that starts again finds all that its storage had called durable.",
+    "A node sends a vote or an acknowledgement only after the state behind it is on disk, so " +
+    "that it survives a crash.",
+  recovery: "A restarted node recovers everything that its storage had reported as durable.",
   "one snapshot":
-    "A node knows which snapshot is on its disk: it could offer others none that is gone.",
+    "A node knows which snapshot is on its disk, so it never offers one that no longer exists.",
   "configuration chain":
-    "Configurations follow one another in one order, one step at a time, so that any two " +
-    "majorities in a row have a node in common.",
-  "rules of Figure 2": "Each server does what Figure 2 of the paper asks of it.",
+    "Configurations change in a single order, one step at a time, so that the majorities of " +
+    "consecutive configurations overlap.",
+  "rules of Figure 2": "Each server follows the rules in Figure 2 of the Raft paper.",
   "no time lost":
-    "Nobody waits for a node that does not get on, and a node that needs a snapshot gets one, not " +
-    "one after the other.",
-  progress: "When a majority is healed it elects a leader and commits within the stated time.",
-  convergence: "In the end the healed nodes have the same state.",
-  "client answers": "What a client hears is what the committed log says.",
+    "No node waits for a peer that makes no progress, and a node that needs a snapshot receives " +
+    "one, not a series of them.",
+  progress:
+    "Once a majority is healthy again, it elects a leader and commits within the stated time.",
+  convergence: "After all faults are healed, the nodes eventually have the same state.",
+  "client answers": "Every response to a client agrees with the committed log.",
   "whole watches":
-    "A client that watches keys hears of every change once, in order, and of each revision as a whole, " +
-    "whichever nodes it asks.",
-  "whole leases":
-    "A lease lives for its whole time from when it was renewed, and from when another node began to lead.",
-  "locks exclude": "No two have a lock at once while both heed their leases.",
+    "A watch delivers every change exactly once, in order and in whole revisions, " +
+    "regardless of which nodes serve it.",
+  "whole leases": "A lease lasts for its full TTL after each renewal and after each leader change.",
+  "locks exclude":
+    "No two clients hold the same lock at once, provided that both respect their leases.",
   // Herlihy and Wing, 1990.
   linearizability:
-    "All answers to clients can be explained by one copy that did one thing after the other.",
-  "no crash of its own": "The code itself never throws, whatever the world does to it.",
+    "All responses to clients are consistent with a single copy that executes one operation at a time.",
+  "no crash of its own": "The code never throws, whatever faults the environment injects.",
 } as const;
 
-/** One of a fixed set, so that broken promises can be counted. */
+/** The name of an invariant. The set is fixed so that violations can be counted by name. */
 export type Invariant = keyof typeof PROMISES;
 
-/** What happened, for those who explain it in other words. */
+/** Structured details of a violation, for callers that write their own explanation. */
 export type ViolationFacts =
   | { readonly kind: "two-leaders"; readonly term: number; readonly otherId: number }
   | {
       readonly kind: "two-votes";
       readonly term: number;
       readonly firstId: number;
-      /** null: it took its vote back. */
+      /** The second candidate voted for, or null if the node cleared its vote. */
       readonly secondId: number | null;
     }
   | { readonly kind: "own-log-cut"; readonly term: number; readonly fromIndex: number }
   | { readonly kind: "hole"; readonly index: number; readonly lastIndex: number }
-  /** Two logs have different commands there. */
+  /** Two logs have different commands at the same index and term. */
   | { readonly kind: "two-entries"; readonly index: number; readonly term: number }
-  /** Two logs have that entry, and different ones before it. */
+  /** Two logs share an entry but differ in the entries before it. */
   | { readonly kind: "two-pasts"; readonly index: number; readonly term: number }
   | {
       readonly kind: "committed-missing";
@@ -63,7 +66,7 @@ export type ViolationFacts =
       readonly index: number;
       readonly committedTerm: number;
       readonly committedIn: number;
-      /** What it has there; null: nothing. */
+      /** The term of the leader's entry at `index`, or null if it has none. */
       readonly foundTerm: number | null;
     }
   | {
@@ -76,7 +79,7 @@ export type ViolationFacts =
   | { readonly kind: "committed-cut"; readonly fromIndex: number; readonly commitIndex: number }
   | { readonly kind: "term-back"; readonly from: number; readonly to: number }
   | { readonly kind: "commit-back"; readonly from: number; readonly to: number }
-  // After a restart.
+  // The remaining kinds describe state that a node lost in a restart.
   | { readonly kind: "forgot-term"; readonly term: number; readonly foundTerm: number }
   | { readonly kind: "forgot-vote"; readonly term: number; readonly candidateId: number }
   | {
@@ -88,10 +91,10 @@ export type ViolationFacts =
 
 export interface Violation {
   readonly invariant: Invariant;
-  /** One or two sentences: who, which term and index, what was expected and what was found. */
+  /** Names the node, the term and index, what was expected and what was found. */
   readonly explanation: string;
-  /** The nodes concerned. */
+  /** The nodes involved. */
   readonly nodeIds: readonly number[];
-  /** Left out: only the explanation shows it. */
+  /** Structured details, if this kind of violation has any. */
   readonly facts?: ViolationFacts;
 }

@@ -1,3 +1,4 @@
+/** Tests the checker for watch responses. */
 import { expect, test } from "vitest";
 import { WatchJudge, type WatchedEvent } from "./watch-judge.ts";
 
@@ -21,15 +22,14 @@ const judge = (next: number) =>
 const events = (...revisions: number[]): WatchedEvent[] =>
   revisions.flatMap((revision) => WRITTEN[revision]!.map((written) => ({ ...written, revision })));
 
-test("each revision once, whole and in order: whatever else is sent is found", () => {
+test("the watch checker reports skipped, duplicated, partial and reordered revisions", () => {
   const good = judge(2);
   expect([good.heard(events(2)), good.heard(events(3, 4)), good.passed(4)]).toEqual([
     null,
     null,
     null,
   ]);
-  const said = (problem: string | null) =>
-    problem?.replace(/^.* revision \d+ (?=received|heard)/, "");
+  const said = (problem: string | null) => problem?.replace(/^.* revision \d+ (?=received)/, "");
   expect(said(judge(2).heard(events(3)))).toBe(
     "received b = 2 at revision 3, where a = 1 at revision 2 comes next",
   );
@@ -37,19 +37,19 @@ test("each revision once, whole and in order: whatever else is sent is found", (
     "received a = 1 at revision 2, where nothing comes next",
   );
   expect(said(judge(3).heard(events(3).slice(0, 1)))).toBe(
-    "received nothing, where the end of a at revision 3 comes next",
+    "received nothing, where the deletion of a at revision 3 comes next",
   );
   expect(said(judge(3).heard(events(3).toReversed()))).toBe(
-    "received the end of a at revision 3, where b = 2 at revision 3 comes next",
+    "received the deletion of a at revision 3, where b = 2 at revision 3 comes next",
   );
   expect(said(judge(4).passed(4))).toBe(
-    "heard that it is at 4, but a = 3 at revision 4 is still to come",
+    "received a progress notification at 4, but a = 3 at revision 4 was not delivered",
   );
 });
 
-test("history that is gone is no fault, unless there was none to miss", () => {
+test("a compaction error is valid only if the watch's next revision was compacted", () => {
   const late = judge(2);
   expect(late.compacted(4)).toBeNull();
   expect(late.heard(events(4))).toBeNull();
-  expect(late.compacted(4)).toContain("wanted revision 5");
+  expect(late.compacted(4)).toContain("expected revision 5");
 });

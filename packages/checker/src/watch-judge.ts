@@ -1,12 +1,12 @@
 /**
- * Compares what one client's watch heard, over all the nodes that it asked, with what revisions wrote.
- * Each method returns what is wrong, as a sentence; null: nothing is.
+ * Checks the events that one client's watch received, across all nodes that served it, against the
+ * writes of each revision. Each method returns a description of the violation, or null.
  */
 
-/** One key that a revision wrote. */
+/** A write to one key in a revision. */
 export interface Written {
   readonly key: string;
-  /** null: it was deleted. */
+  /** The new value, or null if the key was deleted. */
   readonly value: string | null;
 }
 
@@ -17,10 +17,10 @@ export interface WatchedEvent extends Written {
 export class WatchJudge {
   readonly #writtenAt: (revision: number) => readonly Written[];
   readonly #wants: (written: Written) => boolean;
-  /** The first revision that it has not heard of. */
+  /** The first revision that the watch has not yet received. */
   next: number;
 
-  /** @param writtenAt in the order in which it was written; nothing of a revision that is still to come */
+  /** @param writtenAt returns a revision's writes in order, or none for a future revision. */
   constructor(
     next: number,
     writtenAt: (revision: number) => readonly Written[],
@@ -31,7 +31,7 @@ export class WatchJudge {
     this.#wants = wants;
   }
 
-  /** The events of one answer. */
+  /** Checks the events of one watch response. */
   heard(events: readonly WatchedEvent[]): string | null {
     const through = events.at(-1)?.revision ?? 0;
     const expected = this.#expected(through);
@@ -42,29 +42,29 @@ export class WatchJudge {
     const [found, wanted] =
       at === -1 ? [undefined, expected[events.length]] : [events[at], expected[at]];
     return (
-      `a watch that had heard of all before revision ${from} received ${textOf(found)}, ` +
+      `a watch that expected revision ${from} received ${textOf(found)}, ` +
       `where ${textOf(wanted)} comes next`
     );
   }
 
-  /** An answer without events names this revision: clients go on after it. */
+  /** Checks a progress notification: a response without events, after which clients resume. */
   passed(revision: number): string | null {
     const [missing] = this.#expected(revision);
     const from = this.next;
     this.next = Math.max(from, revision + 1);
     if (missing === undefined) return null;
     return (
-      `a watch that had heard of all before revision ${from} heard that it is at ${revision}, ` +
-      `but ${textOf(missing)} is still to come`
+      `a watch that expected revision ${from} received a progress notification at ${revision}, ` +
+      `but ${textOf(missing)} was not delivered`
     );
   }
 
-  /** What it wanted to hear of is gone; it may go on from this revision. */
+  /** Checks a compaction error, after which the watch may resume from `revision`. */
   compacted(revision: number): string | null {
     const from = this.next;
     this.next = Math.max(from, revision);
     if (revision > from) return null;
-    return `a watch that wanted revision ${from} heard that history goes back to ${revision} only`;
+    return `a watch that expected revision ${from} was cancelled by a compaction at ${revision}`;
   }
 
   #expected(through: number): WatchedEvent[] {
@@ -86,5 +86,5 @@ function isSame(event: WatchedEvent, other: WatchedEvent | undefined): boolean {
 function textOf(event: WatchedEvent | undefined): string {
   if (event === undefined) return "nothing";
   const { key, value, revision } = event;
-  return `${value === null ? `the end of ${key}` : `${key} = ${value}`} at revision ${revision}`;
+  return `${value === null ? `the deletion of ${key}` : `${key} = ${value}`} at revision ${revision}`;
 }

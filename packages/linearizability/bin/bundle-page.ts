@@ -1,4 +1,4 @@
-/** `pnpm generate`: page/, bundled, as a text that `historyPage` puts into its pages. */
+/** Bundles page/ into the script that `historyPage` inlines. Run by `pnpm generate`. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -16,5 +16,5 @@ const { outputFiles } = await build({
 const script = JSON.stringify(outputFiles[0]!.text.trim());
 writeFileSync(
   join(directory, "src/gen/picture-script.ts"),
-  `/** Made from page/ by \`pnpm generate\`. */\nexport const PICTURE_SCRIPT =\n  ${script};\n`,
+  `/** Generated from page/ by \`pnpm generate\`. Do not edit. */\nexport const PICTURE_SCRIPT =\n  ${script};\n`,
 );

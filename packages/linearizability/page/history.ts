@@ -1,4 +1,6 @@
-/** The history that stands in the page, and where each of its operations lies. */
+/**
+ * Loads the history that is embedded in the HTML report, and indexes its bars by client and lane.
+ */
 import type { Bar, Drawn } from "../src/picture/drawn.ts";
 
 export const byId = (id: string): HTMLElement => document.getElementById(id)!;
@@ -6,15 +8,15 @@ export const byId = (id: string): HTMLElement => document.getElementById(id)!;
 const drawn = JSON.parse(byId("data").textContent) as Drawn;
 export const { bars, clients, faults, keys } = drawn;
 
-/** In the order in which they were asked. */
+/** All bars, sorted by call time. */
 export const inOrder = bars.toSorted((left, right) => left.from - right.from);
-/** The same of each client. */
+/** The bars of each client, sorted by call time. */
 export const ofClient = clients.map((): Bar[] => []);
 for (const bar of inOrder) ofClient[bar.c]!.push(bar);
 export const inWindow = inOrder.filter(({ window }) => window);
 export const impossible = bars.find((bar) => bar.impossible);
 
-/** Lanes of all clients, one below the other: whose each is, and where each client's begin. */
+/** The client index of each lane, with the lanes of all clients numbered from top to bottom. */
 export const clientOfLane = drawn.lanes.flatMap((count, c) => Array<number>(count).fill(c));
 export const firstLanes = clients.map((_, c) => clientOfLane.indexOf(c));
 export const laneOf = ({ c, lane = 0 }: Bar): number => firstLanes[c]! + lane;
@@ -23,7 +25,7 @@ export const start = bars.length === 0 ? 0 : inOrder[0]!.from;
 const last = bars.reduce((latest, { from, to }) => Math.max(latest, to ?? from), start);
 export const end = last === start ? start + 1 : last;
 
-/** "1.25 ms" */
+/** Formats a duration in nanoseconds, such as "1.25 ms". */
 export function units(time: number): string {
   const size = Math.abs(time);
   const of = (unit: number, name: string) => `${Number((time / unit).toFixed(3))} ${name}`;
@@ -33,17 +35,17 @@ export function units(time: number): string {
   return time === 0 ? "0" : of(1, "ns");
 }
 
-/** An operation, in words. */
+/** Returns a one-line description of an operation. */
 export function wordsOf(bar: Bar): string {
   const { from, to, outcome, line, at } = bar;
-  const parts = [`client ${clients[bar.c]}`, bar.text, `asked at ${units(from - start)}`];
+  const parts = [`client ${clients[bar.c]}`, bar.text, `called at ${units(from - start)}`];
   const answered =
-    to === null ? "" : `answered at ${units(to - start)} (after ${units(to - from)})`;
-  parts.push(answered || "no answer");
+    to === null ? "" : `returned at ${units(to - start)} (after ${units(to - from)})`;
+  parts.push(answered || "no response");
   if (outcome === "unknown") parts.push("outcome unknown");
   if (outcome === "fail") parts.push("failed: no effect");
   if (line !== undefined) parts.push(`line ${line}`);
-  if (bar.impossible) parts.push("fits nowhere");
+  if (bar.impossible) parts.push("cannot be linearized");
   else if (bar.window) parts.push("in the window");
   if (at !== undefined) {
     parts.push(`takes effect at ${units(at - start)} in the order that was found`);

@@ -1,4 +1,4 @@
-/** The page of a history: one operation at a time is chosen, and described in words. */
+/** Script of the HTML history report: zooming, scrolling and selection of an operation. */
 import type { Bar } from "../src/picture/drawn.ts";
 import {
   bars,
@@ -21,7 +21,7 @@ import { COLOURS, GUTTER, ROW, TOP, paint } from "./paint.ts";
 const stage = byId("stage");
 const canvas = byId("canvas") as HTMLCanvasElement;
 const room = byId("room");
-/** Browsers show nothing wider. */
+/** Limit on the scrollable width, since browsers cannot lay out much wider elements. */
 const WIDTH_MAX = 8e6;
 const span = (end - start) * 1.04;
 const hidden = new Set<number>();
@@ -43,7 +43,7 @@ function wide(): number {
   return Math.max(50, stage.clientWidth - GUTTER);
 }
 
-/** @param pivotTime stays, or comes, this far from the left. */
+/** Sets the zoom level and scrolls so that `pivotTime` is `pivotX` pixels from the left edge. */
 function setScale(wanted: number, pivotTime: number, pivotX: number): void {
   const least = wide() / span;
   const most = Math.min(Math.max(least, WIDTH_MAX / span, 40), (WIDTH_MAX * 2) / span);
@@ -88,14 +88,14 @@ function showWindow(): void {
   choose(impossible ?? first);
 }
 
-/** Of the same client. */
+/** Returns the bar `by` positions away from the selected one, within the same client. */
 function beside(by: number): Bar | undefined {
   if (chosen === undefined) return inOrder[0];
   const row = ofClient[chosen.c]!;
   return row[row.indexOf(chosen) + by];
 }
 
-/** Of another client, asked at about the same time. */
+/** Returns the bar closest in call time to the selected one, `by` clients away. */
 function across(by: number): Bar | undefined {
   if (chosen === undefined) return inOrder[0];
   const { c, from } = chosen;
@@ -107,7 +107,7 @@ function across(by: number): Bar | undefined {
   return best;
 }
 
-/** What a key chooses; some only zoom. */
+/** Keyboard actions. Each returns the bar to select, or nothing if it only zooms. */
 const KEYS: Readonly<Record<string, () => Bar | undefined | void>> = {
   ArrowRight: () => beside(1),
   ArrowLeft: () => beside(-1),

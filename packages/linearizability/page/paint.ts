@@ -1,6 +1,6 @@
 /**
- * Draws the bars: one canvas over what is in view, so that ten thousand operations scroll as lightly
- * as ten.
+ * Draws the operation bars. The canvas covers only the viewport, so that scrolling stays fast with
+ * tens of thousands of operations.
  */
 import type { Bar } from "../src/picture/drawn.ts";
 import {
@@ -17,7 +17,7 @@ import {
   units,
 } from "./history.ts";
 
-/** Left of the bars, above them, of a lane, and of a bar in it. */
+/** Layout in pixels: the left margin, the top margin, the lane height and the bar height. */
 export const GUTTER = 64;
 export const TOP = 38;
 export const ROW = 24;
@@ -26,20 +26,20 @@ export const COLOURS = 7;
 const TEXT = "11px Inter, system-ui, sans-serif";
 const CODE = "11px 'JetBrains Mono', ui-monospace, monospace";
 
-/** What part of the picture is seen, and how. */
+/** The viewport and the display state. */
 export interface View {
   readonly width: number;
   readonly height: number;
   readonly left: number;
   readonly top: number;
-  /** Pixels for each nanosecond. */
+  /** Pixels per nanosecond. */
   readonly scale: number;
   readonly chosen: Bar | undefined;
-  /** Keys that are not shown, by their places. */
+  /** Indexes of the keys that are hidden. */
   readonly hidden: ReadonlySet<number>;
 }
 
-/** The page's colours, as its style sheet has them now. */
+/** Reads the current theme colours from the style sheet. */
 function readLook() {
   const style = getComputedStyle(document.documentElement);
   const of = (name: string) => style.getPropertyValue(`--${name}`).trim();
@@ -88,7 +88,7 @@ class Painter {
       for (const bar of ofClient[c]!) if (bar !== impossible) this.#paintBar(bar);
     }
     for (const { label, x, y } of names) this.#paintOnGround(label, x, y, muted);
-    // Last, so that nothing lies on its mark.
+    // Draw the offending operation last, so that nothing covers its marker.
     if (impossible !== undefined) this.#paintBar(impossible);
     this.#fill(ground, 0, 0, width, TOP - 12);
     for (const time of this.#times()) {
@@ -108,7 +108,7 @@ class Painter {
     return GUTTER + (time - start) * this.#view.scale - this.#view.left;
   }
 
-  /** Those in view that have a line. */
+  /** Returns the times of the grid lines in the viewport. */
   #times(): readonly number[] {
     const { width, left, scale } = this.#view;
     const rough = 110 / scale;
@@ -138,7 +138,7 @@ class Painter {
     this.#write(text, x, y, colour);
   }
 
-  /** Hands back where their names go: above the bars, where they can be read. */
+  /** Draws the fault bands. Returns their labels, which the caller draws on top of the bars. */
   #paintFaults(): readonly { label: string; x: number; y: number }[] {
     const { width, height } = this.#view;
     const ends: number[] = [];
@@ -179,7 +179,7 @@ class Painter {
     this.#context.globalAlpha = 1;
   }
 
-  /** It fades: nobody knows what became of it. */
+  /** Draws an operation of unknown outcome as a bar that fades out. */
   #paintOpen(x: number, y: number, length: number, colour: string): void {
     const context = this.#context;
     const solid = Math.min(160, length);
@@ -212,7 +212,7 @@ class Painter {
     const { text, broken } = this.#look;
     const isChosen = bar === this.#view.chosen;
     if (bar.at !== undefined) {
-      // A foot below the bar, where it hides no word.
+      // Mark the linearization point below the bar, where it covers no text.
       const foot = Math.min(Math.max(this.#x(bar.at), x + 1), Math.max(x + 1, stop - 1));
       this.#fill(text, foot - 1, y + BAR - 2, 2, 6);
     }
@@ -237,6 +237,6 @@ class Painter {
     context.lineTo(x + 6, y - 7);
     context.lineTo(x, y);
     context.fill();
-    this.#paintOnGround("fits nowhere", Math.max(x, GUTTER - 4) + 9, y - 5, broken);
+    this.#paintOnGround("cannot be linearized", Math.max(x, GUTTER - 4) + 9, y - 5, broken);
   }
 }

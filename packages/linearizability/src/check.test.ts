@@ -1,3 +1,4 @@
+/** Tests the linearizability checker on handwritten histories and against brute force. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Action, Operation, Outcome, Value } from "./history.ts";
@@ -14,32 +15,32 @@ const cas = (expected: Value, value: string, swapped: boolean | null, key = "x")
   swapped,
 });
 
-describe("what is linearizable", () => {
-  test("nothing at all, and reads of nothing", () => {
+describe("linearizable histories", () => {
+  test("an empty history and a read of an absent key are linearizable", () => {
     expect(checkLinearizable([]).verdict).toBe("ok");
     expect(checkLinearizable([ok(1, 0, 1, get(null))]).verdict).toBe("ok");
   });
 
-  test("a read beside a write may see either value", () => {
+  test("a read concurrent with a write may see either value", () => {
     for (const seen of [null, "1"]) {
       const history = [ok(1, 0, 10, put("1")), ok(2, 5, 6, get(seen))];
       expect(checkLinearizable(history).verdict).toBe("ok");
     }
   });
 
-  test("intervals are closed: what ends when another begins is concurrent with it", () => {
+  test("an operation that returns when another is called is concurrent with it", () => {
     const history = [ok(1, 0, 10, put("1")), ok(2, 10, 20, get(null))];
     expect(checkLinearizable(history).verdict).toBe("ok");
   });
 
-  test("a write without an answer may take effect long after, or never", () => {
+  test("a write without a response may take effect much later, or never", () => {
     const late = [open(1, 0, put("1")), ok(2, 10, 11, get(null)), ok(2, 100, 101, get("1"))];
     expect(checkLinearizable(late).verdict).toBe("ok");
     const never = [open(1, 0, put("1")), ok(2, 10, 11, get(null)), ok(2, 100, 101, get(null))];
     expect(checkLinearizable(never).verdict).toBe("ok");
   });
 
-  test("an unanswered cas may have swapped or not, and a refused one needs another value", () => {
+  test("a cas of unknown outcome can explain the failed compare of a later cas", () => {
     const history = [
       ok(1, 0, 1, put("1")),
       open(2, 2, cas("1", "2", null)),
@@ -49,14 +50,14 @@ describe("what is linearizable", () => {
     expect(checkLinearizable(history).verdict).toBe("ok");
   });
 
-  test("a refusal may be due to a write that nobody else saw, rather than to one that came later", () => {
+  test("a failed compare can be explained by an unobserved write, but not by a later one", () => {
     const refused = [ok(1, 0, 1, put("1")), ok(2, 10, 12, cas("1", "2", false))];
     const later = [ok(3, 15, 16, put("3")), ok(4, 11, 20, get("3"))];
     expect(checkLinearizable([...refused, ...later]).verdict).toBe("illegal");
     expect(checkLinearizable([open(5, 5, put("4")), ...refused, ...later]).verdict).toBe("ok");
   });
 
-  test("a transaction may be refused because of either key", () => {
+  test("a transaction's compare may fail because of either of its keys", () => {
     const compare = ["x", "y"].map((key) => ({ key, value: "1" }));
     const history = [
       ...["x", "y"].map((key, at) => ok(at, 0, 1, put("1", key))),
@@ -70,42 +71,42 @@ describe("what is linearizable", () => {
     expect(checkLinearizable([...history, ...both]).verdict).toBe("illegal");
   });
 
-  test("a failed write never was", () => {
+  test("a failed write has no effect", () => {
     const failed: Operation = { ...ok(1, 0, 1, put("1")), outcome: "fail" };
     expect(checkLinearizable([failed, ok(2, 2, 3, get(null))]).verdict).toBe("ok");
     expect(checkLinearizable([failed, ok(2, 2, 3, get("1"))]).verdict).toBe("illegal");
   });
 });
 
-describe("what is not, and why", () => {
+describe("non-linearizable histories", () => {
   const illegal: readonly [string, readonly Operation[], RegExp, number][] = [
     [
-      "a value that nobody wrote",
+      "a read of a value that was never written",
       [ok(1, 0, 1, put("1")), ok(2, 2, 3, get("2"))],
-      /x = "2" was seen, but nobody ever wrote it: client 2 read x = "2" \(from 2 to 3\)/,
+      /x = "2" was read, but no client wrote it: client 2 read x = "2" \(from 2 to 3\)/,
       1,
     ],
     [
-      "a value from the future",
+      "a read of a value that is written only later",
       [ok(2, 0, 1, get("1")), ok(1, 2, 3, put("1"))],
-      /seen before anybody began to write it/,
+      /was read before its write was called/,
       2,
     ],
     [
       "a stale read",
       [ok(1, 0, 1, put("1")), ok(1, 2, 3, put("2")), ok(2, 4, 5, get("1"))],
-      /x = "1" was seen although it had been overwritten before/,
+      /x = "1" was read after it had been overwritten/,
       3,
     ],
     [
-      "a stale read of what a swap wrote, which itself needs the write before it",
+      "a stale read of a value from a cas, which depends on an earlier write",
       [
         ok(1, 0, 1, put("1")),
         ok(2, 2, 3, cas("1", "2", true)),
         ok(1, 4, 5, put("3")),
         ok(3, 6, 7, get("2")),
       ],
-      /x = "2" was seen although it had been overwritten before/,
+      /x = "2" was read after it had been overwritten/,
       4,
     ],
     [
@@ -117,40 +118,43 @@ describe("what is not, and why", () => {
         ok(4, 13, 14, get("2")),
         ok(3, 15, 16, get("1")),
       ],
-      /no order of these explains/,
+      /these operations are not linearizable/,
       4,
     ],
     [
-      "a lost write of a key that nobody deletes",
+      "a lost write of a key that is never deleted",
       [ok(1, 0, 1, put("1")), ok(2, 2, 3, get(null))],
-      /x was seen to be absent although it had been written before: client 1 put/,
+      /x was read as absent after it had been written: client 1 put/,
       2,
     ],
     [
       "a lost delete",
       [ok(1, 0, 1, put("1")), ok(1, 2, 3, gone()), ok(2, 4, 5, get("1"))],
-      /x = "1" was seen although it had been overwritten before|no order of these/,
+      /x = "1" was read after it had been overwritten|these operations are not linearizable/,
       3,
     ],
     [
-      "two swaps of one value",
+      "two successful cas operations from one value",
       [ok(1, 0, 1, put("1")), ok(2, 2, 9, cas("1", "2", true)), ok(3, 2, 9, cas("1", "3", true))],
-      /no order of these explains/,
+      /these operations are not linearizable/,
       3,
     ],
   ];
-  test.each(illegal)("%s", (_title, history, explanation, windowSize) => {
-    const noise = [1, 2, 3].flatMap((at) => [
-      ok(9, at * 10, at * 10 + 1, put(`n${at}`, "y")),
-      ok(9, at * 10 + 2, at * 10 + 3, get(`n${at}`, "y")),
-    ]);
-    const result = checkLinearizable([...noise, ...history]);
-    expect(result.verdict).toBe("illegal");
-    expect(result.explanation).toMatch(explanation);
-    expect(result.window).toHaveLength(windowSize);
-  });
+  test.each(illegal)(
+    "%s is illegal and has a minimal window",
+    (_title, history, explanation, windowSize) => {
+      const noise = [1, 2, 3].flatMap((at) => [
+        ok(9, at * 10, at * 10 + 1, put(`n${at}`, "y")),
+        ok(9, at * 10 + 2, at * 10 + 3, get(`n${at}`, "y")),
+      ]);
+      const result = checkLinearizable([...noise, ...history]);
+      expect(result.verdict).toBe("illegal");
+      expect(result.explanation).toMatch(explanation);
+      expect(result.window).toHaveLength(windowSize);
+    },
+  );
 
-  test("a txn that saw half of another", () => {
+  test("a transaction that sees half of another transaction's writes is illegal", () => {
     const txn = { kind: "txn", compare: [], writes: [], reads: [], succeeded: true } as const;
     const ones = ["x", "y"].map((key) => ({ key, value: "1" }));
     const both = { ...txn, writes: ones };
@@ -158,17 +162,17 @@ describe("what is not, and why", () => {
     expect(checkLinearizable([ok(1, 0, 10, both), ok(2, 0, 10, look)]).verdict).toBe("illegal");
   });
 
-  test("long values are cut, and can still be distinguished", () => {
+  test("long values are shortened in explanations but keep their distinguishing suffix", () => {
     const [one, other] = [`${"v".repeat(100_000)}1`, `${"v".repeat(100_000)}2`];
     const { sentence } = checkLinearizable([
       ok(1, 0, 1, put(one)),
       ok(1, 2, 3, put(other)),
       ok(2, 4, 5, get(one)),
     ]);
-    expect(sentence).toMatch(/^x = "v{32}…v{7}1" was seen although/);
+    expect(sentence).toMatch(/^x = "v{32}…v{7}1" was read after/);
   });
 
-  test("giving up is never a pass", () => {
+  test("an exhausted budget gives the verdict unknown, never ok", () => {
     const history: Operation[] = [];
     for (let at = 0; at < 20; at += 1) {
       history.push(ok(at, at, 100, put(`${at}`)), ok(100 + at, 0, 100, get(`${at}`)));
@@ -176,11 +180,11 @@ describe("what is not, and why", () => {
     expect(checkLinearizable(history).verdict).toBe("ok");
     const result = checkLinearizable(history, { budget: 5 });
     expect(result.verdict).toBe("unknown");
-    expect(result.explanation).toContain("given up");
+    expect(result.explanation).toContain("search stopped");
   });
 });
 
-// --- against brute force ------------------------------------------------------------------
+// Comparison with brute force
 
 const anyOutcome = fc.constantFrom<Outcome>("ok", "ok", "ok", "ok", "unknown", "fail");
 const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
@@ -203,7 +207,7 @@ const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
     })),
   );
 
-test("agrees with brute force on small histories", { timeout: 120_000 }, () => {
+test("the checker agrees with brute force on small random histories", { timeout: 120_000 }, () => {
   let legal = 0;
   let total = 0;
   fc.assert(
@@ -214,7 +218,7 @@ test("agrees with brute force on small histories", { timeout: 120_000 }, () => {
       if (expected === "ok") legal += 1;
       expect(result.verdict).toBe(expected);
       if (expected === "ok") return;
-      // The window is a proof of its own, and nothing in it is idle.
+      // The window must be non-linearizable on its own.
       expect(isExplainable(result.window)).toBe(false);
     }),
     { numRuns: 5000, seed: 7 },

@@ -1,23 +1,24 @@
 /**
- * What can be seen without a search: each finding is one sentence and a few operations. Values
- * that were written more than once, and absence, are left to the search.
+ * Finds violations that need no search, each with a short explanation and a few operations as
+ * proof. Values that were written more than once, and deletions, are left to the search.
  */
 import { textOf } from "./describe.ts";
 import { ABSENT, UNSEEN } from "./steps.ts";
 import type { Cell, Group, Step } from "./steps.ts";
 
 export interface Finding {
-  /** Why, without the operations. */
+  /** The explanation, without the list of operations. */
   readonly sentence: string;
   readonly steps: readonly Step[];
-  /** The one that could not have been answered so. */
+  /** The step whose result is impossible. */
   readonly impossible: Step;
 }
 
 interface Written {
   readonly step: Step;
   /**
-   * The value was certainly written by then: the write had returned, or an operation that saw it.
+   * The time by which the write had certainly taken effect: the earliest return of the write or of
+   * an operation that observed its value.
    */
   effectiveBy: number;
   witness: Step;
@@ -28,7 +29,7 @@ interface Reader {
   readonly cell: Cell;
 }
 
-/** By the cell that was written; by the step where no operation saw the value. */
+/** Writes keyed by the cell they wrote, or by their step if no operation observed the value. */
 type Writers = ReadonlyMap<Cell | Step, Written | "many">;
 
 export function findPlainContradiction(group: Group): Finding | null {
@@ -50,10 +51,10 @@ function checkSlot({ keys, steps }: Group, slot: number): Finding | null {
   for (const { step, cell } of readers) {
     const written = writers.get(cell);
     const seen = `${key} = ${textOf(cell.text)}`;
-    if (written === undefined) return finding(`${seen} was seen, but nobody ever wrote it`, step);
+    if (written === undefined) return finding(`${seen} was read, but no client wrote it`, step);
     if (written === "many") continue;
     if (written.step.call > step.return) {
-      return finding(`${seen} was seen before anybody began to write it`, step, written.step);
+      return finding(`${seen} was read before its write was called`, step, written.step);
     }
     if (step.return < written.effectiveBy) {
       written.effectiveBy = step.return;
@@ -77,7 +78,7 @@ function writersOf(steps: readonly Step[], slot: number): Writers {
   return writers;
 }
 
-/** Absent, though it had been written before, and nobody can have deleted it. */
+/** Finds a lost write: a key that is never deleted is read as absent after it was written. */
 function findLost(key: string, slot: number, steps: readonly Step[]): Finding | null {
   const isHere = (cell: Cell): boolean => cell.slot === slot;
   const writers = steps.filter(({ succeeds, writes }) => succeeds !== false && writes.some(isHere));
@@ -92,21 +93,21 @@ function findLost(key: string, slot: number, steps: readonly Step[]): Finding | 
       requires.some((cell) => isHere(cell) && cell.value === ABSENT),
   );
   if (first === undefined || lost === undefined) return null;
-  return finding(`${key} was seen to be absent although it had been written before`, lost, first);
+  return finding(`${key} was read as absent after it had been written`, lost, first);
 }
 
 /**
- * A value that was overwritten before the read began: some other write began after this value
- * was certainly there, and was certainly there itself before the read began.
+ * Finds a stale read: another write was called after the value had certainly taken effect, and had
+ * itself certainly taken effect before the read was called.
  *
- * @param readers by call
+ * @param readers sorted by call time.
  */
 function findStale(key: string, writers: Writers, readers: readonly Reader[]): Finding | null {
   const certain = [...writers.values()]
     .filter((written) => written !== "many")
     .toSorted((left, right) => left.effectiveBy - right.effectiveBy);
   let count = 0;
-  /** Of all writes that were there before the read began, the one that began last. */
+  /** The most recently called of the writes that took effect before the read was called. */
   let newer: Written | undefined;
   for (const { step, cell } of readers) {
     for (; count < certain.length && certain[count]!.effectiveBy < step.call; count += 1) {
@@ -116,8 +117,8 @@ function findStale(key: string, writers: Writers, readers: readonly Reader[]): F
     const written = writers.get(cell);
     if (written === undefined || written === "many" || newer === undefined) continue;
     if (newer === written || newer.step.call <= written.effectiveBy) continue;
-    const sentence = `${key} = ${textOf(cell.text)} was seen although it had been overwritten before`;
-    // The steps that saw the two values are part of the proof.
+    const sentence = `${key} = ${textOf(cell.text)} was read after it had been overwritten`;
+    // The steps that observed the two values are part of the proof.
     return finding(sentence, step, written.step, written.witness, newer.step, newer.witness);
   }
   return null;

@@ -1,14 +1,15 @@
+/** Formats operations and values for explanations and reports. */
 import type { Action, Operation, Value } from "./history.ts";
 
-/** An operation as a person would say it: `client 3 read x = "7" (from 10 to 20)`. */
+/** Describes an operation, such as `client 3 read x = "7" (from 10 to 20)`. */
 export function describeOperation(operation: Operation): string {
   const { client, call, outcome } = operation;
-  const end = operation.return === null ? "without an answer" : `to ${operation.return}`;
+  const end = operation.return === null ? "without a response" : `to ${operation.return}`;
   const unknown = outcome === "unknown" && operation.return !== null ? ", outcome unknown" : "";
   return `client ${client} ${describeAction(operation.action)} (from ${call} ${end}${unknown})`;
 }
 
-/** What was done and what came of it: `read x = "7"`. */
+/** Describes an action and its result, such as `read x = "7"`. */
 export function describeAction(action: Action): string {
   switch (action.kind) {
     case "get":
@@ -20,7 +21,7 @@ export function describeAction(action: Action): string {
     case "cas": {
       const change = `${action.key} from ${textOf(action.expected)} to ${textOf(action.value)}`;
       if (action.swapped === null) return `tried to change ${change}`;
-      return action.swapped ? `changed ${change}` : `was refused to change ${change}`;
+      return action.swapped ? `changed ${change}` : `failed to change ${change}`;
     }
     case "txn": {
       const list = (cells: readonly { key: string; value: Value }[]): string =>
@@ -31,17 +32,17 @@ export function describeAction(action: Action): string {
   }
 }
 
-/** What is wrong with the window of an illegal history; without a full stop. */
+/** Returns a heading for the window of an illegal history, without a final period. */
 export function describeWindow(window: readonly Operation[]): string {
   return window.length === 1
-    ? "This operation alone has no explanation"
-    : `No order explains these ${window.length} operations`;
+    ? "This operation alone is not linearizable"
+    : `These ${window.length} operations are not linearizable`;
 }
 
 const VALUE_MAX = 40;
 const VALUE_END = 8;
 
-/** Of a long value its beginning and its end, by which most can be distinguished. */
+/** Formats a value. A long one is shortened to its start and end, which usually identify it. */
 export function textOf(value: Value): string {
   if (value === null) return "nothing";
   if (value.length <= VALUE_MAX) return JSON.stringify(value);

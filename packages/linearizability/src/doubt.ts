@@ -1,17 +1,19 @@
-/** The verdict on a history that may be incomplete. */
+/** Adjusts the verdict for a history that may be incomplete. */
 import type { LinearizabilityResult } from "./check.ts";
 
 /**
- * With a write missing, nothing is certainly illegal: then it is unknown.
+ * Downgrades an `illegal` verdict to `unknown` if the history may be missing writes, since a
+ * missing write could explain the violation.
  *
- * @param doubts why it may be incomplete, each in words that follow "but"; none: as it was.
+ * @param doubts reasons why the history may be incomplete, each a clause that can follow "but". If
+ *   there are none, the result is returned unchanged.
  */
 export function withDoubts(
   result: LinearizabilityResult,
   doubts: readonly string[],
 ): LinearizabilityResult {
   if (result.verdict !== "illegal" || doubts.length === 0) return result;
-  const sentence = `no order explains all of it, but ${doubts.join("; ")}`;
+  const sentence = `the recorded history is not linearizable, but ${doubts.join("; ")}`;
   const none = { window: [], isSmallest: false, impossible: null };
   return { ...result, ...none, verdict: "unknown", explanation: sentence, sentence };
 }

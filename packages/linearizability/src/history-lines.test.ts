@@ -1,3 +1,4 @@
+/** Tests the parsing and formatting of history files. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { HistoryError, formatHistory, parseHistory } from "./history-lines.ts";
@@ -6,8 +7,8 @@ import { anyAction, ok } from "./testing/operations.ts";
 
 const put = '{"client":1,"op":"put","key":"x","value":"1","call":10,"return":20,"outcome":"ok"}';
 
-describe("what is understood", () => {
-  test("each kind of operation", () => {
+describe("valid history files", () => {
+  test("parseHistory reads put, get, delete and cas operations with their line numbers", () => {
     const { history, lines, timesNote } = parseHistory(
       [
         put,
@@ -28,7 +29,7 @@ describe("what is understood", () => {
     expect(timesNote).toBe("");
   });
 
-  test("without a return the outcome is unknown, whatever is said", () => {
+  test("an operation without a return time has an unknown outcome, whatever the line says", () => {
     for (const outcome of ['"ok"', '"unknown"', '"fail"']) {
       const line = `{"client":1,"op":"put","key":"x","value":"1","call":1,"outcome":${outcome}}`;
       expect(parseHistory(line).history).toMatchObject([{ return: null, outcome: "unknown" }]);
@@ -40,27 +41,27 @@ describe("what is understood", () => {
     ]);
   });
 
-  test("an answer that was recorded before nothing came is not believed: an unknown cas has no answer", () => {
+  test("the recorded result of a cas of unknown outcome is ignored", () => {
     const line =
       '{"client":1,"op":"cas","key":"x","expected":"1","value":"2","swapped":true,"call":1,"return":2,"outcome":"unknown"}';
     expect(parseHistory(line).history).toMatchObject([{ action: { swapped: null } }]);
   });
 
-  test("nothing at all, a byte order mark, fields that it does not know", () => {
+  test("parseHistory accepts empty input, a byte order mark and unknown fields", () => {
     expect(parseHistory("").history).toEqual([]);
     expect(parseHistory(`\uFEFF${put.replace("{", '{"node":3,')}`).history).toHaveLength(1);
   });
 
-  test("who got no answer may go on under the same name", () => {
+  test("a client may reuse its id after an operation without a response", () => {
     const open = '{"client":1,"op":"put","key":"x","value":"1","call":5,"outcome":"unknown"}';
     expect(parseHistory(`${open}\n${put}`).history).toHaveLength(2);
   });
 
-  test("faults, between the operations", () => {
+  test("fault lines between operations become fault bands", () => {
     const { history, lines, faults } = parseHistory(
       [
         '{"fault":"cut off","nodes":[1,2],"from":5,"until":15}',
-        put.replace("{", '{"fault":"a field that is no matter",'),
+        put.replace("{", '{"fault":"ignored on an operation line",'),
         '{"fault":"killed","nodes":[3],"from":12}',
         '{"fault":"slow disks","from":1,"until":null}',
       ].join("\n"),
@@ -74,7 +75,7 @@ describe("what is understood", () => {
     ]);
   });
 
-  test("one call may come at the very moment of the last return", () => {
+  test("a client may call an operation at the instant its previous one returns", () => {
     const next = put.replace('"call":10,"return":20', '"call":20,"return":30');
     expect(parseHistory(`${next}\n${put}`).history).toHaveLength(2);
   });
@@ -84,7 +85,7 @@ describe("times beyond 2^53", () => {
   const at = (client: number, call: bigint, end: bigint): string =>
     `{"client":${client},"op":"put","key":"x","value":"1","call":${call},"return":${end},"outcome":"ok"}`;
 
-  test("are counted from the first, exactly", () => {
+  test("times beyond 2^53 are made relative to the earliest without losing precision", () => {
     const start = 1_795_449_600_000_000_001n;
     const { history, timesNote } = parseHistory(
       [at(1, start, start + 1n), at(2, start + 2n, start + 3n)].join("\n"),
@@ -93,10 +94,10 @@ describe("times beyond 2^53", () => {
       { call: 0, return: 1 },
       { call: 2, return: 3 },
     ]);
-    expect(timesNote).toBe("times are counted from the first, 1795449600000000001");
+    expect(timesNote).toBe("times are relative to the earliest, 1795449600000000001");
   });
 
-  test("those of faults are counted from the same", () => {
+  test("fault times beyond 2^53 use the same origin as operation times", () => {
     const start = 2n ** 62n;
     const fault = `{"fault":"cut","from":${start},"until":${start + 3n}}`;
     const { history, faults } = parseHistory([at(1, start + 1n, start + 2n), fault].join("\n"));
@@ -104,7 +105,7 @@ describe("times beyond 2^53", () => {
     expect(faults).toEqual([{ label: "cut", from: 0, to: 3 }]);
   });
 
-  test("keep their order even where they are too far apart", () => {
+  test("times that span more than 2^53 are replaced by their ranks", () => {
     const { history, timesNote } = parseHistory(
       [at(1, -5n, 2n ** 70n), at(2, 2n ** 70n + 1n, 2n ** 70n + 1n)].join("\n"),
     );
@@ -112,94 +113,109 @@ describe("times beyond 2^53", () => {
       { call: 0, return: 1 },
       { call: 2, return: 2 },
     ]);
-    expect(timesNote).toContain("their places in the order");
+    expect(timesNote).toContain("replaced by their ranks");
   });
 });
 
-describe("what makes no sense is refused with its line and the reason", () => {
+describe("invalid history files", () => {
   const without = (field: RegExp): string => put.replace(field, "");
   const bad: readonly [string, string, RegExp][] = [
-    ["no JSON", "client 1 put x", /expected one JSON object, got "client 1 put x"/],
-    ["half a line", put.slice(0, 50), /expected one JSON object, got/],
-    ["two objects", `${put} ${put}`, /expected one JSON object, got/],
+    ["text that is not JSON", "client 1 put x", /expected one JSON object, got "client 1 put x"/],
+    ["a truncated line", put.slice(0, 50), /expected one JSON object, got/],
+    ["two objects on one line", `${put} ${put}`, /expected one JSON object, got/],
     ["a list", "[1]", /expected one JSON object, got a list/],
     ["a number", "7", /expected one JSON object, got 7/],
     ["null", "null", /expected one JSON object, got null/],
-    ["no client", without(/"client":1,/), /expected a field "client", got none/],
-    ["no op", without(/"op":"put",/), /expected a field "op", got none/],
-    ["no key", without(/"key":"x",/), /expected a field "key", got none/],
-    ["no value", without(/"value":"1",/), /expected a field "value", got none/],
-    ["no call", without(/"call":10,/), /expected a field "call", got none/],
-    ["no outcome", without(/,"outcome":"ok"/), /expected a field "outcome", got none/],
+    ["a missing client", without(/"client":1,/), /expected a field "client", got none/],
+    ["a missing op", without(/"op":"put",/), /expected a field "op", got none/],
+    ["a missing key", without(/"key":"x",/), /expected a field "key", got none/],
+    ["a missing value", without(/"value":"1",/), /expected a field "value", got none/],
+    ["a missing call", without(/"call":10,/), /expected a field "call", got none/],
+    ["a missing outcome", without(/,"outcome":"ok"/), /expected a field "outcome", got none/],
     [
       "a client that is text",
       put.replace(":1,", ':"a",'),
       /"client" to be a whole number, got "a"/,
     ],
-    ["a broken client", put.replace(":1,", ":1.5,"), /"client" to be a whole number, got 1.5/],
+    [
+      "a fractional client id",
+      put.replace(":1,", ":1.5,"),
+      /"client" to be a whole number, got 1.5/,
+    ],
     ["an unknown op", put.replace('"put"', '"scan"'), /"op" to be put, get, .* got "scan"/],
     ["an op that is a number", put.replace('"put"', "3"), /"op" to be a string, got 3/],
     ["a key that is a number", put.replace('"x"', "3"), /"key" to be a string, got 3/],
     ["a put of null", put.replace('"1"', "null"), /"value" to be a string, got null/],
     ["a put of a number", put.replace('"1"', "1"), /"value" to be a string, got 1/],
     ["a time that is text", put.replace(":10,", ':"10",'), /"call" to be a whole number of/],
-    ["half a nanosecond", put.replace(":10,", ":10.5,"), /"call" to be a whole number of .* 10.5/],
+    ["a fractional time", put.replace(":10,", ":10.5,"), /"call" to be a whole number of .* 10.5/],
     ["a return that is text", put.replace(":20,", ':"20",'), /"return" to be a whole number of/],
     ["a return before the call", put.replace(":20,", ":9,"), /"return" at or after "call", got 9/],
     ["an unknown outcome", put.replace('"ok"', '"info"'), /ok, fail or unknown, got "info"/],
     [
-      "a get without an answer",
+      "a get without a value",
       '{"client":1,"op":"get","key":"x","call":10,"return":20,"outcome":"ok"}',
       /expected a field "value", got none/,
     ],
     [
-      "a cas that expects nothing in particular",
+      "a cas without an expected value",
       '{"client":1,"op":"cas","key":"x","value":"1","swapped":true,"call":10,"return":20,"outcome":"ok"}',
       /expected a field "expected", got none/,
     ],
     [
-      "a cas without its answer",
+      "a cas without a result",
       '{"client":1,"op":"cas","key":"x","expected":"1","value":"2","call":10,"return":20,"outcome":"ok"}',
       /expected a field "swapped", got none/,
     ],
     [
-      "an answer that is no answer",
+      "a cas result that is not a boolean",
       '{"client":1,"op":"cas","key":"x","expected":"1","value":"2","swapped":"yes","call":10,"return":20,"outcome":"ok"}',
       /"swapped" to be true or false, got "yes"/,
     ],
     ["a fault that is a number", '{"fault":3,"from":1}', /"fault" to be a string, got 3/],
-    ["a fault at no time", '{"fault":"cut"}', /expected a field "from", got none/],
-    ["a fault from a text", '{"fault":"cut","from":"1"}', /"from" to be a whole number of nano/],
+    ["a fault without a start time", '{"fault":"cut"}', /expected a field "from", got none/],
+    [
+      "a fault whose start time is text",
+      '{"fault":"cut","from":"1"}',
+      /"from" to be a whole number of nano/,
+    ],
     [
       "a fault that ends before it begins",
       '{"fault":"cut","from":5,"until":4}',
       /expected "until" at or after "from", got 4 before 5/,
     ],
-    ["a fault of no list", '{"fault":"cut","nodes":1,"from":1}', /"nodes" to be a list of .*got 1/],
     [
-      "a fault of a named node",
+      "a fault whose nodes are not a list",
+      '{"fault":"cut","nodes":1,"from":1}',
+      /"nodes" to be a list of .*got 1/,
+    ],
+    [
+      "a fault with a node id that is text",
       '{"fault":"cut","nodes":[1,"two"],"from":1}',
       /"nodes" to be a list of whole numbers, got "two"/,
     ],
   ];
   const fine = put.replace('"client":1', '"client":9');
 
-  test.each(bad)("%s", (_, line, reason) => {
-    expect(() => parseHistory(`\n${fine}\n${line}\n`)).toThrow(HistoryError);
-    expect(() => parseHistory(`\n${fine}\n${line}\n`)).toThrow(/^line 3: /);
-    expect(() => parseHistory(`\n${fine}\n${line}\n`)).toThrow(reason);
-  });
+  test.each(bad)(
+    "parseHistory rejects %s with the line number and the reason",
+    (_, line, reason) => {
+      expect(() => parseHistory(`\n${fine}\n${line}\n`)).toThrow(HistoryError);
+      expect(() => parseHistory(`\n${fine}\n${line}\n`)).toThrow(/^line 3: /);
+      expect(() => parseHistory(`\n${fine}\n${line}\n`)).toThrow(reason);
+    },
+  );
 });
 
-test("a client that does two things at a time is read as it stands", () => {
+test("overlapping operations of one client are accepted", () => {
   const early = put.replace('"call":10,"return":20', '"call":4,"return":11');
   expect(parseHistory(`${put}\n${early}\n`).history).toHaveLength(2);
 });
 
-// --- there and back -----------------------------------------------------------------------
+// Round trip
 
 const text = fc.string({ unit: "binary", maxLength: 5 });
-test("what is written is read back the same", () => {
+test("parseHistory restores the operations and faults that formatHistory wrote", () => {
   const operations = fc.array(
     fc.record({ action: anyAction(text, text), call: fc.nat(), length: fc.nat() }),
   );

@@ -1,17 +1,18 @@
 /**
- * Histories as newline-delimited JSON, one operation a line:
+ * Reads and writes histories as newline-delimited JSON, with one operation per line:
  *
  *     {"client":1,"op":"put","key":"x","value":"1","call":10,"return":20,"outcome":"ok"}
  *
- * `op`: put; get, whose `value` is null when the key was absent; delete; cas, with `expected`,
- * `value` and `swapped`; txn, with `compare`, `writes` and `reads` (lists of `{"key","value"}`) and
- * `succeeded`. Times are whole nanoseconds. Without `return` the outcome is unknown.
+ * `op` is one of: put; get, whose `value` is null if the key was absent; delete; cas, with
+ * `expected`, `value` and `swapped`; txn, with `compare`, `writes` and `reads` (lists of
+ * `{"key","value"}`) and `succeeded`. Times are integer nanoseconds. An operation without `return`
+ * has an unknown outcome.
  *
- * What was wrong for a while is a line, too; without `until`, to the end:
+ * A line can also describe a fault. Without `until`, the fault lasts to the end:
  *
  *     {"fault":"cut off","nodes":[1,2],"from":10,"until":20}
  *
- * So is what a reader should know, and why what has no explanation may have one all the same:
+ * A `note` is shown to the user, and a `doubt` states why the history may be incomplete:
  *
  *     {"note":"keys left out, because others wrote them: x"}
  *     {"doubt":"two writes may be missing"}
@@ -20,10 +21,10 @@ import { JsonError, linesOf, parseJson } from "@raftarium/bytes";
 import type { Action, FaultBand, KeyValue, Operation, Outcome, Value } from "./history.ts";
 import { createTimes } from "./history-times.ts";
 
-/** What is wrong with a line, in a sentence. */
+/** An error in a line of a history file. */
 export class HistoryError extends Error {
   override readonly name = "HistoryError";
-  /** From 1. */
+  /** Line number of the error, starting at 1. */
   readonly line: number;
   readonly reason: string;
 
@@ -36,14 +37,14 @@ export class HistoryError extends Error {
 
 export interface ParsedHistory {
   readonly history: readonly Operation[];
-  /** Of each operation, from 1. */
+  /** The line number of each operation, starting at 1. */
   readonly lines: readonly number[];
   readonly faults: readonly FaultBand[];
-  /** What a reader should know besides. */
+  /** Remarks to show to the user along with the verdict. */
   readonly notes: readonly string[];
-  /** Why it may be incomplete: withDoubts. */
+  /** Reasons why the history may be incomplete. See `downgradeIfIncomplete`. */
   readonly doubts: readonly string[];
-  /** What the operations' times are if they are not those of the text; empty if they are. */
+  /** Describes how the times in the text were converted. Empty if they are unchanged. */
   readonly timesNote: string;
 }
 
@@ -63,9 +64,10 @@ interface ParsedLine {
 }
 
 /**
- * Lines may end in CR LF; empty ones are skipped, unknown fields ignored.
+ * Parses a history file. CRLF line endings are accepted, and empty lines and unknown fields are
+ * ignored.
  *
- * @throws HistoryError naming the first line that makes no sense, and why.
+ * @throws HistoryError for the first invalid line.
  */
 export function parseHistory(text: string): ParsedHistory {
   const parsed: ParsedLine[] = [];
@@ -103,7 +105,7 @@ export function parseHistory(text: string): ParsedHistory {
   return { history, lines, faults, notes, doubts, timesNote: times.note };
 }
 
-/** The same operations, faults, notes and doubts as text; `parseHistory` gives them back. */
+/** Serializes operations, faults, notes and doubts in the format that `parseHistory` reads. */
 export function formatHistory(
   history: readonly Operation[],
   faults: readonly FaultBand[] = [],
@@ -155,7 +157,7 @@ function operationOf(fields: Fields, line: number): ParsedLine {
   return { line, client, action, call, return: returned, outcome };
 }
 
-/** `isTold`: the client knows what came back. */
+/** Parses an action. Result fields are required only if `isKnown`, that is, the outcome is ok. */
 function actionOf(fields: Fields, isKnown: boolean): Action {
   const kind = fields.text("op");
   if (kind === "txn") return txnOf(fields, isKnown);
@@ -194,7 +196,7 @@ function txnOf(fields: Fields, isKnown: boolean): Action {
   };
 }
 
-/** A number as it stands in the text: times may be larger than what a double holds exactly. */
+/** The source text of a JSON number. Times can be too large for a double to represent exactly. */
 class NumberText {
   readonly text: string;
 
@@ -203,7 +205,10 @@ class NumberText {
   }
 }
 
-/** `context` is what engines hand to a reviver since 2023; without it numbers are as parsed. */
+/**
+ * JSON reviver that keeps the source text of numbers. Engines have passed `context` since 2023;
+ * older ones yield the parsed number instead.
+ */
 function keepNumbers(
   _name: string,
   value: unknown,
@@ -214,7 +219,7 @@ function keepNumbers(
 
 const SHOWN_MAX = 40;
 
-/** The fields of one line, each taken as what it must be. */
+/** Typed access to the fields of one line. Each accessor throws a `HistoryError` on a mismatch. */
 class Fields {
   readonly #fields: Readonly<Record<string, unknown>>;
   readonly #line: number;
@@ -238,7 +243,7 @@ class Fields {
     throw new HistoryError(this.#line, reason);
   }
 
-  /** It is there, and not null. */
+  /** Returns true if the field is present and not null. */
   has(name: string): boolean {
     return Object.hasOwn(this.#fields, name) && this.#fields[name] !== null;
   }

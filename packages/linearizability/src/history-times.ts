@@ -1,16 +1,17 @@
-/** Times of any size as numbers that keep their order, and what to say about it. */
+/** Converts timestamps of any size to numbers while preserving their order. */
 
 export interface Times {
   of(time: bigint): number;
-  /** Empty if the numbers are the times themselves. */
+  /** Describes the conversion for the user. Empty if the timestamps are unchanged. */
   readonly note: string;
 }
 
 /**
- * Doubles are exact up to 2^53: 104 days in nanoseconds. Times since 1970 are counted from the
- * earliest; if that does not do, each one's place in their order stands for it.
+ * Chooses the conversion. Doubles are exact up to 2^53, which is 104 days in nanoseconds. Larger
+ * timestamps, such as Unix times, are made relative to the earliest. If their span is still too
+ * large, each is replaced by its rank.
  *
- * @param all Every time that will be asked for.
+ * @param all every timestamp that will be converted.
  */
 export function createTimes(all: readonly bigint[]): Times {
   let [min, max] = [all[0] ?? 0n, all[0] ?? 0n];
@@ -20,12 +21,12 @@ export function createTimes(all: readonly bigint[]): Times {
   }
   if (isSafe(min) && isSafe(max)) return { of: Number, note: "" };
   if (isSafe(max - min)) {
-    const note = `times are counted from the first, ${min}`;
+    const note = `times are relative to the earliest, ${min}`;
     return { of: (time) => Number(time - min), note };
   }
   const sorted = [...new Set(all)].toSorted((left, right) => (left < right ? -1 : 1));
   const places = new Map(sorted.map((time, place) => [time, place]));
-  const note = "times are too far apart to be shown: their places in the order stand for them";
+  const note = "times are too far apart to display, so they are replaced by their ranks";
   return { of: (time) => places.get(time)!, note };
 }
 

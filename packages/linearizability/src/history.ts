@@ -1,11 +1,11 @@
 /**
- * What clients asked and were answered. Times are of one monotonic clock, in any unit; an operation
- * takes effect at one moment between `call` and `return`, both included.
+ * The types of a client history. All times come from one monotonic clock, in any unit. An operation
+ * takes effect at a single instant between `call` and `return`, inclusive.
  */
 
 /**
- * `fail`: it definitely had no effect, and never will. `unknown`: it may have taken effect, or may
- * still. When in doubt it is unknown (a time limit that passed, a connection that broke).
+ * The outcome of an operation. `fail` means that it had no effect and never will. `unknown` means
+ * that it may have taken effect or still may, as after a timeout or a broken connection.
  */
 export type Outcome = "ok" | "fail" | "unknown";
 
@@ -14,10 +14,10 @@ export type Value = string | null;
 
 export type Action =
   | { readonly kind: "put"; readonly key: string; readonly value: string }
-  /** `value`: what the client read. */
+  /** A read, where `value` is the result that the client received. */
   | { readonly kind: "get"; readonly key: string; readonly value: Value }
   | { readonly kind: "delete"; readonly key: string }
-  /** Puts `value` if the key's value is `expected`. `swapped`: the answer; null if unknown. */
+  /** Compare-and-swap: writes `value` if the key holds `expected`. `swapped` is null if unknown. */
   | {
       readonly kind: "cas";
       readonly key: string;
@@ -26,8 +26,9 @@ export type Action =
       readonly swapped: boolean | null;
     }
   /**
-   * If all of `compare` hold: `writes`, all at once. Otherwise nothing. `reads` are the values
-   * that the answer had, seen after the writes. `succeeded` null: unknown.
+   * A transaction: applies `writes` atomically if every `compare` holds, and otherwise writes
+   * nothing. `reads` are the returned values, as of after the writes. `succeeded` is null if
+   * unknown.
    */
   | {
       readonly kind: "txn";
@@ -37,32 +38,32 @@ export type Action =
       readonly succeeded: boolean | null;
     };
 
-/** `value` null: the key is absent, or is deleted. */
+/** A key and its value. A null value means that the key is absent or is being deleted. */
 export interface KeyValue {
   readonly key: string;
   readonly value: Value;
 }
 
 export interface Operation {
-  /** A row of the picture; it makes no difference to the verdict. */
+  /** The client id, which selects the row in the HTML report and does not affect the verdict. */
   readonly client: number;
   readonly action: Action;
   readonly call: number;
-  /** null: no answer came. */
+  /** The time of the response, or null if none arrived. */
   readonly return: number | null;
   readonly outcome: Outcome;
 }
 
-/** Something that was wrong for a while; drawn as a band behind the operations. */
+/** A period during which a fault was active, drawn as a band behind the operations. */
 export interface FaultBand {
   readonly label: string;
-  /** In the times of the history. */
+  /** Start time, on the clock of the history. */
   readonly from: number;
-  /** null: to the end. */
+  /** End time, or null if the fault lasts to the end of the history. */
   readonly to: number | null;
 }
 
-/** The keys that an action touches, each once. */
+/** Returns the distinct keys that an action touches. */
 export function keysOf(action: Action): readonly string[] {
   if (action.kind !== "txn") return [action.key];
   const keys = new Set<string>();

@@ -1,4 +1,4 @@
-/** Long histories and many clients: the search must stay short, whatever the verdict. */
+/** Tests that the search stays small on long and on highly concurrent histories. */
 import { describe, expect, test } from "vitest";
 import { checkLinearizable } from "./check.ts";
 import { createChance } from "./testing/chance.ts";
@@ -12,7 +12,7 @@ describe.each([
   ["10,000 operations of 10 clients on 20 keys", LONG, 50_000],
   ["500 operations of 50 clients on one key", CROWDED, 500_000],
 ])("%s", { timeout: 120_000 }, (_name, shape, visitedMax) => {
-  test("good ones are found good", () => {
+  test("linearizable histories pass within the configuration limit", () => {
     for (let seed = 1; seed <= 4; seed += 1) {
       const result = checkLinearizable(generateHistory(shape, createChance(seed)));
       expect(result.explanation).toBe("");
@@ -21,7 +21,7 @@ describe.each([
     }
   });
 
-  test("spoilt ones are found out", () => {
+  test("histories with swapped reads are decided within the configuration limit", () => {
     let illegal = 0;
     for (let seed = 1; seed <= 6; seed += 1) {
       const chance = createChance(seed);

@@ -1,21 +1,21 @@
-/** Shrinks an illegal group of operations while it stays illegal. */
+/** Shrinks a non-linearizable group of operations to a small counterexample. */
 import { search } from "./search/search.ts";
 import type { SearchLimits, Verdict } from "./search/verdict.ts";
 import type { Cell, Group, Step } from "./steps.ts";
 
 export interface Minimized {
   readonly group: Group;
-  /** Without any one of its operations it is known to be explainable. */
+  /** True if removing any removable operation is known to make the group linearizable. */
   readonly isSmallest: boolean;
 }
 
 /**
- * Leaves out operations, in ever smaller pieces, as long as what is left has no explanation. Only
- * what proves nothing may go: never a write whose value somebody who stays has seen, or may have
- * been refused for. So an illegal rest proves the whole illegal.
+ * Removes chunks of operations, halving the chunk size, as long as the rest stays illegal. A write
+ * is never removed if a remaining operation observed its value or may have failed a compare because
+ * of it. An illegal subset therefore proves that the whole group is illegal.
  *
- * @param limits For each part that is tried. Out of time: the best that was found so far must do.
- * @param lastCall What was called later is not likely to have a part in it.
+ * @param limits apply to each subset that is tried. On timeout, the best result so far is returned.
+ * @param lastCall operations called after this time are unlikely to be involved.
  */
 export function minimize(group: Group, limits: SearchLimits, lastCall: number): Minimized {
   const { keys } = group;
@@ -50,24 +50,22 @@ export function minimize(group: Group, limits: SearchLimits, lastCall: number): 
   }
 }
 
-/** Whether it says more than that its compares did not all hold. */
+/** Returns false for a step whose only information is that its compares failed. */
 function isInformative({ succeeds, requires }: Step): boolean {
   return succeeds !== false || requires.length > 0;
 }
 
-/** `steps` without those from `start` up to `end`, except those that the others need. */
+/** Removes the steps from `start` up to `end`, except those that the remaining steps depend on. */
 function withoutUnneeded(steps: readonly Step[], start: number, end: number): readonly Step[] {
   const staying = new Set(steps);
   for (let at = start; at < end && at < steps.length; at += 1) staying.delete(steps[at]!);
   return withNeeded(steps, staying);
 }
 
-/**
- * `some`, and all steps that wrote what they saw: without these writes they would prove nothing.
- */
+/** Returns `some` plus every step that wrote a value they depend on, transitively. */
 export function withNeeded(steps: readonly Step[], some: Iterable<Step>): readonly Step[] {
   const staying = new Set(some);
-  // A write that is put back may itself need others.
+  // Iterate to a fixed point, because a restored write may depend on other writes.
   for (let changed = true; changed;) {
     changed = false;
     const needs = needsOf(staying);
@@ -82,14 +80,16 @@ export function withNeeded(steps: readonly Step[], some: Iterable<Step>): readon
   return steps.filter((step) => staying.has(step));
 }
 
-/** The cells whose writers these steps depend on. A slot's number stands for all its cells. */
+/**
+ * Returns the cells whose writers these steps depend on. A slot number stands for all its cells.
+ */
 function needsOf(steps: ReadonlySet<Step>): ReadonlySet<Cell | number> {
   const needs = new Set<Cell | number>();
   for (const { requires, succeeds, compare } of steps) {
     for (const cell of requires) needs.add(cell);
     if (succeeds === true) continue;
-    // Compares that failed may have failed because of any write of the key. Where the outcome is
-    // unknown, the writes that could have fulfilled them must stay.
+    // A failed compare can be caused by any write to the key. If the outcome is unknown, keep the
+    // writes that could have satisfied the compare.
     for (const cell of compare) needs.add(succeeds === null ? cell : cell.slot);
   }
   return needs;

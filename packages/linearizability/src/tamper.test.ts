@@ -1,4 +1,4 @@
-/** Good histories are spoilt, and must be found out: the checker is checked. */
+/** Tests the checker by corrupting valid histories and comparing its verdict with brute force. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "./history.ts";
 import { isExplainable } from "./testing/brute-force.ts";
@@ -8,7 +8,7 @@ import { moveReturn, swapReads } from "./testing/spoils.ts";
 import type { Chance, HistoryShape } from "./testing/histories.ts";
 import { checkLinearizable } from "./check.ts";
 
-/** So short that many operations touch: one ends in the moment in which another begins. */
+/** Operations are so short that one often returns at the instant another is called. */
 const tiny: HistoryShape = {
   operations: 6,
   keys: 1,
@@ -20,23 +20,23 @@ const tiny: HistoryShape = {
 };
 
 const shapes: readonly [string, HistoryShape][] = [
-  ["every value once", tiny],
+  ["unique values", tiny],
   ["few values", { ...tiny, values: 2 }],
   ["two keys", { ...tiny, operations: 7, keys: 2 }],
-  ["answers always come", { ...tiny, unknownOneIn: 1_000_000 }],
+  ["no unknown outcomes", { ...tiny, unknownOneIn: 1_000_000 }],
 ];
 
 type Tamper = (history: readonly Operation[], chance: Chance) => readonly Operation[];
 
 const tampers: readonly [string, Tamper][] = [
-  ["two reads exchange what they saw", swapReads],
-  ["a return is moved to the call", moveReturn],
+  ["two reads exchange their results", swapReads],
+  ["a return is moved to the call time", moveReturn],
 ];
 
 const SEEDS = 300;
 
 describe.each(shapes)("tiny histories, %s", { timeout: 60_000 }, (_, shape) => {
-  test("are good as they are", () => {
+  test("uncorrupted histories are linearizable", () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const history = generateHistory(shape, createChance(seed));
       expect(isExplainable(history), `seed ${seed}`).toBe(true);
@@ -44,16 +44,16 @@ describe.each(shapes)("tiny histories, %s", { timeout: 60_000 }, (_, shape) => {
     }
   });
 
-  test.each(tampers)("%s: the verdict is that of brute force", (_, tamper) => {
+  test.each(tampers)("the verdict matches brute force when %s", (_, tamper) => {
     expectSomeIllegal((chance) => tamper(generateHistory(shape, chance), chance));
   });
 
-  test("an answered write took no effect: the verdict is that of brute force", () => {
+  test("the verdict matches brute force when an acknowledged write is lost", () => {
     expectSomeIllegal((chance) => generateHistory({ ...shape, lost: 1 }, chance));
   });
 });
 
-/** Of the histories that `make` gives some must be illegal, and all judged rightly. */
+/** Asserts that every generated history gets the correct verdict, and that some are illegal. */
 function expectSomeIllegal(make: (chance: Chance) => readonly Operation[]): void {
   let illegal = 0;
   for (let seed = 1; seed <= SEEDS; seed += 1) {
@@ -76,7 +76,7 @@ function expectRight(history: readonly Operation[], seed: number): string {
   return expected;
 }
 
-/** The order that is found is one, and keeps to the times. */
+/** Asserts that an order is a valid linearization that respects real time. */
 function expectOrder(history: readonly Operation[], order: readonly Operation[]): void {
   expect(new Set(order).size).toBe(order.length);
   let latestCall = Number.NEGATIVE_INFINITY;

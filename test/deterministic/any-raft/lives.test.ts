@@ -1,4 +1,6 @@
-/** Lives of our own clusters, printed as any Raft would print them, and read back. */
+/**
+ * Prints simulated Raftarium runs in the any-raft event format, and checks what the reader finds.
+ */
 import { createReader, type Run } from "@raftarium/any-raft";
 import { createObservationChecker } from "@raftarium/checker";
 import { createFold, type ClusterView, type Observation } from "@raftarium/observer";
@@ -15,7 +17,7 @@ interface ReadBack {
   readonly run: Run | undefined;
   readonly original: ClusterView;
   readonly read: ClusterView;
-  /** What who watches the cluster itself finds. */
+  /** The invariants that the checker finds violated in the original observations. */
   readonly broken: readonly string[];
 }
 
@@ -41,7 +43,10 @@ function readBack(seed: number, overrides: World = {}, sabotage: Sabotage = {}):
   };
 }
 
-/** What a program prints of its nodes. Entries that a snapshot has may be there still, or not. */
+/**
+ * Extracts the node state that events convey. Entries that a snapshot covers are ignored, because
+ * they may or may not have been compacted.
+ */
 function reported({ nodes }: ClusterView, original: ClusterView) {
   const begins = new Map(original.nodes.map((node) => [node.nodeId, node.snapshotIndex]));
   return nodes
@@ -54,26 +59,29 @@ function reported({ nodes }: ClusterView, original: ClusterView) {
     });
 }
 
-describe("without a bug", () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])("life %i: the same roles and logs, no alarm", (seed) => {
-    const { run, original, read, broken } = readBack(seed);
-    const known = new Set(reported(original, original).map(({ nodeId }) => nodeId));
-    expect(known.size).toBeGreaterThan(0);
-    expect(reported(read, original).filter(({ nodeId }) => known.has(nodeId))).toEqual(
-      reported(original, original),
-    );
-    expect(run?.findings).toEqual([]);
-    expect(broken).toEqual([]);
-  });
+describe("correct implementation", () => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    "seed %i is read back with the same roles and logs, and without findings",
+    (seed) => {
+      const { run, original, read, broken } = readBack(seed);
+      const known = new Set(reported(original, original).map(({ nodeId }) => nodeId));
+      expect(known.size).toBeGreaterThan(0);
+      expect(reported(read, original).filter(({ nodeId }) => known.has(nodeId))).toEqual(
+        reported(original, original),
+      );
+      expect(run?.findings).toEqual([]);
+      expect(broken).toEqual([]);
+    },
+  );
 });
 
-describe("with a bug", () => {
+describe("mutated implementation", () => {
   test.each([
     ["votes are given without looking at the candidate's log", "leader completeness"],
     ["a node votes for two candidates in one term", "election safety"],
     ["a follower keeps its own entry where the leader has another", "log matching"],
     ["a vote is not on disk before it is given", "persist before promise"],
-  ])("%s: %s", async (bug, promise) => {
+  ])("the reader detects the mutant '%s' as a violation of %s", async (bug, promise) => {
     const mutant = MUTANTS.find((other) => other.bug === bug);
     if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
     using loaded = await loadMutant(mutant);

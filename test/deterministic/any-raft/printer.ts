@@ -1,4 +1,4 @@
-/** Prints what a cluster of ours does as any Raft would: the events that a program's helper prints. */
+/** Converts Raftarium's observations into the events that any Raft implementation would print. */
 import type { MessageSummary, NodeView, Observation } from "@raftarium/observer";
 
 type Entry = readonly [term: number, command: string];
@@ -9,15 +9,15 @@ interface Printed {
   term: number;
   vote: number | null;
   commit: number;
-  /** Of the first entry. */
+  /** Index of the first entry in `log`. */
   first: number;
   log: Entry[];
-  /** The log has changed from here on since it was printed. */
+  /** The lowest index that changed since the last `state` event, or Infinity if none did. */
   changedFrom: number;
   isChanged: boolean;
 }
 
-/** Figure 2's names for what a message says. */
+/** Converts a message summary to the field names of Figure 2. */
 function fieldsOf(message: MessageSummary, source: number): object {
   const { kind, reply, term, success, prevLogIndex, prevLogTerm, matchIndex } = message;
   switch (kind) {
@@ -42,12 +42,12 @@ function fieldsOf(message: MessageSummary, source: number): object {
   }
 }
 
-/** Takes observations, and prints lines: a node's state at the end of all that it does at once. */
+/** Prints observations as events, coalescing consecutive changes of a node into one `state`. */
 export class Printer {
   readonly #nodes = new Map<number, Printed>();
   readonly #nodeIds: readonly number[];
   readonly #print: (line: string) => void;
-  /** Of long appends only the last commands are printed; somebody printed the others before. */
+  /** Commands by index and term, to fill in the entries that a long append's observation omits. */
   readonly #commands = new Map<string, string>();
   #busy: number | null = null;
   #nowUs = 0;
@@ -96,7 +96,7 @@ export class Printer {
     }
   }
 
-  /** Prints what was not yet. */
+  /** Prints the pending state change of the current node, if there is one. */
   end(): void {
     const node = this.#nodes.get(this.#busy ?? 0);
     if (node?.isChanged !== true) return;
@@ -124,7 +124,7 @@ export class Printer {
     this.end();
   }
 
-  /** @returns whether it was about the log. */
+  /** Applies an observation to a node's log, and returns whether it concerned the log. */
   #changeLog(node: Printed, { body }: Observation): boolean {
     switch (body.kind) {
       case "entries-omitted":
@@ -160,7 +160,8 @@ export class Printer {
   }
 
   #append(node: Printed, index: number, entry: Entry): void {
-    if (index > node.first + node.log.length) throw new Error(`a hole before index ${index}`);
+    if (index > node.first + node.log.length)
+      throw new Error(`expected a contiguous log, got a gap before index ${index}`);
     cut(node, index);
     node.log.push(entry);
   }

@@ -1,9 +1,9 @@
-/** What has happened in a run that may explain what goes wrong later: elections, commits, cut logs. */
+/** Records the elections, commits and log truncations of a run, to explain later violations. */
 import type { BodyOf, MessageId, MessageSummary, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { PrintedLog } from "../printed-log.ts";
 
-/** Where a log ends; the later one wins elections (section 5.4.1). */
+/** The last entry of a log, which determines how up to date the log is (section 5.4.1). */
 export interface LogEnd {
   readonly index: LogIndex;
   readonly term: Term;
@@ -14,10 +14,10 @@ interface Moment {
   readonly nodeId: NodeId;
 }
 
-/** A candidate's request, described once for all whom it asks. */
+/** A candidate's RequestVote for one term, recorded once for all recipients. */
 export interface Candidacy extends Moment, LogEnd {
   readonly ofTerm: Term;
-  /** By whom is asked. */
+  /** Id of the RequestVote message sent to each voter. */
   readonly messageIds: Map<NodeId, MessageId>;
 }
 
@@ -25,18 +25,18 @@ export interface Grant extends Moment {
   readonly ofTerm: Term;
   readonly candidateId: NodeId;
   readonly messageId: MessageId;
-  /** Of the voter's own log. */
+  /** The end of the voter's own log. */
   readonly end: LogEnd;
 }
 
 export interface Commit extends Moment {
   readonly index: LogIndex;
-  /** The term of who committed it, and that of the entry. */
+  /** The term of the node that committed the entry. */
   readonly inTerm: Term;
   readonly entryTerm: Term;
-  /** Who is known to have had it. */
+  /** The nodes known to have stored the entry when it was committed. */
   readonly holders: readonly NodeId[];
-  /** By which one of them got it; null: not known. */
+  /** The message that delivered the entry to one of the holders, or null if unknown. */
   readonly messageId: MessageId | null;
 }
 
@@ -44,18 +44,18 @@ export interface Append extends Moment {
   readonly sourceId: NodeId;
   readonly message: MessageSummary;
   readonly messageId: MessageId;
-  /** The term that the receiver had at the index that the entries follow; 0: none, or unknown. */
+  /** The term of the receiver's entry at `prevLogIndex`, or 0 if it is missing or unknown. */
   readonly previousTerm: Term;
 }
 
 export interface Cut extends Moment {
   readonly fromIndex: LogIndex;
   readonly throughIndex: LogIndex;
-  /** null: nothing had come. */
+  /** The last AppendEntries received before the truncation, or null if there was none. */
   readonly by: Append | null;
 }
 
-/** Of each kind, so many are remembered. */
+/** Maximum number of records kept of each kind. */
 const REMEMBERED_MAX = 400;
 
 function remember<Item>(list: Item[], item: Item): void {
@@ -70,7 +70,7 @@ export class Chronicle {
   readonly cuts: Cut[] = [];
   readonly starts: Moment[] = [];
   readonly lastAppend = new Map<NodeId, Append>();
-  /** The last that brought entries. */
+  /** The last non-empty AppendEntries that each node received. */
   readonly #lastEntries = new Map<NodeId, Append>();
   readonly #logOf: (nodeId: NodeId) => PrintedLog | null;
   readonly #nodeIds = new Set<NodeId>();
@@ -85,7 +85,7 @@ export class Chronicle {
     return this.#nodeIds.size;
   }
 
-  /** Before the checker hears of it. */
+  /** Records an observation. Call this before passing the observation to the checker. */
   take({ nodeId, timeUs: atUs, body }: Observation): void {
     const moment = { atUs, nodeId };
     switch (body.kind) {
@@ -115,7 +115,9 @@ export class Chronicle {
     }
   }
 
-  /** The last that it got from the leader that it follows; null: it follows none, or leads itself. */
+  /**
+   * Returns the last AppendEntries that a node received, or null if it is not of the current term.
+   */
   appendOf(nodeId: NodeId): Append | null {
     const last = this.lastAppend.get(nodeId);
     return last?.message.term === this.#terms.get(nodeId) ? (last ?? null) : null;
@@ -180,13 +182,13 @@ export class Chronicle {
     return this.candidacies.find((known) => known.nodeId === nodeId && known.ofTerm === term);
   }
 
-  /** The commit that first covered an index. */
+  /** Returns the commit that first covered an index. */
   commitOf(index: LogIndex): Commit | null {
     return this.commits.find((commit) => commit.index >= index) ?? null;
   }
 }
 
-/** Whether one log is at least as up to date as another (section 5.4.1). */
+/** Returns true if one log is at least as up to date as another (section 5.4.1). */
 export function isUpToDate(one: LogEnd, other: LogEnd): boolean {
   return one.term === other.term ? one.index >= other.index : one.term > other.term;
 }

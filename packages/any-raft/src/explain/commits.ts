@@ -1,4 +1,4 @@
-/** How it came that something committed is missing somewhere, or is another there. */
+/** Explains violations in which a committed entry is missing from a log or differs in it. */
 import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
@@ -19,7 +19,9 @@ export function commitStep(commit: Commit, naming: Naming): Step {
   return { atUs, nodeId, words, ...(messageId !== null && { messageId }) };
 }
 
-/** The vote that this leader should not have got, if one of them had a better log. */
+/**
+ * Finds a vote that was granted although the voter's log was more up to date than the candidate's.
+ */
 function wrongGrant(grants: readonly Grant[], chronicle: Chronicle): Grant | undefined {
   return grants.find(({ candidateId, ofTerm, end }) => {
     const asked = chronicle.candidacyOf(candidateId, ofTerm);
@@ -30,12 +32,14 @@ function wrongGrant(grants: readonly Grant[], chronicle: Chronicle): Grant | und
 
 function grantStep(grant: Grant, isWrong: boolean, naming: Naming): Step {
   const { atUs, nodeId, messageId, end, candidateId } = grant;
-  const own = isWrong ? say`, though its own log ${endWords(end)}` : "";
+  const own = isWrong ? say`, although its own log ${endWords(end)}` : "";
   const words = say`${naming.Node(nodeId)} votes for ${naming.node(candidateId)}${own}.`;
   return { atUs, nodeId, words, messageId };
 }
 
-/** How the leader of a term was elected. */
+/**
+ * Returns the steps by which the leader of a term was elected, and the invalid votes among them.
+ */
 export function electionSteps(
   leaderId: NodeId,
   ofTerm: number,
@@ -50,8 +54,8 @@ export function electionSteps(
   const steps = grants.map((grant) => grantStep(grant, wrong.includes(grant), naming));
   if (asked === undefined) return { steps, wrong };
   const name = naming.Node(leaderId);
-  const words = say`${name} asks for votes in ${plainTerm(ofTerm)}. Its log ${endWords(asked)}.`;
-  // Of all whom it asks, those who say yes matter.
+  const words = say`${name} requests votes in ${plainTerm(ofTerm)}. Its log ${endWords(asked)}.`;
+  // Link the step to a request that was granted, preferring one that should have been rejected.
   const [messageId] = [...wrong, ...grants].flatMap(
     ({ nodeId }) => asked.messageIds.get(nodeId) ?? [],
   );
@@ -59,7 +63,7 @@ export function electionSteps(
   return { steps: [messageId === undefined ? first : { ...first, messageId }, ...steps], wrong };
 }
 
-/** A log was cut by a message whose entries it had: nothing in it conflicted. */
+/** Returns true if an AppendEntries truncated a log although none of its entries conflicted. */
 function isNeedless({ fromIndex, by }: Cut): boolean {
   if (by === null) return false;
   const { prevLogIndex, prevLogTerm, entryCount } = by.message;
@@ -70,12 +74,12 @@ function isNeedless({ fromIndex, by }: Cut): boolean {
 function cutStep({ atUs, nodeId, fromIndex, throughIndex, by }: Cut, naming: Naming): Step {
   const what =
     fromIndex === throughIndex ? `index ${fromIndex}` : `indexes ${fromIndex} to ${throughIndex}`;
-  const why = by === null ? "" : `, when a message of ${naming.node(by.sourceId)} has come`;
+  const why = by === null ? "" : ` after a message from ${naming.node(by.sourceId)}`;
   const words = say`${naming.Node(nodeId)} deletes ${what}${why}.`;
   return { atUs, nodeId, words, ...(by !== null && { messageId: by.messageId }) };
 }
 
-/** Why an entry that was called committed was not safe. */
+/** Determines the likely reason why an entry that was reported as committed was lost. */
 function causeOf(index: number, chronicle: Chronicle): { cause: Cause; steps: readonly Cut[] } {
   const commit = chronicle.commitOf(index);
   const all = chronicle.cuts.filter(
@@ -104,8 +108,8 @@ export function explainMissing(
   const commit = chronicle.commitOf(index);
   const found =
     foundTerm === null
-      ? say`without index ${index}, which is`
-      : say`with an entry of ${plainTerm(foundTerm)} at index ${index}, where one of ${plainTerm(committedTerm)} is`;
+      ? say`without index ${index}, which was`
+      : say`with an entry of ${plainTerm(foundTerm)} at index ${index}, but an entry of ${plainTerm(committedTerm)} was`;
   const leads = say`${naming.Node(leaderId)} leads ${plainTerm(leaderTerm)} ${found}`;
   const voters = wrong.map(({ nodeId }) => nodeId);
   const although =
@@ -121,13 +125,13 @@ export function explainMissing(
     ...steps,
   ];
   return {
-    sentence: say`${leads} committed since ${plainTerm(committedIn)}.${although}`,
+    sentence: say`${leads} committed in ${plainTerm(committedIn)}.${although}`,
     steps: all.toSorted((a, b) => a.atUs - b.atUs),
     ...(wrong.length > 0 ? CAUSES.upToDate : other.cause),
   };
 }
 
-/** A node calls something committed that is not what others committed, or deletes such a thing. */
+/** Explains a node that commits a conflicting or missing entry, or deletes a committed one. */
 export function explainCommitted(
   nodeId: NodeId,
   facts: FactsOf<"committed-differs" | "committed-beyond-log" | "committed-cut">,
@@ -139,8 +143,11 @@ export function explainCommitted(
   const lastSteps: Step[] = [];
   if (last !== null) {
     const { prevLogIndex, entryCount, leaderCommit } = last.message;
-    const brings = entryCount === 0 ? "no entries" : `${entryCount} after index ${prevLogIndex}`;
-    const words = say`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${brings}; committed is index ${leaderCommit}.`;
+    const brings =
+      entryCount === 0
+        ? "no entries"
+        : `${entryCount} ${entryCount === 1 ? "entry" : "entries"} after index ${prevLogIndex}`;
+    const words = say`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${brings}, with leaderCommit ${leaderCommit}.`;
     lastSteps.push({ atUs: last.atUs, nodeId: last.sourceId, words, messageId: last.messageId });
   }
   const shownThrough =
@@ -149,7 +156,7 @@ export function explainCommitted(
     const { fromIndex, commitIndex } = facts;
     const cut = chronicle.cuts.findLast((other) => other.nodeId === nodeId);
     const isNeedlessCut = cut !== undefined && isNeedless(cut);
-    const sentence = say`${name} deletes its log from index ${fromIndex} on, although it knows all up to index ${commitIndex} to be committed.`;
+    const sentence = say`${name} truncates its log from index ${fromIndex}, although its commit index is ${commitIndex}.`;
     const cause = isNeedlessCut ? CAUSES.cutByOldAppend : causeOf(fromIndex, chronicle).cause;
     return { sentence, steps: lastSteps, ...cause };
   }
@@ -161,7 +168,7 @@ export function explainCommitted(
   const { index, committedTerm, foundTerm } = facts;
   const commit = chronicle.commitOf(index);
   const steps = [...(commit === null ? [] : [commitStep(commit, naming)]), ...lastSteps];
-  const sentence = say`${name} commits an entry of ${plainTerm(foundTerm)} at index ${index}, where one of ${plainTerm(committedTerm)} is committed.`;
+  const sentence = say`${name} commits an entry of ${plainTerm(foundTerm)} at index ${index}, where an entry of ${plainTerm(committedTerm)} is already committed.`;
   const isMismatch =
     last !== null && last.previousTerm > 0 && last.previousTerm !== last.message.prevLogTerm;
   if (isMismatch) return { sentence, steps, ...CAUSES.previousTerm };

@@ -1,4 +1,4 @@
-/** Of each broken promise: what is said, and which cause is named. */
+/** Tests the description and the suggested cause for each kind of invariant violation. */
 import { wordsText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import type { Finding } from "../run.ts";
@@ -15,7 +15,7 @@ function summary({ name, section, sentence, steps }: Finding) {
   ];
 }
 
-test("a leader without a committed entry: who voted for it, and should not have", () => {
+test("a leader that lacks a committed entry is explained by the invalid vote that elected it", () => {
   const cluster = new PrintedCluster();
   cluster.elect(2, 1, [1]);
   cluster.replicate(2, [[1, "x=1"]], [1]);
@@ -24,15 +24,15 @@ test("a leader without a committed entry: who voted for it, and should not have"
   expect(first === undefined ? [] : summary(first)).toEqual([
     "leader completeness",
     "5.4.1",
-    "Node 0 leads term 2 without index 1, which is committed since term 1. " +
+    "Node 0 leads term 2 without index 1, which was committed in term 1. " +
       "Node 1 voted for it although its log is more up to date.",
     "* Node 2 commits index 1 in term 1: nodes 1 and 2 have it.",
-    "* Node 0 asks for votes in term 2. Its log is empty.",
-    "* Node 1 votes for node 0, though its own log ends at index 1, of term 1.",
+    "* Node 0 requests votes in term 2. Its log is empty.",
+    "* Node 1 votes for node 0, although its own log ends at index 1, of term 1.",
   ]);
 });
 
-test("an entry of an earlier term, committed by counting copies", () => {
+test("committing an entry of an earlier term by counting replicas points to Figure 8", () => {
   const cluster = new PrintedCluster(5);
   cluster.elect(0, 1, [1, 2]);
   cluster.state(0, { log: [[1, "old"]] });
@@ -48,7 +48,7 @@ test("an entry of an earlier term, committed by counting copies", () => {
   });
 });
 
-test("committed with too few copies", () => {
+test("committing an entry on a minority points to the lesson on majorities", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   cluster.replicate(0, [[1, "x=1"]], []);
@@ -57,7 +57,7 @@ test("committed with too few copies", () => {
   expect(first).toMatchObject({ name: "leader completeness", lessonId: "how-many" });
 });
 
-test("two votes in a term, two leaders", () => {
+test("a double vote is reported, followed by the two leaders that it elects", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   cluster.elect(2, 1, [1]);
@@ -67,17 +67,17 @@ test("two votes in a term, two leaders", () => {
   ]);
 });
 
-test("a restart that forgot", () => {
+test("a node that restarts without an acknowledged entry is reported", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   cluster.replicate(0, [[1, "x=1"]], [1]);
   cluster.start(1, 3, { term: 1, vote: 0 });
   expect(findings(cluster).map((finding) => summary(finding)[2])).toEqual([
-    "Node 1 acknowledged index 1, and starts again with a log that ends at index 0.",
+    "Node 1 acknowledged index 1, but restarts with a log that ends at index 0.",
   ]);
 });
 
-test("a late message that shortens a log", () => {
+test("a delayed AppendEntries that truncates committed entries is named as the cause", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   cluster.replicate(

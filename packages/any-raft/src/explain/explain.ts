@@ -1,4 +1,6 @@
-/** A broken promise as a good teacher would explain it: what happened, by which messages, and the usual cause. */
+/**
+ * Explains an invariant violation: what happened, which messages led to it, and the usual cause.
+ */
 import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
@@ -8,7 +10,6 @@ import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
 import { CAUSES, type Explained } from "./explained.ts";
 import type { Naming } from "./phrases.ts";
 
-/** @param atUs the moment at which it broke. */
 export function explain(
   { facts, explanation, nodeIds }: Violation,
   chronicle: Chronicle,
@@ -33,7 +34,7 @@ export function explain(
       return differentLogs(nodeId, facts, chronicle, naming);
     case "own-log-cut": {
       const { term, fromIndex } = facts;
-      const sentence = say`${name} leads ${plainTerm(term)} and deletes its log from index ${fromIndex} on.`;
+      const sentence = say`${name} truncates its own log from index ${fromIndex} while it leads ${plainTerm(term)}.`;
       return { sentence, steps: lastMessage(nodeId, chronicle, naming), ...CAUSES.ownLog };
     }
     case "term-back": {
@@ -46,13 +47,13 @@ export function explain(
     }
     case "forgot-term": {
       const [before, after] = [plainTerm(facts.term), plainTerm(facts.foundTerm)];
-      const sentence = say`${name} was in ${before}, and starts again in ${after}.`;
+      const sentence = say`${name} was in ${before}, but restarts in ${after}.`;
       return { sentence, steps: [], ...CAUSES.stableStorage };
     }
     case "forgot-vote": {
       const { term, candidateId } = facts;
       const whom = candidateId === nodeId ? "itself" : naming.node(candidateId);
-      const sentence = say`${name} voted for ${whom} in ${plainTerm(term)}, and has forgotten that when it starts again: it could vote twice.`;
+      const sentence = say`${name} voted for ${whom} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
       const given = chronicle.grants.filter(
         (grant) => grant.nodeId === nodeId && grant.ofTerm === term,
       );
@@ -62,7 +63,7 @@ export function explain(
     }
     case "forgot-entries": {
       const { index, lastIndex } = facts;
-      const sentence = say`${name} acknowledged index ${index}, and starts again with a log that ends at index ${lastIndex}.`;
+      const sentence = say`${name} acknowledged index ${index}, but restarts with a log that ends at index ${lastIndex}.`;
       return { sentence, steps: [], ...CAUSES.stableStorage };
     }
     case undefined:
@@ -75,7 +76,7 @@ function lastMessage(nodeId: NodeId, chronicle: Chronicle, naming: Naming): read
   if (last === undefined) return [];
   const { atUs, sourceId, message, messageId } = last;
   const from = naming.node(sourceId);
-  const words = say`${naming.Node(nodeId)} has got AppendEntries of ${plainTerm(message.term)} from ${from}.`;
+  const words = say`${naming.Node(nodeId)} receives AppendEntries for ${plainTerm(message.term)} from ${from}.`;
   return [{ atUs, nodeId, words, messageId }];
 }
 
@@ -119,7 +120,7 @@ function twoVotes(
   const whom = (id: NodeId): string => (id === nodeId ? "itself" : naming.node(id));
   const then =
     secondId === null
-      ? ", and has taken that vote back: it could vote twice."
+      ? ", then cleared that vote, so it could vote twice."
       : `, then for ${whom(secondId)}.`;
   const given = chronicle.grants.filter((grant) => grant.nodeId === nodeId && grant.ofTerm === of);
   return {
@@ -143,14 +144,14 @@ function differentLogs(
     const { prevLogIndex, prevLogTerm } = last.message;
     if (last.previousTerm !== prevLogTerm) {
       const [sent, own] = [plainTerm(prevLogTerm), plainTerm(last.previousTerm)];
-      const words = say`The entries follow index ${prevLogIndex} of ${sent}. There ${naming.node(nodeId)} has one of ${own}, and takes them all the same.`;
+      const words = say`The entries follow index ${prevLogIndex} of ${sent}, but ${naming.node(nodeId)} has an entry of ${own} there and still accepts them.`;
       steps.push({ atUs: last.atUs, nodeId, words });
     }
   }
   const what = {
-    "two-pasts": `${name} has the same entry at index ${index} as another node, but not the same ones before it.`,
-    "two-entries": `${name} has another command at index ${index} than a node whose entry there is of the same term.`,
-    hole: `${name} appends index ${index}, and has nothing just before it.`,
+    "two-pasts": `${name} has the same entry at index ${index} as another node, but the preceding entries differ.`,
+    "two-entries": `${name} has a different command at index ${index} than another node, although the terms match.`,
+    hole: `${name} appends index ${index} without having the preceding entry.`,
   }[kind];
   return {
     sentence: say`${what}`,

@@ -1,16 +1,16 @@
-/** Nodes by the program's own names, and where their logs end. */
+/** Formats node names and log positions for explanations. */
 import { listWords } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { plainTerm, say, type Words } from "@raftarium/words";
 import type { LogEnd } from "./chronicle.ts";
 
-/** What the program calls its nodes. */
+/** Formats nodes with the names that the program gave them. */
 export interface Naming {
-  /** "node 2" */
+  /** Formats a node within a sentence: "node 2". */
   readonly node: (nodeId: NodeId) => string;
-  /** "Node 2" */
+  /** Formats a node at the start of a sentence: "Node 2". */
   readonly Node: (nodeId: NodeId) => string;
-  /** "node 2", "nodes 0 and 1" */
+  /** Formats a list of nodes: "node 2", or "nodes 0 and 1". */
   readonly nodes: (nodeIds: readonly NodeId[]) => string;
 }
 
@@ -25,7 +25,7 @@ export function namingBy(nameOf: (nodeId: NodeId) => string): Naming {
   };
 }
 
-/** "ends at index 3, of term 2"; "is empty" */
+/** Describes the end of a log: "ends at index 3, of term 2", or "is empty". */
 export function endWords({ index, term }: LogEnd): readonly Words[] {
   if (index === 0) return say`is empty`;
   return term === 0

@@ -1,9 +1,9 @@
-/** Reads the time that stands before a line, without a calendar of the engine's. */
+/** Parses the timestamp at the start of a log line without using `Date`. */
 
 const DATED =
   /(\d{4})[-/](\d{2})[-/](\d{2})[T ](\d{2}):(\d{2}):(\d{2})(?:[.,](\d{1,9}))?(Z|[+-]\d{2}:?\d{2})?/;
 
-/** Days from 1970-01-01, by the Gregorian calendar. */
+/** Returns the number of days since 1970-01-01 in the Gregorian calendar. */
 function daysOf(year: number, month: number, day: number): number {
   const shifted = month > 2 ? year : year - 1;
   const era = Math.floor(shifted / 400);
@@ -14,7 +14,7 @@ function daysOf(year: number, month: number, day: number): number {
   return era * 146_097 + dayOfEra - 719_468;
 }
 
-/** Microseconds; null: there is none. Of a zone only its hours count. */
+/** Returns a line's timestamp in microseconds, or null. The minutes of a UTC offset are ignored. */
 export function timeOf(line: string): number | null {
   const found = DATED.exec(line.slice(0, 200));
   if (found === null) return null;

@@ -1,6 +1,6 @@
 /**
- * What etcd-io/raft logs by itself, in text or as etcd's JSON: roles, terms and votes. Nothing of entries,
- * and of appends only that a leader was heard.
+ * Parses the log lines of etcd-io/raft, as text or in etcd's JSON format. They report roles, terms,
+ * votes and each node's leader, but no entries or AppendEntries messages.
  */
 import type { Fields } from "../events.ts";
 
@@ -20,7 +20,7 @@ function voteRequest(kind: string, candidate: string, term: string, log: readonl
   return { term: Number(term), candidateId: candidate, lastLogIndex, lastLogTerm, preVote };
 }
 
-/** A voter's line has the request and its answer. */
+/** Creates the parser for a voter's log line, which implies both the request and the response. */
 function answered(isGranted: boolean): Read {
   return ([node = "", , , kind = "", from = "", logTerm = "", index = "", term = ""]) => {
     const preVote = kind === "MsgPreVote";
@@ -89,7 +89,7 @@ const RULES: readonly (readonly [RegExp, Read])[] = [
 
 const WORDS = [" at term ", "newRaft ", "switched to configuration"];
 
-/** null: it is none of these lines. */
+/** Returns the events that an etcd-io/raft log line implies, or null for any other line. */
 export function readEtcdLine(line: string): readonly Fields[] | null {
   if (!WORDS.some((words) => line.includes(words))) return null;
   for (const [pattern, read] of RULES) {

@@ -1,4 +1,4 @@
-/** What well-known libraries log by themselves. */
+/** Tests the parsers for the logs of etcd-io/raft and hashicorp/raft. */
 import { createFold, nodeById, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
@@ -32,7 +32,7 @@ newRaft 2 [peers: [], term: 1, commit: 3, applied: 3, lastindex: 3, lastterm: 1]
 raft.node: 2 elected leader 1 at term 2
 `.split("\n");
 
-test("etcd-io/raft: elections, as text and as etcd's JSON", () => {
+test("etcd-io/raft elections are read from text logs and from etcd's JSON logs", () => {
   const text = ETCD.map((line) => `raft2026/12/24 01:51:27 INFO: ${line}\n`).join("");
   const time = "2026-12-24T01:51:27.123Z";
   const json = ETCD.map((msg) => `${JSON.stringify({ level: "info", ts: time, msg })}\n`).join("");
@@ -55,7 +55,7 @@ function traced(name: string, nid: string, numbers: readonly number[], log: numb
   return `${JSON.stringify({ event, tag: "trace", ts: 1798077087.5 })}\n`;
 }
 
-test("the trace of etcd-io/raft: whose entries they are follows from who leads", () => {
+test("the terms of entries in an etcd-io/raft trace are inferred from the leader", () => {
   const append = { type: "MsgApp", term: 2, from: "1", to: "2", entries: 1, logTerm: 1, index: 3 };
   const { run, view } = read(
     traced("BecomeLeader", "1", [2, 1, 3], 3) +
@@ -72,7 +72,7 @@ test("the trace of etcd-io/raft: whose entries they are follows from who leads",
 
 const SERVERS = '"[{Suffrage:Voter ID:a Address:h:1} {Suffrage:Voter ID:b Address:h:2}]"';
 
-test("hashicorp/raft: a file for each node, which seldom says whose it is", () => {
+test("hashicorp/raft log files are attributed to their nodes, although few lines name the node", () => {
   const line = (ms: number, text: string): string =>
     `2026-12-24T08:08:41.0${ms}Z [INFO]  raft: ${text}\n`;
   const first = line(10, `initial configuration: index=1 servers=${SERVERS}`);
@@ -98,7 +98,7 @@ test("hashicorp/raft: a file for each node, which seldom says whose it is", () =
   expect(nodeById(view, 2)).toMatchObject({ role: "follower", term: 2, votedFor: 1 });
 });
 
-test("hashicorp/raft in JSON", () => {
+test("hashicorp/raft logs are read in JSON format", () => {
   const line = (message: string, values: object): string =>
     `${JSON.stringify({ "@level": "info", "@message": message, "@module": "raft", "@timestamp": "2026-12-24T08:08:48.362377Z", ...values })}\n`;
   const { view } = read(
@@ -109,7 +109,7 @@ test("hashicorp/raft in JSON", () => {
   expect(nodeById(view, 2)).toMatchObject({ role: "leader", term: 2 });
 });
 
-test("times before lines, with and without a zone", () => {
+test("timestamps are parsed with and without a time zone", () => {
   expect(timeOf("1970-01-02 00:00:01 x")).toBe(86_401_000_000);
   expect(timeOf("2026-12-24T08:08:41.052Z")).toBe(Date.parse("2026-12-24T08:08:41.052Z") * 1000);
   expect(timeOf("2024/02/29 23:59:59")).toBe(Date.parse("2024-02-29T23:59:59Z") * 1000);

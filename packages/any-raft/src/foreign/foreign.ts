@@ -1,4 +1,4 @@
-/** Lines that well-known libraries log by themselves, as events of ours. */
+/** Converts the log lines of well-known Raft libraries into events. */
 import type { Fields } from "../events.ts";
 import { timeOf } from "./clock.ts";
 import { readEtcdLine } from "./etcd-lines.ts";
@@ -7,26 +7,28 @@ import type { TracedLines } from "./trace.ts";
 
 export interface ForeignLine {
   readonly events: readonly Fields[];
-  /** Whether people read such lines, too. */
+  /** True if the line should also be shown as ordinary output. */
   readonly isForPeople: boolean;
 }
 
 const SECOND_US = 1_000_000;
 const LINE_US = 1000;
 
-/** Of one source, which may be one node's file. */
+/** Parses the library log lines of one source, which may be the log file of a single node. */
 export class ForeignLines {
   readonly #hashicorp = new HashicorpLines();
   readonly #traced: TracedLines;
   #second = 0;
   #linesInSecond = 0;
 
-  /** @param traced shared by all sources: what one node sends, another has then. */
+  /**
+   * @param traced shared by all sources, because a follower's entries are inferred from its peers.
+   */
   constructor(traced: TracedLines) {
     this.#traced = traced;
   }
 
-  /** null: it is none of them. */
+  /** Returns the events in a line, or null if no supported library wrote it. */
   read(line: string): ForeignLine | null {
     const traced = this.#traced.read(line);
     if (traced !== null) return { events: traced, isForPeople: false };
@@ -39,7 +41,7 @@ export class ForeignLines {
     };
   }
 
-  /** Where a clock has seconds only, a line is a millisecond. */
+  /** Returns a line's timestamp. With a clock of whole seconds, each line adds a millisecond. */
   #timeOf(line: string): number | null {
     const us = timeOf(line);
     if (us === null || us % SECOND_US !== 0) return us;

@@ -1,6 +1,6 @@
 /**
- * What hashicorp/raft logs by itself, as text or JSON: who stands for election, who votes, who leads. A file
- * is one node's, and its lines seldom say which: the first that does, counts.
+ * Parses the text or JSON logs of hashicorp/raft, which report candidates, votes and leaders. Each
+ * file belongs to one node, which is identified by the first of the few lines that name it.
  */
 import { isFields, type Fields } from "../events.ts";
 import { integerOf, nameOf } from "../fields.ts";
@@ -37,16 +37,16 @@ function loggedIn(line: string): Logged | null {
 const SERVER = /Suffrage:(\w+) ID:(\S+) Address:([^}\s]+)/g;
 const NODE = /^Node at (\S+) \[/;
 
-/** One file's lines, in order. */
+/** Stateful parser for the lines of one node's log file. */
 export class HashicorpLines {
   readonly #idByAddress = new Map<string, string>();
   #voters: readonly string[] = [];
-  /** null: no line said it. */
+  /** Name of the node that wrote the file, or null until a line identifies it. */
   #node: string | null = null;
   #isStarted = false;
   #term = 0;
 
-  /** null: it is none of these lines. */
+  /** Returns the events that a hashicorp/raft log line implies, or null for any other line. */
   read(line: string): readonly Fields[] | null {
     if (!line.includes("raft")) return null;
     const logged = loggedIn(line);

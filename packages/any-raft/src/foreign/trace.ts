@@ -1,6 +1,6 @@
 /**
- * The trace of etcd-io/raft that is built `with_tla`: all messages, and of logs how long they are. The
- * terms of entries follow from who leads, and from what is sent to whom.
+ * Parses the trace that etcd-io/raft emits when built with the `with_tla` tag. The trace has all
+ * messages but only the length of each log, so the terms of entries are inferred from the leader.
  */
 import { isFields, type Fields } from "../events.ts";
 import { integerOf, nameOf } from "../fields.ts";
@@ -13,7 +13,7 @@ const REQUESTS: Readonly<Record<string, string>> = {
 };
 
 interface TracedLog {
-  /** What is before is unknown. */
+  /** Index of the first entry whose term is known. */
   readonly first: number;
   readonly terms: number[];
 }
@@ -31,7 +31,7 @@ function messageOf({ type, ...msg }: Fields): Fields | null {
     return { term, candidateId: from, lastLogIndex: index, lastLogTerm: logTerm, preVote };
   }
   if (REQUESTS[kind] !== "append") return null;
-  // A heartbeat says nothing of the log.
+  // A heartbeat carries no log position.
   const previous = kind === "MsgHeartbeat" ? {} : { prevLogIndex: index, prevLogTerm: logTerm };
   return { term, leaderId: from, ...previous, entries, leaderCommit: commit };
 }
@@ -39,7 +39,7 @@ function messageOf({ type, ...msg }: Fields): Fields | null {
 export class TracedLines {
   readonly #logs = new Map<string, TracedLog>();
 
-  /** null: it is none of these lines. */
+  /** Returns the events in a trace line, or null for any other line. */
   read(line: string): readonly Fields[] | null {
     if (!line.startsWith("{") || !line.includes('"tag":"trace"')) return null;
     let traced: unknown;
@@ -70,7 +70,9 @@ export class TracedLines {
     return events;
   }
 
-  /** What its log is now, by its length: `{}` if that is the same. */
+  /**
+   * Infers the log fields of a `state` event from the log length. Returns `{}` if it is unchanged.
+   */
   #changed(node: string, event: Fields): Fields {
     const length = integerOf(event["log"]) ?? 0;
     const known = this.#logs.get(node);

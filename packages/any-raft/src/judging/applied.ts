@@ -1,4 +1,4 @@
-/** Whether all nodes carry out the same commands in the same order (State Machine Safety, section 5.4.3). */
+/** Checks that all nodes apply the same commands in order (State Machine Safety, section 5.4.3). */
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { say } from "@raftarium/words";
@@ -10,7 +10,7 @@ interface Carried {
   readonly command: string;
 }
 
-/** So many indexes are compared; the oldest go. */
+/** Number of indexes kept for comparison. The oldest are evicted. */
 const REMEMBERED_MAX = 100_000;
 
 const CAUSE = {
@@ -24,12 +24,12 @@ export class AppliedCommands {
   readonly #byIndex = new Map<LogIndex, Carried>();
   readonly #lastIndex = new Map<NodeId, LogIndex>();
 
-  /** A state machine may begin anew with its node. */
+  /** Resets a node's applied index, because a restarted state machine may replay the log. */
   restarted(nodeId: NodeId): void {
     this.#lastIndex.delete(nodeId);
   }
 
-  /** null: it is as it should be. */
+  /** Records an applied command. Returns the violation that it causes, or null. */
   take(nodeId: NodeId, index: LogIndex, command: string, naming: Naming): Explained | null {
     const lastIndex = this.#lastIndex.get(nodeId) ?? 0;
     this.#lastIndex.set(nodeId, Math.max(lastIndex, index));

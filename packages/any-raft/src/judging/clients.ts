@@ -1,13 +1,13 @@
-/** What clients asked and were answered: judged for linearizability once the run is over. */
+/** Collects the client history of a run, and checks it for linearizability when the run ends. */
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
 import { say } from "@raftarium/words";
 import type { Explained } from "../explain/explained.ts";
 import type { Fields } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";
 
-/** A search among more may take minutes. */
+/** Limit on the history's length. Checking a longer history could take minutes. */
 export const OPERATIONS_MAX = 20_000;
-/** Configurations that are looked at: a second or two. */
+/** Number of configurations that the search may visit, which takes one or two seconds. */
 const BUDGET = 200_000;
 
 interface Called {
@@ -20,7 +20,7 @@ function valueOf(value: unknown): string | null {
   return value === null || value === undefined ? null : textOf(value);
 }
 
-/** null: it is no operation that can be judged. */
+/** Parses the action of a call, or returns null if the checker does not support it. */
 function actionOf(fields: Fields): Action | null {
   const key = textOf(fields["key"]);
   switch (fields["op"]) {
@@ -49,16 +49,16 @@ function actionOf(fields: Fields): Action | null {
 
 export class ClientHistory {
   readonly #clients = new Map<string, number>();
-  /** A client's call, by its name and the call's id, if it has several at once. */
+  /** Pending calls, keyed by client name and by the call id that concurrent calls carry. */
   readonly #open = new Map<string, Called>();
   readonly #done: Operation[] = [];
 
-  /** @returns why it says nothing; null: it does. */
+  /** Records a `call` or `return` event. Returns the reason for skipping it, or null. */
   take(event: Fields, atUs: number): string | null {
     const name = nameOf(event["client"]);
     if (name === null) return "a client without a name";
     if (this.#done.length + this.#open.size >= OPERATIONS_MAX) {
-      return `more than ${OPERATIONS_MAX} calls of clients in one run`;
+      return `more than ${OPERATIONS_MAX} client calls in one run`;
     }
     const key = `${name} ${nameOf(event["id"]) ?? ""}`;
     if (event["raft"] === "call") {
@@ -66,10 +66,10 @@ export class ClientHistory {
       this.#clients.set(name, client);
       this.#finish(this.#open.get(key), {}, null);
       this.#open.set(key, { client, fields: event, call: atUs });
-      return actionOf(event) === null ? "a call that is no put, get, delete or cas" : null;
+      return actionOf(event) === null ? "a call that is not put, get, delete or cas" : null;
     }
     const called = this.#open.get(key);
-    if (called === undefined) return "an answer without its call";
+    if (called === undefined) return "a return without a matching call";
     this.#open.delete(key);
     this.#finish(called, event, atUs);
     return null;
@@ -85,7 +85,7 @@ export class ClientHistory {
     if (action !== null) this.#done.push({ client, action, call, return: returnedUs, outcome });
   }
 
-  /** null: some order explains all answers, or nobody knows. */
+  /** Returns the violation, or null if the history is linearizable or the check is inconclusive. */
   judge(): (Explained & { readonly atUs: number }) | null {
     for (const called of this.#open.values()) this.#finish(called, {}, null);
     this.#open.clear();
@@ -103,7 +103,7 @@ export class ClientHistory {
       })),
       section: "8",
       cause:
-        "Is a read answered before the leader knows that it still leads, or a write reported done before it is committed?",
+        "Does the leader serve a read before confirming its leadership, or acknowledge a write before it is committed?",
       lessonId: "a-stale-read",
     };
   }

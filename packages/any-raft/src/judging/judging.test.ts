@@ -1,4 +1,4 @@
-/** What is judged only where a program prints it: applied commands, and the answers that clients got. */
+/** Tests the checks that need optional events: applied commands and client histories. */
 import { wordsText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { PrintedCluster } from "../testing/cluster.ts";
@@ -8,7 +8,7 @@ function findings({ runs: [run] }: PrintedCluster): readonly string[] {
   return run?.findings.map(({ name, sentence }) => `${name}: ${wordsText(sentence)}`) ?? [];
 }
 
-test("two nodes that apply different commands, and one that applies twice", () => {
+test("applying different commands at one index, or one index twice, violates state-machine safety", () => {
   const cluster = new PrintedCluster();
   cluster.print("applied", 0, { index: 1, command: "x=1" });
   cluster.print("applied", 1, { index: 1, command: "x=1" });
@@ -21,7 +21,7 @@ test("two nodes that apply different commands, and one that applies twice", () =
   ]);
 });
 
-test("a client that reads an old value", () => {
+test("a stale read violates linearizability", () => {
   const cluster = new PrintedCluster();
   const call = (client: string, more: object, answer: object): void => {
     cluster.print("call", 0, { client, ...more });

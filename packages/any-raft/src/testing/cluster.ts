@@ -1,4 +1,4 @@
-/** Prints what a small cluster might, for tests: each method is something that a node does. */
+/** Test helper that generates the output of a small cluster, with one method per node action. */
 import { createReader } from "../reader.ts";
 import type { Run } from "../run.ts";
 
@@ -12,7 +12,7 @@ interface State {
   readonly log?: Log;
 }
 
-/** What is read out of a whole text. */
+/** Reads a complete text and returns its runs. */
 export function runsOf(text: string): readonly Run[] {
   const reader = createReader();
   reader.read(text);
@@ -53,7 +53,7 @@ export class PrintedCluster {
     this.state(node, state);
   }
 
-  /** What is left out is as it was. */
+  /** Prints a `state` event. Omitted fields keep their previous values. */
   state(node: number, change: State): void {
     const state = { ...this.#states.get(node)!, ...change };
     this.#states.set(node, state);
@@ -67,7 +67,7 @@ export class PrintedCluster {
     if (arrives) this.print("got", to, { from, message });
   }
 
-  /** @param yes who votes for it */
+  /** Prints an election that `node` wins with the votes of `voters`. */
   elect(node: number, term: number, yes: readonly number[]): void {
     this.state(node, { role: "Candidate", term, vote: node });
     const { log } = this.#states.get(node)!;
@@ -80,7 +80,7 @@ export class PrintedCluster {
     this.state(node, { role: "Leader" });
   }
 
-  /** The leader's log, as far as `log` says, goes to others, and is committed. */
+  /** Prints the leader storing `log`, replicating it to the nodes in `to`, and committing it. */
   replicate(node: number, log: Log, to: readonly number[]): void {
     this.state(node, { log });
     const { term } = this.#states.get(node)!;

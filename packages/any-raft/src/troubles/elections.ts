@@ -1,4 +1,4 @@
-/** Elections that nobody wins, one after the other, although a majority is there and answers. */
+/** Detects repeated failed elections while a majority of the nodes is responding. */
 import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { say } from "@raftarium/words";
@@ -6,10 +6,10 @@ import { isUpToDate } from "../explain/chronicle.ts";
 import { SHOULD_LEAD, durationText, termsText } from "./trouble.ts";
 import type { FoundTrouble, Surroundings, Watch } from "./trouble.ts";
 
-/** Where every third vote is split, bad luck has as many in a row once in 100,000 times. */
+/** If one election in three is split, this many fail in a row less than once in 100,000 times. */
 const IN_A_ROW = 11;
 
-/** So many times as long as usual a message may take. */
+/** Candidacies count as simultaneous within this multiple of the average message latency. */
 const TOO_LATE = 3;
 
 type Why = "later-term" | "has-voted" | "longer-log" | "no-reason";
@@ -22,7 +22,7 @@ interface Refusal {
 
 interface Attempt {
   readonly term: Term;
-  /** When each stood. */
+  /** The time at which each candidate started its election. */
   readonly candidates: Map<NodeId, number>;
   readonly voters: Set<NodeId>;
   readonly refusals: Refusal[];
@@ -36,11 +36,11 @@ interface Known {
 
 export class FailedElections implements Watch {
   readonly #around: Surroundings;
-  /** Since somebody led, the oldest first. */
+  /** Elections since the last leader was elected, oldest first. */
   #attempts: Attempt[] = [];
   readonly #known = new Map<NodeId, Known>();
   readonly #asked = new Map<string, MessageSummary>();
-  /** How long messages take, on average. */
+  /** Moving average of the message latency. */
   #delayUs = 0;
 
   constructor(around: Surroundings) {
@@ -102,7 +102,9 @@ export class FailedElections implements Watch {
     if (!isLoyal) attempt.refusals.push({ voterId, candidateId: target, why });
   }
 
-  /** Some refuse as long as they hear a leader (section 6). */
+  /**
+   * Returns true if the voter had a leader recently, which justifies rejecting a vote (section 6).
+   */
   #heardLately(voterId: NodeId, atUs: number): boolean {
     return (this.#known.get(voterId)?.heardUs ?? -Infinity) > atUs - 1_000_000;
   }
@@ -129,7 +131,7 @@ export class FailedElections implements Watch {
     );
     if (!areHeard) return null;
     const gaps = last.map(gapOf);
-    // Whoever hears of a candidate in time votes for it.
+    // A node that receives a RequestVote in time grants it instead of becoming a candidate.
     const isSplit = gaps.every((gapUs) => gapUs < 1000 + TOO_LATE * this.#delayUs);
     return isSplit ? this.#split(last, gaps) : this.#refused(last);
   }
@@ -141,10 +143,10 @@ export class FailedElections implements Watch {
     return {
       name: "split votes",
       nodeIds,
-      sentence: say`Nobody wins in ${termsText(first, final)}: each time several nodes stand at once, and share the votes. They time out within ${apart} of each other.`,
+      sentence: say`No candidate wins in ${termsText(first, final)}: several nodes start each election at once and split the votes. They time out within ${apart} of each other.`,
       section: "5.2",
       cause:
-        "Is each election timeout drawn at random, anew each time, from a range much wider than a message takes?",
+        "Is the election timeout randomized again for each election, over a range much wider than the message latency?",
       lessonId: "split-vote",
       promise: SHOULD_LEAD,
     };
@@ -161,7 +163,7 @@ export class FailedElections implements Watch {
     const terms = termsText(last[0]!.term, last.at(-1)!.term);
     const { naming } = this.#around;
     const { because, ...cause } = REASONS[why];
-    const sentence = say`${naming.Node(voterId)} refuses its vote in ${terms}, ${because}. Nobody leads.`;
+    const sentence = say`${naming.Node(voterId)} rejects vote requests in ${terms}, ${because}. No leader is elected.`;
     const nodeIds = [voterId, found.candidateId];
     return {
       name: "refused votes",
@@ -174,7 +176,7 @@ export class FailedElections implements Watch {
   }
 }
 
-/** Between the first two candidates; Infinity: there was but one. */
+/** Returns the time between the first two candidacies, or Infinity if there was only one. */
 function gapOf({ candidates }: Attempt): number {
   const [first = 0, second = Infinity] = [...candidates.values()].toSorted((a, b) => a - b);
   return second - first;
@@ -182,24 +184,25 @@ function gapOf({ candidates }: Attempt): number {
 
 const REASONS = {
   "later-term": {
-    because: "since it is in a later term each time",
+    because: "because it is in a later term each time",
     section: "5.1",
-    cause: "Does a candidate take over the later term of a refusal?",
+    cause: "Does a candidate adopt the higher term of a rejection?",
   },
   "has-voted": {
-    because: "since it has voted for another each time",
-    section: "5.2",
-    cause: "Does a node that is asked vote for itself, or keep its vote when the term rises?",
-  },
-  "longer-log": {
-    because: "since its own log is more up to date each time",
+    because: "because it has already voted for another node each time",
     section: "5.2",
     cause:
-      "Why doesn't it stand itself? Only a message of the leader, and a vote that is given, put the timer off: not one that is refused.",
+      "Does a node vote for itself when it receives RequestVote, or keep its vote when the term increases?",
+  },
+  "longer-log": {
+    because: "because its own log is more up to date each time",
+    section: "5.2",
+    cause:
+      "Why does that node not start an election itself? Only a message from the leader or granting a vote resets the election timer; rejecting a vote does not.",
   },
   "no-reason": {
-    because: "although it has not voted there, and its log is not more up to date",
+    because: "although it has not voted in those terms and its log is not more up to date",
     section: "5.2",
-    cause: "Is votedFor cleared each time that the term rises?",
+    cause: "Is votedFor cleared whenever the term increases?",
   },
 } as const;

@@ -1,14 +1,14 @@
-/** A leader that sends no heartbeats, and a follower that it never brings up to date. */
+/** Detects a leader that sends no heartbeats, and a follower that a leader never catches up. */
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { plainTerm, say } from "@raftarium/words";
 import { SHOULD_LEAD, durationText } from "./trouble.ts";
 import type { FoundTrouble, Surroundings, Watch } from "./trouble.ts";
 
-/** Once or twice, a busy machine may be the reason. */
+/** Occurrences needed for a report. One or two may be caused by an overloaded host. */
 const TIMES = 3;
 
-/** A leader that has sent a follower so much in one term sends heartbeats. */
+/** Number of requests to one follower in one term that shows that heartbeats are implemented. */
 const HEARTBEATS = 5;
 
 interface Sent {
@@ -22,15 +22,15 @@ interface Suspicion {
   readonly silentUs: number;
 }
 
-/** Followers stand for election because their leader, which is alive, has sent them nothing. */
+/** Detects followers that start elections because their live leader sends them nothing. */
 export class SilentLeaders implements Watch {
   readonly #around: Surroundings;
   readonly #leaders = new Map<NodeId, { readonly term: Term; readonly sinceUs: number }>();
-  /** What each leader has sent each follower in its term, by both. */
+  /** The requests sent in the leader's term, keyed by leader and follower. */
   readonly #sent = new Map<string, Sent>();
   #hasHeartbeats = false;
   readonly #heardUs = new Map<NodeId, number>();
-  /** Of leaders that have said nothing since: perhaps they have ended. */
+  /** Suspected leaders that have printed nothing since, and so may simply have stopped. */
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #counts = new Map<NodeId, number>();
 
@@ -57,12 +57,12 @@ export class SilentLeaders implements Watch {
   }
 
   #suspect(followerId: NodeId, atUs: number): void {
-    // Where leaders send heartbeats, one that doesn't was held up.
+    // If the program does send heartbeats, a silent leader was only delayed.
     if (this.#hasHeartbeats) return;
     for (const [leaderId, { sinceUs }] of this.#leaders) {
       const sent = this.#sent.get(`${leaderId}>${followerId}`);
       const sentUs = Math.max(sinceUs, sent?.atUs ?? sinceUs);
-      // What was sent and did not arrive is the network's doing.
+      // A message that was sent but not received is the network's fault, not the leader's.
       const isHeard =
         sent === undefined || sent.atUs <= (this.#heardUs.get(followerId) ?? -Infinity);
       if (leaderId !== followerId && isHeard && atUs > sentUs) {
@@ -81,7 +81,7 @@ export class SilentLeaders implements Watch {
     this.#hasHeartbeats ||= count >= HEARTBEATS;
   }
 
-  /** It has said something: so it could have sent something. */
+  /** Confirms a suspicion when the leader prints again, which shows that it could have sent. */
   #isAlive(nodeId: NodeId, kind: Observation["body"]["kind"]): FoundTrouble | null {
     const suspicion = this.#suspicions.get(nodeId);
     const leads = this.#leaders.get(nodeId);
@@ -96,10 +96,10 @@ export class SilentLeaders implements Watch {
     return {
       name: "silent leader",
       nodeIds: [nodeId, followerId],
-      sentence: say`${naming.Node(nodeId)} leads ${plainTerm(leads.term)}, and has sent ${naming.node(followerId)} nothing for ${durationText(silentUs)}: that one stands for election, and not for the first time.`,
+      sentence: say`${naming.Node(nodeId)} leads ${plainTerm(leads.term)}, but has sent ${naming.node(followerId)} nothing for ${durationText(silentUs)}, so that follower starts an election. This has happened repeatedly.`,
       section: "5.2",
       cause:
-        "Does the leader send AppendEntries to all again and again, also if there is nothing new, in much less time than the shortest election timeout?",
+        "Does the leader send periodic AppendEntries to every follower, even without new entries, at an interval well below the minimum election timeout?",
       lessonId: "a-leader",
       promise: SHOULD_LEAD,
     };
@@ -109,14 +109,14 @@ export class SilentLeaders implements Watch {
 const REFUSALS_MAX = 20;
 
 interface Refusing {
-  /** After which index the leader has sent entries last. */
+  /** The `prevLogIndex` of the leader's last AppendEntries. */
   readonly prevLogIndex: LogIndex;
-  /** A refusal has come since. */
+  /** True if the follower has sent a rejection since that AppendEntries. */
   readonly isRefused: boolean;
   readonly count: number;
 }
 
-/** A leader gets refusals from a follower, and sends it the same again. */
+/** Detects a leader that keeps resending an AppendEntries that a follower rejects. */
 export class LeftBehind implements Watch {
   readonly #around: Surroundings;
   readonly #terms = new Map<NodeId, Term>();
@@ -137,7 +137,7 @@ export class LeftBehind implements Watch {
     if (!reply || (kind !== "append" && kind !== "heartbeat")) return;
     const link = `${leaderId}>${id.source}`;
     const before = this.#refusing.get(link);
-    // A leader of an earlier term is refused whatever it sends.
+    // Ignore rejections of a stale leader, which do not depend on what it sends.
     const isRefused = !success && of === this.#terms.get(leaderId);
     if (!isRefused) this.#refusing.delete(link);
     else if (before !== undefined) this.#refusing.set(link, { ...before, isRefused });
@@ -148,7 +148,7 @@ export class LeftBehind implements Watch {
     if (reply || (kind !== "append" && kind !== "heartbeat")) return null;
     const link = `${leaderId}>${target}`;
     const before = this.#refusing.get(link) ?? { prevLogIndex, isRefused: false, count: 0 };
-    // What came before is in the leader's snapshot, which may take a while.
+    // Earlier entries are in the leader's snapshot, whose transfer may take a while.
     const first = this.#around.beginOf(leaderId);
     const isLower = prevLogIndex < before.prevLogIndex || (first > 1 && prevLogIndex <= first);
     const count = isLower ? 0 : before.count + (before.isRefused ? 1 : 0);
@@ -158,11 +158,11 @@ export class LeftBehind implements Watch {
     return {
       name: "left behind",
       nodeIds: [target, leaderId],
-      sentence: say`${naming.Node(target)} has refused AppendEntries ${count} times in a row, and ${naming.node(leaderId)} still sends what follows index ${prevLogIndex}.`,
+      sentence: say`${naming.Node(target)} has rejected AppendEntries ${count} times in a row, and ${naming.node(leaderId)} still sends the entries after index ${prevLogIndex}.`,
       section: "5.3",
-      cause: "Does the leader decrease nextIndex when AppendEntries is refused, and try again?",
+      cause: "Does the leader decrement nextIndex and retry when AppendEntries is rejected?",
       lessonId: "log-repair",
-      promise: "A leader brings each follower that answers to the same log as its own.",
+      promise: "A leader eventually replicates its log to every follower that responds.",
     };
   }
 }

@@ -1,4 +1,4 @@
-/** A node whose term runs away, and one that says nothing more. */
+/** Detects a node whose term increases too fast, and a node that stops printing. */
 import type { Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { say } from "@raftarium/words";
@@ -6,7 +6,7 @@ import { SHOULD_LEAD, durationText } from "./trouble.ts";
 import type { FoundTrouble, Surroundings, Watch } from "./trouble.ts";
 
 const ELECTIONS_MAX = 20;
-/** An election takes a message there and one back. */
+/** An election needs one round trip, which is two message latencies. */
 const MESSAGES = 2;
 
 interface Standing {
@@ -15,11 +15,11 @@ interface Standing {
   readonly term: Term;
 }
 
-/** A node starts elections sooner than answers can come. */
+/** Detects a node that starts new elections faster than vote responses can arrive. */
 export class RunawayTerm implements Watch {
   readonly #around: Surroundings;
   readonly #standing = new Map<NodeId, Standing>();
-  /** How long messages take, on average. */
+  /** Moving average of the message latency. */
   #delayUs = 0;
 
   constructor(around: Surroundings) {
@@ -46,10 +46,10 @@ export class RunawayTerm implements Watch {
     return {
       name: "runaway term",
       nodeIds: [nodeId],
-      sentence: say`${name} has started ${standing.count} elections in ${durationText(spentUs)}, one sooner than the other's answers can come: a message takes ${durationText(this.#delayUs)}.`,
+      sentence: say`${name} has started ${standing.count} elections in ${durationText(spentUs)}, faster than responses can arrive: a message takes ${durationText(this.#delayUs)}.`,
       section: "5.6",
       cause:
-        "Is the timer set anew when an election begins? Its timeout must be much longer than a message takes.",
+        "Is the election timer reset when an election starts? The timeout must be much longer than the message latency.",
       lessonId: "split-vote",
       promise: SHOULD_LEAD,
     };
@@ -57,17 +57,19 @@ export class RunawayTerm implements Watch {
 }
 
 const MESSAGES_MAX = 30;
-/** A busy machine may hold a node up; a lock that is never released, to the end. */
+/**
+ * Shortest silence that is reported. Load delays a node briefly, but a deadlock lasts to the end.
+ */
 const SILENT_US_MIN = 2_000_000;
 const SILENT_SHARE_MIN = 0.5;
 
 interface Saying {
   readonly atUs: number;
-  /** What others have sent it since. */
+  /** Number of messages that other nodes have sent to the node since `atUs`. */
   readonly sentCount: number;
 }
 
-/** A node that has not ended, and prints nothing more, whatever it is sent. */
+/** Detects a node that has not stopped but prints nothing, although messages are sent to it. */
 export class SilentNodes implements Watch {
   readonly #around: Surroundings;
   readonly #saying = new Map<NodeId, Saying>();
@@ -110,9 +112,9 @@ export class SilentNodes implements Watch {
       sentence: say`${name} has printed nothing in the last ${durationText(this.#nowUs - atUs)}, while others sent it ${sentCount} messages.`,
       section: null,
       cause:
-        "If the test has not ended it: does it wait for a lock that it holds itself, or for a channel that nobody reads?",
+        "Unless the test stopped the node: is it waiting for a lock that it already holds, or on a channel that has no reader?",
       lessonId: null,
-      promise: "A node that runs answers.",
+      promise: "A running node responds to messages.",
     };
   }
 }

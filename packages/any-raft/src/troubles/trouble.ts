@@ -1,4 +1,4 @@
-/** What makes tests fail although no promise is broken: what is said of it, and what usually causes it. */
+/** The interface and helpers shared by the detectors of liveness problems. */
 import type { Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { LogEnd } from "../explain/chronicle.ts";
@@ -10,33 +10,32 @@ export type FoundTrouble = Pick<
   "nodeIds" | "sentence" | "section" | "cause" | "lessonId" | "promise"
 > & { readonly name: Trouble };
 
-/** What is known beside the observations. */
+/** The data about a run that detectors need in addition to its observations. */
 export interface Surroundings {
   readonly naming: Naming;
   readonly endOf: (nodeId: NodeId) => LogEnd;
-  /** The first index that is in its log, and not in a snapshot. */
+  /** Returns the first index of a node's log that is not covered by a snapshot. */
   readonly beginOf: (nodeId: NodeId) => LogIndex;
-  /** How many nodes there are. */
   readonly nodeCount: () => number;
 }
 
-/** Looks for troubles of one kind. */
+/** Detects one kind of liveness problem. */
 export interface Watch {
   take(observation: Observation): FoundTrouble | null;
-  /** The run is over. */
+  /** Performs a final check when the run ends. */
   end?(): FoundTrouble | null;
 }
 
-/** "term 3", "terms 3 to 8" */
+/** Formats a range of terms: "term 3", or "terms 3 to 8". */
 export function termsText(first: Term, last: Term): string {
   return first === last ? `term ${first}` : `terms ${first} to ${last}`;
 }
 
-/** "12 ms", "1.5 s" */
+/** Formats a duration: "12 ms", or "1.5 s". */
 export function durationText(us: number): string {
   if (us < 1000) return "less than 1 ms";
   return us < 1_000_000 ? `${Math.round(us / 1000)} ms` : `${(us / 1_000_000).toFixed(1)} s`;
 }
 
 export const SHOULD_LEAD =
-  "As long as a majority runs and messages arrive much quicker than election timeouts, there is a leader.";
+  "A leader is elected as long as a majority is running and the message latency is well below the election timeout.";

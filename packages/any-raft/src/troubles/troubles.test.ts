@@ -1,4 +1,4 @@
-/** What makes tests fail although no promise is broken. */
+/** Tests the detection of liveness problems, which fail tests without violating an invariant. */
 import { wordsText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
@@ -20,7 +20,7 @@ function ask(cluster: PrintedCluster, from: number, to: number, term: number): v
   cluster.send(to, from, { Term: term, VoteGranted: false });
 }
 
-test("votes are split again and again: timers too alike", () => {
+test("repeated simultaneous candidacies are reported as split votes", () => {
   const cluster = new PrintedCluster();
   for (let term = 1; term <= 13; term += 1) {
     for (const node of [0, 1, 2]) candidate(cluster, node, term);
@@ -29,12 +29,12 @@ test("votes are split again and again: timers too alike", () => {
     cluster.wait(200_000);
   }
   expect(troubles(cluster)).toEqual([
-    "split votes: Nobody wins in terms 1 to 11: each time several nodes stand at once, and share the votes. " +
+    "split votes: No candidate wins in terms 1 to 11: several nodes start each election at once and split the votes. " +
       "They time out within 1 ms of each other.",
   ]);
 });
 
-test("a vote that is refused without a reason: votedFor outlives its term", () => {
+test("a voter that keeps rejecting valid candidates is reported", () => {
   const cluster = new PrintedCluster();
   for (let term = 1; term <= 13; term += 1) {
     candidate(cluster, 0, term);
@@ -43,28 +43,28 @@ test("a vote that is refused without a reason: votedFor outlives its term", () =
     cluster.wait(200_000);
   }
   expect(troubles(cluster)).toEqual([
-    "refused votes: Node 1 refuses its vote in terms 1 to 11, although it has not voted there, " +
-      "and its log is not more up to date. Nobody leads.",
+    "refused votes: Node 1 rejects vote requests in terms 1 to 11, although it has not voted in those terms " +
+      "and its log is not more up to date. No leader is elected.",
   ]);
 });
 
-test("a leader without heartbeats", () => {
+test("a live leader that sends no heartbeats is reported as silent", () => {
   const cluster = new PrintedCluster();
   for (let term = 1; term <= 4; term += 1) {
     cluster.elect(0, term * 2, [1, 2]);
     cluster.wait(300_000);
     candidate(cluster, 1, term * 2 + 1);
-    // It is alive: it answers.
+    // The leader responds, which shows that it is alive.
     ask(cluster, 1, 0, term * 2 + 1);
   }
   expect(troubles(cluster)).toEqual([
     expect.stringMatching(
-      /^silent leader: Node 0 leads term 6, and has sent node 1 nothing for 30\d ms/,
+      /^silent leader: Node 0 leads term 6, but has sent node 1 nothing for 30\d ms/,
     ),
   ]);
 });
 
-test("a follower that refuses the same again and again", () => {
+test("a follower that keeps rejecting the same AppendEntries is reported as left behind", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   for (let times = 0; times < 25; times += 1) {
@@ -74,11 +74,11 @@ test("a follower that refuses the same again and again", () => {
     cluster.send(2, 0, { Term: 1, Success: false });
   }
   expect(troubles(cluster)).toEqual([
-    "left behind: Node 2 has refused AppendEntries 20 times in a row, and node 0 still sends what follows index 5.",
+    "left behind: Node 2 has rejected AppendEntries 20 times in a row, and node 0 still sends the entries after index 5.",
   ]);
 });
 
-test("a term that runs away", () => {
+test("elections that start faster than a round trip are reported as a runaway term", () => {
   const cluster = new PrintedCluster();
   cluster.print("send", 0, { to: 1, message: { Term: 0, Success: true } });
   cluster.wait(500_000);
@@ -89,7 +89,7 @@ test("a term that runs away", () => {
   ]);
 });
 
-test("a node that says nothing more; in a test that passes that is no trouble", () => {
+test("a node that stops printing is reported as silent, unless the test passes", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1, 2]);
   for (let times = 0; times < 40; times += 1) {

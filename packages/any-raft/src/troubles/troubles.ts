@@ -1,4 +1,4 @@
-/** All that is looked for beside broken promises. Each is reported once a run. */
+/** Runs all liveness detectors, and reports each kind of problem at most once per run. */
 import type { Observation } from "@raftarium/observer";
 import { FailedElections } from "./elections.ts";
 import { LeftBehind, SilentLeaders } from "./leaders.ts";

@@ -1,2 +1,2 @@
-/** Programs that were written for this package find them here, too. */
+/** Re-exports the history test helpers for programs that import them from this package. */
 export * from "@raftarium/linearizability/testing";

@@ -1,4 +1,4 @@
-/** Pairs what was asked with what came of it, in the order of the history. */
+/** Pairs the invocations in a Jepsen history with their completions. */
 import type { FaultBand, Outcome } from "../history.ts";
 import { HistoryError } from "../history-lines.ts";
 import { createTimes } from "../history-times.ts";
@@ -6,11 +6,11 @@ import type { Event } from "./events.ts";
 
 export interface Call {
   readonly asked: Event;
-  /** What was recorded: the answer, or the question if there is none. */
+  /** The completion event, or the invocation if the operation never completed. */
   readonly reply: Event;
   readonly outcome: Outcome;
   readonly call: number;
-  /** null: no answer came. */
+  /** The time of the response, or null if the outcome is unknown. */
   readonly return: number | null;
 }
 
@@ -30,11 +30,14 @@ export function callsOf(events: Iterable<Event>): Calls {
   for (const event of events) {
     const at = all.push(event) - 1;
     const { process, type, line } = event;
-    // Faults are made by a process with a name.
+    // A process with a non-numeric name, such as `:nemesis`, injects faults.
     if (!/^\d+$/.test(process)) noteFault(bands, event, at);
     else if (type === "invoke") {
       if (open.has(process)) {
-        throw new HistoryError(line, `process ${process} asks again before it was answered`);
+        throw new HistoryError(
+          line,
+          `process ${process} invokes an operation while its previous one is pending`,
+        );
       }
       const pair = { asked: at, reply: null };
       pairs.push(pair);
@@ -42,7 +45,10 @@ export function callsOf(events: Iterable<Event>): Calls {
     } else {
       const pair = open.get(process);
       if (pair === undefined) {
-        throw new HistoryError(line, `process ${process} is answered, but did not ask`);
+        throw new HistoryError(
+          line,
+          `process ${process} completes an operation that it did not invoke`,
+        );
       }
       pair.reply = at;
       open.delete(process);
@@ -62,7 +68,10 @@ export function callsOf(events: Iterable<Event>): Calls {
   return { calls, faults, timesNote: note };
 }
 
-/** `start-partition` and `stop-partition`, or `start` and `stop`; each is recorded twice. */
+/**
+ * Opens or closes a fault band for `start-partition` and `stop-partition`, or `start` and `stop`.
+ * Jepsen records each of these events twice.
+ */
 function noteFault(
   bands: { readonly label: string; readonly from: number; to: number | null }[],
   { f }: Event,
@@ -76,8 +85,8 @@ function noteFault(
 }
 
 /**
- * The order of the events counts: their times stand for it only where no two that bound an operation are
- * the same.
+ * Assigns a time to each event. The event order is authoritative, so recorded times are used only
+ * if they strictly increase across invocations and completions.
  */
 function timesOf(events: readonly Event[]) {
   const bounds = events.filter(({ type }) => type !== "info");
@@ -86,7 +95,7 @@ function timesOf(events: readonly Event[]) {
     return time !== null && (before === null || time > before);
   });
   if (!isOrdered || events.some(({ time }) => time === null)) {
-    return { timeOf: (at: number): number => at, note: "times are places in the history" };
+    return { timeOf: (at: number): number => at, note: "times are positions in the history" };
   }
   const times = createTimes(events.map(({ time }) => time!));
   return { timeOf: (at: number): number => times.of(events[at]!.time!), note: times.note };

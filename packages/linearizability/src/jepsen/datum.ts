@@ -1,4 +1,4 @@
-/** What stands in a history of Jepsen, be it EDN or JSON. Keywords keep their colon. */
+/** A value in a Jepsen history, parsed from EDN or JSON. Keywords keep their leading colon. */
 export type Datum =
   | null
   | boolean
@@ -7,7 +7,7 @@ export type Datum =
   | readonly Datum[]
   | ReadonlyMap<string, Datum>;
 
-/** As a value of ours: what differs there differs here. */
+/** Formats a datum as the text that the checker uses as its key or value. */
 export function textOf(datum: Datum): string {
   if (Array.isArray(datum)) return `[${datum.map(textOf).join(" ")}]`;
   if (datum === null) return "nil";
@@ -16,7 +16,7 @@ export function textOf(datum: Datum): string {
   return `{${pairs.map(([name, value]) => `${name} ${textOf(value)}`).join(", ")}}`;
 }
 
-/** `:read`, `read` and `"read"` are one name. */
+/** Returns a datum as a name, treating `:read`, `read` and `"read"` alike. */
 export function nameOf(datum: Datum | undefined): string {
   return datum === undefined ? "" : textOf(datum).replace(/^:/, "");
 }

@@ -1,18 +1,18 @@
 /**
- * Reads EDN, as Clojure prints data: what Jepsen writes, and no more. A reader of our own since each
- * form needs its line, and whole numbers of any size.
+ * Parses the subset of EDN, Clojure's data notation, that Jepsen writes. A custom parser is needed
+ * to report the line of each form and to keep integers of any size.
  */
 import { HistoryError } from "../history-lines.ts";
 import { textOf, type Datum } from "./datum.ts";
 
 export interface Form {
-  /** Where it begins, from 1. */
+  /** The line on which the form starts, counted from 1. */
   readonly line: number;
   readonly datum: Datum;
 }
 
 const DEPTH_MAX = 100;
-/** Blanks, or a comment. */
+/** Matches whitespace, commas or a comment. */
 const BLANK = /[\s,]+|;[^\n]*/y;
 const ATOM = /[^\s,;()[\]{}"]+/y;
 const STRING = /"([^"\\]*(?:\\[^][^"\\]*)*)"/y;
@@ -22,21 +22,21 @@ export class EdnReader {
   readonly #text: string;
   #at = 0;
   #line = 1;
-  /** Up to where lines were counted. */
+  /** The offset up to which newlines have been counted. */
   #counted = 0;
 
   constructor(text: string) {
     this.#text = text;
   }
 
-  /** The next form; null: the text has ended. */
+  /** Returns the next form, or null at the end of the text. */
   next(): Form | null {
     this.#skip();
     if (this.#at >= this.#text.length) return null;
     return { line: this.#lineHere(), datum: this.#read(0) };
   }
 
-  /** Steps into a list that holds all the rest. @returns whether there was one */
+  /** Consumes the opening bracket of a top-level list, and returns whether there was one. */
   enter(): boolean {
     this.#skip();
     const isList = /[[(]/.test(this.#text.charAt(this.#at));
@@ -44,7 +44,7 @@ export class EdnReader {
     return isList;
   }
 
-  /** Whether the list that was entered ends here. */
+  /** Returns true if the reader is at the closing bracket of the top-level list. */
   ends(): boolean {
     this.#skip();
     return /[\])]/.test(this.#text.charAt(this.#at));
@@ -73,7 +73,7 @@ export class EdnReader {
   }
 
   #read(depth: number): Datum {
-    if (depth > DEPTH_MAX) this.#refuse(`expected at most ${DEPTH_MAX} lists within each other`);
+    if (depth > DEPTH_MAX) this.#refuse(`expected at most ${DEPTH_MAX} levels of nesting`);
     this.#skip();
     const first = this.#text.charAt(this.#at);
     const end = ENDS[first];
@@ -87,7 +87,7 @@ export class EdnReader {
       return content.replaceAll(/\\([^])/g, (_whole, letter: string) => ESCAPES[letter] ?? letter);
     }
     if (first === "#") return this.#readTagged(depth);
-    // Metadata say nothing of the operation.
+    // Skip metadata, which does not affect the operation.
     if (first === "^") {
       this.#at += 1;
       this.#read(depth + 1);
@@ -97,7 +97,9 @@ export class EdnReader {
     return atomOf(atom);
   }
 
-  /** `#{1 2}`, `#_ignored`, `#jepsen.history.Op{…}`, `#inst "…"`. */
+  /**
+   * Reads a form that starts with `#`: `#{1 2}`, `#_ignored`, `#jepsen.history.Op{…}`, `#inst "…"`.
+   */
   #readTagged(depth: number): Datum {
     this.#at += 1;
     if (this.#text.charAt(this.#at) === "_") {
@@ -106,7 +108,7 @@ export class EdnReader {
       return this.#read(depth + 1);
     }
     const tag = this.#text.charAt(this.#at) === "{" ? null : this.#take(ATOM);
-    // ##NaN and ##Inf stand alone.
+    // ##NaN and ##Inf are complete values, not tags.
     if (tag?.[0].startsWith("#") === true) return tag[0];
     if (tag !== null) return this.#read(depth + 1);
     this.#at += 1;
@@ -119,7 +121,8 @@ export class EdnReader {
       this.#skip();
       const here = this.#text.charAt(this.#at);
       if (here === end) break;
-      if (here === "") this.#refuse(`expected ${end}, got the end: is the file cut off?`);
+      if (here === "")
+        this.#refuse(`expected ${end}, got the end of the input: is the file truncated?`);
       items.push(this.#read(depth));
     }
     this.#at += 1;

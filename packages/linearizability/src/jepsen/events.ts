@@ -1,6 +1,6 @@
 /**
- * The events of a history as Jepsen's users have it: each begins an operation, or ends it. Of any of its
- * forms:
+ * Parses the events of a Jepsen history, each of which invokes or completes an operation. Three
+ * formats are supported:
  *
  *     {:process 0, :type :invoke, :f :write, :value 3, :time 11000000}    history.edn
  *     0	:invoke	:write	3                                                history.txt, and logs
@@ -15,20 +15,20 @@ export interface Event {
   readonly line: number;
   readonly process: string;
   readonly type: string;
-  /** What is done: read, write, cas, txn, … */
+  /** The name of the operation, such as read, write, cas or txn. */
   readonly f: string;
   readonly value: Datum;
-  /** Where each event names its register. */
+  /** The register, in histories whose events have a `key` field. */
   readonly key?: Datum;
   readonly time: bigint | null;
 }
 
 const TYPES = ["invoke", "ok", "fail", "info"];
 const EDN = /^(?:;[^\n]*\n\s*){0,100}[[(]?\s*(?:#[\w.]+)?\{\s*:/;
-/** A log has something before it, such as `INFO  jepsen.util - `. */
+/** Matches a row of history.txt, optionally after a log prefix such as `INFO  jepsen.util - `. */
 const ROW = /^(?:.*\s)?(\S+)\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
 
-/** null: this is no history of Jepsen's. */
+/** Detects the format and returns the events, or null if the text is not a Jepsen history. */
 export function eventsOf(text: string): Iterable<Event> | null {
   const content = text.trimStart();
   if (EDN.test(content)) return ednEvents(text);
@@ -45,7 +45,7 @@ function* ednEvents(text: string): Generator<Event> {
     const form = reader.next();
     if (form === null) {
       if (isList)
-        throw new HistoryError(1, "expected ] at its end, got none: is the file cut off?");
+        throw new HistoryError(1, "expected ], got the end of the input: is the file truncated?");
       return;
     }
     if (!(form.datum instanceof Map)) throw new HistoryError(form.line, "expected a map, got none");
@@ -69,7 +69,7 @@ function* jsonEvents(text: string): Generator<Event> {
   }
 }
 
-/** Numbers as they stand in the text: a time since 1970 is larger than what a double holds. */
+/** JSON reviver that keeps integers exact, since Unix times in nanoseconds exceed a double. */
 function datumOf(_name: string, value: unknown, context?: { readonly source?: string }): unknown {
   if (typeof value === "number") {
     const text = context?.source ?? String(value);
@@ -101,10 +101,10 @@ function* rowEvents(text: string): Generator<Event> {
   let line = 0;
   for (const content of linesOf(text)) {
     line += 1;
-    // A log has other lines, too.
+    // Skip the lines of a log that are not events.
     const [, process = "", type = "", f = "", rest = ""] = ROW.exec(content.trimEnd()) ?? [];
     if (type === "") continue;
-    // An error may follow the value.
+    // Read only the first form, because an error message may follow the value.
     const value = new EdnReader(rest).next()?.datum ?? null;
     yield { line, process, type, f, value, time: null };
   }

@@ -1,6 +1,6 @@
 /**
- * Histories of Jepsen, and of what writes like it. Judged are registers (read, write, cas), one or many,
- * and transactions that read, write and append to lists; the rest is named.
+ * Imports Jepsen histories. Supported operations are read, write and cas on one or many registers,
+ * and transactions that read, write and append to lists. Other operations are listed in a note.
  */
 import type { Operation } from "../history.ts";
 import { HistoryError, type ParsedHistory } from "../history-lines.ts";
@@ -13,9 +13,9 @@ import { isIndependent, stepsOf, type Step } from "./steps.ts";
 const JUDGED = "registers (read, write, cas) and transactions that read, write or append";
 
 /**
- * null: the text is no such history.
+ * Parses a Jepsen history, or returns null if the text is not one.
  *
- * @throws HistoryError naming the first line that makes no sense, or what can't be judged.
+ * @throws HistoryError for the first invalid line, or if no operation is supported.
  */
 export function parseJepsen(text: string): ParsedHistory | null {
   const events = eventsOf(text);
@@ -44,8 +44,8 @@ export function parseJepsen(text: string): ParsedHistory | null {
     history,
     lines: known.map(({ call }) => call.asked.line),
     faults,
-    notes: names === "" ? [] : [`not judged: ${names}; judged are ${JUDGED}`],
-    doubts: names === "" ? [] : [`what is not judged may have written: ${names}`],
+    notes: names === "" ? [] : [`not checked: ${names}; the checker supports ${JUDGED}`],
+    doubts: names === "" ? [] : [`unchecked operations may have written: ${names}`],
     timesNote,
   };
 }

@@ -1,15 +1,16 @@
+/** Tests the import of Jepsen histories in each supported format. */
 import { describe, expect, test } from "vitest";
 import { checkLinearizable } from "../check.ts";
 import { parseJepsen } from "./index.ts";
 
 function parsed(text: string) {
   const found = parseJepsen(text);
-  if (found === null) throw new Error("expected a history of Jepsen, got none");
+  if (found === null) throw new Error("expected a Jepsen history, got none");
   return found;
 }
 const verdictOf = (text: string): string => checkLinearizable(parsed(text).history).verdict;
 
-/** `0 invoke read nil`, one event a line, in all forms that there are. */
+/** Renders rows such as `0 invoke read nil` in every supported format. */
 function formsOf(rows: readonly string[]): readonly (readonly [string, string])[] {
   const events = rows.map((row) => /^(\S+) (\S+) (\S+) (.*)$/.exec(row)!.slice(1));
   const edn = events.map(
@@ -48,8 +49,8 @@ const GOOD = [
   "3 ok read 4",
 ];
 
-describe.each(formsOf(GOOD))("a register: %s", (_form, text) => {
-  test("is read and judged", () => {
+describe.each(formsOf(GOOD))("a register history as %s", (_form, text) => {
+  test("a Jepsen register history is parsed and found linearizable", () => {
     const { history, lines } = parsed(text);
     expect(history.map(({ client, outcome }) => [client, outcome])).toEqual([
       [0, "ok"],
@@ -65,13 +66,13 @@ describe.each(formsOf(GOOD))("a register: %s", (_form, text) => {
 
 const rowsOf = (...rows: readonly string[]): string => formsOf(rows)[3]![1];
 
-test("an old value that is read after a new one was written has no explanation", () => {
+test("a stale read in a Jepsen history is illegal", () => {
   const rows = ["0 invoke write 1", "0 ok write 1", "0 invoke write 2", "0 ok write 2"];
   const read = (value: number) => rowsOf(...rows, "1 invoke read nil", `1 ok read ${value}`);
   expect([verdictOf(read(2)), verdictOf(read(1))]).toEqual(["ok", "illegal"]);
 });
 
-test("registers that are named in the values are judged each by itself", () => {
+test("jepsen.independent registers are checked as separate keys", () => {
   const text = rowsOf(
     "0 invoke write [7 1]",
     "0 ok write [7 1]",
@@ -88,7 +89,7 @@ test("registers that are named in the values are judged each by itself", () => {
   expect(verdictOf(text)).toBe("ok");
 });
 
-describe("lists", () => {
+describe("list-append histories", () => {
   const add = (process: number, element: number, key = 1): readonly string[] => [
     `${process} invoke txn [[:append ${key} ${element}]]`,
     `${process} ok txn [[:append ${key} ${element}]]`,
@@ -99,17 +100,25 @@ describe("lists", () => {
   ];
 
   test.each([
-    ["nothing", [...read("[]"), ...read("nil")], "ok"],
-    ["in order", [...read("nil"), ...add(0, 1), ...add(0, 2), ...read("[1 2]")], "ok"],
-    ["an append that nobody saw", [...add(0, 1), ...read("[1]"), ...add(0, 2)], "ok"],
+    ["only empty reads", [...read("[]"), ...read("nil")], "ok"],
+    [
+      "appends that are read in order",
+      [...read("nil"), ...add(0, 1), ...add(0, 2), ...read("[1 2]")],
+      "ok",
+    ],
+    ["an append that is never read", [...add(0, 1), ...read("[1]"), ...add(0, 2)], "ok"],
     ["a lost append", [...add(0, 1), ...add(0, 2), ...read("[1]")], "illegal"],
-    ["another order", [...add(0, 1), ...add(0, 2), ...read("[2 1]")], "illegal"],
+    [
+      "appends that are read in the wrong order",
+      [...add(0, 1), ...add(0, 2), ...read("[2 1]")],
+      "illegal",
+    ],
     ["a stale read", [...add(0, 1), ...add(0, 2), ...read("[1 2]"), ...read("[1]")], "illegal"],
-  ])("%s", (_what, rows, verdict) => {
+  ])("a list-append history with %s gets the expected verdict", (_what, rows, verdict) => {
     expect(verdictOf(rowsOf(...rows))).toBe(verdict);
   });
 
-  test("a transaction takes effect at one moment", () => {
+  test("a list-append transaction takes effect atomically", () => {
     const both = (first: string, second: string): string =>
       rowsOf(
         "0 invoke txn [[:r 1 nil] [:append 1 5]]",
@@ -122,32 +131,38 @@ describe("lists", () => {
   });
 });
 
-test("what can't be judged is named, and makes nothing illegal", () => {
+test("unsupported operations are listed and mark the history as possibly incomplete", () => {
   const queue = ["0 invoke enqueue 1", "0 ok enqueue 1"];
   expect(() => parseJepsen(rowsOf(...queue))).toThrow(
     "expected registers (read, write, cas) and transactions that read, write or append, got only 1 enqueue",
   );
   const { notes, doubts } = parsed(rowsOf(...queue, "0 invoke read nil", "0 ok read 1"));
-  expect(notes.join()).toContain("not judged: 1 enqueue");
-  expect(doubts).toEqual(["what is not judged may have written: 1 enqueue"]);
+  expect(notes.join()).toContain("not checked: 1 enqueue");
+  expect(doubts).toEqual(["unchecked operations may have written: 1 enqueue"]);
 });
 
-test("faults are bands", () => {
+test("nemesis start and stop events become a fault band", () => {
   const rows = [":nemesis info start-partition nil", "0 invoke read nil", "0 ok read nil"];
   const { faults } = parsed(rowsOf(...rows, ":nemesis info stop-partition nil"));
   expect(faults).toEqual([{ label: "partition", from: 0, to: 3 }]);
 });
 
 test.each([
-  ["{:type :invoke, :f :read", "line 1: expected }, got the end: is the file cut off?"],
-  [`{:type ${"[".repeat(5000)}`, "expected at most 100 lists within each other"],
+  [
+    "{:type :invoke, :f :read",
+    "line 1: expected }, got the end of the input: is the file truncated?",
+  ],
+  [`{:type ${"[".repeat(5000)}`, "expected at most 100 levels of nesting"],
   ["{:type :odd, :f :read, :process 0}", 'expected "type" to be invoke, ok, fail or info, got odd'],
-  ["{:type :ok, :f :read, :process 0}", "line 1: process 0 is answered, but did not ask"],
-])("%s is refused", (text, reason) => {
+  [
+    "{:type :ok, :f :read, :process 0}",
+    "line 1: process 0 completes an operation that it did not invoke",
+  ],
+])("parseJepsen rejects %s", (text, reason) => {
   expect(() => parseJepsen(text)).toThrow(reason);
 });
 
-test("other histories are none of Jepsen's", () => {
+test("parseJepsen returns null for text in other formats", () => {
   for (const text of ["", '{"client":1,"op":"get"}', "[1, 2]", "Dear diary"]) {
     expect(parseJepsen(text)).toBeNull();
   }

@@ -1,20 +1,20 @@
 /**
- * Lists that are only appended to. No answer says what an append found there, but readers saw the whole
- * list: where an element stands in the longest one says what was there before it.
+ * Infers the states of append-only lists. An append does not return the previous list, but reads
+ * return the whole list, so the longest read shows which elements preceded each append.
  */
 import type { Value } from "../history.ts";
 import { isList, textOf, type Datum } from "./datum.ts";
 import type { Step } from "./steps.ts";
 
-/** So many elements are named. */
+/** Number of trailing elements that are shown for a long list. */
 const NAMED_MAX = 8;
 
 export class Lists {
-  /** The longest that was seen of each key. */
+  /** The longest list that was read for each key. */
   readonly #longest = new Map<string, readonly string[]>();
   readonly #places = new Map<string, ReadonlyMap<string, number>>();
 
-  /** @param answered the steps of all operations of which the answer is known. */
+  /** @param completed the steps of all operations that completed successfully. */
   constructor(answered: Iterable<readonly Step[]>) {
     const appended = new Set<string>();
     const seen: { readonly key: string; readonly value: Datum }[] = [];
@@ -40,7 +40,9 @@ export class Lists {
     return this.#longest.has(key);
   }
 
-  /** What was there before this element; null: nobody saw it, so it came after all that was seen. */
+  /**
+   * Returns the elements before this one, or null if it was never read and so follows all others.
+   */
   before(key: string, element: string): readonly string[] | null {
     const place = this.#places.get(key)?.get(element);
     return place === undefined ? null : this.#longest.get(key)!.slice(0, place);
@@ -50,7 +52,10 @@ export class Lists {
     return this.#longest.get(key) ?? [];
   }
 
-  /** Two lists that differ have different texts: only one of each length is in order. */
+  /**
+   * Formats a list as a value. Only prefixes of the longest list are abbreviated, and their length
+   * identifies them, so different lists get different values.
+   */
   textOf(key: string, list: readonly string[]): Value {
     if (list.length === 0) return null;
     const longest = this.all(key);

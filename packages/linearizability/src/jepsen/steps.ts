@@ -1,4 +1,4 @@
-/** What an operation of Jepsen does, as reads, writes and appends to registers and lists. */
+/** Decomposes a Jepsen operation into micro-operations: reads, writes, appends and cas. */
 import { isList, nameOf, textOf, type Datum } from "./datum.ts";
 import type { Call } from "./calls.ts";
 
@@ -6,7 +6,7 @@ export type Step =
   | { readonly kind: "read" | "write" | "append"; readonly key: string; readonly value: Datum }
   | { readonly kind: "cas"; readonly key: string; readonly from: Datum; readonly to: Datum };
 
-/** Where there is one register, it needs a name. */
+/** The key that is used for a history with a single, unnamed register. */
 const ONLY = "register";
 
 const KINDS: Readonly<Record<string, "read" | "write" | "append">> = {
@@ -24,8 +24,8 @@ function isPair(value: Datum): value is readonly [Datum, Datum] {
 }
 
 /**
- * Whether each operation names its register, as jepsen.independent does: `[0 nil]` to read register 0,
- * `[0 [3 4]]` to change it.
+ * Returns true if every operation names its register in its value, as jepsen.independent does: `[0
+ * nil]` reads register 0, and `[0 [3 4]]` is a cas on it.
  */
 export function isIndependent(calls: readonly Call[]): boolean {
   const asked = calls
@@ -40,7 +40,7 @@ export function isIndependent(calls: readonly Call[]): boolean {
   );
 }
 
-/** null: it is of another kind, which can't be judged. */
+/** Returns the micro-operations of a call, or null if the operation is not supported. */
 export function stepsOf({ asked, reply }: Call, independent: boolean): readonly Step[] | null {
   const { f, key: named } = asked;
   const value = reply.value ?? asked.value;
@@ -54,7 +54,7 @@ export function stepsOf({ asked, reply }: Call, independent: boolean): readonly 
   return [{ kind: "cas", key, from: content[0], to: content[1] }];
 }
 
-/** `[[:r 1 nil] [:append 2 9] [:w 3 1]]` */
+/** Parses the value of a transaction, such as `[[:r 1 nil] [:append 2 9] [:w 3 1]]`. */
 function transactionSteps(value: Datum): readonly Step[] | null {
   if (!isList(value)) return null;
   const steps: Step[] = [];

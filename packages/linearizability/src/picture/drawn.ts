@@ -1,23 +1,23 @@
-/** What `page/` draws: `historyPage` puts it into the page. */
+/** The data that `historyPage` embeds in the HTML report for the script in `page/` to draw. */
 import type { FaultBand } from "../history.ts";
 
-/** A bar: an operation as the page draws it. Kept short: there may be many. */
+/** One operation in the report. Some field names are short because there can be many bars. */
 export interface Bar {
-  /** Place in the list of clients. */
+  /** Index into `clients`. */
   readonly c: number;
-  /** Place in the list of keys. */
+  /** Index into `keys`. */
   readonly k: number;
-  /** Below others of its client that it overlaps with. */
+  /** The lane within the client's row, which separates overlapping operations. Defaults to 0. */
   readonly lane?: number;
   readonly op: string;
   readonly from: number;
   readonly to: number | null;
   readonly outcome: string;
   readonly text: string;
-  /** Changed nothing: refused. */
+  /** Set if the operation's compare failed, so that it wrote nothing. */
   readonly refused?: true;
   readonly line?: number;
-  /** When it took effect, in the order that was found. */
+  /** The operation's linearization point in the order that was found. */
   readonly at?: number;
   readonly window?: true;
   readonly impossible?: true;
@@ -26,9 +26,9 @@ export interface Bar {
 export interface Drawn {
   readonly keys: readonly string[];
   readonly clients: readonly number[];
-  /** How many lanes each client has. */
+  /** The number of lanes of each client. */
   readonly lanes: readonly number[];
-  /** In the order of the history. */
+  /** One bar per operation, in the order of the history. */
   readonly bars: readonly Bar[];
   readonly faults: readonly FaultBand[];
 }

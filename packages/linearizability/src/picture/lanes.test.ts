@@ -1,3 +1,4 @@
+/** Tests the assignment of operations to lanes in the HTML report. */
 import { expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { ok, open, put as write } from "../testing/operations.ts";
@@ -6,7 +7,7 @@ import { lanesOf } from "./lanes.ts";
 const put = (client: number, call: number, end: number | null): Operation =>
   end === null ? open(client, call, write("1")) : ok(client, call, end, write("1"));
 
-test("one after the other shares a lane, what overlaps has one of its own", () => {
+test("sequential operations share a lane, and overlapping ones get separate lanes", () => {
   const { of, counts } = lanesOf([put(1, 10, 20), put(1, 15, 30), put(1, 20, 25), put(2, 12, 40)]);
   expect(of).toEqual([0, 1, 0, 0]);
   expect([...counts]).toEqual([
@@ -15,19 +16,19 @@ test("one after the other shares a lane, what overlaps has one of its own", () =
   ]);
 });
 
-test("by time of call, in whatever order they are listed", () => {
+test("lanes are assigned by call time, regardless of the order in the history", () => {
   expect(lanesOf([put(1, 15, 30), put(1, 10, 20)]).of).toEqual([1, 0]);
 });
 
-test("what never got an answer keeps its lane", () => {
+test("an operation without a response keeps its lane", () => {
   expect(lanesOf([put(1, 10, null), put(1, 50, 60), put(1, 70, 80)]).of).toEqual([0, 1, 1]);
 });
 
-test("moments that coincide don't lie on each other", () => {
+test("operations that are called at the same instant get separate lanes", () => {
   expect(lanesOf([put(1, 10, 10), put(1, 10, 10), put(1, 10, 20)]).of).toEqual([0, 1, 2]);
 });
 
-test("a hundred at a time don't make the row endless: the first lane to end is taken", () => {
+test("a client gets at most 12 lanes, after which the lane that ends first is reused", () => {
   const many = Array.from({ length: 100 }, (_, at) => put(1, at, 1000 - at));
   const { of, counts } = lanesOf(many);
   expect(counts.get(1)).toBe(12);

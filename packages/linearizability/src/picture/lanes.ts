@@ -1,17 +1,22 @@
-/** Where bars of one client lie that overlap in time: below each other, not on each other. */
+/**
+ * Assigns a client's overlapping operations to separate lanes, so that their bars do not overlap.
+ */
 import type { Operation } from "../history.ts";
 
-/** Beyond it, bars lie on each other after all. */
+/** Maximum number of lanes per client. Further concurrent bars are drawn on top of others. */
 const LANES_MAX = 12;
 
 export interface Lanes {
-  /** Of each operation, from 0, within its client's row. */
+  /** The lane of each operation within its client's row, starting at 0. */
   readonly of: readonly number[];
-  /** By client: how many it needs. */
+  /** The number of lanes that each client needs. */
   readonly counts: ReadonlyMap<number, number>;
 }
 
-/** Each in the first lane that is free by its call. Without an answer it is never free again. */
+/**
+ * Puts each operation in the first lane that is free at its call time. An operation without a
+ * response never frees its lane.
+ */
 export function lanesOf(history: readonly Operation[]): Lanes {
   const of = history.map(() => 0);
   const lastOf = new Map<number, Operation[]>();

@@ -1,3 +1,4 @@
+/** Tests the HTML report of a history. */
 import { expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { checkLinearizable } from "../check.ts";
@@ -30,7 +31,7 @@ function page(history: readonly Operation[], faults = [{ label: "cut", from: 1, 
   return { html, data: JSON.parse(data) as Drawn };
 }
 
-test("marks the window and the first impossible operation, and says why", () => {
+test("the report marks the window and the first impossible operation, and gives the reason", () => {
   const { html, data } = page(stale);
   expect(data.bars.map(({ window = false }) => window)).toEqual([true, true, true, false]);
   expect(data.bars.map(({ impossible = false }) => impossible)).toEqual([
@@ -40,19 +41,19 @@ test("marks the window and the first impossible operation, and says why", () => 
     false,
   ]);
   expect(html).toContain("<h1>Not linearizable</h1>");
-  expect(html).toContain("x = &quot;1&quot; was seen although it had been overwritten before.");
+  expect(html).toContain("x = &quot;1&quot; was read after it had been overwritten.");
   expect(html).toContain(">4</button>");
   expect(data.faults).toEqual([{ label: "cut", from: 1, to: null }]);
 });
 
-test("says whether fewer operations would do", () => {
-  expect(page(stale).html).toContain("None of them can be left out.");
+test("the report states whether the window is minimal", () => {
+  expect(page(stale).html).toContain("This set is minimal: no operation can be removed.");
   const result = { ...checkLinearizable(stale), isSmallest: false };
   const html = historyPage({ title: "", history: stale, result });
-  expect(html).toContain("It was given up to find out whether fewer would do.");
+  expect(html).toContain("Minimization stopped early, so a smaller set may exist.");
 });
 
-test("bars of one client that overlap lie in lanes of their own", () => {
+test("the report puts overlapping operations of one client in separate lanes", () => {
   const { data } = page([
     ok(1, 10, 30, put("1")),
     ok(1, 20, 40, get("1")),
@@ -62,32 +63,32 @@ test("bars of one client that overlap lie in lanes of their own", () => {
   expect(data.lanes).toEqual([2, 1]);
 });
 
-test("shows when each operation takes effect where there is an order", () => {
+test("the report shows the linearization points of a linearizable history", () => {
   const { html, data } = page([stale[0]!, stale[1]!, stale[3]!]);
   expect(html).toContain("<h1>Linearizable</h1>");
   expect(data.bars.map(({ at }) => at)).toEqual([10, 30, 50]);
 });
 
-test("keys and values are never markup", () => {
+test("the report escapes HTML in values and in the title", () => {
   const evil = '</script><img src=x onerror="alert(1)">';
   const { html } = page([ok(1, 1, 2, put(evil)), ok(2, 3, 4, get(`${evil}!`))]);
   expect(html).not.toContain("<img");
   expect(html).toContain("a &lt; b");
 });
 
-test("keys and values keep their places, and can't steer what shows them", () => {
+test("the report isolates right-to-left keys and escapes control characters", () => {
   const action = { kind: "put", key: "שלום", value: "a\u202eb\u0007" } as const;
   const { html, data } = page([ok(1, 10, 20, action)]);
   expect(data.bars[0]).toMatchObject({ text: 'put \u2068שלום\u2069 = "a\\u{202e}b\\u0007"' });
   expect(html).not.toContain("\u202e");
 });
 
-test("asks for nothing from anywhere", () => {
+test("the report loads no external resources", () => {
   const { html } = page(stale);
   expect(html).toContain("default-src 'none'");
   expect(html).not.toMatch(/https?:|<link|@import|url\(/);
 });
 
-test("nothing at all is a page, too", () => {
+test("an empty history produces a report", () => {
   expect(page([], []).html).toContain("0 operations of 0 clients on 0 keys");
 });

@@ -1,7 +1,6 @@
 /**
- * A history as one HTML page that needs nothing else: rows by client, operations as bars from call
- * to return, the window that has no explanation marked. What keys and values hold is data in it,
- * never markup.
+ * Renders a history as a self-contained HTML report, with a row per client, a bar per operation and
+ * the non-linearizable window highlighted. Keys and values are always escaped.
  */
 import { shown } from "@raftarium/bytes";
 import { keysOf } from "../history.ts";
@@ -17,24 +16,24 @@ export interface Picture {
   readonly title: string;
   readonly history: readonly Operation[];
   readonly result: LinearizabilityResult;
-  /** Bands behind the operations. */
+  /** Faults to draw as bands behind the operations. */
   readonly faults?: readonly FaultBand[];
-  /** Where each operation of the history stands in its file, from 1. */
+  /** The line number of each operation in the history file, starting at 1. */
   readonly lines?: readonly number[];
-  /** What else a reader must know, such as from when times are counted. */
+  /** A short remark that follows the counts, such as the origin of the time axis. */
   readonly note?: string;
-  /** Whole sentences about what the verdict does not speak of. */
+  /** Complete sentences that describe what the verdict does not cover. */
   readonly asides?: readonly string[];
-  /** False: clients also asked what is not in the history. */
+  /** False if clients also performed operations that are not in the history. Defaults to true. */
   readonly isWhole?: boolean;
-  /** Where the cluster is; left out: the page stands alone. */
+  /** URL for a link back to the cluster's web UI. No link is shown by default. */
   readonly home?: string;
-  /** Addresses of fonts on the same origin, by family: else the reader's own are taken. */
+  /** Same-origin font URLs by font family. Defaults to the fonts installed on the user's system. */
   readonly fonts?: Readonly<Record<string, readonly string[]>>;
 }
 
 const TEXT_MAX = 200;
-/** Rows of the table of the window; the bars show them all. */
+/** Maximum number of rows in the window's table. The bars always show the whole window. */
 const ROWS_MAX = 200;
 
 export function historyPage(picture: Picture): string {
@@ -80,10 +79,10 @@ const STAGE = `<div class="bar" role="group" aria-label="View">
 </div>
 <div id="stage" tabindex="0" role="application" aria-label="Operations by client over time"
  aria-describedby="help"><canvas id="canvas" aria-hidden="true"></canvas><div id="room"></div></div>
-<p id="told" role="status" aria-live="polite">Choose an operation to see it whole.</p>
-<p id="help" class="muted">Arrow keys go from operation to operation, + and − zoom, 0 shows the
-whole history, W goes through the window. Filled: writes. Hollow: reads and refusals. Fading:
-nobody knows what became of it. A foot below a bar: where it takes effect in the order that was found.</p>`;
+<p id="told" role="status" aria-live="polite">Select an operation to see its details.</p>
+<p id="help" class="muted">Arrow keys move between operations, + and − zoom, 0 shows the
+whole history, W steps through the window. Filled: writes. Hollow: reads and failed compares. Fading:
+unknown outcome. A tick below a bar marks its linearization point in the order that was found.</p>`;
 
 function headOf(picture: Picture): string {
   const { title, history, result, note = "", asides = [], isWhole = true, home } = picture;
@@ -96,12 +95,12 @@ function headOf(picture: Picture): string {
     `${counted(keys, "key")}, ${open} of unknown outcome`;
   const found = {
     ok: isWhole
-      ? "Some order explains everything that everybody saw."
-      : "Some order explains everything that was judged.",
-    illegal: `Why: ${sentence}.`,
-    unknown: `Why: ${sentence}.`,
+      ? "Every response is consistent with one sequential order of the operations."
+      : "Every checked response is consistent with one sequential order of the operations.",
+    illegal: `Reason: ${sentence}.`,
+    unknown: `Reason: ${sentence}.`,
   }[verdict];
-  const why = history.length === 0 ? "But only because nothing was judged." : found;
+  const why = history.length === 0 ? "The history is empty, so nothing was checked." : found;
   const back = home === undefined ? "" : `<a href="${escaped(home)}">← Back to the cluster</a>\n`;
   return `<header class="${verdict}">
 ${back}<p class="title">${escaped(title)}</p>
@@ -111,7 +110,7 @@ ${back}<p class="title">${escaped(title)}</p>
 ${asides.map((aside) => `<p class="aside">${escaped(aside)}</p>\n`).join("")}</header>`;
 }
 
-/** The window in words: for readers who can't see the bars, and to be copied. */
+/** Renders the window as a table, which is accessible to screen readers and can be copied. */
 function windowOf({ history, result, lines }: Picture): string {
   const { window, impossible, isSmallest } = result;
   if (window.length === 0) return "";
@@ -119,7 +118,7 @@ function windowOf({ history, result, lines }: Picture): string {
   const rows = window.slice(0, ROWS_MAX).map((operation) => {
     const at = places.get(operation)!;
     const what = describeAction(operation.action);
-    const mark = operation === impossible ? " <b>fits nowhere</b>" : "";
+    const mark = operation === impossible ? " <b>cannot be linearized</b>" : "";
     const open = operation.outcome === "unknown" ? " (unknown)" : "";
     return (
       `<tr${operation === impossible ? ' class="impossible"' : ""}>` +
@@ -131,8 +130,8 @@ function windowOf({ history, result, lines }: Picture): string {
   });
   const more = window.length - rows.length;
   const few = isSmallest
-    ? "None of them can be left out."
-    : "It was given up to find out whether fewer would do.";
+    ? "This set is minimal: no operation can be removed."
+    : "Minimization stopped early, so a smaller set may exist.";
   return `<section aria-labelledby="smallest"><h2 id="smallest">${describeWindow(window)}</h2>
 ${window.length === 1 ? "" : `<p class="muted">${few}</p>\n`}<table><thead><tr><th>${lines === undefined ? "no." : "line"}</th><th>client</th><th>call</th>
 <th>return</th><th>operation</th></tr></thead><tbody>${rows.join("\n")}</tbody></table>
@@ -180,11 +179,11 @@ function dataOf({ history, result, faults = [], lines }: Picture): string {
     bars,
     faults,
   };
-  // A closing tag in a value must not end the script.
+  // Escape "<" so that a closing tag in a value cannot end the script element.
   return JSON.stringify(drawn).replaceAll("<", "\\u003c");
 }
 
-/** Each as soon as it may be: after those before it in the order, and after its call. */
+/** Returns the earliest linearization point of each operation that its call and the order allow. */
 function momentsOf({ groups }: LinearizabilityResult): ReadonlyMap<Operation, number> {
   const moments = new Map<Operation, number>();
   for (const { order } of groups) {

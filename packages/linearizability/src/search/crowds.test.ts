@@ -1,4 +1,4 @@
-/** Crowds at one key, in other ways than those by which the search was made: see `crowds.ts`. */
+/** Tests the search under high contention, mostly with the generator in `testing/contention.ts`. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { isExplainable } from "../testing/brute-force.ts";
@@ -19,7 +19,7 @@ const generous = { budget: 1_000_000, isOutOfTime: () => false };
 const asItIs: Wrong = (history) => [...history];
 const wrongs = [asItIs, ...Object.values(WRONGS)];
 
-/** Of any shape, so small that every order can be tried. */
+/** Generates a history of random shape that is small enough for brute force. */
 function tinyCrowd(chance: Chance): readonly Operation[] {
   const shape: CrowdShape = {
     operations: chance.integer(3, 7),
@@ -36,7 +36,7 @@ function tinyCrowd(chance: Chance): readonly Operation[] {
   return any(wrongs, chance)(playCrowd(shape, chance), chance);
 }
 
-test("the verdict on tiny crowds is that of brute force", { timeout: 60_000 }, () => {
+test("the verdict on tiny contended histories matches brute force", { timeout: 60_000 }, () => {
   let illegal = 0;
   for (let seed = 1; seed <= 3000; seed += 1) {
     const history = tinyCrowd(createChance(seed));
@@ -63,33 +63,36 @@ test("the verdict on tiny crowds is that of brute force", { timeout: 60_000 }, (
 
 const oneKey: HistoryShape = { ...ORDINARY, keys: 1 };
 
-test("what nobody can have seen is not under way for ever", () => {
+test("unobservable writes of unknown outcome do not stay pending", () => {
   for (const group of groupsOf(generateHistory(oneKey, createChance(1)))) {
     expect(planOf(withoutUnseen(toMoves(group)!)).words).toBe(1);
   }
 });
 
-test("10,000 operations on one key, swaps and unknown ones among them, are judged soon", () => {
+test("10,000 operations on one key, with cas and unknown outcomes, are decided within the budget", () => {
   const chance = createChance(4);
   const history = generateHistory(oneKey, chance);
   expect(checkLinearizable(history, { budget: 50_000 }).verdict).toBe("ok");
-  // Some refusals can only be due to writes that nobody saw.
+  // Some failed compares can only be explained by writes that no operation observed.
   const lossy = generateHistory({ ...oneKey, operations: 4000, lost: 10 }, createChance(1));
   expect(checkLinearizable(lossy, { budget: 50_000 }).verdict).toBe("ok");
   const spoilt = checkLinearizable(reorderReads(history, chance), { budget: 50_000 });
   expect(spoilt.verdict).toBe("illegal");
-  // It was not plain without a search.
+  // The violation must have needed the search, rather than being a direct contradiction.
   expect(spoilt.visitedCount).toBeGreaterThan(0);
 });
 
-/** Configurations to look at, at most, for all seeds: two to five times as many without `value-feasibility.ts`. */
+/**
+ * Limits on the configurations visited across all seeds. Without `value-feasibility.ts`, the search
+ * visits two to five times as many.
+ */
 describe.each<readonly [string, CrowdShape, number]>([
   ["puts and gets", FIFTY_AT_ONCE, 250_000],
   ["deletes", { ...FIFTY_AT_ONCE, puts: 30, deletes: 10, cas: 10, pace: "ends" }, 1_000_000],
   ["a quarter unknown", { ...FIFTY_AT_ONCE, unknown: 25, pace: "ends" }, 250_000],
   ["a hundred values", { ...FIFTY_AT_ONCE, values: 100, puts: 25, cas: 30 }, 320_000],
 ])("500 operations of 50 clients: %s", { timeout: 60_000 }, (_, shape, visitedMax) => {
-  test("good ones are found good, soon", () => {
+  test("linearizable contended histories pass within the configuration limit", () => {
     let visited = 0;
     for (let seed = 1; seed <= 3; seed += 1) {
       const result = checkLinearizable(playCrowd(shape, createChance(seed)));
@@ -109,7 +112,7 @@ const mostlySwaps: HistoryShape = {
   mix: { put: 1, get: 2, delete: 0, cas: 5 },
 };
 
-test("an order of very many swaps is found with more configurations", () => {
+test("a history of mostly cas operations is linearized with a larger budget", () => {
   const history = generateHistory(mostlySwaps, createChance(11));
   const result = checkLinearizable(history, { budget: 2_500_000 });
   expect(result.verdict).toBe("ok");

@@ -1,21 +1,24 @@
 /**
- * A group's steps in the form in which the frontier works on them: what each must have found, must
- * not have found and wrote, as numbered cells (a key and a value of it).
+ * Compiles a group's steps into moves, the form that the search uses. A move lists the cells
+ * (numbered key-value pairs) that it requires, excludes and writes.
  */
 import { ABSENT } from "../steps.ts";
 import type { Cell, Group, Step } from "../steps.ts";
 
 export interface Move {
-  /** Its place in the group. */
+  /** Index of the move's step in the group. */
   readonly at: number;
-  /** Cells that it found, at most one of each slot. */
+  /** Cells that must hold when the move takes effect, at most one per slot. */
   readonly requires: readonly number[];
-  /** Cells of other slots, of which it did not find all. */
+  /**
+   * The cells of a failed compare, of which at least one must not hold. Their slots are not in
+   * `requires`.
+   */
   readonly refuses: readonly number[];
-  /** Cells that it wrote instead of others, at most one of each slot. */
+  /** Cells that the move writes, at most one per slot. */
   readonly writes: readonly number[];
   readonly call: number;
-  /** When it returned. Of an optional move: after this nobody can have seen what it wrote. */
+  /** The return time. For an optional move, the last time at which its write can be observed. */
   readonly return: number;
   readonly optional: boolean;
 }
@@ -23,14 +26,14 @@ export interface Move {
 export interface Moves {
   readonly moves: readonly Move[];
   readonly slotCount: number;
-  /** Of each cell. The first cells are the absence of each slot's key, in order. */
+  /** The slot of each cell. Cell i, for i below `slotCount`, is the absence of key i. */
   readonly slotOf: readonly number[];
 }
 
-/** A step that no state explains. */
+/** Marks a step that is impossible in every state. */
 const IMPOSSIBLE = "impossible";
 
-/** null: it is plain that no order explains the group. */
+/** Compiles a group, or returns null if one of its steps is impossible in every state. */
 export function toMoves({ keys, steps }: Group): Moves | null {
   const slotOf: number[] = [];
   const cells = new Map<number, number>();
@@ -55,7 +58,7 @@ export function toMoves({ keys, steps }: Group): Moves | null {
 
 type NameOf = (slot: number, value: number) => number;
 
-/** null: the step has no effect on the verdict. */
+/** Compiles a step, or returns null if the step cannot affect the verdict. */
 function moveOf(step: Step, at: number, nameOf: NameOf): Move | null | typeof IMPOSSIBLE {
   const { succeeds, optional } = step;
   const found = new Map<number, number>();
@@ -85,15 +88,15 @@ function moveOf(step: Step, at: number, nameOf: NameOf): Move | null | typeof IM
   return { at, requires, refuses, writes, call: step.call, return: step.return, optional };
 }
 
-/** Records that the slot had this value. False: it is known to have had another one. */
+/** Records that a slot held a value. Returns false if a different value is already recorded. */
 function isOnly(found: Map<number, number>, { slot, value }: Cell): boolean {
   if (!found.has(slot)) found.set(slot, value);
   return found.get(slot) === value;
 }
 
 /**
- * The compares that must not all hold, without those that `found` already fulfils; null: `found`
- * contradicts one of them, so they never all hold.
+ * Returns the conditions of a failed compare that `found` does not already satisfy. Returns null if
+ * they can never all hold, in which case the failure needs no further explanation.
  */
 function refusedOnes(
   compare: readonly Cell[],

@@ -1,24 +1,24 @@
 /**
- * The pending moves: called, and not returned yet. Each has a seat, which is a bit in the sets that
- * say which pending moves require or write a cell.
+ * Tracks the pending moves, which have been called but have not returned. Each pending move owns
+ * one bit position in the bitsets that record which moves require or write a cell.
  */
 import type { Move, Moves } from "./moves.ts";
 
-/** A write is overdue when each client has called or returned so many times since it was called. */
+/** A write of unknown outcome is overdue after this many events per client since its call. */
 const OVERDUE_TURNS = 6;
 
-/** What is the same for every run over the same moves. */
+/** Precomputed data that every search over the same moves shares. */
 export interface Plan extends Moves {
-  /** Calls and returns in order of time: twice the move's number, plus one for a return. */
+  /** Calls and returns in time order, encoded as twice the move's index, plus one for a return. */
   readonly events: Int32Array;
-  /** By move: the places of its call and its return among the events. */
+  /** For each move, the index of its call and of its return in `events`. */
   readonly callEvents: Int32Array;
   readonly returnEvents: Int32Array;
-  /** How many moves that returned were pending at once, at most. */
+  /** The maximum number of non-optional moves that are pending at the same time. */
   readonly clientCount: number;
-  /** The seat of each move. It is free again after the move's return. */
+  /** The bit position of each move in the bitsets. It is reused after the move returns. */
   readonly seats: Int32Array;
-  /** How many 32-bit words a set of seats takes. */
+  /** The length of one bitset in 32-bit words. */
   readonly words: number;
 }
 
@@ -26,8 +26,8 @@ export function planOf(prepared: Moves): Plan {
   const { moves } = prepared;
   const times = (event: number): number =>
     (event & 1) === 0 ? moves[event >> 1]!.call : moves[event >> 1]!.return;
-  // Intervals are closed, so at equal times calls come first. Optional moves end last: until then
-  // the others that return at this time may see what they wrote.
+  // Intervals are closed, so calls sort first at equal times. Optional moves return last, so that
+  // other moves that return at the same time can still observe their writes.
   const rank = (event: number): number =>
     (event & 1) === 0 ? 0 : moves[event >> 1]!.optional ? 2 : 1;
   const events = Int32Array.from({ length: moves.length * 2 }, (_, event) => event);
@@ -51,37 +51,39 @@ export function planOf(prepared: Moves): Plan {
   return { ...prepared, events, callEvents, returnEvents, clientCount, seats, words };
 }
 
-/** A write of one key that requires nothing. It may be overwritten at once, unseen. */
+/** Returns true for a blind write: an unconditional write of one key, which can go unobserved. */
 export function isBlind({ requires, refuses, writes }: Move): boolean {
   return requires.length === 0 && refuses.length === 0 && writes.length === 1;
 }
 
 export class Pending {
-  /** By cell, `words` each: pending moves that must still happen and require it. */
+  /** For each cell, the bitset of pending non-optional moves that require it. */
   readonly needs: Int32Array;
-  /** Moves that change nothing, and require it and nothing else. */
+  /** For each cell, the bitset of read-only moves whose only condition is that it holds. */
   readonly readers: Int32Array;
-  /** Moves that change nothing, and refuse it and nothing else. */
+  /** For each cell, the bitset of read-only moves whose only condition is that it does not hold. */
   readonly refusers: Int32Array;
   readonly writers: Int32Array;
   readonly blindWriters: Int32Array;
-  /** Those that require it and write something. */
+  /** For each cell, the bitset of moves that require it and also write. */
   readonly users: Int32Array;
-  /** By slot, `words` each. */
+  /** For each slot, the bitset of pending blind writes. */
   readonly blindOfSlot: Int32Array;
   readonly refusersOfSlot: Int32Array;
-  /** Blind writes. This list and those below are in order of return, optional moves last. */
+  /**
+   * Pending blind writes. This list and the following are sorted by return, optional moves last.
+   */
   readonly blind: number[] = [];
-  /** Other writes, by the first cell that they require; and those that require none. */
+  /** Pending writes that are not blind, indexed by the first cell that they require. */
   readonly swapsFrom: readonly number[][];
   readonly swapsFromAny: number[] = [];
-  /** Moves that require something and must happen. */
+  /** Pending non-optional moves that require at least one cell. */
   readonly owing: number[] = [];
-  /** Moves that write nothing and have more than one condition. */
+  /** Pending read-only moves with more than one condition. */
   readonly wideLooks: number[] = [];
-  /** The pending move in each seat; -1: the seat is free. */
+  /** The pending move at each bit position, or -1 if the position is free. */
   readonly bySeat: Int32Array;
-  /** By cell: how many moves that look at it have not returned. */
+  /** For each cell, the number of moves that require or exclude it and have not returned yet. */
   readonly looksLeft: Int32Array;
   readonly #plan: Plan;
   readonly #isWide: Uint8Array;
@@ -108,12 +110,12 @@ export class Pending {
     for (const at of moves.keys()) this.#countLooks(at, 1);
   }
 
-  /** Whether it touches several slots. */
+  /** Returns true if a move touches more than one key. */
   isWide(at: number): boolean {
     return this.#isWide[at] === 1;
   }
 
-  /** A write of unknown outcome that has mostly happened by now, if it ever does. */
+  /** Returns true for a write of unknown outcome so old that it is unlikely to take effect now. */
   isOverdue(at: number, event: number): boolean {
     const { moves, callEvents, clientCount } = this.#plan;
     return moves[at]!.optional && callEvents[at]! + OVERDUE_TURNS * clientCount < event;
@@ -135,7 +137,7 @@ export class Pending {
     this.#countLooks(at, -1);
   }
 
-  /** Takes back the last event, which was this one of the plan's. */
+  /** Reverts the most recent event, given in the encoding of `Plan.events`. */
   undo(event: number): void {
     const at = event >> 1;
     if ((event & 1) === 0) return this.#remove(at);
@@ -155,7 +157,7 @@ export class Pending {
     for (const cell of refuses) this.looksLeft[cell]! += change;
   }
 
-  /** By return, optional moves last. */
+  /** Orders moves by return time, with optional moves last. */
   #isBefore(left: Move, right: Move): boolean {
     if (left.optional !== right.optional) return right.optional;
     return left.return < right.return;

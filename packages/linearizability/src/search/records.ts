@@ -1,6 +1,6 @@
-/** Lists and sets of records. All records lie in one array: an object for each would cost more. */
+/** Lists and hash sets of fixed-size records, packed into one Int32Array to avoid allocations. */
 
-/** A list of records. Their last word is a note, which does not count when they are compared. */
+/** A list of records. The last word of each record is a payload that comparisons ignore. */
 export class Records {
   readonly words: number;
   data: Int32Array;
@@ -36,19 +36,19 @@ export class RecordSet {
   }
 
   clear(): void {
-    // A large table is slow to wipe, and the next set is mostly small.
+    // Replace a large table instead of clearing it, since the next set is usually small.
     if (this.#table.length > TABLE_MIN * 16) this.#table = new Int32Array(TABLE_MIN);
     this.#table.fill(-1);
     this.records.count = 0;
   }
 
-  /** False if it was there already. */
+  /** Adds a record. Returns false if an equal record was already present. */
   add(record: Int32Array): boolean {
     const { count } = this.records;
     return this.placeOf(record) === count;
   }
 
-  /** The place of the record, which is added if it is new. */
+  /** Returns the index of a record, adding the record first if it is new. */
   placeOf(record: Int32Array): number {
     const { words, data } = this.records;
     const mask = this.#table.length - 1;
@@ -76,7 +76,7 @@ export class RecordSet {
   }
 }
 
-/** The hash of `length` words from `start` on. */
+/** Returns the hash of `length` words starting at `start`. */
 export function hashOf(data: Int32Array, start: number, length: number): number {
   let hash = 0;
   for (let at = start; at < start + length; at += 1) {

@@ -1,4 +1,4 @@
-/** The search against brute force. */
+/** Tests the beam search against brute force and on long histories. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { isExplainable, isRightInThisOrder } from "../testing/brute-force.ts";
@@ -22,7 +22,7 @@ const tiny: HistoryShape = {
   values: 2,
   mix: { put: 3, get: 4, delete: 1, cas: 3 },
 };
-/** Refusals long after the write that they may be due to. */
+/** A shape in which compares fail long after the write that may have caused the failure. */
 const swaps: HistoryShape = {
   ...tiny,
   operations: 8,
@@ -39,7 +39,7 @@ const spoils: readonly ((history: readonly Operation[], chance: Chance) => Opera
   flipSwapped,
 ];
 
-/** Two gets or two puts become one transaction, so that keys are tied together. */
+/** Turns some gets and puts into two-key transactions, so that both keys are in one group. */
 function joined(history: readonly Operation[], chance: Chance): Operation[] {
   return history.map((operation) => {
     const { action } = operation;
@@ -68,7 +68,7 @@ function verdictOf(history: readonly Operation[], seed: number): string {
   return "ok";
 }
 
-/** Everything that must be in the order is, in time, and a store that works so answers so. */
+/** Asserts that an order is complete, respects real time and is valid for a sequential store. */
 function expectOrder({ steps }: Group, order: readonly Step[], seed: number): void {
   expect(new Set(order).size, `seed ${seed}`).toBe(order.length);
   let latestCall = Number.NEGATIVE_INFINITY;
@@ -85,7 +85,7 @@ function expectOrder({ steps }: Group, order: readonly Step[], seed: number): vo
   });
   expect(isRightInThisOrder(inARow), `seed ${seed}`).toBe(true);
   const taken = new Set(order);
-  // Refusals that fit anywhere may be missing.
+  // The order may omit failed compares that fit anywhere.
   const missing = steps.filter(
     (step) => !step.optional && step.succeeds === true && !taken.has(step),
   );
@@ -96,12 +96,12 @@ const SEEDS = 1_000;
 
 describe.each([
   ["one key", tiny, false],
-  ["one key, every value once", { ...tiny, values: null }, false],
-  ["one value, much unknown", { ...tiny, values: 1, unknownOneIn: 2 }, false],
-  ["mostly swaps, half of them unknown", swaps, false],
-  ["two keys that transactions tie", { ...tiny, keys: 2 }, true],
+  ["one key with unique values", { ...tiny, values: null }, false],
+  ["one value and many unknown outcomes", { ...tiny, values: 1, unknownOneIn: 2 }, false],
+  ["mostly cas, half with unknown outcome", swaps, false],
+  ["two keys connected by transactions", { ...tiny, keys: 2 }, true],
 ] as const)("the search, %s", { timeout: 60_000 }, (_, shape, isJoined) => {
-  test("agrees with brute force", () => {
+  test("the beam search agrees with brute force on tiny histories", () => {
     let illegal = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const chance = createChance(seed);
@@ -118,7 +118,7 @@ describe.each([
 });
 
 test.each([5, 20])(
-  "an order of 4,000 operations with %i values, unknown ones among them, is found soon",
+  "the search linearizes 4,000 operations with %i values and unknown outcomes within the budget",
   (values) => {
     const [group] = groupsOf(generateHistory({ ...REGISTER, values }, createChance(1)));
     const { verdict, order } = search(group!, { ...generous, budget: 400_000 });
@@ -131,16 +131,19 @@ test.each([5, 20])(
 test.each([
   [300, "ok"],
   [301, "illegal"],
-])("300 unknown writes of one value, seen %i times long after: %s", (count, verdict) => {
-  const unknown = Array.from({ length: 300 }, (_, at) => open(2 + at, at, put("late")));
-  const seen = Array.from({ length: count }, (_, at) => [
-    ok(1, 400 + 4 * at, 401 + 4 * at, put("other")),
-    ok(1, 402 + 4 * at, 403 + 4 * at, get("late")),
-  ]);
-  expect(verdictOf([...unknown, ...seen.flat()], count)).toBe(verdict);
-});
+])(
+  "300 unknown writes of one value, observed %i separate times much later, give the verdict %s",
+  (count, verdict) => {
+    const unknown = Array.from({ length: 300 }, (_, at) => open(2 + at, at, put("late")));
+    const seen = Array.from({ length: count }, (_, at) => [
+      ok(1, 400 + 4 * at, 401 + 4 * at, put("other")),
+      ok(1, 402 + 4 * at, 403 + 4 * at, get("late")),
+    ]);
+    expect(verdictOf([...unknown, ...seen.flat()], count)).toBe(verdict);
+  },
+);
 
-test("an unknown write of long ago may have to come before one that could do without it", () => {
+test("an overdue write of unknown outcome can be ordered before a write that does not need it", () => {
   const meanwhile = Array.from({ length: 20 }, (_, at) => ok(1, 2 * at, 2 * at + 1, get(null)));
   const history = [
     open(3, 0, put("late")),
@@ -152,7 +155,7 @@ test("an unknown write of long ago may have to come before one that could do wit
   expect(verdictOf(history, 0)).toBe("ok");
 });
 
-test("what was dropped makes it uncertain, never illegal", () => {
+test("dropping configurations yields the verdict unknown, never illegal", () => {
   const shape = { ...ORDINARY, operations: 500, keys: 1, clients: 50, values: 20 };
   let unknown = 0;
   for (let seed = 1; seed <= 4; seed += 1) {

@@ -1,8 +1,7 @@
 /**
- * Looks for an order that explains everything: a beam search forward in time (`frontier.ts`). Where
- * it gets stuck, the last stretch is tried again with more configurations; if that does not help,
- * everything is. An order that was found is certain; that there is none is certain if nothing had to
- * be left out.
+ * Searches for a linearization with the beam search of `frontier.ts`. When the search gets stuck,
+ * it retries the most recent events with a wider beam, and if that fails, the whole history. The
+ * verdict `ok` is always exact, and `illegal` is returned only if nothing was dropped.
  */
 import type { Verdict, SearchLimits } from "./verdict.ts";
 import type { Group, Step } from "../steps.ts";
@@ -11,24 +10,24 @@ import { toMoves } from "./moves.ts";
 import { planOf } from "./pending.ts";
 import { withFewAlike, withoutUnseen } from "./unseen.ts";
 
-/** Configurations that the first attempt keeps. */
+/** The beam width of the first attempt. */
 const WIDTH_MIN = 8;
-/** A stretch that is tried again with twice the width has twice so many events, and so on. */
+/** A retry rewinds by this many events times the factor by which it widens the beam. */
 const STRETCH_EVENTS = 32;
-/** After a hard place the width is halved once for so many events. */
+/** After a difficult region, the beam width is halved once per this many events. */
 const NARROWING_EVENTS = 64;
 
 export interface SearchResult {
   readonly verdict: Verdict;
-  /** Configurations looked at. */
+  /** The number of configurations visited. */
   readonly visitedCount: number;
   /** The longest order that was found. */
   readonly order: readonly Step[];
-  /** Illegal: operations that were called later are not the cause. */
+  /** For an illegal group, the time at which the search failed. Later calls are not the cause. */
   readonly stuckAt: number;
 }
 
-/** What needs no search to be seen. */
+/** The result for a group that is found illegal without a search. */
 export const PLAINLY_ILLEGAL: SearchResult = {
   verdict: "illegal",
   visitedCount: 0,
@@ -36,7 +35,10 @@ export const PLAINLY_ILLEGAL: SearchResult = {
   stuckAt: Number.POSITIVE_INFINITY,
 };
 
-/** @param looksAhead false: follows an order as far as it goes, even if it can't be completed. */
+/**
+ * Searches for a linearization of one group.
+ * @param useLookahead false to extend an order as far as possible, even if it cannot be completed.
+ */
 export function search(group: Group, limits: SearchLimits, looksAhead = true): SearchResult {
   const moves = toMoves(group);
   if (moves === null) return PLAINLY_ILLEGAL;
@@ -58,7 +60,7 @@ export function search(group: Group, limits: SearchLimits, looksAhead = true): S
   }
 }
 
-/** Stuck, if another try at a hard place would cost about as much as to begin again. */
+/** Runs the search with local retries. Returns `stuck` when a restart would cost about the same. */
 function attempt(frontier: Frontier, width: number): Exclude<Outcome, "arrived"> {
   let factor = 1;
   let endEvent = NARROWING_EVENTS;

@@ -1,8 +1,8 @@
-/** The effects that led to each configuration: a tree in which each points to the one before it. */
+/** Records the effects that led to each configuration, as a tree of nodes with parent pointers. */
 
 export interface Happening {
   readonly move: number;
-  /** The event at which the move took effect. */
+  /** Index of the event at which the move took effect. */
   readonly event: number;
 }
 
@@ -13,7 +13,7 @@ export class Trail {
   #nodes = new Int32Array(WORDS * 1024);
   #count = 0;
 
-  /** @return the place after it. */
+  /** Adds an effect after the node `before`, and returns the index of the new node. */
   add(before: number, move: number, event: number): number {
     const start = this.#count * WORDS;
     if (start === this.#nodes.length) {
@@ -28,7 +28,7 @@ export class Trail {
     return this.#count - 1;
   }
 
-  /** From the start. */
+  /** Returns the effects on the path from the root to a node, oldest first. */
   to(place: number): readonly Happening[] {
     const happenings: Happening[] = [];
     for (let at = place; at !== Trail.START; at = this.#nodes[at * WORDS]!) {

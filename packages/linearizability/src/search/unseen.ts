@@ -1,6 +1,6 @@
 /**
- * Until when a write of unknown outcome matters. It may take effect at any time after its call, or
- * never: if all of them stayed pending, a long history would have too many states.
+ * Bounds how long writes of unknown outcome stay pending. Such a write may take effect at any time
+ * after its call, so keeping all of them pending would make the state space explode.
  */
 import type { Move, Moves } from "./moves.ts";
 import { isBlind } from "./pending.ts";
@@ -8,11 +8,11 @@ import { isBlind } from "./pending.ts";
 type Draft = { -readonly [Name in keyof Move]: Move[Name] };
 
 /**
- * Drops writes of unknown outcome that no operation can have seen, and lets the others end with the
- * last operation that can have.
+ * Drops the writes of unknown outcome that no operation can have observed, and ends each of the
+ * others with the last operation that can have observed it.
  *
- * A refusal may be due to any write of another value. But most refusals need none of unknown outcome:
- * they fit into every order of the other operations.
+ * A failed compare can be caused by any write of a different value. However, most failed compares
+ * fit into every order of the other operations, and so need no write of unknown outcome.
  */
 export function withoutUnseen({ moves, slotOf, slotCount }: Moves): Moves {
   const drafts: readonly Draft[] = moves.map((move) => ({ ...move }));
@@ -20,8 +20,8 @@ export function withoutUnseen({ moves, slotOf, slotCount }: Moves): Moves {
   const witnesses = witnessesOf(drafts, slotOf);
   const others = drafts.filter((draft) => !isRefusal(draft));
   const spares = sparesOf(drafts, slotOf);
-  // All refusals are taken to fit. For those that may not, open writes last longer; then others may
-  // no longer fit.
+  // Start by assuming that every failed compare fits. Those that may not fit extend the lifetime of
+  // unknown writes, which can invalidate others, so iterate to a fixed point.
   let fitting = drafts.filter(isRefusal);
   let doubtful: readonly Draft[] = [];
   let helpers: ReadonlyMap<Draft, Draft>;
@@ -42,11 +42,11 @@ export function withoutUnseen({ moves, slotOf, slotCount }: Moves): Moves {
 }
 
 /**
- * Of writes of unknown outcome that would do the same, only the last `count` are pending: with few
- * values all others would be until the end. An order of what is left is one of the whole, but not the
- * other way round.
+ * Keeps at most `count` writes of unknown outcome with the same effect pending at a time. With few
+ * distinct values, all of them would otherwise stay pending to the end. A linearization of the
+ * result is also valid for the input, but the converse does not hold.
  *
- * @returns `all` itself, if there are no more than that.
+ * @returns `all` itself if the limit changes nothing.
  */
 export function withFewAlike(all: Moves, count: number): Moves {
   const moves = [...all.moves];
@@ -69,9 +69,9 @@ export function withFewAlike(all: Moves, count: number): Moves {
 }
 
 /**
- * By slot, in order of call: writes of unknown outcome whose values nobody looks at. All that they
- * can do is to explain a refusal, just before it. Slots are left out where a refusal has several
- * conditions.
+ * Returns the spare writes of each slot, sorted by call time. A spare write has an unknown outcome
+ * and a value that no operation observes, so it can only explain a failed compare. Slots that occur
+ * in a failed compare with several conditions are excluded.
  */
 function sparesOf(
   drafts: readonly Draft[],
@@ -95,10 +95,10 @@ function sparesOf(
 }
 
 /**
- * A spare write for each refusal of a slot, if there are enough: then no other open write is needed
- * for them.
+ * Assigns a spare write to each failed compare of a slot, provided that the slot has enough of
+ * them. Those compares then need no other write of unknown outcome.
  *
- * @param refusals in order of call
+ * @param failedCompares sorted by call time.
  */
 function helpersOf(
   refusals: readonly Draft[],
@@ -124,7 +124,7 @@ function isRefusal({ refuses, requires }: Draft): boolean {
   return refuses.length > 0 && requires.length === 0;
 }
 
-/** Between which times a cell can have been written. */
+/** The time range in which a cell can have been written. */
 interface Written {
   from: number;
   to: number;
@@ -135,7 +135,7 @@ function writtenTimes(drafts: readonly Draft[], slotOf: readonly number[]): read
     from: Number.POSITIVE_INFINITY,
     to: Number.NEGATIVE_INFINITY,
   }));
-  // The first cell of each slot is the absence of its key, with which everything begins.
+  // The first cell of each slot is the absence of its key, which holds from the start.
   for (const slot of new Set(slotOf)) times[slot]!.from = Number.NEGATIVE_INFINITY;
   for (const { writes, call, return: end } of drafts) {
     if (call > end) continue;
@@ -147,14 +147,14 @@ function writtenTimes(drafts: readonly Draft[], slotOf: readonly number[]): read
   return times;
 }
 
-/** An operation that certainly happened, and at which its slot had this value. */
+/** An operation that certainly took effect, at which point its slot held `cell`. */
 interface Witness {
   readonly cell: number;
   readonly call: number;
   readonly return: number;
 }
 
-/** By slot, in order of call. */
+/** Returns the witnesses of each slot, sorted by call time. */
 function witnessesOf(
   drafts: readonly Draft[],
   slotOf: readonly number[],
@@ -170,8 +170,9 @@ function witnessesOf(
 }
 
 /**
- * Whether one of the refused values is certainly not there at some moment of the refusal: nobody
- * had begun to write it, or another value was there meanwhile, or after it was written last.
+ * Returns true if a failed compare fits into every order, because one of its excluded values is
+ * certainly absent at some point during it: no write of the value had been called, or another value
+ * was witnessed during the compare or after the value's last write.
  */
 function fitsAlways(
   { refuses, call, return: end }: Draft,
@@ -193,7 +194,7 @@ function fitsAlways(
   });
 }
 
-/** The place of the first one that was called at this time or later. */
+/** Returns the index of the first witness that was called at or after `time`. */
 function firstAfter(list: readonly Witness[], time: number): number {
   let [low, high] = [0, list.length];
   while (low < high) {
@@ -204,10 +205,10 @@ function firstAfter(list: readonly Witness[], time: number): number {
   return low;
 }
 
-/** Lets open writes end with the last of `seers` that can have seen them. */
+/** Sets the return time of each unknown write to that of the last move that can observe it. */
 function endOpen(open: readonly Draft[], seers: readonly Draft[], slotOf: readonly number[]): void {
   const lookedAtUntil = new Float64Array(slotOf.length).fill(Number.NEGATIVE_INFINITY);
-  /** By slot: an operation whose compares failed may have failed because of any value there. */
+  /** For each slot, the latest return of a failed compare, which any value could have caused. */
   const refusedUntil = new Float64Array(slotOf.length).fill(Number.NEGATIVE_INFINITY);
   const seenUntil = ({ writes }: Draft): number =>
     Math.max(...writes.map((cell) => Math.max(lookedAtUntil[cell]!, refusedUntil[slotOf[cell]!]!)));
@@ -218,7 +219,7 @@ function endOpen(open: readonly Draft[], seers: readonly Draft[], slotOf: readon
       refusedUntil[slotOf[cell]!] = Math.max(refusedUntil[slotOf[cell]!]!, end);
     }
   }
-  // An optional move requires values, too: they matter as long as what it wrote may be seen.
+  // The values that an optional move requires matter for as long as its write can be observed.
   for (let changed = true; changed;) {
     changed = false;
     for (const draft of open) {

@@ -1,11 +1,13 @@
 /**
- * Whether a configuration can still satisfy every operation that must find some value, with each
- * value looked at by itself. For one cell (a key with one value) it only matters when the key has
- * the value and when it has not; everything else is taken to be possible at any time. What is left
- * to decide is when each write of the value is used, and a greedy rule is optimal: return to the
- * value as late as some operation needs it, with the write that ends first, or when a write would
- * otherwise be lost; and leave it as late as some operation needs another value. If even then an
- * operation does not find the value, the configuration leads nowhere.
+ * Lookahead that prunes configurations in which some operation can no longer observe the value that
+ * it requires.
+ *
+ * Each cell (a key with one value) is checked in isolation. The check tracks only whether the key
+ * holds the value, and assumes that everything else is possible at any time. The remaining choice
+ * is when to use each write of the value, and for that a greedy rule is optimal: restore the value
+ * as late as an operation allows, using the write that returns first, or when a write would
+ * otherwise be lost; and replace the value as late as an operation that needs another one allows.
+ * If an operation misses the value even then, the configuration is a dead end.
  */
 import type { Pending, Plan } from "./pending.ts";
 import { RecordSet, bitCount } from "./records.ts";
@@ -24,11 +26,11 @@ const FEEDS = 0;
 const LOOKS = 1;
 const DRAINS = 2;
 
-/** The events that write or require a cell, in order of time. */
+/** The events of the moves that write or require a cell, in time order. */
 interface Course {
   readonly events: readonly number[];
   readonly roles: readonly number[];
-  /** The place of the first that is yet to come. */
+  /** Index of the first event that has not happened yet. */
   next: number;
 }
 
@@ -36,23 +38,24 @@ export class ValueFeasibility {
   readonly #plan: Plan;
   readonly #pending: Pending;
   readonly #courses: readonly Course[];
-  /** By slot: the moves that require or write any of its values, by call. */
+  /** For each slot, the moves that require or write any of its values, sorted by call time. */
   readonly #bySlot: readonly (readonly number[])[];
-  /**
-   * Answers for the present event, so that no question is worked out twice. The note is the answer.
-   */
+  /** Memoized results for the current event. The payload of each record is the result. */
   readonly #known: RecordSet;
   readonly #question: Int32Array;
   #event = NOTHING;
   #horizon = 0;
   /**
-   * Unused writes of the value; moves that must still replace it, both by return; and reads that
-   * waited for it at the start.
+   * Scratch lists for one cell: its unused writes and the moves that must still overwrite it, both
+   * sorted by return time, and the reads that were waiting for it when the lookahead began.
    */
   readonly #feeders: number[] = [];
   readonly #drains: number[] = [];
   readonly #waiting: number[] = [];
-  /** Whether the key has the value; by when it must have another one; when it last had it. */
+  /**
+   * Whether the key holds the value, the event by which it must hold another, and the last event at
+   * which it held the value.
+   */
   #isIn = false;
   #leaveAt = NEVER;
   #lastIn = NOTHING;
@@ -85,7 +88,7 @@ export class ValueFeasibility {
     this.#bySlot = bySlot;
   }
 
-  /** Sets the event after which `isFeasible` looks, and at how many of a cell's events. */
+  /** Sets the event after which the lookahead starts, and how many events per cell it examines. */
   moveTo(event: number, horizon: number): void {
     this.#horizon = Math.min(horizon, HORIZON_MAX);
     this.#event = event;
@@ -93,7 +96,8 @@ export class ValueFeasibility {
   }
 
   /**
-   * Whether all who require one of these cells can still find it, from the record at `start` on.
+   * Returns true if every move that requires one of these cells can still observe it, starting from
+   * the record at `start`.
    */
   isFeasible(cells: readonly number[], data: Int32Array, start: number): boolean {
     const { looksLeft } = this.#pending;
@@ -117,7 +121,7 @@ export class ValueFeasibility {
       question[words + word] = needs[row]! & data[used + words + word]!;
       supply += bitCount(question[word]!);
     }
-    // A write for each operation that would be looked at: hardly worth the look.
+    // Skip the simulation if there is a write for every operation within the horizon.
     if (supply * 2 >= this.#horizon) return true;
     const leave = isThere ? this.#nextOther(cell, this.#event) : OUTSIDE;
     question[words * 2] = cell;
@@ -144,7 +148,7 @@ export class ValueFeasibility {
     return touches;
   }
 
-  /** The first return of a move, called after `event`, that needs another value. */
+  /** Returns the earliest return of a move that is called after `event` and needs another value. */
   #nextOther(cell: number, event: number): number {
     const slot = this.#plan.slotOf[cell]!;
     const list = this.#bySlot[slot]!;
@@ -164,7 +168,7 @@ export class ValueFeasibility {
     return first;
   }
 
-  /** Goes through the cell's next events by the greedy rule. False: a move can't find the value. */
+  /** Simulates the cell's next events with the greedy rule. Returns false if a move misses it. */
   #play(data: Int32Array, start: number, cell: number, isThere: boolean, leave: number): boolean {
     this.#gather(data, start, cell);
     this.#isIn = isThere;
@@ -182,7 +186,9 @@ export class ValueFeasibility {
     return true;
   }
 
-  /** Collects what is pending in this record: writes of the value, and moves that require it. */
+  /**
+   * Collects the pending writes of a cell, and the pending moves that require it, from a record.
+   */
   #gather(data: Int32Array, start: number, cell: number): void {
     const { words, slotCount, moves, slotOf } = this.#plan;
     const { writers, needs, bySeat } = this.#pending;
@@ -203,7 +209,7 @@ export class ValueFeasibility {
     }
   }
 
-  /** Handles one event. False: a move can't find the value. */
+  /** Simulates one event. Returns false if a move cannot observe the value. */
   #goThrough(event: number, role: number, cell: number): boolean {
     const entry = this.#plan.events[event]!;
     const at = entry >> 1;
@@ -215,7 +221,7 @@ export class ValueFeasibility {
     switch (role) {
       case FEEDS:
         if (!takeOut(this.#feeders, at)) return true;
-        // The write must happen by now: use it, so that the value stays for longer.
+        // The write must take effect by now, so use it to keep the value for longer.
         if (this.#isIn) this.#leave(event);
         this.#enter(event, cell);
         return true;
@@ -239,7 +245,7 @@ export class ValueFeasibility {
     this.#leaveAt = this.#nextOther(cell, event);
   }
 
-  /** The value is replaced: by a move that requires it and writes another, if there is one. */
+  /** Replaces the value, using a pending move that requires and overwrites it if there is one. */
   #leave(event: number): void {
     this.#isIn = false;
     this.#lastIn = event;
@@ -260,7 +266,7 @@ export class ValueFeasibility {
   }
 }
 
-/** False: it was not there. */
+/** Removes a move from a list. Returns false if the list did not contain it. */
 function takeOut(list: number[], at: number): boolean {
   const place = list.indexOf(at);
   if (place !== -1) list.splice(place, 1);

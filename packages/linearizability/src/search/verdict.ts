@@ -1,11 +1,11 @@
-/** What a search says, and what it may take. */
+/** The verdict of a search, and the limits on its cost. */
 
 export type Verdict = "ok" | "illegal" | "unknown";
 
-/** Beyond them the verdict is unknown. */
+/** Limits on a search. If one is exceeded, the verdict is `unknown`. */
 export interface SearchLimits {
-  /** Configurations to look at, at most. */
+  /** Maximum number of configurations to visit. */
   readonly budget: number;
-  /** Asked now and then. */
+  /** Polled periodically. Returning true stops the search. */
   readonly isOutOfTime: () => boolean;
 }

@@ -1,9 +1,9 @@
-/** A second opinion on tiny histories, by trying every order. */
+/** Reference checker for tiny histories, which tries every order. */
 import type { Operation, Value } from "../history.ts";
 
 type State = ReadonlyMap<string, Value>;
 
-/** The states that an operation can leave behind; none if its answer can't be. */
+/** Returns the state after an operation, or no state if its result is impossible. */
 function outcomes(state: State, { action, outcome }: Operation): readonly State[] {
   const value = (key: string): Value => state.get(key) ?? null;
   const written = (cells: readonly { key: string; value: Value }[]): State =>
@@ -32,8 +32,8 @@ function outcomes(state: State, { action, outcome }: Operation): readonly State[
 }
 
 /**
- * The definition itself, tried out: some operation that may come first, then some order of the
- * rest. For a handful of operations.
+ * Checks linearizability directly from its definition: picks each operation that may come first,
+ * and recurses on the rest. The cost is exponential, so use it only for a few operations.
  */
 export function isExplainable(history: readonly Operation[], state: State = new Map()): boolean {
   const definite = history.filter(({ outcome }) => outcome === "ok");
@@ -46,7 +46,7 @@ export function isExplainable(history: readonly Operation[], state: State = new 
   });
 }
 
-/** Whether a store that does them one after the other answers so. For any number of operations. */
+/** Returns true if a sequential store gives these results in this order. Suits long histories. */
 export function isRightInThisOrder(operations: readonly Operation[]): boolean {
   let state: State | undefined = new Map();
   for (const operation of operations) state &&= outcomes(state, operation)[0];

@@ -1,6 +1,7 @@
+/** Seeded random number generator for the history generators. */
 import type { Chance } from "./histories.ts";
 
-/** A small generator (mulberry32): a seed that fails, fails again. */
+/** Creates a mulberry32 generator, so that a failing seed is reproducible. */
 export function createChance(seed: number): Chance {
   let state = seed;
   return {

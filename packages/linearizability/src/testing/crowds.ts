@@ -1,6 +1,6 @@
 /**
- * Another way to make histories than `histories.ts`: a store is played through, moment by moment,
- * by clients who never rest. And ways to make them wrong that need not know how they were made.
+ * A second history generator, independent of `histories.ts`, that simulates a store under
+ * constantly busy clients. Also provides corruptions that work on any history.
  */
 import type { Action, KeyValue, Operation, Value } from "../history.ts";
 import type { Chance } from "./histories.ts";
@@ -9,24 +9,24 @@ export interface CrowdShape {
   readonly operations: number;
   readonly keys: number;
   readonly clients: number;
-  /** So many different values; null: every write has its own. */
+  /** The number of distinct values, or null to give every write a unique value. */
   readonly values: number | null;
-  /** Shares of a hundred; gets are the rest. */
+  /** Percentages of the operations of each kind. The remainder are gets. */
   readonly puts: number;
   readonly deletes: number;
   readonly cas: number;
-  /** Transactions over two or three keys. */
+  /** Percentage of transactions, each of which touches up to three keys. */
   readonly txns: number;
-  /** Of a hundred writes. */
+  /** Percentage of writes whose outcome is unknown. */
   readonly unknown: number;
   /**
-   * How an operation lies around the moment of its effect: anywhere in a time that is as long for
-   * all; at one of its ends; most short and a few very long.
+   * Where an operation takes effect within its interval. `wide`: anywhere in an interval of fixed
+   * length. `ends`: at the call or the return. `heavy`: anywhere, with a few very long intervals.
    */
   readonly pace: "wide" | "ends" | "heavy";
 }
 
-/** As many operations at once as there are clients, all of them at one key. */
+/** A workload of 50 concurrent clients on a single key. */
 export const FIFTY_AT_ONCE: CrowdShape = {
   operations: 500,
   keys: 1,
@@ -52,7 +52,7 @@ interface Running {
 
 const LENGTH = 1000;
 
-/** A linearizable history, by order of call. */
+/** Generates a linearizable history, sorted by call time. */
 export function playCrowd(shape: CrowdShape, chance: Chance): Operation[] {
   const running = schedule(shape, chance);
   const store = new Map<string, Value>();
@@ -145,14 +145,14 @@ function apply(action: Action, store: Map<string, Value>): void {
   }
 }
 
-/** Without what only an answer could show. */
+/** Removes the result fields that only a response could provide. */
 function withoutAnswer(action: Action): Action {
   if (action.kind === "cas") return { ...action, swapped: null };
   if (action.kind === "txn") return { ...action, succeeded: null, reads: [] };
   return action;
 }
 
-/** By the moment of effect. */
+/** Schedules the operations, sorted by the time at which they take effect. */
 function schedule(shape: CrowdShape, chance: Chance): Running[] {
   const { puts, deletes, cas, txns } = shape;
   const running: Running[] = [];
@@ -183,7 +183,7 @@ function schedule(shape: CrowdShape, chance: Chance): Running[] {
   return running.toSorted((left, right) => left.effect - right.effect);
 }
 
-/** How long before its effect it is called, and how long after it returns. */
+/** Returns the time from an operation's call to its effect, and from its effect to its return. */
 function legs(pace: CrowdShape["pace"], chance: Chance): readonly [number, number] {
   switch (pace) {
     case "wide": {
@@ -227,9 +227,9 @@ function valuesOf(history: readonly Operation[], key: string): readonly Value[] 
   return [...values];
 }
 
-/** Ways in which a stranger would make a history wrong (some of them may still be explained). */
+/** Corruptions by name, which need no knowledge of the generator. Some leave a history valid. */
 export const WRONGS: Readonly<Record<string, Wrong>> = {
-  /** A read answers some other value of its key. */
+  /** A read returns a different value of its key. */
   "another value read": (history, chance) =>
     change(history, chance, (operation) => {
       const { action } = operation;
@@ -239,7 +239,7 @@ export const WRONGS: Readonly<Record<string, Wrong>> = {
       const value = others[chance.integer(0, others.length - 1)]!;
       return { ...operation, action: { ...action, value } };
     }),
-  /** A read, in the second half, answers what one in the first half did. */
+  /** A read in the second half of the history returns the result of a read in the first half. */
   "an old value read": (history, chance) =>
     change(history, chance, (operation, at) => {
       const { action } = operation;
@@ -248,14 +248,14 @@ export const WRONGS: Readonly<Record<string, Wrong>> = {
       if (old.kind !== "get" || old.key !== action.key || old.value === action.value) return null;
       return { ...operation, action: old };
     }),
-  /** An operation is said to have been as long, but later. */
+  /** An operation is shifted to a later time and keeps its duration. */
   "an operation moved": (history, chance) =>
     change(history, chance, (operation) => {
       if (operation.outcome !== "ok") return null;
       const by = chance.integer(LENGTH, LENGTH * 3);
       return { ...operation, call: operation.call + by, return: operation.return! + by };
     }),
-  /** A write that was answered isn't in the history: as if another client had done it. */
+  /** A put whose value was read is removed, as if an unrecorded client had made it. */
   "a write left out": (history, chance) => {
     const read = new Set(
       history.map(({ action }) => (action.kind === "get" ? `${action.key} ${action.value}` : "")),
@@ -267,7 +267,7 @@ export const WRONGS: Readonly<Record<string, Wrong>> = {
     const victim = writes[chance.integer(0, writes.length - 1)]!;
     return history.filter((operation) => operation !== victim);
   },
-  /** A write of a value is said to have been answered at once. */
+  /** A write returns at the instant of its call. */
   "a short write": (history, chance) =>
     change(history, chance, (operation) => {
       if (operation.outcome !== "ok" || operation.action.kind === "get") return null;

@@ -1,7 +1,7 @@
-/** Client histories as a correct store would give them, and ways to spoil them. */
+/** Generates random client histories by simulating a key-value store. */
 import type { Action, Operation } from "../history.ts";
 
-/** A source of chance: a whole number from `min` to `max`, both included. */
+/** A random number generator. `integer` returns a value from `min` to `max`, inclusive. */
 export interface Chance {
   integer(min: number, max: number): number;
 }
@@ -9,19 +9,22 @@ export interface Chance {
 export interface HistoryShape {
   readonly operations: number;
   readonly keys: number;
-  /** So many operations are under way at any time. */
+  /** The number of concurrent clients. */
   readonly clients: number;
-  /** One write in so many never gets an answer; half of those take effect, some much later. */
+  /** One in this many writes gets no response. Half of those take effect, some much later. */
   readonly unknownOneIn: number;
-  /** An operation takes up to so long, in nanoseconds. */
+  /** The maximum duration of an operation, in nanoseconds. */
   readonly lengthMax: number;
-  /** How long they take: anything; all as long; one in ten ten times as long; all at once, in step. */
+  /**
+   * The distribution of durations. `any`: uniform. `alike`: similar for all. `stragglers`: one in
+   * ten is much longer. `in step`: all clients call at the same time.
+   */
   readonly lengths?: "any" | "alike" | "stragglers" | "in step";
-  /** null: every write has a value of its own. Otherwise so many different values. */
+  /** The number of distinct values, or null to give every write a unique value. */
   readonly values: number | null;
-  /** So many answered writes, somewhere in the middle, take no effect: the store is broken. */
+  /** The number of acknowledged writes that take no effect, to simulate a faulty store. */
   readonly lost?: number;
-  /** How often, against each other. */
+  /** The relative frequency of each kind of operation. */
   readonly mix: Readonly<Record<Action["kind"] & ("put" | "get" | "delete" | "cas"), number>>;
 }
 
@@ -35,7 +38,7 @@ export const ORDINARY: HistoryShape = {
   mix: { put: 4, get: 5, delete: 0, cas: 1 },
 };
 
-/** As Jepsen tests a register: as many reads as writes and as swaps. */
+/** Jepsen's register workload: one key, with equal numbers of reads, writes and cas operations. */
 export const REGISTER: HistoryShape = {
   ...ORDINARY,
   operations: 4000,
@@ -49,12 +52,12 @@ interface Planned {
   readonly kind: keyof HistoryShape["mix"];
   readonly call: number;
   readonly return: number;
-  /** When it takes effect; null: never. */
+  /** The time at which the operation takes effect, or null if it never does. */
   readonly at: number | null;
   readonly unknown: boolean;
 }
 
-/** A history that is linearizable (unless writes get lost), by order of call. */
+/** Generates a history, sorted by call time. It is linearizable unless `shape.lost` is set. */
 export function generateHistory(shape: HistoryShape, random: Chance): Operation[] {
   const planned = plan(shape, random);
   const store = new Map<string, string>();
@@ -103,13 +106,15 @@ function plan(shape: HistoryShape, random: Chance): Planned[] {
     const key = `k${random.integer(1, shape.keys)}`;
     planned.push({ client: client.id, key, kind, call, return: end, at, unknown });
     client.free = end;
-    // Whoever got no answer goes on as somebody else.
+    // A client that got no response continues under a new id.
     if (unknown) client.id = lastClient += 1;
   }
   return planned.toSorted((left, right) => left.call - right.call);
 }
 
-/** From when to when an operation lasts of a client who is free since `free`. */
+/**
+ * Returns the call and return times for the next operation of a client that is idle from `free`.
+ */
 function times(
   free: number,
   { lengthMax, lengths = "any" }: HistoryShape,
@@ -160,6 +165,7 @@ function carryOut(
 
 export function any<Item>(items: readonly Item[], random: Chance): Item {
   const item = items[random.integer(0, items.length - 1)];
-  if (item === undefined) throw new Error("cannot choose: expected at least one, got none");
+  if (item === undefined)
+    throw new Error("cannot pick an item: expected a non-empty list, got an empty one");
   return item;
 }

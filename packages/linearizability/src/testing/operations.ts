@@ -1,4 +1,4 @@
-/** Operations as tests write them by hand, and at random. */
+/** Test helpers that build operations by hand or as fast-check arbitraries. */
 import * as fc from "fast-check";
 import type { Action, Operation, Value } from "../history.ts";
 
@@ -9,7 +9,7 @@ export const ok = (client: number, call: number, end: number, action: Action): O
   return: end,
   outcome: "ok",
 });
-/** It never got an answer. */
+/** Creates an operation that never got a response. */
 export const open = (client: number, call: number, action: Action): Operation => ({
   ...ok(client, call, call, action),
   return: null,

@@ -1,4 +1,4 @@
-/** Ways to spoil a history: what broken stores, and broken clients, would leave behind. */
+/** Corruptions that make a history look like the output of a faulty store or client. */
 import type { Action, Operation, Value } from "../history.ts";
 import { any, generateHistory } from "./histories.ts";
 import type { Chance, HistoryShape } from "./histories.ts";
@@ -8,7 +8,7 @@ export type Spoil = (history: readonly Operation[], chance: Chance) => Operation
 type Get = Operation & { readonly action: Action & { readonly kind: "get" } };
 type Cas = Operation & { readonly action: Action & { readonly kind: "cas" } };
 
-/** Two reads of one key, of different values, exchange what they saw (if there are such). */
+/** Swaps the results of two reads of one key that returned different values, if there are any. */
 export function swapReads(history: readonly Operation[], chance: Chance): Operation[] {
   const reads = history.filter(isRead);
   for (let tries = 0; reads.length > 0 && tries < 100; tries += 1) {
@@ -22,7 +22,7 @@ export function swapReads(history: readonly Operation[], chance: Chance): Operat
   return [...history];
 }
 
-/** An operation is said to have been answered as soon as it was asked for. */
+/** Moves the return of a random operation to the time of its call. */
 export function moveReturn(history: readonly Operation[], chance: Chance): Operation[] {
   const answered = history.filter(({ outcome }) => outcome === "ok");
   if (answered.length === 0) return [...history];
@@ -32,7 +32,7 @@ export function moveReturn(history: readonly Operation[], chance: Chance): Opera
   );
 }
 
-/** A read sees what another one saw that was answered before it began. */
+/** Makes a read return the result of another read that returned before it was called. */
 export function readStale(history: readonly Operation[], chance: Chance): Operation[] {
   return replaceRead(history, chance, (victim, reads) => {
     const older = reads.filter(
@@ -45,12 +45,12 @@ export function readStale(history: readonly Operation[], chance: Chance): Operat
   });
 }
 
-/** A read sees what nobody ever wrote. */
+/** Makes a read return a value that was never written. */
 export function readFromNowhere(history: readonly Operation[], chance: Chance): Operation[] {
   return replaceRead(history, chance, () => "nobody wrote this");
 }
 
-/** Of two reads, one after the other, of values that came one after the other, the order is wrong. */
+/** Swaps the results of a read and the next read of its key that returned a different value. */
 export function reorderReads(history: readonly Operation[], chance: Chance): Operation[] {
   const reads = history.filter(isRead);
   const early = any(reads, chance);
@@ -65,7 +65,7 @@ export function reorderReads(history: readonly Operation[], chance: Chance): Ope
   });
 }
 
-/** What a write of unknown outcome wrote was seen, and gone, and is seen again. */
+/** Makes the value of a write of unknown outcome reappear after it was read and overwritten. */
 export function reappear(history: readonly Operation[], chance: Chance): Operation[] {
   const open = new Set<string>();
   for (const { action, outcome } of history) {
@@ -89,7 +89,7 @@ export function reappear(history: readonly Operation[], chance: Chance): Operati
   });
 }
 
-/** A cas that was refused is said to have swapped, or the other way round. */
+/** Inverts the `swapped` result of a random cas. */
 export function flipSwapped(history: readonly Operation[], chance: Chance): Operation[] {
   const answered = history.filter(
     (operation): operation is Cas => operation.action.kind === "cas" && operation.outcome === "ok",
@@ -114,7 +114,10 @@ const losing =
   (shape, chance) =>
     generateHistory({ ...shape, lost }, chance);
 
-/** By name; the first is good, each other one is spoilt (in some it does not show). */
+/**
+ * History generators by name. `good` is linearizable, and the others are corrupted, although a
+ * corruption does not always cause a violation.
+ */
 export const MAKES: Readonly<Record<string, MakeHistory>> = {
   good: generateHistory,
   "a stale read": spoiltBy(readStale),
@@ -128,7 +131,9 @@ export const MAKES: Readonly<Record<string, MakeHistory>> = {
   "a return too early": spoiltBy(moveReturn),
 };
 
-/** Gives some read another answer: the first, from a random place on, that has one. */
+/**
+ * Replaces the result of one read: the first, from a random position, that `replacement` accepts.
+ */
 function replaceRead(
   history: readonly Operation[],
   chance: Chance,
