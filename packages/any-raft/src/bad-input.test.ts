@@ -5,10 +5,10 @@ import { LINE_LENGTH_MAX } from "./lines.ts";
 import { PrintedCluster, runsOf } from "./testing/cluster.ts";
 
 function cluster(): PrintedCluster {
-  const made = new PrintedCluster();
-  made.elect(0, 1, [1, 2]);
-  made.replicate(0, [[1, "x=1"]], [1, 2]);
-  return made;
+  const printed = new PrintedCluster();
+  printed.elect(0, 1, [1, 2]);
+  printed.replicate(0, [[1, "x=1"]], [1, 2]);
+  return printed;
 }
 
 test("the reader survives truncated, duplicated, lost and reordered lines", () => {
@@ -22,14 +22,14 @@ test("the reader survives truncated, duplicated, lost and reordered lines", () =
   fc.assert(
     fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
       const changed = [...lines];
-      for (const { at, does, where, junk } of changes) {
+      for (const { at, does: mutation, where: offset, junk } of changes) {
         const line = changed[at] ?? "";
-        if (does === "cut") changed[at] = line.slice(0, where);
-        if (does === "double") changed.splice(at, 0, line);
-        if (does === "lose") changed.splice(at, 1);
-        if (does === "join") changed.splice(at, 2, `${line}${changed[at + 1] ?? ""}`);
-        if (does === "swap") changed.splice(at, 2, changed[at + 1] ?? "", line);
-        if (does === "junk") changed[at] = line.slice(0, where) + junk + line.slice(where);
+        if (mutation === "cut") changed[at] = line.slice(0, offset);
+        if (mutation === "double") changed.splice(at, 0, line);
+        if (mutation === "lose") changed.splice(at, 1);
+        if (mutation === "join") changed.splice(at, 2, `${line}${changed[at + 1] ?? ""}`);
+        if (mutation === "swap") changed.splice(at, 2, changed[at + 1] ?? "", line);
+        if (mutation === "junk") changed[at] = line.slice(0, offset) + junk + line.slice(offset);
       }
       expect(runsOf(changed.join("\n"))).not.toBeNull();
     }),
@@ -65,15 +65,15 @@ test("the reader accepts or skips any value in any field without throwing", () =
 });
 
 test("skipped lines are counted by reason, with the first line number", () => {
-  const made = cluster();
-  made.lines.splice(2, 0, '{"raft":"state","node":0,"ro');
-  made.lines.push('{"raft":"state","node":0,"te{"raft":"stop","node":1}rm":4}');
-  made.print("state", 0, { role: "Boss", term: 1 });
-  made.print("guess", 0, {});
-  expect(runsOf(made.text)[0]?.skipped).toEqual([
+  const printed = cluster();
+  printed.lines.splice(2, 0, '{"raft":"state","node":0,"ro');
+  printed.lines.push('{"raft":"state","node":0,"te{"raft":"stop","node":1}rm":4}');
+  printed.print("state", 0, { role: "Boss", term: 1 });
+  printed.print("guess", 0, {});
+  expect(runsOf(printed.text)[0]?.skipped).toEqual([
     { reason: "a truncated event", count: 2, firstLine: 3 },
-    { reason: "a state event with an unknown role", count: 1, firstLine: made.lines.length - 1 },
-    { reason: "an event of an unknown kind", count: 1, firstLine: made.lines.length },
+    { reason: "a state event with an unknown role", count: 1, firstLine: printed.lines.length - 1 },
+    { reason: "an event of an unknown kind", count: 1, firstLine: printed.lines.length },
   ]);
 });
 
@@ -86,16 +86,16 @@ test("an event is recognized after a container prefix or among other text", () =
 });
 
 test("events from a replaced incarnation of a node are skipped", () => {
-  const made = new PrintedCluster();
+  const printed = new PrintedCluster();
   const print = (life: string, raft: string, more: object) =>
-    made.print(raft, 1, { life, ...more });
+    printed.print(raft, 1, { life, ...more });
   const follower = { role: "Follower", term: 1, commit: 0 };
   print("a", "start", { peers: 3 });
   print("a", "state", follower);
   print("b", "start", { peers: 3 });
   print("b", "state", { ...follower, vote: 0 });
   print("a", "state", { ...follower, term: 9, role: "Leader" });
-  const [run] = runsOf(made.text);
+  const [run] = runsOf(printed.text);
   expect(run?.skipped).toMatchObject([{ reason: "an event from a replaced node", count: 1 }]);
   expect(run?.findings).toEqual([]);
 });

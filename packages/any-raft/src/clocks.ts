@@ -4,7 +4,7 @@
  */
 
 /** The time at which a message was sent or received, by the clock of its source. */
-export interface LinkMoment {
+export interface LinkTimestamp {
   /** Key that is identical for the sender and the receiver of a message. */
   readonly link: string;
   readonly isSent: boolean;
@@ -12,7 +12,7 @@ export interface LinkMoment {
 }
 
 /** Returns the lowest apparent latency from one source to another, which skew can make negative. */
-function quickest(from: readonly LinkMoment[], to: readonly LinkMoment[]): number | null {
+function minLatencyUs(from: readonly LinkTimestamp[], to: readonly LinkTimestamp[]): number | null {
   const sent = new Map<string, number[]>();
   for (const { link, isSent, us } of from) {
     if (!isSent) continue;
@@ -38,8 +38,11 @@ function quickest(from: readonly LinkMoment[], to: readonly LinkMoment[]): numbe
  * Returns the offset that aligns the second clock with the first, or null if the sources exchanged
  * no message.
  */
-function shiftBetween(one: readonly LinkMoment[], other: readonly LinkMoment[]): number | null {
-  const [there, back] = [quickest(one, other), quickest(other, one)];
+function offsetBetween(
+  one: readonly LinkTimestamp[],
+  other: readonly LinkTimestamp[],
+): number | null {
+  const [there, back] = [minLatencyUs(one, other), minLatencyUs(other, one)];
   if (there !== null && back !== null) return Math.round((back - there) / 2);
   if (there !== null) return there < 0 ? -there : 0;
   if (back !== null) return back < 0 ? back : 0;
@@ -47,14 +50,14 @@ function shiftBetween(one: readonly LinkMoment[], other: readonly LinkMoment[]):
 }
 
 /** Returns, for each source, the offset that aligns its clock with that of the first source. */
-export function shiftsOf(texts: readonly (readonly LinkMoment[])[]): readonly number[] {
+export function clockOffsets(sources: readonly (readonly LinkTimestamp[])[]): readonly number[] {
   const shifts = new Map<number, number>([[0, 0]]);
   // Breadth-first search: the loop also visits the sources that it adds to the map.
   for (const [at, shiftUs] of shifts) {
-    for (const [other, moments] of texts.entries()) {
-      const between = shifts.has(other) ? null : shiftBetween(texts[at] ?? [], moments);
+    for (const [other, timestamps] of sources.entries()) {
+      const between = shifts.has(other) ? null : offsetBetween(sources[at] ?? [], timestamps);
       if (between !== null) shifts.set(other, shiftUs + between);
     }
   }
-  return texts.map((_, at) => shifts.get(at) ?? 0);
+  return sources.map((_, at) => shifts.get(at) ?? 0);
 }

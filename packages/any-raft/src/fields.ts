@@ -1,22 +1,22 @@
 /** Lenient field access that treats `PrevLogIndex`, `prev_log_index` and `prevLogIndex` alike. */
 import type { Fields } from "./events.ts";
 
-const plainNames = new Map<string, string>();
+const normalizedNames = new Map<string, string>();
 /** Size limit of the name cache. A real program uses only a few dozen field names. */
 const NAMES_MAX = 10_000;
 
-function plainName(name: string): string {
-  let plain = plainNames.get(name);
-  if (plain === undefined) {
-    plain = name.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
-    if (plainNames.size < NAMES_MAX) plainNames.set(name, plain);
+function normalizeName(name: string): string {
+  let normalized = normalizedNames.get(name);
+  if (normalized === undefined) {
+    normalized = name.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
+    if (normalizedNames.size < NAMES_MAX) normalizedNames.set(name, normalized);
   }
-  return plain;
+  return normalized;
 }
 
 /** Returns the fields keyed by their normalized names: lower case, without separators. */
-export function byPlainName(fields: Fields): ReadonlyMap<string, unknown> {
-  return new Map(Object.entries(fields).map(([name, value]) => [plainName(name), value]));
+export function byNormalizedName(fields: Fields): ReadonlyMap<string, unknown> {
+  return new Map(Object.entries(fields).map(([name, value]) => [normalizeName(name), value]));
 }
 
 export function integerOf(value: unknown): number | null {

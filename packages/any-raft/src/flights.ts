@@ -14,11 +14,11 @@ export interface Link {
 }
 
 /** Maximum number of identical undelivered messages that are remembered. */
-const EQUAL_MAX = 100;
+const IDENTICAL_MAX = 100;
 const KEYS_MAX = 20_000;
 /** A message counts as lost after this multiple of the average latency. */
-const PATIENCE = 8;
-const PATIENCE_US_MIN = 50_000;
+const LOSS_TIMEOUT_FACTOR = 8;
+const LOSS_TIMEOUT_US_MIN = 50_000;
 
 function keyOf({ source, target, message }: Link): string {
   const { kind, reply, term, success, prevLogIndex, prevLogTerm, entryCount } = message;
@@ -26,16 +26,16 @@ function keyOf({ source, target, message }: Link): string {
   return `${source}>${target} ${kind} ${reply} ${rest.join(" ")}`;
 }
 
-export class Unreceived {
+export class InFlightMessages {
   readonly #sent = new Map<string, SentMessage[]>();
-  #usualUs = 0;
+  #averageLatencyUs = 0;
 
   add(link: Link, sent: SentMessage): void {
     const key = keyOf(link);
-    const equal = this.#sent.get(key);
-    if (equal === undefined) this.#sent.set(key, [sent]);
-    else equal.push(sent);
-    if (equal !== undefined && equal.length > EQUAL_MAX) equal.shift();
+    const identical = this.#sent.get(key);
+    if (identical === undefined) this.#sent.set(key, [sent]);
+    else identical.push(sent);
+    if (identical !== undefined && identical.length > IDENTICAL_MAX) identical.shift();
     dropOldest(this.#sent, KEYS_MAX);
   }
 
@@ -45,15 +45,16 @@ export class Unreceived {
    */
   take(link: Link, atUs: number): SentMessage | null {
     const key = keyOf(link);
-    const equal = this.#sent.get(key);
-    if (equal === undefined) return null;
-    const sinceUs = atUs - Math.max(PATIENCE_US_MIN, this.#usualUs * PATIENCE);
-    const found = equal.findIndex(({ sentAtUs }) => sentAtUs >= sinceUs);
-    const at = found === -1 ? equal.length - 1 : found;
-    const [sent] = equal.splice(0, at + 1).slice(-1);
-    if (equal.length === 0) this.#sent.delete(key);
+    const identical = this.#sent.get(key);
+    if (identical === undefined) return null;
+    const sinceUs =
+      atUs - Math.max(LOSS_TIMEOUT_US_MIN, this.#averageLatencyUs * LOSS_TIMEOUT_FACTOR);
+    const found = identical.findIndex(({ sentAtUs }) => sentAtUs >= sinceUs);
+    const at = found === -1 ? identical.length - 1 : found;
+    const [sent] = identical.splice(0, at + 1).slice(-1);
+    if (identical.length === 0) this.#sent.delete(key);
     if (sent === undefined) return null;
-    this.#usualUs += (atUs - sent.sentAtUs - this.#usualUs) / 16;
+    this.#averageLatencyUs += (atUs - sent.sentAtUs - this.#averageLatencyUs) / 16;
     return sent;
   }
 }

@@ -4,12 +4,12 @@
 export const LINE_LENGTH_MAX = 4_000_000;
 
 export class Lines {
-  #begun: string[] = [];
-  #begunLength = 0;
-  readonly #take: (line: string) => void;
+  #partial: string[] = [];
+  #partialLength = 0;
+  readonly #onLine: (line: string) => void;
 
-  constructor(take: (line: string) => void) {
-    this.#take = take;
+  constructor(onLine: (line: string) => void) {
+    this.#onLine = onLine;
   }
 
   read(text: string): void {
@@ -19,19 +19,19 @@ export class Lines {
       from = end + 1;
     }
     if (from === text.length) return;
-    if (this.#begunLength < LINE_LENGTH_MAX) this.#begun.push(text.slice(from));
-    this.#begunLength += text.length - from;
+    if (this.#partialLength < LINE_LENGTH_MAX) this.#partial.push(text.slice(from));
+    this.#partialLength += text.length - from;
   }
 
   /** Flushes the last line if it has no trailing newline. */
   end(): void {
-    if (this.#begun.length > 0) this.#finish("");
+    if (this.#partial.length > 0) this.#finish("");
   }
 
   #finish(rest: string): void {
-    const line = this.#begun.length === 0 ? rest : `${this.#begun.join("")}${rest}`;
-    this.#begun = [];
-    this.#begunLength = 0;
-    this.#take(line.endsWith("\r") ? line.slice(0, -1) : line);
+    const line = this.#partial.length === 0 ? rest : `${this.#partial.join("")}${rest}`;
+    this.#partial = [];
+    this.#partialLength = 0;
+    this.#onLine(line.endsWith("\r") ? line.slice(0, -1) : line);
   }
 }

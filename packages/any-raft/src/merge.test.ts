@@ -17,11 +17,11 @@ function split({ lines }: PrintedCluster, shiftsUs: readonly number[]): readonly
 
 /** Feeds the reader small chunks of whichever source it requests next. */
 function feed(reader: Reader, texts: readonly string[]): void {
-  const places = texts.map(() => 0);
+  const offsets = texts.map(() => 0);
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
-    const from = places[source] ?? 0;
+    const from = offsets[source] ?? 0;
     reader.read(texts[source]?.slice(from, from + 50) ?? "", source);
-    places[source] = from + 50;
+    offsets[source] = from + 50;
     if (from + 50 >= (texts[source]?.length ?? 0)) reader.end(source);
   }
 }

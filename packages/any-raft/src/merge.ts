@@ -3,13 +3,13 @@
  * by timestamp, corrected by causality: a message is never received before it was sent.
  */
 import { dropOldest } from "@raftarium/observer";
-import { shiftsOf, type LinkMoment } from "./clocks.ts";
-import { isFields, partsOf, type Fields } from "./events.ts";
-import { byPlainName, integerOf, nameOf } from "./fields.ts";
-import { timeOf } from "./foreign/clock.ts";
+import { clockOffsets, type LinkTimestamp } from "./clocks.ts";
+import { isFields, splitLine, type Fields } from "./events.ts";
+import { byNormalizedName, integerOf, nameOf } from "./fields.ts";
+import { parseTimestamp } from "./foreign/clock.ts";
 import { readEtcdLine } from "./foreign/etcd-lines.ts";
 
-export interface PlacedLine {
+export interface MergedLine {
   readonly line: string;
   readonly source: number;
   /** Line number within the source, starting at 1. */
@@ -18,7 +18,7 @@ export interface PlacedLine {
   readonly shiftUs: number;
 }
 
-interface Waiting {
+interface BufferedLine {
   readonly line: string;
   readonly number: number;
   readonly us: number;
@@ -26,7 +26,7 @@ interface Waiting {
 }
 
 interface Source {
-  readonly waiting: Waiting[];
+  readonly waiting: BufferedLine[];
   /** Number of lines at the start of `waiting` that were already emitted. */
   from: number;
   count: number;
@@ -39,35 +39,37 @@ interface Source {
 function linkOf({ raft, node, to, from, message }: Fields): string | null {
   if (!isFields(message) || (raft !== "send" && raft !== "got")) return null;
   const [source, target] = raft === "send" ? [node, to] : [from, node];
-  const term = integerOf(byPlainName(message).get("term")) ?? 0;
+  const term = integerOf(byNormalizedName(message).get("term")) ?? 0;
   return `${nameOf(source)}>${nameOf(target)} ${term}`;
 }
 
 const LINKS_MAX = 100_000;
 /** Number of lines buffered from each source to estimate clock skew before merging starts. */
-const COMPARED_MAX = 5000;
+const SKEW_SAMPLE_LINES = 5000;
 
 export class Merger {
-  readonly #take: (placed: PlacedLine) => void;
+  readonly #onLine: (merged: MergedLine) => void;
   readonly #sources: readonly Source[];
   /** Number of messages in flight, by link key. */
-  readonly #open = new Map<string, number>();
+  readonly #inFlight = new Map<string, number>();
   /** Nodes that have printed a `send` event. */
   readonly #senders = new Set<string>();
   #nowUs = -Infinity;
   /** False while lines are still being buffered to estimate clock skew. */
-  #isPlacing = false;
+  #isMerging = false;
 
-  constructor(count: number, take: (placed: PlacedLine) => void) {
-    this.#take = take;
+  constructor(count: number, onLine: (merged: MergedLine) => void) {
+    this.#onLine = onLine;
     const blank = { from: 0, count: 0, lastUs: 0, shiftUs: 0, isOver: false };
     this.#sources = Array.from({ length: count }, () => ({ ...blank, waiting: [] }));
   }
 
   /** Returns the index of the source to read next, or null if all sources have ended. */
   wants(): number | null {
-    const needed = this.#isPlacing ? 1 : COMPARED_MAX;
-    const at = this.#sources.findIndex((source) => !source.isOver && left(source) < needed);
+    const needed = this.#isMerging ? 1 : SKEW_SAMPLE_LINES;
+    const at = this.#sources.findIndex(
+      (source) => !source.isOver && bufferedCount(source) < needed,
+    );
     const any = at === -1 ? this.#sources.findIndex(({ isOver }) => !isOver) : at;
     return any === -1 ? null : any;
   }
@@ -76,32 +78,37 @@ export class Merger {
     const source = this.#sources[at];
     if (source === undefined || source.isOver) return;
     source.count += 1;
-    const own = partsOf(line).events;
+    const own = splitLine(line).events;
     const events = own.length > 0 ? own : (readEtcdLine(line) ?? []);
-    const printedUs = integerOf(own[0]?.["us"]) ?? tracedUs(line) ?? timeOf(line);
+    const printedUs = integerOf(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
     source.lastUs = printedUs ?? source.lastUs;
     source.waiting.push({ line, number: source.count, us: source.lastUs, events });
-    this.#goOn();
+    this.#drain();
   }
 
   end(at: number): void {
     const source = this.#sources[at];
     if (source !== undefined) source.isOver = true;
-    this.#goOn();
+    this.#drain();
   }
 
-  #goOn(): void {
-    if (!this.#isPlacing) {
-      if (this.#sources.some((source) => !source.isOver && left(source) < COMPARED_MAX)) return;
-      this.#isPlacing = true;
-      const shifts = shiftsOf(this.#sources.map(({ waiting }) => waiting.flatMap(momentsOf)));
+  #drain(): void {
+    if (!this.#isMerging) {
+      if (
+        this.#sources.some((source) => !source.isOver && bufferedCount(source) < SKEW_SAMPLE_LINES)
+      )
+        return;
+      this.#isMerging = true;
+      const shifts = clockOffsets(
+        this.#sources.map(({ waiting }) => waiting.flatMap(linkTimestampsOf)),
+      );
       for (const [at, source] of this.#sources.entries()) source.shiftUs = shifts[at] ?? 0;
     }
     while (this.#sources.every((source) => source.isOver || !isEmpty(source))) {
       const ready = this.#sources.filter((source) => !isEmpty(source));
       if (ready.length === 0) return;
-      const free = ready.filter((source) => !this.#isTooEarly(headOf(source)));
-      const next = (free.length > 0 ? free : ready).reduce((first, other) =>
+      const unblocked = ready.filter((source) => !this.#isTooEarly(headOf(source)));
+      const next = (unblocked.length > 0 ? unblocked : ready).reduce((first, other) =>
         atUs(other) < atUs(first) ? other : first,
       );
       // Adjust the offset if the source's clock is behind, or if causality put its line first
@@ -110,21 +117,21 @@ export class Merger {
       if (this.#nowUs !== -Infinity && (isForced || atUs(next) < this.#nowUs)) {
         next.shiftUs = this.#nowUs - headOf(next).us;
       }
-      this.#place(next);
+      this.#emit(next);
     }
   }
 
-  #isTooEarly({ events }: Waiting): boolean {
+  #isTooEarly({ events }: BufferedLine): boolean {
     return events.some((event) => {
       const link = event["raft"] === "got" ? linkOf(event) : null;
       const isPrinted = link !== null && this.#senders.has(nameOf(event["from"]) ?? "");
-      return isPrinted && (this.#open.get(link) ?? 0) === 0;
+      return isPrinted && (this.#inFlight.get(link) ?? 0) === 0;
     });
   }
 
-  #place(source: Source): void {
+  #emit(source: Source): void {
     const { line, number, us, events } = headOf(source);
-    for (const event of events) this.#note(event);
+    for (const event of events) this.#trackMessage(event);
     this.#nowUs = Math.max(this.#nowUs, us + source.shiftUs);
     source.from += 1;
     if (source.from > 1000) {
@@ -132,37 +139,37 @@ export class Merger {
       source.from = 0;
     }
     const at = this.#sources.indexOf(source);
-    this.#take({ line, source: at, number, shiftUs: source.shiftUs });
+    this.#onLine({ line, source: at, number, shiftUs: source.shiftUs });
   }
 
-  #note(event: Fields): void {
+  #trackMessage(event: Fields): void {
     const link = linkOf(event);
     if (link === null) return;
     const isSent = event["raft"] === "send";
     if (isSent) this.#senders.add(nameOf(event["node"]) ?? "");
-    const open = (this.#open.get(link) ?? 0) + (isSent ? 1 : -1);
-    if (open > 0) this.#open.set(link, open);
-    else this.#open.delete(link);
-    dropOldest(this.#open, LINKS_MAX);
+    const open = (this.#inFlight.get(link) ?? 0) + (isSent ? 1 : -1);
+    if (open > 0) this.#inFlight.set(link, open);
+    else this.#inFlight.delete(link);
+    dropOldest(this.#inFlight, LINKS_MAX);
   }
 }
 
-function left({ waiting, from }: Source): number {
+function bufferedCount({ waiting, from }: Source): number {
   return waiting.length - from;
 }
 
 function isEmpty(source: Source): boolean {
-  return left(source) === 0;
+  return bufferedCount(source) === 0;
 }
 
-function momentsOf({ us, events }: Waiting): readonly LinkMoment[] {
+function linkTimestampsOf({ us, events }: BufferedLine): readonly LinkTimestamp[] {
   return events.flatMap((event) => {
     const link = linkOf(event);
     return link === null ? [] : [{ link, isSent: event["raft"] === "send", us }];
   });
 }
 
-function headOf({ waiting, from }: Source): Waiting {
+function headOf({ waiting, from }: Source): BufferedLine {
   return waiting[from]!;
 }
 

@@ -1,11 +1,11 @@
 /** Recognizes a program's Raft messages by the field names of Figure 2 of the paper. */
 import { BLANK_SUMMARY, type MessageKind, type MessageSummary } from "@raftarium/observer";
-import { byPlainName, integerOf } from "./fields.ts";
+import { byNormalizedName, integerOf } from "./fields.ts";
 import type { Fields } from "./events.ts";
 
-type Named = ReadonlyMap<string, unknown>;
+type NormalizedFields = ReadonlyMap<string, unknown>;
 
-function first(fields: Named, ...names: readonly string[]): number {
+function firstInteger(fields: NormalizedFields, ...names: readonly string[]): number {
   for (const name of names) {
     const value = integerOf(fields.get(name));
     if (value !== null) return value;
@@ -14,7 +14,9 @@ function first(fields: Named, ...names: readonly string[]): number {
 }
 
 /** Returns the message kind, or null if the fields match no Raft request or response. */
-function kindOf(fields: Named): { readonly kind: MessageKind; readonly reply: boolean } | null {
+function kindOf(
+  fields: NormalizedFields,
+): { readonly kind: MessageKind; readonly reply: boolean } | null {
   const has = (...names: readonly string[]): boolean => names.some((name) => fields.has(name));
   if (has("votegranted", "granted")) {
     return { kind: isPreVote(fields) ? "pre-vote" : "vote", reply: true };
@@ -30,11 +32,11 @@ function kindOf(fields: Named): { readonly kind: MessageKind; readonly reply: bo
   return null;
 }
 
-function isPreVote(fields: Named): boolean {
+function isPreVote(fields: NormalizedFields): boolean {
   return fields.get("prevote") === true;
 }
 
-function entryCountOf(fields: Named): number {
+function entryCountOf(fields: NormalizedFields): number {
   const entries = fields.get("entries");
   return Array.isArray(entries) ? entries.length : (integerOf(entries) ?? 0);
 }
@@ -44,22 +46,25 @@ function entryCountOf(fields: Named): number {
  * @param base the program's first log index minus 1.
  */
 export function summaryOf(message: Fields, base: number): MessageSummary | null {
-  const fields = byPlainName(message);
+  const fields = byNormalizedName(message);
   const found = kindOf(fields);
   if (found === null) return null;
   const index = (value: number): number => Math.max(0, value - base);
   return {
     ...BLANK_SUMMARY,
     ...found,
-    term: Math.max(0, first(fields, "term")),
+    term: Math.max(0, firstInteger(fields, "term")),
     success: (fields.get("votegranted") ?? fields.get("granted") ?? fields.get("success")) === true,
     prevLogIndex: found.reply
       ? 0
-      : index(first(fields, "prevlogindex", "lastlogindex", "lastincludedindex")),
-    prevLogTerm: Math.max(0, first(fields, "prevlogterm", "lastlogterm", "lastincludedterm")),
+      : index(firstInteger(fields, "prevlogindex", "lastlogindex", "lastincludedindex")),
+    prevLogTerm: Math.max(
+      0,
+      firstInteger(fields, "prevlogterm", "lastlogterm", "lastincludedterm"),
+    ),
     entryCount: entryCountOf(fields),
-    leaderCommit: fields.has("leadercommit") ? index(first(fields, "leadercommit")) : 0,
-    matchIndex: fields.has("matchindex") ? index(first(fields, "matchindex")) : 0,
+    leaderCommit: fields.has("leadercommit") ? index(firstInteger(fields, "leadercommit")) : 0,
+    matchIndex: fields.has("matchindex") ? index(firstInteger(fields, "matchindex")) : 0,
   };
 }
 
@@ -67,15 +72,15 @@ export function summaryOf(message: Fields, base: number): MessageSummary | null 
  * Completes an AppendEntries response from its request. Many programs omit the match index, because
  * the leader can derive it from what it sent.
  */
-export function answered(
+export function completeResponse(
   message: MessageSummary,
   request: MessageSummary | undefined,
 ): MessageSummary {
   const { kind, reply, success, matchIndex } = message;
   if (kind !== "append" || !reply || request === undefined) return message;
-  const asked = { ...message, kind: request.kind === "heartbeat" ? request.kind : kind };
-  if (!success || matchIndex > 0) return asked;
-  return { ...asked, matchIndex: request.prevLogIndex + request.entryCount };
+  const response = { ...message, kind: request.kind === "heartbeat" ? request.kind : kind };
+  if (!success || matchIndex > 0) return response;
+  return { ...response, matchIndex: request.prevLogIndex + request.entryCount };
 }
 
 const INDEXES = new Set(["prevlogindex", "lastlogindex", "leadercommit"]);
@@ -83,5 +88,5 @@ const INDEXES = new Set(["prevlogindex", "lastlogindex", "leadercommit"]);
 /** Detects zero-based log indexes: such a program prints -1 where Figure 2 has 0. */
 export function countsFromZero(fields: Fields): boolean {
   if (!Object.values(fields).includes(-1)) return false;
-  return [...byPlainName(fields)].some(([name, value]) => value === -1 && INDEXES.has(name));
+  return [...byNormalizedName(fields)].some(([name, value]) => value === -1 && INDEXES.has(name));
 }

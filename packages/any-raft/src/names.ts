@@ -7,13 +7,13 @@ import type { NamedNode } from "./run.ts";
 /** Maximum number of nodes in a run. The web UI could not display this many anyway. */
 export const NODES_MAX = 100;
 
-const ORDER = (a: string, b: string): number => {
+const compareNames = (a: string, b: string): number => {
   const [x, y] = [Number(a), Number(b)];
   if (!Number.isNaN(x) && !Number.isNaN(y)) return x - y;
   return a < b ? -1 : Number(a > b);
 };
 
-export class Names {
+export class NodeNames {
   readonly #idByName = new Map<string, NodeId>();
   readonly #nameById = new Map<NodeId, string>();
   /** Added to numeric names: 1 if the program numbers its nodes from 0, otherwise 0. */
@@ -21,8 +21,8 @@ export class Names {
   #nodes: readonly NamedNode[] | null = null;
 
   /** Registers node names. Names that are registered together get ids in sorted order. */
-  meet(names: readonly string[]): void {
-    const unknown = names.filter((name) => !this.#idByName.has(name)).toSorted(ORDER);
+  register(names: readonly string[]): void {
+    const unknown = names.filter((name) => !this.#idByName.has(name)).toSorted(compareNames);
     if (this.#idByName.size === 0 && unknown.includes("0")) this.#shift = 1;
     for (const name of new Set(unknown)) {
       if (this.#idByName.size >= NODES_MAX) return;
@@ -34,9 +34,9 @@ export class Names {
   }
 
   #freeId(name: string): NodeId {
-    const wished = Number(name) + this.#shift;
-    const isGood = Number.isSafeInteger(wished) && wished >= 1 && wished <= NODES_MAX;
-    if (isGood && !this.#nameById.has(wished)) return wished;
+    const preferred = Number(name) + this.#shift;
+    const isInRange = Number.isSafeInteger(preferred) && preferred >= 1 && preferred <= NODES_MAX;
+    if (isInRange && !this.#nameById.has(preferred)) return preferred;
     let id = 1;
     while (this.#nameById.has(id)) id += 1;
     return id;
@@ -44,7 +44,7 @@ export class Names {
 
   /** Returns the id for a name, registering the name if needed. Returns null beyond `NODES_MAX`. */
   idOf(name: string): NodeId | null {
-    if (!this.#idByName.has(name)) this.meet([name]);
+    if (!this.#idByName.has(name)) this.register([name]);
     return this.#idByName.get(name) ?? null;
   }
 

@@ -3,12 +3,12 @@ import type { MessageSummary } from "@raftarium/observer";
 import type { NodeId, Role, Term } from "@raftarium/raft";
 import { PrintedLog } from "./printed-log.ts";
 
-export interface NodeStory {
+export interface NodeState {
   readonly nodeId: NodeId;
   incarnation: number;
   /** The program's own id for this incarnation (the `life` field), or null if it prints none. */
-  life: string | null;
-  readonly livesOver: Set<string>;
+  incarnationId: string | null;
+  readonly endedIncarnations: Set<string>;
   sequence: number;
   /** False until the node has printed a `state` event in this incarnation. */
   isKnown: boolean;
@@ -21,19 +21,19 @@ export interface NodeStory {
   voters: readonly NodeId[];
   log: PrintedLog;
   /** The leader that the node was last seen to follow, and that leader's term. */
-  heard: { readonly leaderId: NodeId; readonly term: Term } | null;
+  lastLeader: { readonly leaderId: NodeId; readonly term: Term } | null;
   granted: NodeId[];
   rejected: NodeId[];
   /** The last request received from each peer. See `completeResponse`. */
   readonly requests: Map<NodeId, MessageSummary>;
 }
 
-export function newStory(nodeId: NodeId): NodeStory {
+export function newNodeState(nodeId: NodeId): NodeState {
   return {
     nodeId,
     incarnation: 0,
-    life: null,
-    livesOver: new Set(),
+    incarnationId: null,
+    endedIncarnations: new Set(),
     sequence: 0,
     isKnown: false,
     isStopped: false,
@@ -44,7 +44,7 @@ export function newStory(nodeId: NodeId): NodeStory {
     commitIndex: 0,
     voters: [],
     log: new PrintedLog(),
-    heard: null,
+    lastLeader: null,
     granted: [],
     rejected: [],
     requests: new Map(),
@@ -64,8 +64,8 @@ const ROLES: Readonly<Record<string, Role | "stopped">> = {
 };
 
 /** Parses a role name, or returns null if it is not recognized. */
-export function roleOf(value: unknown): Role | "stopped" | null {
+export function parseRole(value: unknown): Role | "stopped" | null {
   if (typeof value !== "string") return null;
-  const word = value.toLowerCase().replaceAll(/[^a-z]/g, "");
-  return ROLES[word] ?? ROLES[word.replace(/^(state|role)/, "")] ?? null;
+  const normalized = value.toLowerCase().replaceAll(/[^a-z]/g, "");
+  return ROLES[normalized] ?? ROLES[normalized.replace(/^(state|role)/, "")] ?? null;
 }

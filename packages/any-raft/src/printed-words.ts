@@ -2,13 +2,13 @@
 import type { NodeId } from "@raftarium/raft";
 
 /** Number of leading characters to search. Names later in a line usually refer to other nodes. */
-const LOOKED_AT = 100;
-const NAMED =
+const SEARCHED_LENGTH_MAX = 100;
+const NODE_MENTION =
   /[[(<{]\s*(?:[a-z]+[ :=#]*)?([\w.-]{1,20})\s*[\])>}]|\b(?:node|server|peer|raft|replica|s|n)[ :=#_-]*(\d+|[a-z]\d*)\b/gi;
 
 export function nodeNamedIn(text: string, idOf: (name: string) => NodeId | null): NodeId | null {
-  for (const [, bracketed, called] of text.slice(0, LOOKED_AT).matchAll(NAMED)) {
-    const nodeId = idOf(bracketed ?? called ?? "");
+  for (const [, bracketed, labelled] of text.slice(0, SEARCHED_LENGTH_MAX).matchAll(NODE_MENTION)) {
+    const nodeId = idOf(bracketed ?? labelled ?? "");
     if (nodeId !== null) return nodeId;
   }
   return null;

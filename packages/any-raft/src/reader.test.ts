@@ -30,9 +30,9 @@ function readAll(text: string) {
   const reader = createReader({ onObservation: (observation) => observations.push(observation) });
   reader.read(text);
   reader.end();
-  const folding = createFold();
-  for (const observation of observations) folding.apply(observation);
-  return { runs: reader.runs(), observations, view: folding.snapshot() };
+  const fold = createFold();
+  for (const observation of observations) fold.apply(observation);
+  return { runs: reader.runs(), observations, view: fold.snapshot() };
 }
 
 test("start, state, send and got events yield roles, votes, logs and messages", () => {
@@ -87,15 +87,15 @@ test("two leaders in one term are reported with the time and line number", () =>
 
 test("the only option emits the observations of a single run", () => {
   const all = `${ELECTED}${ELECTED.replaceAll("TestAgree", "TestOther")}`;
-  const heard: number[] = [];
+  const runIds: number[] = [];
   const reader = createReader({
     only: 2,
-    onObservation: (_observation, runId) => heard.push(runId),
-    onPrinted: (_line, runId) => heard.push(runId),
+    onObservation: (_observation, runId) => runIds.push(runId),
+    onPrinted: (_line, runId) => runIds.push(runId),
   });
   reader.read(all);
   reader.end();
-  expect(new Set(heard)).toEqual(new Set([2]));
+  expect(new Set(runIds)).toEqual(new Set([2]));
   expect(reader.runs()[1]).toEqual(readAll(all).runs[1]);
 });
 

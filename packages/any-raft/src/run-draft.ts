@@ -10,64 +10,64 @@ import type { Observation, ObservationBody } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { wordsText } from "@raftarium/words";
 import type { Fields } from "./events.ts";
-import { Chronicle } from "./explain/chronicle.ts";
-import { explain } from "./explain/explain.ts";
-import type { Explained } from "./explain/explained.ts";
-import { namingBy } from "./explain/phrases.ts";
+import { Timeline } from "./explain/chronicle.ts";
+import { explainViolation } from "./explain/explain.ts";
+import type { Explanation } from "./explain/explained.ts";
+import { createNodeFormatter } from "./explain/phrases.ts";
 import { integerOf, nameOf, textOf } from "./fields.ts";
 import { AppliedCommands } from "./judging/applied.ts";
 import { ClientHistory } from "./judging/clients.ts";
-import { Names } from "./names.ts";
-import type { NodeStory } from "./node-story.ts";
-import { RunReader } from "./run-reader.ts";
+import { NodeNames } from "./names.ts";
+import type { NodeState } from "./node-story.ts";
+import { EventTranslator } from "./run-reader.ts";
 import type { Finding, Run } from "./run.ts";
-import type { FoundTrouble } from "./troubles/trouble.ts";
-import { Troubles } from "./troubles/troubles.ts";
+import type { DetectedProblem } from "./troubles/trouble.ts";
+import { LivenessChecker } from "./troubles/troubles.ts";
 import { nodeNamedIn } from "./printed-words.ts";
 
 /** Receives the observations of a run, in order. */
-export type Hear = (observation: Observation) => void;
+export type ObservationListener = (observation: Observation) => void;
 
 /** Time that each event advances the clock by when the program prints no timestamps. */
 const LINE_US = 1000;
 /** A run is no longer checked after this many findings, since one bug can cause many violations. */
 const FINDINGS_MAX = 50;
 
-type Draft = { -readonly [Key in keyof Run]: Run[Key] };
+type MutableRun = { -readonly [Key in keyof Run]: Run[Key] };
 
-export class RunDraft {
-  readonly #draft: Draft;
-  readonly #names = new Names();
-  readonly #hear: Hear;
+export class RunBuilder {
+  readonly #draft: MutableRun;
+  readonly #names = new NodeNames();
+  readonly #onObservation: ObservationListener;
   /** Cached result of `run()`, or null if the run has changed since. */
-  #shown: Run | null = null;
-  readonly #isPassedOver: boolean;
-  readonly #lives = new Set<string>();
+  #snapshot: Run | null = null;
+  readonly #isSkipped: boolean;
+  readonly #incarnationIds = new Set<string>();
   /** Null once the run is closed. */
-  #reading: RunReader | null;
+  #translator: EventTranslator | null;
   #checker: ObservationChecker | null = createObservationChecker({ restarts: true });
-  #chronicle: Chronicle | null;
+  #timeline: Timeline | null;
   readonly #applied = new AppliedCommands();
   readonly #clients = new ClientHistory();
-  readonly #naming = namingBy((nodeId) => this.#names.nameOf(nodeId));
+  readonly #naming = createNodeFormatter((nodeId) => this.#names.nameOf(nodeId));
   /** Null once the run is closed. */
-  #troubles: Troubles | null;
+  #liveness: LivenessChecker | null;
   #nowUs = 0;
 
   /** @param onObservation null to skip the analysis and track only the extent of the run. */
-  constructor(id: number, name: string, line: number, hear: Hear | null) {
-    this.#hear = hear ?? (() => {});
-    this.#isPassedOver = hear === null;
+  constructor(id: number, name: string, line: number, onObservation: ObservationListener | null) {
+    this.#onObservation = onObservation ?? (() => {});
+    this.#isSkipped = onObservation === null;
     this.isNamed = name !== "";
-    const reading = new RunReader(this.#names, (story, body) => this.#emit(story, body));
-    this.#reading = reading;
-    const chronicle = new Chronicle((nodeId) => reading.logOf(nodeId));
-    this.#chronicle = chronicle;
-    this.#troubles = new Troubles({
+    const translator = new EventTranslator(this.#names, (node, body) => this.#emit(node, body));
+    this.#translator = translator;
+    const timeline = new Timeline((nodeId) => translator.logOf(nodeId));
+    this.#timeline = timeline;
+    this.#liveness = new LivenessChecker({
       naming: this.#naming,
-      endOf: (nodeId) => chronicle.endOf(nodeId),
-      beginOf: (nodeId) => reading.logOf(nodeId)?.firstIndex ?? 1,
-      nodeCount: () => chronicle.nodeCount,
+      endOf: (nodeId) => timeline.endOf(nodeId),
+      firstIndexOf: (nodeId) => translator.logOf(nodeId)?.firstIndex ?? 1,
+      nodeCount: () => timeline.nodeCount,
     });
     this.#draft = {
       id,
@@ -108,8 +108,8 @@ export class RunDraft {
 
   /** Returns a snapshot of the run, which is the same object until the run changes. */
   run(): Run {
-    this.#shown ??= { ...this.#draft, nodes: this.#names.nodes() };
-    return this.#shown;
+    this.#snapshot ??= { ...this.#draft, nodes: this.#names.nodes() };
+    return this.#snapshot;
   }
 
   /** @param shiftUs offset to add to the event's timestamp. */
@@ -120,15 +120,15 @@ export class RunDraft {
     this.#nowUs = Math.max(this.#nowUs + (us === null ? LINE_US : 0), us ?? 0, 1);
     if (draft.firstUs === 0) draft.firstUs = this.#nowUs;
     draft.lastUs = this.#nowUs;
-    const life = nameOf(event["life"]);
-    if (life !== null) this.#lives.add(life);
-    if (this.#isPassedOver) return;
-    const refused = this.#take(event);
-    if (refused !== null) this.leaveOut(refused, line);
-    if (this.#reading?.countsFromZero === true) draft.countsFromZero = true;
+    const incarnationId = nameOf(event["life"]);
+    if (incarnationId !== null) this.#incarnationIds.add(incarnationId);
+    if (this.#isSkipped) return;
+    const skipReason = this.#take(event);
+    if (skipReason !== null) this.recordSkipped(skipReason, line);
+    if (this.#translator?.countsFromZero === true) draft.countsFromZero = true;
     const isLog = "log" in event || "commit" in event;
     const isMessage = event["raft"] === "send" || event["raft"] === "got";
-    this.#learn(us !== null, isLog, isMessage);
+    this.#updateCoverage(us !== null, isLog, isMessage);
   }
 
   /** Processes an event. Returns the reason for skipping it, or null if it was used. */
@@ -136,19 +136,19 @@ export class RunDraft {
     if (event["raft"] === "call" || event["raft"] === "return") {
       return this.#clients.take(event, this.#nowUs);
     }
-    const refused = this.#reading?.take(event, this.#nowUs) ?? null;
+    const skipReason = this.#translator?.take(event, this.#nowUs) ?? null;
     const index = event["raft"] === "applied" ? integerOf(event["index"]) : null;
     const nodeId = this.#names.knownId(nameOf(event["node"]));
-    if (refused !== null || index === null || nodeId === null) return refused;
-    const wrong = this.#applied.take(nodeId, index, textOf(event["command"]), this.#naming);
-    if (wrong !== null) this.#broken("state-machine safety", [nodeId], wrong);
+    if (skipReason !== null || index === null || nodeId === null) return skipReason;
+    const violation = this.#applied.take(nodeId, index, textOf(event["command"]), this.#naming);
+    if (violation !== null) this.#reportViolation("state-machine safety", [nodeId], violation);
     return null;
   }
 
-  #learn(time: boolean, logs: boolean, messages: boolean): void {
+  #updateCoverage(time: boolean, logs: boolean, messages: boolean): void {
     const { known } = this.#draft;
-    const isNews = (time && !known.time) || (logs && !known.logs) || (messages && !known.messages);
-    if (!isNews) return;
+    const isNew = (time && !known.time) || (logs && !known.logs) || (messages && !known.messages);
+    if (!isNew) return;
     this.#draft.known = {
       time: known.time || time,
       logs: known.logs || logs,
@@ -162,7 +162,7 @@ export class RunDraft {
     return nodeNamedIn(text, (name) => this.#names.knownId(name));
   }
 
-  leaveOut(reason: string, line: number): void {
+  recordSkipped(reason: string, line: number): void {
     const draft = this.#change(line);
     const known = draft.skipped.find((skipped) => skipped.reason === reason);
     const { count = 0, firstLine = line } = known ?? {};
@@ -170,82 +170,87 @@ export class RunDraft {
     draft.skipped = [...draft.skipped.filter((other) => other !== known), skipped];
   }
 
-  ended(outcome: Run["outcome"]): void {
+  setOutcome(outcome: Run["outcome"]): void {
     this.#draft.outcome = outcome;
     // Liveness problems only serve to explain a failure, so drop them if the test passed.
     if (outcome === "passed") {
       this.#draft.findings = this.#draft.findings.filter(({ kind }) => kind === "promise");
     }
-    this.#shown = null;
+    this.#snapshot = null;
   }
 
   rename(name: string): void {
     this.#draft.name = name;
-    this.#shown = null;
+    this.#snapshot = null;
   }
 
   /** Returns the incarnation ids that were printed in this run. */
-  lives(): Iterable<string> {
-    return this.#lives;
+  incarnationIds(): Iterable<string> {
+    return this.#incarnationIds;
   }
 
   /** Ends the run: performs the final checks and releases the state that only reading needs. */
   close(line: number): void {
-    if (this.#reading === null) return;
-    const wrong = this.#clients.judge();
-    if (wrong !== null) this.#broken("linearizability", [], wrong);
-    for (const trouble of this.#troubles?.end() ?? []) this.#trouble(trouble);
-    this.#troubles = null;
+    if (this.#translator === null) return;
+    const violation = this.#clients.check();
+    if (violation !== null) this.#reportViolation("linearizability", [], violation);
+    for (const problem of this.#liveness?.end() ?? []) this.#reportProblem(problem);
+    this.#liveness = null;
     this.#change(line).isOver = true;
-    this.#reading = null;
+    this.#translator = null;
     this.#checker = null;
-    this.#chronicle = null;
+    this.#timeline = null;
   }
 
-  #change(line: number): Draft {
-    this.#shown = null;
+  #change(line: number): MutableRun {
+    this.#snapshot = null;
     this.#draft.toLine = line;
     return this.#draft;
   }
 
-  #emit(story: NodeStory, body: ObservationBody): void {
-    story.sequence += 1;
-    const { nodeId, incarnation, sequence } = story;
+  #emit(node: NodeState, body: ObservationBody): void {
+    node.sequence += 1;
+    const { nodeId, incarnation, sequence } = node;
     const observation = { nodeId, incarnation, sequence, timeUs: this.#nowUs, body };
-    this.#observed(observation);
+    this.#publish(observation);
     if (body.kind === "node-view") this.#applied.restarted(nodeId);
-    this.#chronicle?.take(observation);
-    for (const violation of this.#checker?.observe(observation) ?? []) this.#find(violation);
-    for (const trouble of this.#troubles?.take(observation) ?? []) this.#trouble(trouble);
+    this.#timeline?.take(observation);
+    for (const violation of this.#checker?.observe(observation) ?? [])
+      this.#explainViolation(violation);
+    for (const problem of this.#liveness?.take(observation) ?? []) this.#reportProblem(problem);
   }
 
-  #trouble(trouble: FoundTrouble): void {
+  #reportProblem(problem: DetectedProblem): void {
     if (this.#draft.outcome === "passed") return;
-    const place = { atUs: this.#nowUs, line: this.#draft.toLine };
-    const finding: Finding = { kind: "trouble", steps: [], ...place, ...trouble };
+    const position = { atUs: this.#nowUs, line: this.#draft.toLine };
+    const finding: Finding = { kind: "trouble", steps: [], ...position, ...problem };
     this.#draft.findings = [...this.#draft.findings, finding];
   }
 
-  #observed(observation: Observation): void {
+  #publish(observation: Observation): void {
     this.#draft.observationCount += 1;
-    this.#hear(observation);
+    this.#onObservation(observation);
   }
 
-  #find(violation: Violation): void {
-    if (this.#chronicle === null) return;
+  #explainViolation(violation: Violation): void {
+    if (this.#timeline === null) return;
     const { invariant, nodeIds } = violation;
-    this.#broken(invariant, nodeIds, explain(violation, this.#chronicle, this.#naming));
+    this.#reportViolation(
+      invariant,
+      nodeIds,
+      explainViolation(violation, this.#timeline, this.#naming),
+    );
   }
 
   /** Records an invariant violation. `explained.atUs` defaults to the current time. */
-  #broken(
+  #reportViolation(
     invariant: Invariant,
     nodeIds: readonly NodeId[],
-    explained: Explained & { readonly atUs?: number },
+    explained: Explanation & { readonly atUs?: number },
   ): void {
     if (this.#draft.findings.length >= FINDINGS_MAX) return;
     const first = this.#draft.findings.find(({ kind }) => kind === "promise");
-    const isNext = first !== undefined && first.cause !== explained.cause;
+    const isFollowUp = first !== undefined && first.cause !== explained.cause;
     const finding: Finding = {
       kind: "promise",
       name: invariant,
@@ -254,18 +259,18 @@ export class RunDraft {
       nodeIds,
       promise: PROMISES[invariant],
       ...explained,
-      ...(isNext && { cause: "This may be a consequence of an earlier violation." }),
+      ...(isFollowUp && { cause: "This may be a consequence of an earlier violation." }),
     };
     this.#draft.findings = [...this.#draft.findings, finding];
     if (this.#draft.findings.length >= FINDINGS_MAX) {
       this.#checker = null;
-      this.leaveOut(
+      this.recordSkipped(
         `checking stops after ${FINDINGS_MAX} invariant violations in a run`,
         this.#draft.toLine,
       );
     }
     const stamp = { nodeId: 0, incarnation: 0, sequence: 0, timeUs: this.#nowUs };
     const explanation = wordsText(finding.sentence);
-    this.#observed({ ...stamp, body: { kind: "invariant-violated", invariant, explanation } });
+    this.#publish({ ...stamp, body: { kind: "invariant-violated", invariant, explanation } });
   }
 }

@@ -2,36 +2,36 @@
 import type { MessageId, NodeView, ObservationBody } from "@raftarium/observer";
 import { BLANK_NODE } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { changeOf, type PrintedChange } from "./entries.ts";
+import { parseLogChange, type PrintedChange } from "./entries.ts";
 import { isFields, type Fields } from "./events.ts";
 import { integerOf, nameOf } from "./fields.ts";
-import { Unreceived } from "./flights.ts";
-import { answered, countsFromZero, summaryOf } from "./messages.ts";
-import { NODES_MAX, type Names } from "./names.ts";
-import { newStory, roleOf, type NodeStory } from "./node-story.ts";
+import { InFlightMessages } from "./flights.ts";
+import { completeResponse, countsFromZero, summaryOf } from "./messages.ts";
+import { NODES_MAX, type NodeNames } from "./names.ts";
+import { newNodeState, parseRole, type NodeState } from "./node-story.ts";
 import type { PrintedLog } from "./printed-log.ts";
 
 /** The reason for skipping an event, or null if the event was used. */
-export type Refused = string | null;
+export type SkipReason = string | null;
 
 /** Receives the observations of each node, in order. */
-export type Emit = (story: NodeStory, body: ObservationBody) => void;
+export type Emit = (node: NodeState, body: ObservationBody) => void;
 
 /** Placeholder for process details, which programs do not print. */
 const NO_PROCESS = { pid: 0, address: "", cause: "", lastWords: "" };
 
-export class RunReader {
-  readonly #names: Names;
+export class EventTranslator {
+  readonly #names: NodeNames;
   readonly #emit: Emit;
-  readonly #stories = new Map<NodeId, NodeStory>();
-  readonly #unreceived = new Unreceived();
+  readonly #nodes = new Map<NodeId, NodeState>();
+  readonly #inFlight = new InFlightMessages();
   #messageCount = 0;
   #voters: readonly NodeId[] = [];
   /** The program's first log index minus 1: -1 for zero-based indexes, otherwise 0. */
   #base = 0;
   #nowUs = 0;
 
-  constructor(names: Names, emit: Emit) {
+  constructor(names: NodeNames, emit: Emit) {
     this.#names = names;
     this.#emit = emit;
   }
@@ -41,38 +41,40 @@ export class RunReader {
     return this.#base < 0;
   }
 
-  take(event: Fields, nowUs: number): Refused {
+  take(event: Fields, nowUs: number): SkipReason {
     this.#nowUs = nowUs;
     const name = nameOf(event["node"]);
     if (name === null) return "an event without a node";
-    if (event["raft"] === "start") this.#meet(name, event["peers"]);
+    if (event["raft"] === "start") this.#registerPeers(name, event["peers"]);
     const nodeId = this.#names.idOf(name);
     if (nodeId === null) return "too many nodes";
-    const story = this.#storyOf(nodeId);
-    const life = nameOf(event["life"]);
-    if (life !== null && story.livesOver.has(life)) return "an event from a replaced node";
-    const isStart = event["raft"] === "start" && !hasJustBegun(story);
-    if (isStart || (life !== null && life !== story.life)) this.#begin(story, life);
+    const node = this.#stateOf(nodeId);
+    const incarnationId = nameOf(event["life"]);
+    if (incarnationId !== null && node.endedIncarnations.has(incarnationId))
+      return "an event from a replaced node";
+    const isStart = event["raft"] === "start" && !hasJustStarted(node);
+    if (isStart || (incarnationId !== null && incarnationId !== node.incarnationId))
+      this.#startIncarnation(node, incarnationId);
     switch (event["raft"]) {
       case "start":
         return null;
       case "state":
-        return this.#takeState(story, event);
+        return this.#takeState(node, event);
       case "send":
-        return this.#takeSend(story, event);
+        return this.#takeSend(node, event);
       case "got":
-        return this.#takeGot(story, event);
+        return this.#takeGot(node, event);
       case "stop":
-        this.#stop(story);
+        this.#stop(node);
         return null;
       case "applied":
-        return this.#takeApplied(story, event);
+        return this.#takeApplied(node, event);
       case "members":
-        return this.#changeMembers(story, event);
+        return this.#changeMembers(node, event);
       case "follows":
-        return this.#follow(story, event);
+        return this.#follow(node, event);
       case "voted":
-        return this.#vote(story, event);
+        return this.#vote(node, event);
       default:
         return "an event of an unknown kind";
     }
@@ -80,165 +82,169 @@ export class RunReader {
 
   /** Returns a node's current log, or null if the node has printed no state. */
   logOf(nodeId: NodeId): PrintedLog | null {
-    const story = this.#stories.get(nodeId);
-    return story?.isKnown === true ? story.log : null;
+    const node = this.#nodes.get(nodeId);
+    return node?.isKnown === true ? node.log : null;
   }
 
-  #meet(name: string, peers: unknown): void {
+  #registerPeers(name: string, peers: unknown): void {
     const others = peerNames(name, peers);
-    this.#names.meet([name, ...others]);
+    this.#names.register([name, ...others]);
     const voters = [name, ...others].flatMap((voter) => this.#names.knownId(voter) ?? []);
     this.#voters = [...new Set(voters)].toSorted((a, b) => a - b);
   }
 
-  #storyOf(nodeId: NodeId): NodeStory {
-    let story = this.#stories.get(nodeId);
-    if (story === undefined) {
-      story = newStory(nodeId);
-      this.#stories.set(nodeId, story);
+  #stateOf(nodeId: NodeId): NodeState {
+    let node = this.#nodes.get(nodeId);
+    if (node === undefined) {
+      node = newNodeState(nodeId);
+      this.#nodes.set(nodeId, node);
     }
-    return story;
+    return node;
   }
 
-  #begin(story: NodeStory, life: string | null): void {
-    if (story.life !== null) story.livesOver.add(story.life);
-    const { nodeId, incarnation, livesOver, isStopped } = story;
-    Object.assign(story, newStory(nodeId), { incarnation: incarnation + 1, livesOver, life });
-    if (isStopped) this.#emit(story, { kind: "health-changed", health: "running", ...NO_PROCESS });
+  #startIncarnation(node: NodeState, incarnationId: string | null): void {
+    if (node.incarnationId !== null) node.endedIncarnations.add(node.incarnationId);
+    const { nodeId, incarnation, endedIncarnations: livesOver, isStopped } = node;
+    Object.assign(node, newNodeState(nodeId), {
+      incarnation: incarnation + 1,
+      livesOver,
+      life: incarnationId,
+    });
+    if (isStopped) this.#emit(node, { kind: "health-changed", health: "running", ...NO_PROCESS });
   }
 
-  #stop(story: NodeStory): void {
-    if (story.isStopped) return;
-    story.isStopped = true;
-    this.#emit(story, { kind: "health-changed", health: "stopped", ...NO_PROCESS });
+  #stop(node: NodeState): void {
+    if (node.isStopped) return;
+    node.isStopped = true;
+    this.#emit(node, { kind: "health-changed", health: "stopped", ...NO_PROCESS });
   }
 
-  #takeApplied(story: NodeStory, event: Fields): Refused {
+  #takeApplied(node: NodeState, event: Fields): SkipReason {
     const appliedIndex = integerOf(event["index"]);
     if (appliedIndex === null) return "an applied command without an index";
-    if (story.isKnown) this.#emit(story, { kind: "applied", appliedIndex, rows: [] });
+    if (node.isKnown) this.#emit(node, { kind: "applied", appliedIndex, rows: [] });
     return null;
   }
 
-  #changeMembers(story: NodeStory, { peers }: Fields): Refused {
+  #changeMembers(node: NodeState, { peers }: Fields): SkipReason {
     const names = Array.isArray(peers) ? peers.map(nameOf).filter((name) => name !== null) : [];
-    this.#names.meet(names);
+    this.#names.register(names);
     const voters = names
       .flatMap((name) => this.#names.knownId(name) ?? [])
       .toSorted((a, b) => a - b);
     this.#voters = voters.length > 0 ? voters : this.#voters;
-    if (!story.isKnown || voters.join() === story.voters.join()) return null;
-    story.voters = voters;
+    if (!node.isKnown || voters.join() === node.voters.join()) return null;
+    node.voters = voters;
     const configuration = { ...BLANK_NODE.configuration, voters };
-    const { lastIndex: index } = story.log;
-    this.#emit(story, { kind: "configuration-changed", configuration, index, committed: true });
+    const { lastIndex: index } = node.log;
+    this.#emit(node, { kind: "configuration-changed", configuration, index, committed: true });
     return null;
   }
 
   /**
    * Handles `follows`: some libraries log a node's leader but not the message that announced it.
    */
-  #follow(story: NodeStory, event: Fields): Refused {
+  #follow(node: NodeState, event: Fields): SkipReason {
     const leaderId = this.#names.idOf(nameOf(event["leader"]) ?? "");
-    const term = integerOf(event["term"]) ?? story.term;
+    const term = integerOf(event["term"]) ?? node.term;
     if (leaderId === null) return "a leader without a name";
-    story.heard = { leaderId, term };
-    if (story.isKnown && term >= story.term && leaderId !== story.nodeId) {
-      const votedFor = term === story.term ? story.votedFor : null;
-      this.#changeRole(story, { role: "follower", term, votedFor });
+    node.lastLeader = { leaderId, term };
+    if (node.isKnown && term >= node.term && leaderId !== node.nodeId) {
+      const votedFor = term === node.term ? node.votedFor : null;
+      this.#changeRole(node, { role: "follower", term, votedFor });
     }
     return null;
   }
 
   /** Handles `voted`: some libraries log a vote only on the candidate, not on the voter. */
-  #vote(story: NodeStory, event: Fields): Refused {
+  #vote(node: NodeState, event: Fields): SkipReason {
     const votedFor = this.#names.idOf(nameOf(event["vote"]) ?? "");
     const term = integerOf(event["term"]) ?? 0;
-    const isNews = term > story.term || (term === story.term && story.votedFor === null);
-    if (story.isKnown && isNews) this.#changeRole(story, { role: "follower", term, votedFor });
+    const isNew = term > node.term || (term === node.term && node.votedFor === null);
+    if (node.isKnown && isNew) this.#changeRole(node, { role: "follower", term, votedFor });
     return null;
   }
 
-  #takeState(story: NodeStory, event: Fields): Refused {
-    const role = "role" in event ? roleOf(event["role"]) : story.role;
-    const term = "term" in event ? integerOf(event["term"]) : story.term;
+  #takeState(node: NodeState, event: Fields): SkipReason {
+    const role = "role" in event ? parseRole(event["role"]) : node.role;
+    const term = "term" in event ? integerOf(event["term"]) : node.term;
     if (role === null) return "a state event with an unknown role";
     if (term === null || term < 0) return "a state event without a term";
     // If the event omits the vote, the previous vote is kept while the term is unchanged.
-    const kept = term === story.term ? story.votedFor : null;
+    const kept = term === node.term ? node.votedFor : null;
     const next = {
       role: role === "stopped" ? "follower" : role,
       term,
       votedFor: "vote" in event ? this.#names.knownId(nameOf(event["vote"])) : kept,
     } as const;
-    if ("peers" in event) this.#changeMembers(story, event);
-    const commitIndex = Math.max(0, integerOf(event["commit"]) ?? story.commitIndex);
-    if (story.isKnown) {
-      this.#changeRole(story, next);
-      this.#changeLog(story, changeOf(event));
-      if (commitIndex !== story.commitIndex) {
-        story.commitIndex = commitIndex;
-        this.#emit(story, { kind: "commit-advanced", commitIndex });
+    if ("peers" in event) this.#changeMembers(node, event);
+    const commitIndex = Math.max(0, integerOf(event["commit"]) ?? node.commitIndex);
+    if (node.isKnown) {
+      this.#changeRole(node, next);
+      this.#changeLog(node, parseLogChange(event));
+      if (commitIndex !== node.commitIndex) {
+        node.commitIndex = commitIndex;
+        this.#emit(node, { kind: "commit-advanced", commitIndex });
       }
     } else {
-      const { first, from, entries } = changeOf(event);
-      Object.assign(story, next, { isKnown: true, commitIndex, voters: this.#voters });
-      if (role === "leader") story.leaderId = story.nodeId;
-      story.log.beginAt(first ?? from ?? 1);
-      if (from !== null) story.log.replace(from, entries);
-      this.#emit(story, { kind: "node-view", view: this.#viewOf(story) });
+      const { first, from, entries } = parseLogChange(event);
+      Object.assign(node, next, { isKnown: true, commitIndex, voters: this.#voters });
+      if (role === "leader") node.leaderId = node.nodeId;
+      node.log.beginAt(first ?? from ?? 1);
+      if (from !== null) node.log.replace(from, entries);
+      this.#emit(node, { kind: "node-view", view: this.#viewOf(node) });
     }
-    if (role === "stopped") this.#stop(story);
+    if (role === "stopped") this.#stop(node);
     return null;
   }
 
-  #changeRole(story: NodeStory, next: Pick<NodeStory, "role" | "term" | "votedFor">): void {
-    const { nodeId, heard } = story;
-    const isHeard = heard !== null && heard.term === next.term;
-    const leaderId = next.role === "leader" ? nodeId : isHeard ? heard.leaderId : null;
+  #changeRole(node: NodeState, next: Pick<NodeState, "role" | "term" | "votedFor">): void {
+    const { nodeId, lastLeader: heard } = node;
+    const isLeaderKnown = heard !== null && heard.term === next.term;
+    const leaderId = next.role === "leader" ? nodeId : isLeaderKnown ? heard.leaderId : null;
     const isSame =
-      next.role === story.role &&
-      next.term === story.term &&
-      next.votedFor === story.votedFor &&
-      leaderId === story.leaderId;
+      next.role === node.role &&
+      next.term === node.term &&
+      next.votedFor === node.votedFor &&
+      leaderId === node.leaderId;
     if (isSame) return;
-    if (next.term !== story.term || next.role !== story.role) {
-      story.granted = next.role === "candidate" ? [nodeId] : [];
-      story.rejected = [];
+    if (next.term !== node.term || next.role !== node.role) {
+      node.granted = next.role === "candidate" ? [nodeId] : [];
+      node.rejected = [];
     }
     const { role, term, votedFor } = next;
-    Object.assign(story, { role, term, votedFor, leaderId });
-    this.#emit(story, { kind: "role-changed", role, term, votedFor, leaderId, reason: "" });
+    Object.assign(node, { role, term, votedFor, leaderId });
+    this.#emit(node, { kind: "role-changed", role, term, votedFor, leaderId, reason: "" });
   }
 
-  #changeLog(story: NodeStory, { first, from, entries }: PrintedChange): void {
-    const { log } = story;
-    if (first !== null && first > log.firstIndex) this.#compact(story, first);
+  #changeLog(node: NodeState, { first, from, entries }: PrintedChange): void {
+    const { log } = node;
+    if (first !== null && first > log.firstIndex) this.#compact(node, first);
     // Lines are missing, so treat the unknown entries in the gap as compacted.
-    else if (from !== null && from > log.lastIndex + 1) this.#compact(story, from);
+    else if (from !== null && from > log.lastIndex + 1) this.#compact(node, from);
     if (from === null) return;
     const { truncatedFrom, appended } = log.replace(from, entries);
     if (truncatedFrom !== null) {
-      this.#emit(story, { kind: "log-truncated", fromIndex: truncatedFrom });
+      this.#emit(node, { kind: "log-truncated", fromIndex: truncatedFrom });
     }
     if (appended.length === 0) return;
-    this.#emit(story, { kind: "log-appended", entries: appended });
+    this.#emit(node, { kind: "log-appended", entries: appended });
     const durableIndex = log.lastIndex;
-    this.#emit(story, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
+    this.#emit(node, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
   }
 
   /**
    * Records that a snapshot covers the entries before `first`. If the log did not reach that far,
    * the snapshot must have come from a leader.
    */
-  #compact(story: NodeStory, first: number): void {
-    const { log, nodeId, heard } = story;
+  #compact(node: NodeState, first: number): void {
+    const { log, nodeId, lastLeader: heard } = node;
     const throughIndex = first - 1;
     const snapshotTerm = log.termAt(throughIndex);
     if (throughIndex > log.lastIndex) {
       const peerId = heard?.leaderId ?? nodeId;
       const transfer = { snapshotIndex: throughIndex, offset: 0, done: true } as const;
-      this.#emit(story, {
+      this.#emit(node, {
         kind: "snapshot-transfer",
         direction: "receiving",
         peerId,
@@ -247,12 +253,12 @@ export class RunReader {
     }
     log.beginAt(first);
     const snapshot = { snapshotIndex: throughIndex, snapshotTerm };
-    this.#emit(story, { kind: "log-compacted", throughIndex, ...snapshot });
+    this.#emit(node, { kind: "log-compacted", throughIndex, ...snapshot });
   }
 
-  #viewOf(story: NodeStory): NodeView {
-    const { nodeId, incarnation, role, term, votedFor, leaderId, commitIndex, log } = story;
-    const configuration = { ...BLANK_NODE.configuration, voters: story.voters };
+  #viewOf(node: NodeState): NodeView {
+    const { nodeId, incarnation, role, term, votedFor, leaderId, commitIndex, log } = node;
+    const configuration = { ...BLANK_NODE.configuration, voters: node.voters };
     return {
       ...BLANK_NODE,
       nodeId,
@@ -278,63 +284,72 @@ export class RunReader {
     return summaryOf(message, this.#base);
   }
 
-  #takeSend(story: NodeStory, event: Fields): Refused {
+  #takeSend(node: NodeState, event: Fields): SkipReason {
     const target = this.#names.idOf(nameOf(event["to"]) ?? "");
     if (target === null) return "a message without a recipient";
     const summary = this.#messageOf(event);
-    if (summary === null) return NOT_RAFTS;
-    const message = answered(summary, story.requests.get(target));
-    const id = this.#newId(story);
-    const source = story.nodeId;
-    this.#unreceived.add({ source, target, message: summary }, { id, sentAtUs: this.#nowUs });
-    this.#emit(story, { kind: "message-sent", id, target, message });
+    if (summary === null) return NOT_A_RAFT_MESSAGE;
+    const message = completeResponse(summary, node.requests.get(target));
+    const id = this.#newId(node);
+    const source = node.nodeId;
+    this.#inFlight.add({ source, target, message: summary }, { id, sentAtUs: this.#nowUs });
+    this.#emit(node, { kind: "message-sent", id, target, message });
     return null;
   }
 
-  #newId({ nodeId, incarnation }: NodeStory): MessageId {
+  #newId({ nodeId, incarnation }: NodeState): MessageId {
     this.#messageCount += 1;
     return { source: nodeId, incarnation, sequence: this.#messageCount };
   }
 
-  #takeGot(story: NodeStory, event: Fields): Refused {
+  #takeGot(node: NodeState, event: Fields): SkipReason {
     const source = this.#names.idOf(nameOf(event["from"]) ?? "");
     if (source === null) return "a message without a sender";
     const message = this.#messageOf(event);
-    if (message === null) return NOT_RAFTS;
-    const link = { source, target: story.nodeId, message };
-    const sent = this.#unreceived.take(link, this.#nowUs) ?? {
-      id: this.#newId(this.#storyOf(source)),
+    if (message === null) return NOT_A_RAFT_MESSAGE;
+    const link = { source, target: node.nodeId, message };
+    const sent = this.#inFlight.take(link, this.#nowUs) ?? {
+      id: this.#newId(this.#stateOf(source)),
       sentAtUs: this.#nowUs,
     };
-    this.#emit(story, { kind: "message-received", target: story.nodeId, message, ...sent });
-    if (!message.reply) story.requests.set(source, message);
+    this.#emit(node, { kind: "message-received", target: node.nodeId, message, ...sent });
+    if (!message.reply) node.requests.set(source, message);
     const { kind, reply, term, success } = message;
     if (!reply && (kind === "append" || kind === "heartbeat" || kind === "snapshot")) {
-      story.heard = { leaderId: source, term };
-      if (term === story.term && story.isKnown && story.role === "follower") {
-        this.#changeRole(story, story);
+      node.lastLeader = { leaderId: source, term };
+      if (term === node.term && node.isKnown && node.role === "follower") {
+        this.#changeRole(node, node);
       }
     }
-    const isAnswer = kind === "vote" && reply && story.role === "candidate" && term <= story.term;
-    if (isAnswer) this.#count(story, source, success);
+    const isVoteResponse =
+      kind === "vote" && reply && node.role === "candidate" && term <= node.term;
+    if (isVoteResponse) this.#countVote(node, source, success);
     return null;
   }
 
-  #count(story: NodeStory, voter: NodeId, isGranted: boolean): void {
-    const { granted, rejected, term } = story;
+  #countVote(node: NodeState, voter: NodeId, isGranted: boolean): void {
+    const { granted, rejected, term } = node;
     if (granted.includes(voter) || rejected.includes(voter)) return;
     (isGranted ? granted : rejected).push(voter);
     const votes = { granted: [...granted], rejected: [...rejected] };
-    this.#emit(story, { kind: "votes-changed", term, preVote: false, ...votes });
+    this.#emit(node, { kind: "votes-changed", term, preVote: false, ...votes });
   }
 }
 
 /** Detects a node that logged its initial state just before its start, as some libraries do. */
-function hasJustBegun({ incarnation, life, isKnown, role, sequence }: NodeStory): boolean {
-  return incarnation === 0 && life === null && isKnown && role === "follower" && sequence <= 3;
+function hasJustStarted({
+  incarnation,
+  incarnationId,
+  isKnown,
+  role,
+  sequence,
+}: NodeState): boolean {
+  return (
+    incarnation === 0 && incarnationId === null && isKnown && role === "follower" && sequence <= 3
+  );
 }
 
-const NOT_RAFTS = "a message that is not a Raft RPC";
+const NOT_A_RAFT_MESSAGE = "a message that is not a Raft RPC";
 
 /**
  * Returns the names in a `peers` field, which is either a list of names or the cluster size. With a

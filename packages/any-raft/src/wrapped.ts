@@ -5,29 +5,29 @@ import { isFields } from "./events.ts";
 import { Lines } from "./lines.ts";
 
 /** Receives an unwrapped line and the name of the test that printed it, or null. */
-export type TakeLine = (line: string, test: string | null) => void;
+export type LineListener = (line: string, test: string | null) => void;
 
 const TESTS_MAX = 1000;
 
-export class Unwrapping {
-  readonly #take: TakeLine;
+export class GoTestJsonDecoder {
+  readonly #onLine: LineListener;
   readonly #byTest = new Map<string, Lines>();
 
-  constructor(take: TakeLine) {
-    this.#take = take;
+  constructor(onLine: LineListener) {
+    this.#onLine = onLine;
   }
 
   /** Consumes a line if it is a `go test -json` object, and returns whether it was one. */
-  takes(line: string): boolean {
+  consume(line: string): boolean {
     if (!line.startsWith("{") || !line.includes('"Action":')) return false;
-    const wrapped = outputOf(line);
+    const wrapped = parseGoTestEvent(line);
     if (wrapped === null) return false;
     const { output, test } = wrapped;
     const key = test ?? "";
     let lines = this.#byTest.get(key);
     if (lines === undefined) {
       if (this.#byTest.size >= TESTS_MAX) this.#byTest.clear();
-      lines = new Lines((whole) => this.#take(whole, test));
+      lines = new Lines((whole) => this.#onLine(whole, test));
       this.#byTest.set(key, lines);
     }
     lines.read(output);
@@ -39,7 +39,7 @@ export class Unwrapping {
  * Parses a `go test -json` object, or returns null for any other line. Actions other than `output`
  * yield empty text, because they only repeat what the output says.
  */
-export function outputOf(
+export function parseGoTestEvent(
   line: string,
 ): { readonly output: string; readonly test: string | null } | null {
   let value: unknown;

@@ -19,33 +19,33 @@ export class JsonError extends Error {
 }
 
 /** Matches trailing commas, comments and wrong quotes, and also strings so they can be skipped. */
-const FOREIGN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|,(?=\s*(?:[}\]]|$))|\/[/*]|#|['“”„«»‘’]/g;
-const SHOWN_MAX = 40;
+const NON_JSON_TOKEN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|,(?=\s*(?:[}\]]|$))|\/[/*]|#|['“”„«»‘’]/g;
+const EXCERPT_LENGTH_MAX = 40;
 
 /** Like `JSON.parse`, but throws a `JsonError` that names the line and the likely cause. */
 export function parseJson(text: string, reviver?: (this: unknown, ...all: never[]) => unknown) {
   try {
     return JSON.parse(text, reviver as Parameters<typeof JSON.parse>[1]) as unknown;
   } catch (error) {
-    throw mistakeIn(text, (error as Error).message);
+    throw diagnose(text, (error as Error).message);
   }
 }
 
-function mistakeIn(text: string, message: string): JsonError {
-  for (const { 0: found, index } of text.matchAll(FOREIGN)) {
+function diagnose(text: string, message: string): JsonError {
+  for (const { 0: found, index } of text.matchAll(NON_JSON_TOKEN)) {
     if (!found.startsWith('"')) return new JsonError(lineAt(text, index), reasonOf(found), found);
   }
   // Error messages differ between JavaScript engines, and only some include a position.
   const [, position] = /position (\d+)/.exec(message) ?? [];
-  const isCutOff = /end of|unterminated|EOF/i.test(message) || Number(position) >= text.length;
-  if (isCutOff)
+  const isTruncated = /end of|unterminated|EOF/i.test(message) || Number(position) >= text.length;
+  if (isTruncated)
     return new JsonError(
       lineAt(text, text.length),
       "unexpected end of JSON: is the file truncated?",
     );
   const at = Number(position ?? 0);
-  const shown = text.slice(at, at + SHOWN_MAX).split("\n", 1)[0] ?? "";
-  return new JsonError(lineAt(text, at), `expected JSON, got ${shown}`);
+  const excerpt = text.slice(at, at + EXCERPT_LENGTH_MAX).split("\n", 1)[0] ?? "";
+  return new JsonError(lineAt(text, at), `expected JSON, got ${excerpt}`);
 }
 
 function reasonOf(found: string): string {

@@ -8,29 +8,33 @@
  * direction. The joiners U+200C and U+200D are allowed because Persian and emoji need them. All
  * remaining characters are valid in XML.
  */
-const STEERING =
+const CONTROL =
   "[\\p{Cc}\\p{Cs}\\u00ad\\u061c\\u180e\\u200b\\u200e\\u200f\\u2028-\\u202e\\u2060-\\u206f\\ufeff" +
   "\\ufff9-\\ufffb\\ufffe\\uffff\\u{e0000}-\\u{e007f}]";
 
 /** Right-to-left scripts: Hebrew, Arabic and the neighbouring Unicode blocks. */
-const LEFTWARD =
+const RTL =
   "[\\u0590-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc\\u{10800}-\\u{10fff}\\u{1e800}-\\u{1efff}]";
 /** A run of right-to-left words, including the spaces and digits between them. */
-const LEFTWARD_WORDS = `${LEFTWARD}+(?:[ \\d\\u200c\\u200d]+${LEFTWARD}+)*`;
+const RTL_RUN = `${RTL}+(?:[ \\d\\u200c\\u200d]+${RTL}+)*`;
 
 /** Conventional escape sequences for tab, line feed and carriage return, by code point. */
-export const WRITTEN: Readonly<Record<number, string>> = { 9: "\\t", 10: "\\n", 13: "\\r" };
+export const WHITESPACE_ESCAPES: Readonly<Record<number, string>> = {
+  9: "\\t",
+  10: "\\n",
+  13: "\\r",
+};
 
-const steering = new RegExp(STEERING, "u");
-const noticed = new RegExp(`${STEERING}|${LEFTWARD}`, "u");
+const controlPattern = new RegExp(CONTROL, "u");
+const needsSanitizing = new RegExp(`${CONTROL}|${RTL}`, "u");
 // Match runs that are already isolated, so that sanitizing is idempotent.
-const isolated = `\\u2068${LEFTWARD_WORDS}\\u2069`;
-const seen = new RegExp(`${isolated}|${STEERING}`, "gu");
-const parts = new RegExp(`${isolated}|${LEFTWARD_WORDS}|${STEERING}`, "gu");
+const isolated = `\\u2068${RTL_RUN}\\u2069`;
+const escapePattern = new RegExp(`${isolated}|${CONTROL}`, "gu");
+const sanitizePattern = new RegExp(`${isolated}|${RTL_RUN}|${CONTROL}`, "gu");
 
 /** Returns true if the text contains a control character or an invisible formatting character. */
 export function isSteering(text: string): boolean {
-  return steering.test(text);
+  return controlPattern.test(text);
 }
 
 /**
@@ -41,7 +45,9 @@ export function isSteering(text: string): boolean {
  * @param kept control characters to leave unescaped, such as a newline.
  */
 export function shown(text: string, kept = ""): string {
-  return noticed.test(text) ? text.replaceAll(parts, (part) => safe(part, kept)) : text;
+  return needsSanitizing.test(text)
+    ? text.replaceAll(sanitizePattern, (part) => sanitizeMatch(part, kept))
+    : text;
 }
 
 /** Removes bidi isolates so that sanitized text can be truncated. Sanitize the result again. */
@@ -51,13 +57,15 @@ export function withoutIsolation(text: string): string {
 
 /** Escapes control characters without adding bidi isolates, for output that programs may parse. */
 export function visible(text: string, kept = ""): string {
-  return isSteering(text) ? text.replaceAll(seen, (part) => safe(part, kept)) : text;
+  return isSteering(text)
+    ? text.replaceAll(escapePattern, (part) => sanitizeMatch(part, kept))
+    : text;
 }
 
-function safe(part: string, kept: string): string {
+function sanitizeMatch(part: string, kept: string): string {
   if (part.startsWith("\u2068") && part.length > 1) return part;
   if (!isSteering(part)) return `\u2068${part}\u2069`;
   if (kept.includes(part)) return part;
   const point = part.codePointAt(0)!;
-  return WRITTEN[point] ?? `\\u{${point.toString(16)}}`;
+  return WHITESPACE_ESCAPES[point] ?? `\\u{${point.toString(16)}}`;
 }

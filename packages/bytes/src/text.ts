@@ -1,5 +1,5 @@
 /** Ordering, map keys and UTF-8 conversion for byte strings. Pure packages have no TextDecoder. */
-import { WRITTEN, isSteering } from "./shown.ts";
+import { WHITESPACE_ESCAPES, isSteering } from "./shown.ts";
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
@@ -83,7 +83,7 @@ export function bytesOf(text: string): Uint8Array {
 export function decodedText(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length;) {
-    const point = pointAt(bytes, at);
+    const point = codePointAt(bytes, at);
     text += point < 0 ? "\ufffd" : String.fromCodePoint(point);
     at += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
   }
@@ -101,29 +101,29 @@ const CHARACTERS_MAX = 64;
 export function textOf(bytes: Uint8Array, charactersMax = CHARACTERS_MAX): string {
   let text = "";
   let at = 0;
-  let isPlain = true;
+  let isAscii = true;
   for (let count = 0; at < bytes.length; count += 1) {
-    if (count === charactersMax) return isPlain || !isSteering(text) ? `${text}…` : hexOf(bytes);
-    const point = pointAt(bytes, at);
-    const written = point < 0x20 ? WRITTEN[point] : undefined;
-    if (written === undefined && (point < 0x20 || (point >= 0x7f && point < 0xa0)))
+    if (count === charactersMax) return isAscii || !isSteering(text) ? `${text}…` : hexOf(bytes);
+    const point = codePointAt(bytes, at);
+    const escape = point < 0x20 ? WHITESPACE_ESCAPES[point] : undefined;
+    if (escape === undefined && (point < 0x20 || (point >= 0x7f && point < 0xa0)))
       return hexOf(bytes);
-    if (point >= 0x80) isPlain = false;
-    text += written ?? String.fromCodePoint(point);
+    if (point >= 0x80) isAscii = false;
+    text += escape ?? String.fromCodePoint(point);
     at += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
   }
-  return isPlain || !isSteering(text) ? text : hexOf(bytes);
+  return isAscii || !isSteering(text) ? text : hexOf(bytes);
 }
 
 function hexOf(bytes: Uint8Array): string {
-  const shown = Array.from(bytes.subarray(0, CHARACTERS_MAX / 2), (byte) =>
+  const digits = Array.from(bytes.subarray(0, CHARACTERS_MAX / 2), (byte) =>
     byte.toString(16).padStart(2, "0"),
   );
-  return `0x${shown.join("")}${bytes.length > CHARACTERS_MAX / 2 ? "…" : ""}`;
+  return `0x${digits.join("")}${bytes.length > CHARACTERS_MAX / 2 ? "…" : ""}`;
 }
 
 /** Decodes the code point at `at`. Returns -1 if the UTF-8 there is invalid or overlong. */
-function pointAt(bytes: Uint8Array, at: number): number {
+function codePointAt(bytes: Uint8Array, at: number): number {
   const lead = bytes[at] as number;
   if (lead < 0x80) return lead;
   const length = lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : lead < 0xf5 ? 4 : 0;

@@ -1,38 +1,42 @@
 /** Tracks the committed log across all nodes, and checks each node's log and disk against it. */
 import type { InvariantOptions } from "./facts.ts";
-import { holds, lastIndexOf, termAt } from "./log-mirror.ts";
-import type { NodeFacts, Nodes } from "./node-facts.ts";
-import { Recent } from "./recent.ts";
+import { hasEntry, lastIndexOf, termAt } from "./log-mirror.ts";
+import type { NodeFacts, NodeFactsTable } from "./node-facts.ts";
+import { IndexWindow } from "./recent.ts";
 import type { Invariant, ViolationFacts } from "./violation.ts";
 
 /**
  * Reports a violation by a node. `description` continues a sentence that starts with the node's
  * name. `nodeIds` lists the nodes involved and defaults to that node alone.
  */
-export type Blame = (
+export type ReportViolation = (
   nodeId: number,
   invariant: Invariant,
-  did: string,
+  description: string,
   facts?: ViolationFacts,
   nodeIds?: readonly number[],
 ) => void;
 
-export class Commitments {
+export class CommittedLog {
   /** The highest index that any node is known to have committed. */
   index = 0;
-  readonly #nodes: Nodes;
+  readonly #nodes: NodeFactsTable;
   readonly #durability: boolean;
-  readonly #blame: Blame;
+  readonly #reportViolation: ReportViolation;
   /** The voter sets of the latest commit. A joint configuration has two. */
-  #electorates: readonly (readonly number[])[];
+  #voterSets: readonly (readonly number[])[];
   /** For each committed entry, its term and the term in which it was committed. */
-  readonly #terms = new Recent<{ readonly term: number; readonly committedIn: number }>();
+  readonly #terms = new IndexWindow<{ readonly term: number; readonly committedIn: number }>();
 
-  constructor(nodes: Nodes, { voters, durability }: InvariantOptions, blame: Blame) {
+  constructor(
+    nodes: NodeFactsTable,
+    { voters, durability }: InvariantOptions,
+    reportViolation: ReportViolation,
+  ) {
     this.#nodes = nodes;
     this.#durability = durability;
-    this.#electorates = [voters];
-    this.#blame = blame;
+    this.#voterSets = [voters];
+    this.#reportViolation = reportViolation;
   }
 
   /** Returns the term of the committed entry at `index`, or 0 if none is known. */
@@ -54,9 +58,9 @@ export class Commitments {
   #checkLeaderHolds(facts: NodeFacts, index: number): void {
     if (index <= 0 || !this.isKnown(index)) return;
     const term = this.termAt(index);
-    if (holds(facts.log, index, term)) return;
+    if (hasEntry(facts.log, index, term)) return;
     const found = termAt(facts.log, index);
-    this.#blame(
+    this.#reportViolation(
       facts.nodeId,
       "leader completeness",
       `leads term ${facts.leaderTerm} ` +
@@ -78,7 +82,7 @@ export class Commitments {
     const { nodeId } = facts;
     if (index < facts.commitIndex) {
       const back = `went back from commit index ${facts.commitIndex} to ${index}`;
-      this.#blame(nodeId, "monotonic", back, {
+      this.#reportViolation(nodeId, "monotonic", back, {
         kind: "commit-back",
         from: facts.commitIndex,
         to: index,
@@ -90,11 +94,11 @@ export class Commitments {
     // By Log Matching, comparing the highest common index also covers all earlier indexes.
     if (knownThrough >= from && this.isKnown(knownThrough)) {
       const term = this.termAt(knownThrough);
-      if (!holds(facts.log, knownThrough, term)) {
+      if (!hasEntry(facts.log, knownThrough, term)) {
         const foundTerm = termAt(facts.log, knownThrough);
         const found = `commits index ${knownThrough} with term ${foundTerm}`;
         const differs = `${found}, but term ${term} is committed there`;
-        this.#blame(
+        this.#reportViolation(
           nodeId,
           "state-machine safety",
           differs,
@@ -115,7 +119,7 @@ export class Commitments {
       const term = termAt(log, next);
       if (term === -1 && next > lastIndexOf(log)) {
         const short = `commits index ${index}, but its log ends at ${lastIndexOf(log)}`;
-        this.#blame(nodeId, "state-machine safety", short, {
+        this.#reportViolation(nodeId, "state-machine safety", short, {
           kind: "committed-beyond-log",
           index,
           lastIndex: lastIndexOf(log),
@@ -125,7 +129,7 @@ export class Commitments {
       if (term > 0) this.#terms.set(next, { term, committedIn: facts.term });
     }
     this.index = index;
-    this.#electorates = [facts.voters, facts.votersOutgoing];
+    this.#voterSets = [facts.voters, facts.votersOutgoing];
     this.checkDurable(facts, index, "commits");
     for (const other of this.#nodes.all()) {
       if (other.leaderTerm > facts.term && other.leaderTerm === other.term) {
@@ -135,23 +139,27 @@ export class Commitments {
   }
 
   /** Checks that the committed entry at `index` is on stable storage on a majority of voters. */
-  checkDurable(facts: NodeFacts, index: number, does: "commits" | "truncates"): void {
+  checkDurable(facts: NodeFacts, index: number, verb: "commits" | "truncates"): void {
     if (!this.#durability || !this.isKnown(index)) return;
     const term = this.termAt(index);
-    for (const voters of this.#electorates) {
+    for (const voters of this.#voterSets) {
       if (voters.length === 0) continue;
       let count = 0;
       for (const voter of voters) {
         const other = this.#nodes.find(voter);
-        if (other !== undefined && other.durableIndex >= index && holds(other.log, index, term)) {
+        if (
+          other !== undefined &&
+          other.durableIndex >= index &&
+          hasEntry(other.log, index, term)
+        ) {
           count += 1;
         }
       }
       if (count * 2 > voters.length) continue;
-      this.#blame(
+      this.#reportViolation(
         facts.nodeId,
         "committed is durable",
-        `${does} index ${index}, but only ${count} of the voters ${voters.join(", ")} ` +
+        `${verb} index ${index}, but only ${count} of the voters ${voters.join(", ")} ` +
           `have the committed entry of term ${term} on stable storage`,
         undefined,
         voters,

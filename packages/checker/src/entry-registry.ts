@@ -1,5 +1,5 @@
 /** Registry of log entries by index and term, used to check Log Matching. */
-import { Recent } from "./recent.ts";
+import { IndexWindow } from "./recent.ts";
 
 export interface RegisteredEntry {
   readonly term: number;
@@ -16,7 +16,7 @@ export interface RegisteredEntry {
  * earlier ones (Raft, section 5.3). One lookup per entry therefore checks Log Matching.
  */
 export class EntryRegistry {
-  readonly #entries = new Recent<RegisteredEntry[]>();
+  readonly #entries = new IndexWindow<RegisteredEntry[]>();
 
   find(index: number, term: number): RegisteredEntry | undefined {
     return this.#entries.get(index)?.find((entry) => entry.term === term);

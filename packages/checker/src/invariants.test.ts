@@ -24,7 +24,7 @@ function append(nodeId: number, index: number, term: number, content = index * 1
 }
 
 /** Returns the names of the invariants violated so far. */
-function broken(): readonly string[] {
+function violated(): readonly string[] {
   return checker.violations.map(({ invariant }) => invariant);
 }
 
@@ -37,7 +37,7 @@ describe("Figure 3 of the paper", () => {
     checker.leads(1, 4);
     checker.leads(1, 4);
     checker.leads(2, 5);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     checker.leads(3, 4);
     expect(checker.violations[0]).toMatchObject({
       invariant: "election safety",
@@ -46,7 +46,7 @@ describe("Figure 3 of the paper", () => {
     });
     checker.hardStateChanged(2, 6, 1);
     checker.hardStateChanged(2, 6, 3);
-    expect(broken()).toEqual(["election safety", "election safety"]);
+    expect(violated()).toEqual(["election safety", "election safety"]);
   });
 
   test("a leader that overwrites its own entry violates leader append-only", () => {
@@ -54,9 +54,9 @@ describe("Figure 3 of the paper", () => {
     checker.hardStateChanged(1, 2, 1);
     checker.leads(1, 2);
     append(1, 3, 2);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     append(1, 2, 2);
-    expect(broken()).toContain("leader append-only");
+    expect(violated()).toContain("leader append-only");
   });
 
   test("one index and term with two different predecessors violates log matching", () => {
@@ -64,22 +64,22 @@ describe("Figure 3 of the paper", () => {
     start(2, [1, 1, 2]);
     start(3, [1]);
     append(3, 2, 3);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     append(3, 3, 2);
-    expect(broken()).toEqual(["log matching"]);
+    expect(violated()).toEqual(["log matching"]);
   });
 
   test("one index and term with two different contents violates log matching", () => {
     start(1, [1, 1]);
     start(2, [1]);
     append(2, 2, 1, 77);
-    expect(broken()).toEqual(["log matching"]);
+    expect(violated()).toEqual(["log matching"]);
   });
 
   test("a gap in a log violates log matching", () => {
     start(1, [1]);
     append(1, 3, 1);
-    expect(broken()).toEqual(["log matching"]);
+    expect(violated()).toEqual(["log matching"]);
   });
 
   test("a leader without a committed entry violates leader completeness, even if the commit is reported later", () => {
@@ -88,12 +88,12 @@ describe("Figure 3 of the paper", () => {
     start(3, [1]);
     checker.hardStateChanged(3, 2, 3);
     checker.leads(3, 2);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     checker.committed(1, 2);
-    expect(broken()).toEqual(["leader completeness"]);
+    expect(violated()).toEqual(["leader completeness"]);
     checker.hardStateChanged(3, 3, 3);
     checker.leads(3, 3);
-    expect(broken()).toEqual(["leader completeness", "leader completeness"]);
+    expect(violated()).toEqual(["leader completeness", "leader completeness"]);
   });
 
   test("applying a different command or skipping one violates state-machine safety", () => {
@@ -103,12 +103,12 @@ describe("Figure 3 of the paper", () => {
     checker.applied(1, 1, 1001);
     checker.applied(1, 2, 2001);
     checker.applied(2, 1, 1001);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     checker.applied(2, 2, 9999);
-    expect(broken()).toEqual(["state-machine safety"]);
+    expect(violated()).toEqual(["state-machine safety"]);
     start(3, [1, 1]);
     checker.applied(3, 2, 2001);
-    expect(broken()).toEqual(["state-machine safety", "state-machine safety"]);
+    expect(violated()).toEqual(["state-machine safety", "state-machine safety"]);
   });
 });
 
@@ -121,7 +121,7 @@ describe("durability", () => {
     append(2, 2, 1);
     checker.logDurable(1, 2);
     checker.committed(1, 2);
-    expect(broken()).toEqual(["committed is durable"]);
+    expect(violated()).toEqual(["committed is durable"]);
     expect(checker.violations[0]!.explanation).toBe(
       "node 1 commits index 2, but only 1 of the voters 1, 2, 3 have the committed entry of " +
         "term 1 on stable storage",
@@ -136,16 +136,16 @@ describe("durability", () => {
     }
     checker.configurationChanged(1, [1, 2, 3], [3, 4, 5]);
     checker.committed(1, 2);
-    expect(broken()).toEqual(["committed is durable"]);
+    expect(violated()).toEqual(["committed is durable"]);
   });
 
   test("a lagging node may truncate a committed entry only while a quorum still has it", () => {
     for (const nodeId of [1, 2, 3]) start(nodeId, [1, 1]);
     checker.committed(1, 2);
     checker.logTruncated(3, 2);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     checker.logTruncated(2, 2);
-    expect(broken()).toEqual(["committed is durable"]);
+    expect(violated()).toEqual(["committed is durable"]);
   });
 
   test("sending a vote or acknowledgement before it is durable is a violation", () => {
@@ -156,19 +156,19 @@ describe("durability", () => {
     checker.logDurable(2, 2);
     checker.voteSent(2, 3, 1);
     checker.acknowledgementSent(2, 3, 2);
-    expect(broken()).toEqual([]);
+    expect(violated()).toEqual([]);
     checker.hardStateChanged(2, 4, 3);
     checker.voteSent(2, 4, 3);
     append(2, 3, 3);
     checker.acknowledgementSent(2, 3, 3);
-    expect(broken()).toEqual(["persist before promise", "persist before promise"]);
+    expect(violated()).toEqual(["persist before promise", "persist before promise"]);
   });
 
   test("a restart that loses durable state violates recovery, but extra entries do not", () => {
     start(1, [1, 1]);
     checker.hardStateDurable(1, 2, 3);
     start(1, [1, 1, 2], 2);
-    expect(broken()).toEqual(["recovery"]);
+    expect(violated()).toEqual(["recovery"]);
     expect(checker.violations[0]!.explanation).toContain("term 2 and vote null");
     start(1, [1], 2);
     expect(checker.violations[1]!.explanation).toBe(
@@ -185,10 +185,10 @@ test("a decreasing term, commit index or applied index violates monotonicity", (
   start(2, [1, 1, 1]);
   checker.committed(1, 3);
   checker.applied(1, 1, 1001);
-  expect(broken()).toEqual([]);
+  expect(violated()).toEqual([]);
   checker.hardStateChanged(1, 4, null);
   checker.committed(1, 2);
   checker.applied(1, 1, 1001);
   checker.restored(1, 0);
-  expect(broken()).toEqual(["monotonic", "monotonic", "monotonic", "monotonic"]);
+  expect(violated()).toEqual(["monotonic", "monotonic", "monotonic", "monotonic"]);
 });

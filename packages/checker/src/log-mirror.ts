@@ -30,7 +30,7 @@ export function termAt(log: LogMirror, index: number): number {
 }
 
 /** Returns true if the entry is in the node's log or snapshot, or if that cannot be determined. */
-export function holds(log: LogMirror, index: number, term: number): boolean {
+export function hasEntry(log: LogMirror, index: number, term: number): boolean {
   const found = termAt(log, index);
   if (found !== -1) return found === term;
   return index <= log.snapshotIndex || index < log.firstIndex;

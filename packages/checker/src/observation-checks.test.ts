@@ -29,7 +29,7 @@ const gap: ObservationBody = { kind: "gap", droppedCount: 3 };
 type Line = readonly [nodeId: number, body: ObservationBody, incarnation?: number];
 
 /** Returns the names of the invariants that a stream violates. */
-function broken(lines: readonly Line[]): readonly string[] {
+function violated(lines: readonly Line[]): readonly string[] {
   const checker = createObservationChecker();
   const emit = observer();
   const found = lines
@@ -41,7 +41,7 @@ function broken(lines: readonly Line[]): readonly string[] {
 
 const views: readonly Line[] = [1, 2, 3].map((nodeId) => [nodeId, view(nodeId)] as const);
 
-test.each<[says: string, invariant: string, ...lines: Line[]]>([
+test.each<[title: string, invariant: string, ...lines: Line[]]>([
   ["two leaders of one term", "election safety", [1, role("leader", 4)], [2, role("leader", 4)]],
   [
     "two leaders of one term that are known only from their node views",
@@ -133,13 +133,13 @@ test.each<[says: string, invariant: string, ...lines: Line[]]>([
     [2, omitted([1, 9, 2])],
     [2, committed(9)],
   ],
-])("the observation checker reports a violation for %s", (_says, invariant, ...lines) => {
-  expect(broken([...views, ...lines])).toEqual([invariant]);
+])("the observation checker reports a violation for %s", (_title, invariant, ...lines) => {
+  expect(violated([...views, ...lines])).toEqual([invariant]);
 });
 
 const [from, far] = [{ direction: "receiving", peerId: 1 } as const, 2 ** 33];
 
-test.each<[says: string, ...lines: Line[]]>([
+test.each<[title: string, ...lines: Line[]]>([
   [
     "a leader change that discards an uncommitted entry",
     [1, role("leader", 1, 1)],
@@ -211,8 +211,8 @@ test.each<[says: string, ...lines: Line[]]>([
     [2, appended(...entries(1, 3))],
     [3, omitted([1, 3, 1])],
   ],
-])("the observation checker reports no violation for %s", (_says, ...lines) => {
-  expect(broken([...views, ...lines])).toEqual([]);
+])("the observation checker reports no violation for %s", (_title, ...lines) => {
+  expect(violated([...views, ...lines])).toEqual([]);
 });
 
 test("the explanation of a violation names the nodes and the term", () => {

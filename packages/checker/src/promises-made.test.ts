@@ -14,7 +14,7 @@ const sent = (of: Partial<MessageSummary>): ObservationBody => ({
 });
 
 /** Returns the kinds of violation when a node emits `first` and then restarts with `second`. */
-function forgotten(first: readonly ObservationBody[], second: ObservationBody, restarts = true) {
+function lostState(first: readonly ObservationBody[], second: ObservationBody, restarts = true) {
   const checker = createObservationChecker({ restarts });
   const emit = observer();
   for (const body of first) checker.observe(emit(1, body));
@@ -26,30 +26,30 @@ const voted = sent({ kind: "vote", reply: true, term: 3, success: true });
 const acknowledged = sent({ kind: "append", reply: true, term: 2, success: true, matchIndex: 3 });
 
 test("a restarted node must keep the term of its messages, except for pre-votes", () => {
-  expect(forgotten([view(), voted], view({ term: 2 }))).toEqual(["forgot-term"]);
-  expect(forgotten([view(), sent({ kind: "pre-vote", term: 3 })], view())).toEqual([]);
-  expect(forgotten([view()], view({ term: 1 }))).toEqual([]);
+  expect(lostState([view(), voted], view({ term: 2 }))).toEqual(["forgot-term"]);
+  expect(lostState([view(), sent({ kind: "pre-vote", term: 3 })], view())).toEqual([]);
+  expect(lostState([view()], view({ term: 1 }))).toEqual([]);
 });
 
 test("a restarted node must keep its vote, whether for another node or for itself", () => {
-  expect(forgotten([view(), voted], view({ term: 3 }))).toEqual(["forgot-vote"]);
-  expect(forgotten([view(), voted], view({ term: 3, votedFor: 2 }))).toEqual([]);
-  expect(forgotten([view(), voted], view({ term: 4 }))).toEqual([]);
-  const asked = sent({ kind: "vote", term: 3 });
-  expect(forgotten([view(), asked], view({ term: 3 }))).toEqual(["forgot-vote"]);
+  expect(lostState([view(), voted], view({ term: 3 }))).toEqual(["forgot-vote"]);
+  expect(lostState([view(), voted], view({ term: 3, votedFor: 2 }))).toEqual([]);
+  expect(lostState([view(), voted], view({ term: 4 }))).toEqual([]);
+  const voteRequest = sent({ kind: "vote", term: 3 });
+  expect(lostState([view(), voteRequest], view({ term: 3 }))).toEqual(["forgot-vote"]);
 });
 
 test("a restarted node must keep acknowledged entries unless a later leader replaced them", () => {
   const short = view({ entries: LOG.slice(0, 2) });
-  expect(forgotten([view(), acknowledged], short)).toEqual(["forgot-entries"]);
-  expect(forgotten([view(), acknowledged], view())).toEqual([]);
-  expect(forgotten([view()], short)).toEqual([]);
+  expect(lostState([view(), acknowledged], short)).toEqual(["forgot-entries"]);
+  expect(lostState([view(), acknowledged], view())).toEqual([]);
+  expect(lostState([view()], short)).toEqual([]);
   const truncated: ObservationBody = { kind: "log-truncated", fromIndex: 3 };
-  expect(forgotten([view(), acknowledged, truncated], short)).toEqual([]);
+  expect(lostState([view(), acknowledged, truncated], short)).toEqual([]);
   const snapshot = view({ entries: [], lastIndex: 3, snapshotIndex: 3, snapshotTerm: 2 });
-  expect(forgotten([view(), acknowledged], snapshot)).toEqual([]);
+  expect(lostState([view(), acknowledged], snapshot)).toEqual([]);
 });
 
 test("lost state is not reported when the restarts option is off", () => {
-  expect(forgotten([view(), voted], view({ term: 0, entries: [] }), false)).toEqual([]);
+  expect(lostState([view(), voted], view({ term: 0, entries: [] }), false)).toEqual([]);
 });

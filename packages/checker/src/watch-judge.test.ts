@@ -13,7 +13,7 @@ const WRITTEN = [
   [{ key: "a", value: "3" }],
 ];
 
-const judge = (next: number) =>
+const checkerAt = (next: number) =>
   new WatchJudge(
     next,
     (revision) => WRITTEN[revision] ?? [],
@@ -23,32 +23,32 @@ const events = (...revisions: number[]): WatchedEvent[] =>
   revisions.flatMap((revision) => WRITTEN[revision]!.map((written) => ({ ...written, revision })));
 
 test("the watch checker reports skipped, duplicated, partial and reordered revisions", () => {
-  const good = judge(2);
+  const good = checkerAt(2);
   expect([good.heard(events(2)), good.heard(events(3, 4)), good.passed(4)]).toEqual([
     null,
     null,
     null,
   ]);
-  const said = (problem: string | null) => problem?.replace(/^.* revision \d+ (?=received)/, "");
-  expect(said(judge(2).heard(events(3)))).toBe(
+  const detail = (problem: string | null) => problem?.replace(/^.* revision \d+ (?=received)/, "");
+  expect(detail(checkerAt(2).heard(events(3)))).toBe(
     "received b = 2 at revision 3, where a = 1 at revision 2 comes next",
   );
-  expect(said(judge(2).heard(events(2, 2)))).toBe(
+  expect(detail(checkerAt(2).heard(events(2, 2)))).toBe(
     "received a = 1 at revision 2, where nothing comes next",
   );
-  expect(said(judge(3).heard(events(3).slice(0, 1)))).toBe(
+  expect(detail(checkerAt(3).heard(events(3).slice(0, 1)))).toBe(
     "received nothing, where the deletion of a at revision 3 comes next",
   );
-  expect(said(judge(3).heard(events(3).toReversed()))).toBe(
+  expect(detail(checkerAt(3).heard(events(3).toReversed()))).toBe(
     "received the deletion of a at revision 3, where b = 2 at revision 3 comes next",
   );
-  expect(said(judge(4).passed(4))).toBe(
+  expect(detail(checkerAt(4).passed(4))).toBe(
     "received a progress notification at 4, but a = 3 at revision 4 was not delivered",
   );
 });
 
 test("a compaction error is valid only if the watch's next revision was compacted", () => {
-  const late = judge(2);
+  const late = checkerAt(2);
   expect(late.compacted(4)).toBeNull();
   expect(late.heard(events(4))).toBeNull();
   expect(late.compacted(4)).toContain("expected revision 5");

@@ -16,7 +16,7 @@ export interface WatchedEvent extends Written {
 
 export class WatchJudge {
   readonly #writtenAt: (revision: number) => readonly Written[];
-  readonly #wants: (written: Written) => boolean;
+  readonly #matches: (written: Written) => boolean;
   /** The first revision that the watch has not yet received. */
   next: number;
 
@@ -24,11 +24,11 @@ export class WatchJudge {
   constructor(
     next: number,
     writtenAt: (revision: number) => readonly Written[],
-    wants: (written: Written) => boolean,
+    matches: (written: Written) => boolean,
   ) {
     this.next = next;
     this.#writtenAt = writtenAt;
-    this.#wants = wants;
+    this.#matches = matches;
   }
 
   /** Checks the events of one watch response. */
@@ -37,7 +37,7 @@ export class WatchJudge {
     const expected = this.#expected(through);
     const from = this.next;
     this.next = Math.max(from, through + 1);
-    const at = events.findIndex((event, place) => !isSame(event, expected[place]));
+    const at = events.findIndex((event, position) => !isSame(event, expected[position]));
     if (at === -1 && events.length === expected.length) return null;
     const [found, wanted] =
       at === -1 ? [undefined, expected[events.length]] : [events[at], expected[at]];
@@ -71,7 +71,7 @@ export class WatchJudge {
     const expected: WatchedEvent[] = [];
     for (let revision = this.next; revision <= through; revision += 1) {
       for (const written of this.#writtenAt(revision)) {
-        if (this.#wants(written)) expected.push({ ...written, revision });
+        if (this.#matches(written)) expected.push({ ...written, revision });
       }
     }
     return expected;

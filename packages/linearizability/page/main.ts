@@ -7,56 +7,56 @@ import {
   clients,
   end,
   impossible,
-  inOrder,
+  barsByCall,
   inWindow,
   keys,
   laneOf,
-  ofClient,
+  barsByClient,
   start,
-  units,
-  wordsOf,
+  formatDuration,
+  describeBar,
 } from "./history.ts";
 import { COLOURS, GUTTER, ROW, TOP, paint } from "./paint.ts";
 
 const stage = byId("stage");
 const canvas = byId("canvas") as HTMLCanvasElement;
-const room = byId("room");
+const spacer = byId("room");
 /** Limit on the scrollable width, since browsers cannot lay out much wider elements. */
 const WIDTH_MAX = 8e6;
 const span = (end - start) * 1.04;
 const hidden = new Set<number>();
 let scale = 1;
-let chosen: Bar | undefined;
-let asked = false;
+let selected: Bar | undefined;
+let isRedrawScheduled = false;
 
 function redraw(): void {
-  if (asked) return;
-  asked = true;
+  if (isRedrawScheduled) return;
+  isRedrawScheduled = true;
   requestAnimationFrame(() => {
-    asked = false;
+    isRedrawScheduled = false;
     const { clientWidth: width, clientHeight: height, scrollLeft: left, scrollTop: top } = stage;
-    paint(canvas, { width, height, left, top, scale, chosen, hidden });
+    paint(canvas, { width, height, left, top, scale, selected, hidden });
   });
 }
 
-function wide(): number {
+function plotWidth(): number {
   return Math.max(50, stage.clientWidth - GUTTER);
 }
 
 /** Sets the zoom level and scrolls so that `pivotTime` is `pivotX` pixels from the left edge. */
 function setScale(wanted: number, pivotTime: number, pivotX: number): void {
-  const least = wide() / span;
+  const least = plotWidth() / span;
   const most = Math.min(Math.max(least, WIDTH_MAX / span, 40), (WIDTH_MAX * 2) / span);
   scale = Math.min(Math.max(wanted, least), most);
-  room.style.width = `${GUTTER + span * scale}px`;
+  spacer.style.width = `${GUTTER + span * scale}px`;
   const tall = TOP + clientOfLane.length * ROW + 16;
-  room.style.height = `${tall}px`;
+  spacer.style.height = `${tall}px`;
   stage.style.height = `min(62vh, ${tall + 30}px)`;
   stage.scrollLeft = (pivotTime - start) * scale - pivotX;
   redraw();
 }
 
-function zoom(factor: number, x = wide() / 2): void {
+function zoom(factor: number, x = plotWidth() / 2): void {
   setScale(scale * factor, start + (stage.scrollLeft + x) / scale, x);
 }
 
@@ -64,14 +64,14 @@ function fitAll(): void {
   setScale(0, start, 0);
 }
 
-function choose(bar: Bar, bring = true): void {
-  chosen = bar;
-  byId("told").textContent = wordsOf(bar);
-  if (bring) {
+function select(bar: Bar, scrollIntoView = true): void {
+  selected = bar;
+  byId("told").textContent = describeBar(bar);
+  if (scrollIntoView) {
     const from = (bar.from - start) * scale;
     const to = ((bar.to ?? bar.from) - start) * scale;
-    if (from < stage.scrollLeft || to > stage.scrollLeft + wide()) {
-      stage.scrollLeft = from - wide() / 3;
+    if (from < stage.scrollLeft || to > stage.scrollLeft + plotWidth()) {
+      stage.scrollLeft = from - plotWidth() / 3;
     }
     const y = laneOf(bar) * ROW;
     const seen = stage.clientHeight - TOP - ROW;
@@ -84,38 +84,39 @@ function showWindow(): void {
   const [first] = inWindow;
   if (first === undefined) return;
   const to = Math.max(...inWindow.map((bar) => bar.to ?? bar.from));
-  setScale((wide() * 0.8) / Math.max(to - first.from, 1), first.from, wide() * 0.1);
-  choose(impossible ?? first);
+  setScale((plotWidth() * 0.8) / Math.max(to - first.from, 1), first.from, plotWidth() * 0.1);
+  select(impossible ?? first);
 }
 
 /** Returns the bar `by` positions away from the selected one, within the same client. */
-function beside(by: number): Bar | undefined {
-  if (chosen === undefined) return inOrder[0];
-  const row = ofClient[chosen.c]!;
-  return row[row.indexOf(chosen) + by];
+function nextInClient(by: number): Bar | undefined {
+  if (selected === undefined) return barsByCall[0];
+  const row = barsByClient[selected.c]!;
+  return row[row.indexOf(selected) + by];
 }
 
 /** Returns the bar closest in call time to the selected one, `by` clients away. */
-function across(by: number): Bar | undefined {
-  if (chosen === undefined) return inOrder[0];
-  const { c, from } = chosen;
-  const away = (bar: Bar): number => Math.abs(bar.from - from);
+function nearestInClient(by: number): Bar | undefined {
+  if (selected === undefined) return barsByCall[0];
+  const { c, from } = selected;
+  const distance = (bar: Bar): number => Math.abs(bar.from - from);
   let best: Bar | undefined;
-  for (const bar of ofClient[c + by] ?? []) {
-    if (best === undefined || away(bar) < away(best)) best = bar;
+  for (const bar of barsByClient[c + by] ?? []) {
+    if (best === undefined || distance(bar) < distance(best)) best = bar;
   }
   return best;
 }
 
 /** Keyboard actions. Each returns the bar to select, or nothing if it only zooms. */
 const KEYS: Readonly<Record<string, () => Bar | undefined | void>> = {
-  ArrowRight: () => beside(1),
-  ArrowLeft: () => beside(-1),
-  ArrowDown: () => across(1),
-  ArrowUp: () => across(-1),
-  Home: () => inOrder[0],
-  End: () => inOrder.at(-1),
-  w: () => inWindow[(chosen === undefined ? 0 : inWindow.indexOf(chosen) + 1) % inWindow.length],
+  ArrowRight: () => nextInClient(1),
+  ArrowLeft: () => nextInClient(-1),
+  ArrowDown: () => nearestInClient(1),
+  ArrowUp: () => nearestInClient(-1),
+  Home: () => barsByCall[0],
+  End: () => barsByCall.at(-1),
+  w: () =>
+    inWindow[(selected === undefined ? 0 : inWindow.indexOf(selected) + 1) % inWindow.length],
   "+": () => zoom(1.5),
   "=": () => zoom(1.5),
   "-": () => zoom(1 / 1.5),
@@ -128,7 +129,7 @@ stage.addEventListener("keydown", (event) => {
   if (act === undefined) return;
   event.preventDefault();
   const next = act();
-  if (next) choose(next);
+  if (next) select(next);
 });
 
 function barAt(event: MouseEvent): Bar | undefined {
@@ -136,7 +137,7 @@ function barAt(event: MouseEvent): Bar | undefined {
   const lane = Math.floor((event.clientY - box.top - TOP + stage.scrollTop) / ROW);
   const time = start + (event.clientX - box.left - GUTTER + stage.scrollLeft) / scale;
   const slack = 3 / scale;
-  return ofClient[clientOfLane[lane] ?? -1]?.findLast(
+  return barsByClient[clientOfLane[lane] ?? -1]?.findLast(
     (bar) =>
       laneOf(bar) === lane &&
       !hidden.has(bar.k) &&
@@ -147,13 +148,13 @@ function barAt(event: MouseEvent): Bar | undefined {
 
 stage.addEventListener("click", (event) => {
   const bar = barAt(event);
-  if (bar !== undefined) choose(bar, false);
+  if (bar !== undefined) select(bar, false);
 });
 stage.addEventListener("pointermove", (event) => {
   const bar = barAt(event);
   stage.style.cursor = bar === undefined ? "" : "pointer";
   if (bar === undefined) canvas.removeAttribute("title");
-  else canvas.title = wordsOf(bar);
+  else canvas.title = describeBar(bar);
 });
 stage.addEventListener(
   "wheel",
@@ -178,21 +179,21 @@ byId("jump").addEventListener("click", () => {
   stage.focus();
 });
 for (const cell of document.querySelectorAll<HTMLElement>("[data-time]")) {
-  cell.textContent = units(Number(cell.dataset["time"]) - start);
+  cell.textContent = formatDuration(Number(cell.dataset["time"]) - start);
 }
 for (const button of document.querySelectorAll<HTMLElement>("[data-bar]")) {
   button.setAttribute("aria-label", `Show the operation of line ${button.textContent}`);
   button.addEventListener("click", () => {
-    choose(bars[Number(button.dataset["bar"])]!);
+    select(bars[Number(button.dataset["bar"])]!);
     stage.focus();
   });
 }
 for (const [at, key] of keys.slice(0, 60).entries()) {
   const button = document.createElement("button");
-  const patch = document.createElement("i");
-  patch.style.background = `var(--k${at % COLOURS})`;
+  const swatch = document.createElement("i");
+  swatch.style.background = `var(--k${at % COLOURS})`;
   button.type = "button";
-  button.append(patch, key);
+  button.append(swatch, key);
   button.setAttribute("aria-pressed", "true");
   button.addEventListener("click", () => {
     const isShown = hidden.delete(at);
@@ -211,9 +212,9 @@ byId("all").addEventListener("toggle", () => {
     for (const text of cells) row.appendChild(document.createElement(tag)).textContent = text;
   };
   add("th", "client", "call", "return", "outcome", "operation");
-  for (const { c, from, to, outcome, text } of inOrder) {
-    const answered = to === null ? "" : units(to - start);
-    add("td", String(clients[c]), units(from - start), answered, outcome, text);
+  for (const { c, from, to, outcome, text } of barsByCall) {
+    const returned = to === null ? "" : formatDuration(to - start);
+    add("td", String(clients[c]), formatDuration(from - start), returned, outcome, text);
   }
   byId("table").append(table);
 });

@@ -12,9 +12,9 @@ import {
   impossible,
   inWindow,
   laneOf,
-  ofClient,
+  barsByClient,
   start,
-  units,
+  formatDuration,
 } from "./history.ts";
 
 /** Layout in pixels: the left margin, the top margin, the lane height and the bar height. */
@@ -34,13 +34,13 @@ export interface View {
   readonly top: number;
   /** Pixels per nanosecond. */
   readonly scale: number;
-  readonly chosen: Bar | undefined;
+  readonly selected: Bar | undefined;
   /** Indexes of the keys that are hidden. */
   readonly hidden: ReadonlySet<number>;
 }
 
 /** Reads the current theme colours from the style sheet. */
-function readLook() {
+function readTheme() {
   const style = getComputedStyle(document.documentElement);
   const of = (name: string) => style.getPropertyValue(`--${name}`).trim();
   const keys = Array.from({ length: COLOURS }, (_, at) => of(`k${at}`));
@@ -64,7 +64,7 @@ export function paint(canvas: HTMLCanvasElement, view: View): void {
 class Painter {
   readonly #context: CanvasRenderingContext2D;
   readonly #view: View;
-  readonly #look = readLook();
+  readonly #theme = readTheme();
 
   constructor(context: CanvasRenderingContext2D, view: View) {
     this.#context = context;
@@ -73,9 +73,9 @@ class Painter {
 
   paint(): void {
     const { width, height, top } = this.#view;
-    const { ground, line, muted } = this.#look;
+    const { ground, line, muted } = this.#theme;
     this.#fill(ground, 0, 0, width, height);
-    for (const time of this.#times()) this.#fill(line, this.#x(time), TOP - 12, 0.5, height);
+    for (const time of this.#gridTimes()) this.#fill(line, this.#x(time), TOP - 12, 0.5, height);
     const names = this.#paintFaults();
     const clientAt = (y: number): number => {
       const lane = Math.floor((y - TOP) / ROW);
@@ -85,14 +85,14 @@ class Painter {
     for (let c = first; c <= last; c += 1) {
       const next = firstLanes[c + 1] ?? clientOfLane.length;
       this.#fill(line, 0, TOP + next * ROW - top - 1, width, 0.5);
-      for (const bar of ofClient[c]!) if (bar !== impossible) this.#paintBar(bar);
+      for (const bar of barsByClient[c]!) if (bar !== impossible) this.#paintBar(bar);
     }
-    for (const { label, x, y } of names) this.#paintOnGround(label, x, y, muted);
+    for (const { label, x, y } of names) this.#paintLabel(label, x, y, muted);
     // Draw the offending operation last, so that nothing covers its marker.
     if (impossible !== undefined) this.#paintBar(impossible);
     this.#fill(ground, 0, 0, width, TOP - 12);
-    for (const time of this.#times()) {
-      this.#write(units(time - start), this.#x(time) + 3, 18, muted, CODE);
+    for (const time of this.#gridTimes()) {
+      this.#write(formatDuration(time - start), this.#x(time) + 3, 18, muted, CODE);
     }
     this.#fill(ground, 0, 0, GUTTER - 4, height);
     this.#context.textAlign = "right";
@@ -109,7 +109,7 @@ class Painter {
   }
 
   /** Returns the times of the grid lines in the viewport. */
-  #times(): readonly number[] {
+  #gridTimes(): readonly number[] {
     const { width, left, scale } = this.#view;
     const rough = 110 / scale;
     const power = 10 ** Math.floor(Math.log10(rough));
@@ -132,9 +132,9 @@ class Painter {
     this.#context.fillText(text, x, y);
   }
 
-  #paintOnGround(text: string, x: number, y: number, colour: string): void {
+  #paintLabel(text: string, x: number, y: number, colour: string): void {
     this.#context.font = TEXT;
-    this.#fill(this.#look.ground, x - 3, y - 11, this.#context.measureText(text).width + 6, 14);
+    this.#fill(this.#theme.ground, x - 3, y - 11, this.#context.measureText(text).width + 6, 14);
     this.#write(text, x, y, colour);
   }
 
@@ -147,7 +147,7 @@ class Painter {
       const stop = to === null ? width : Math.min(width, this.#x(to));
       if (stop < GUTTER || x > width) return [];
       this.#context.globalAlpha = 0.14;
-      this.#fill(this.#look.muted, x, TOP - 12, Math.max(1.5, stop - x), height);
+      this.#fill(this.#theme.muted, x, TOP - 12, Math.max(1.5, stop - x), height);
       this.#context.globalAlpha = 1;
       const free = ends.findIndex((used) => used < x);
       const lane = free === -1 ? ends.length : free;
@@ -161,26 +161,26 @@ class Painter {
     const { width, top, hidden } = this.#view;
     const x = this.#x(bar.from);
     if (hidden.has(bar.k) || x > width) return;
-    const isOpen = bar.outcome === "unknown";
-    const stop = Math.max(this.#x(bar.to ?? end), isOpen && bar.to === null ? x + 30 : 0);
+    const isUnknown = bar.outcome === "unknown";
+    const stop = Math.max(this.#x(bar.to ?? end), isUnknown && bar.to === null ? x + 30 : 0);
     if (stop < GUTTER - 4) return;
     const y = TOP + laneOf(bar) * ROW - top + (ROW - BAR) / 2;
     const length = Math.max(3, stop - x);
-    const colour = this.#look.keys[bar.k % COLOURS]!;
+    const colour = this.#theme.keys[bar.k % COLOURS]!;
     const isHollow = bar.op === "get" || bar.refused === true;
     const isPale = inWindow.length > 0 && !bar.window;
     this.#context.globalAlpha = isPale ? 0.35 : 1;
-    if (bar.outcome === "fail") this.#fill(this.#look.muted, x, y + BAR / 2, length, 1);
-    else if (isOpen) this.#paintOpen(x, y, Math.min(length, width + 60 - x), colour);
+    if (bar.outcome === "fail") this.#fill(this.#theme.muted, x, y + BAR / 2, length, 1);
+    else if (isUnknown) this.#paintUnknown(x, y, Math.min(length, width + 60 - x), colour);
     else if (isHollow) this.#paintHollow(x, y, length, colour, bar.refused === true);
     else this.#fill(colour, x, y, length, BAR);
-    const ink = isHollow || isOpen || isPale ? this.#look.text : this.#look.ground;
+    const ink = isHollow || isUnknown || isPale ? this.#theme.text : this.#theme.ground;
     this.#paintOnBar(bar, x, Math.min(stop, x + length), y, ink);
     this.#context.globalAlpha = 1;
   }
 
   /** Draws an operation of unknown outcome as a bar that fades out. */
-  #paintOpen(x: number, y: number, length: number, colour: string): void {
+  #paintUnknown(x: number, y: number, length: number, colour: string): void {
     const context = this.#context;
     const solid = Math.min(160, length);
     const fade = context.createLinearGradient(x, 0, x + solid, 0);
@@ -198,7 +198,7 @@ class Painter {
   }
 
   #paintHollow(x: number, y: number, length: number, colour: string, isRefused: boolean): void {
-    this.#fill(this.#look.ground, x, y, length, BAR);
+    this.#fill(this.#theme.ground, x, y, length, BAR);
     const context = this.#context;
     context.strokeStyle = colour;
     context.lineWidth = 1.5;
@@ -209,8 +209,8 @@ class Painter {
 
   #paintOnBar(bar: Bar, x: number, stop: number, y: number, ink: string): void {
     const context = this.#context;
-    const { text, broken } = this.#look;
-    const isChosen = bar === this.#view.chosen;
+    const { text, broken } = this.#theme;
+    const isSelected = bar === this.#view.selected;
     if (bar.at !== undefined) {
       // Mark the linearization point below the bar, where it covers no text.
       const foot = Math.min(Math.max(this.#x(bar.at), x + 1), Math.max(x + 1, stop - 1));
@@ -225,9 +225,9 @@ class Painter {
       this.#write(bar.text, from, y + 12, ink, CODE);
       context.restore();
     }
-    if (bar.window || isChosen) {
+    if (bar.window || isSelected) {
       context.strokeStyle = bar.impossible ? broken : text;
-      context.lineWidth = isChosen ? 3 : 2;
+      context.lineWidth = isSelected ? 3 : 2;
       context.strokeRect(x - 2, y - 2, Math.max(3, stop - x) + 4, BAR + 4);
     }
     if (!bar.impossible) return;
@@ -237,6 +237,6 @@ class Painter {
     context.lineTo(x + 6, y - 7);
     context.lineTo(x, y);
     context.fill();
-    this.#paintOnGround("cannot be linearized", Math.max(x, GUTTER - 4) + 9, y - 5, broken);
+    this.#paintLabel("cannot be linearized", Math.max(x, GUTTER - 4) + 9, y - 5, broken);
   }
 }

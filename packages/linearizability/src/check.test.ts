@@ -2,11 +2,11 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Action, Operation, Outcome, Value } from "./history.ts";
-import { isExplainable } from "./testing/brute-force.ts";
+import { isLinearizableByBruteForce } from "./testing/brute-force.ts";
 import { anyAction, get, ok, open, put } from "./testing/operations.ts";
 import { checkLinearizable } from "./check.ts";
 
-const gone = (key = "x"): Action => ({ kind: "delete", key });
+const del = (key = "x"): Action => ({ kind: "delete", key });
 const cas = (expected: Value, value: string, swapped: boolean | null, key = "x"): Action => ({
   kind: "cas",
   key,
@@ -129,7 +129,7 @@ describe("non-linearizable histories", () => {
     ],
     [
       "a lost delete",
-      [ok(1, 0, 1, put("1")), ok(1, 2, 3, gone()), ok(2, 4, 5, get("1"))],
+      [ok(1, 0, 1, put("1")), ok(1, 2, 3, del()), ok(2, 4, 5, get("1"))],
       /x = "1" was read after it had been overwritten|these operations are not linearizable/,
       3,
     ],
@@ -158,8 +158,8 @@ describe("non-linearizable histories", () => {
     const txn = { kind: "txn", compare: [], writes: [], reads: [], succeeded: true } as const;
     const ones = ["x", "y"].map((key) => ({ key, value: "1" }));
     const both = { ...txn, writes: ones };
-    const look = { ...txn, reads: [ones[0]!, { key: "y", value: null }] };
-    expect(checkLinearizable([ok(1, 0, 10, both), ok(2, 0, 10, look)]).verdict).toBe("illegal");
+    const read = { ...txn, reads: [ones[0]!, { key: "y", value: null }] };
+    expect(checkLinearizable([ok(1, 0, 10, both), ok(2, 0, 10, read)]).verdict).toBe("illegal");
   });
 
   test("long values are shortened in explanations but keep their distinguishing suffix", () => {
@@ -197,8 +197,8 @@ const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
     }),
     { minLength: 1, maxLength: 7 },
   )
-  .map((drawn) =>
-    drawn.map(({ action, outcome, call, length }, client) => ({
+  .map((samples) =>
+    samples.map(({ action, outcome, call, length }, client) => ({
       client,
       action,
       outcome,
@@ -212,14 +212,14 @@ test("the checker agrees with brute force on small random histories", { timeout:
   let total = 0;
   fc.assert(
     fc.property(anyHistory, (history) => {
-      const expected = isExplainable(history) ? "ok" : "illegal";
+      const expected = isLinearizableByBruteForce(history) ? "ok" : "illegal";
       const result = checkLinearizable(history);
       total += 1;
       if (expected === "ok") legal += 1;
       expect(result.verdict).toBe(expected);
       if (expected === "ok") return;
       // The window must be non-linearizable on its own.
-      expect(isExplainable(result.window)).toBe(false);
+      expect(isLinearizableByBruteForce(result.window)).toBe(false);
     }),
     { numRuns: 5000, seed: 7 },
   );

@@ -2,11 +2,11 @@
  * Finds violations that need no search, each with a short explanation and a few operations as
  * proof. Values that were written more than once, and deletions, are left to the search.
  */
-import { textOf } from "./describe.ts";
+import { formatValue } from "./describe.ts";
 import { ABSENT, UNSEEN } from "./steps.ts";
 import type { Cell, Group, Step } from "./steps.ts";
 
-export interface Finding {
+export interface Contradiction {
   /** The explanation, without the list of operations. */
   readonly sentence: string;
   readonly steps: readonly Step[];
@@ -14,7 +14,7 @@ export interface Finding {
   readonly impossible: Step;
 }
 
-interface Written {
+interface WriteRecord {
   readonly step: Step;
   /**
    * The time by which the write had certainly taken effect: the earliest return of the write or of
@@ -30,17 +30,17 @@ interface Reader {
 }
 
 /** Writes keyed by the cell they wrote, or by their step if no operation observed the value. */
-type Writers = ReadonlyMap<Cell | Step, Written | "many">;
+type Writers = ReadonlyMap<Cell | Step, WriteRecord | "many">;
 
-export function findPlainContradiction(group: Group): Finding | null {
+export function findDirectContradiction(group: Group): Contradiction | null {
   for (const slot of group.keys.keys()) {
-    const finding = checkSlot(group, slot);
-    if (finding !== null) return finding;
+    const contradiction = checkSlot(group, slot);
+    if (contradiction !== null) return contradiction;
   }
   return null;
 }
 
-function checkSlot({ keys, steps }: Group, slot: number): Finding | null {
+function checkSlot({ keys, steps }: Group, slot: number): Contradiction | null {
   const key = keys[slot]!;
   const writers = writersOf(steps, slot);
   const readers = steps.flatMap((step) =>
@@ -50,22 +50,23 @@ function checkSlot({ keys, steps }: Group, slot: number): Finding | null {
   );
   for (const { step, cell } of readers) {
     const written = writers.get(cell);
-    const seen = `${key} = ${textOf(cell.text)}`;
-    if (written === undefined) return finding(`${seen} was read, but no client wrote it`, step);
+    const seen = `${key} = ${formatValue(cell.text)}`;
+    if (written === undefined)
+      return contradiction(`${seen} was read, but no client wrote it`, step);
     if (written === "many") continue;
     if (written.step.call > step.return) {
-      return finding(`${seen} was read before its write was called`, step, written.step);
+      return contradiction(`${seen} was read before its write was called`, step, written.step);
     }
     if (step.return < written.effectiveBy) {
       written.effectiveBy = step.return;
       written.witness = step;
     }
   }
-  return findStale(key, writers, readers) ?? findLost(key, slot, steps);
+  return findStaleRead(key, writers, readers) ?? findLostWrite(key, slot, steps);
 }
 
 function writersOf(steps: readonly Step[], slot: number): Writers {
-  const writers = new Map<Cell | Step, Written | "many">();
+  const writers = new Map<Cell | Step, WriteRecord | "many">();
   for (const step of steps) {
     if (step.succeeds === false) continue;
     for (const cell of step.writes) {
@@ -79,7 +80,7 @@ function writersOf(steps: readonly Step[], slot: number): Writers {
 }
 
 /** Finds a lost write: a key that is never deleted is read as absent after it was written. */
-function findLost(key: string, slot: number, steps: readonly Step[]): Finding | null {
+function findLostWrite(key: string, slot: number, steps: readonly Step[]): Contradiction | null {
   const isHere = (cell: Cell): boolean => cell.slot === slot;
   const writers = steps.filter(({ succeeds, writes }) => succeeds !== false && writes.some(isHere));
   if (writers.some(({ writes }) => writes.find(isHere)!.value === ABSENT)) return null;
@@ -93,7 +94,7 @@ function findLost(key: string, slot: number, steps: readonly Step[]): Finding | 
       requires.some((cell) => isHere(cell) && cell.value === ABSENT),
   );
   if (first === undefined || lost === undefined) return null;
-  return finding(`${key} was read as absent after it had been written`, lost, first);
+  return contradiction(`${key} was read as absent after it had been written`, lost, first);
 }
 
 /**
@@ -102,13 +103,17 @@ function findLost(key: string, slot: number, steps: readonly Step[]): Finding | 
  *
  * @param readers sorted by call time.
  */
-function findStale(key: string, writers: Writers, readers: readonly Reader[]): Finding | null {
+function findStaleRead(
+  key: string,
+  writers: Writers,
+  readers: readonly Reader[],
+): Contradiction | null {
   const certain = [...writers.values()]
     .filter((written) => written !== "many")
     .toSorted((left, right) => left.effectiveBy - right.effectiveBy);
   let count = 0;
   /** The most recently called of the writes that took effect before the read was called. */
-  let newer: Written | undefined;
+  let newer: WriteRecord | undefined;
   for (const { step, cell } of readers) {
     for (; count < certain.length && certain[count]!.effectiveBy < step.call; count += 1) {
       const next = certain[count]!;
@@ -117,13 +122,17 @@ function findStale(key: string, writers: Writers, readers: readonly Reader[]): F
     const written = writers.get(cell);
     if (written === undefined || written === "many" || newer === undefined) continue;
     if (newer === written || newer.step.call <= written.effectiveBy) continue;
-    const sentence = `${key} = ${textOf(cell.text)} was read after it had been overwritten`;
+    const sentence = `${key} = ${formatValue(cell.text)} was read after it had been overwritten`;
     // The steps that observed the two values are part of the proof.
-    return finding(sentence, step, written.step, written.witness, newer.step, newer.witness);
+    return contradiction(sentence, step, written.step, written.witness, newer.step, newer.witness);
   }
   return null;
 }
 
-function finding(sentence: string, impossible: Step, ...others: readonly Step[]): Finding {
+function contradiction(
+  sentence: string,
+  impossible: Step,
+  ...others: readonly Step[]
+): Contradiction {
   return { sentence, steps: [...new Set([...others, impossible])], impossible };
 }

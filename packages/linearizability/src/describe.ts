@@ -13,19 +13,19 @@ export function describeOperation(operation: Operation): string {
 export function describeAction(action: Action): string {
   switch (action.kind) {
     case "get":
-      return `read ${action.key} = ${textOf(action.value)}`;
+      return `read ${action.key} = ${formatValue(action.value)}`;
     case "put":
-      return `put ${action.key} = ${textOf(action.value)}`;
+      return `put ${action.key} = ${formatValue(action.value)}`;
     case "delete":
       return `deleted ${action.key}`;
     case "cas": {
-      const change = `${action.key} from ${textOf(action.expected)} to ${textOf(action.value)}`;
+      const change = `${action.key} from ${formatValue(action.expected)} to ${formatValue(action.value)}`;
       if (action.swapped === null) return `tried to change ${change}`;
       return action.swapped ? `changed ${change}` : `failed to change ${change}`;
     }
     case "txn": {
       const list = (cells: readonly { key: string; value: Value }[]): string =>
-        cells.map(({ key, value }) => `${key} = ${textOf(value)}`).join(", ") || "nothing";
+        cells.map(({ key, value }) => `${key} = ${formatValue(value)}`).join(", ") || "nothing";
       const done = action.succeeded === false ? "did not write" : "wrote";
       return `if ${list(action.compare)} ${done} ${list(action.writes)}, saw ${list(action.reads)}`;
     }
@@ -43,7 +43,7 @@ const VALUE_MAX = 40;
 const VALUE_END = 8;
 
 /** Formats a value. A long one is shortened to its start and end, which usually identify it. */
-export function textOf(value: Value): string {
+export function formatValue(value: Value): string {
   if (value === null) return "nothing";
   if (value.length <= VALUE_MAX) return JSON.stringify(value);
   const begin = value.slice(0, VALUE_MAX - VALUE_END);

@@ -220,11 +220,11 @@ test("parseHistory restores the operations and faults that formatHistory wrote",
     fc.record({ action: anyAction(text, text), call: fc.nat(), length: fc.nat() }),
   );
   fc.assert(
-    fc.property(operations, (drawn) => {
-      const history = drawn.map(({ action, call, length }, client) =>
+    fc.property(operations, (samples) => {
+      const history = samples.map(({ action, call, length }, client) =>
         ok(client, call, call + length, action),
       );
-      const faults = drawn.map(({ call, length }, at): FaultBand => {
+      const faults = samples.map(({ call, length }, at): FaultBand => {
         return { label: `${at}`, from: call, to: at % 3 === 0 ? null : call + length };
       });
       const parsed = parseHistory(formatHistory(history, faults));

@@ -19,7 +19,7 @@
  */
 import { JsonError, linesOf, parseJson } from "@raftarium/bytes";
 import type { Action, FaultBand, KeyValue, Operation, Outcome, Value } from "./history.ts";
-import { createTimes } from "./history-times.ts";
+import { createTimeMapping } from "./history-times.ts";
 
 /** An error in a line of a history file. */
 export class HistoryError extends Error {
@@ -78,14 +78,14 @@ export function parseHistory(text: string): ParsedHistory {
   for (const content of linesOf(text.replace(/^\uFEFF/, ""))) {
     line += 1;
     if (content.trim() === "") continue;
-    const fields = new Fields(content, line);
-    const isAside = !fields.has("op");
-    if (isAside && fields.has("fault")) bands.push(faultOf(fields));
-    else if (isAside && fields.has("note")) notes.push(fields.text("note"));
-    else if (isAside && fields.has("doubt")) doubts.push(fields.text("doubt"));
+    const fields = new LineFields(content, line);
+    const isAnnotation = !fields.has("op");
+    if (isAnnotation && fields.has("fault")) bands.push(faultOf(fields));
+    else if (isAnnotation && fields.has("note")) notes.push(fields.text("note"));
+    else if (isAnnotation && fields.has("doubt")) doubts.push(fields.text("doubt"));
     else parsed.push(operationOf(fields, line));
   }
-  const times = createTimes([
+  const times = createTimeMapping([
     ...parsed.flatMap(({ call, return: returned }) =>
       returned === null ? [call] : [call, returned],
     ),
@@ -101,7 +101,7 @@ export function parseHistory(text: string): ParsedHistory {
   const faults = bands.map(({ label, from, to }): FaultBand => {
     return { label, from: times.of(from), to: to === null ? null : times.of(to) };
   });
-  const lines = parsed.map(({ line: place }) => place);
+  const lines = parsed.map(({ line: lineNumber }) => lineNumber);
   return { history, lines, faults, notes, doubts, timesNote: times.note };
 }
 
@@ -114,8 +114,8 @@ export function formatHistory(
   const bands = faults.map(({ label: fault, from, to }) => {
     return to === null ? { fault, from } : { fault, from, until: to };
   });
-  const asides = [...notes.map((note) => ({ note })), ...doubts.map((doubt) => ({ doubt }))];
-  return [...history.map(fieldsOf), ...bands, ...asides]
+  const annotations = [...notes.map((note) => ({ note })), ...doubts.map((doubt) => ({ doubt }))];
+  return [...history.map(fieldsOf), ...bands, ...annotations]
     .map((line) => `${JSON.stringify(line)}\n`)
     .join("");
 }
@@ -126,29 +126,29 @@ function fieldsOf({ client, action, call, return: returned, outcome }: Operation
   return { client, op, ...rest, call, ...end, outcome };
 }
 
-function faultOf(fields: Fields): ParsedFault {
+function faultOf(fields: LineFields): ParsedFault {
   const fault = fields.text("fault");
-  const nodes = fields.has("nodes") ? fields.wholes("nodes") : [];
-  const label = [fault, nodesWord(nodes)].join(" ").trim();
+  const nodes = fields.has("nodes") ? fields.integers("nodes") : [];
+  const label = [fault, formatNodes(nodes)].join(" ").trim();
   const from = fields.time("from");
   const to = fields.has("until") ? fields.time("until") : null;
   if (to !== null && to < from) {
-    fields.refuse(`expected "until" at or after "from", got ${to} before ${from}`);
+    fields.reject(`expected "until" at or after "from", got ${to} before ${from}`);
   }
   return { label, from, to };
 }
 
-function nodesWord(nodes: readonly number[]): string {
+function formatNodes(nodes: readonly number[]): string {
   if (nodes.length === 0) return "";
   return `(${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")})`;
 }
 
-function operationOf(fields: Fields, line: number): ParsedLine {
-  const client = fields.whole("client");
+function operationOf(fields: LineFields, line: number): ParsedLine {
+  const client = fields.integer("client");
   const call = fields.time("call");
   const returned = fields.has("return") ? fields.time("return") : null;
   if (returned !== null && returned < call) {
-    fields.refuse(`expected "return" at or after "call", got ${returned} before ${call}`);
+    fields.reject(`expected "return" at or after "call", got ${returned} before ${call}`);
   }
   const isOpen = returned === null;
   const written = isOpen && !fields.has("outcome") ? "unknown" : fields.outcome();
@@ -158,7 +158,7 @@ function operationOf(fields: Fields, line: number): ParsedLine {
 }
 
 /** Parses an action. Result fields are required only if `isKnown`, that is, the outcome is ok. */
-function actionOf(fields: Fields, isKnown: boolean): Action {
+function actionOf(fields: LineFields, isKnown: boolean): Action {
   const kind = fields.text("op");
   if (kind === "txn") return txnOf(fields, isKnown);
   const key = fields.text("key");
@@ -180,13 +180,13 @@ function actionOf(fields: Fields, isKnown: boolean): Action {
       };
     }
     default:
-      return fields.refuse(
+      return fields.reject(
         `expected "op" to be put, get, delete, cas or txn, got ${JSON.stringify(kind)}`,
       );
   }
 }
 
-function txnOf(fields: Fields, isKnown: boolean): Action {
+function txnOf(fields: LineFields, isKnown: boolean): Action {
   return {
     kind: "txn",
     compare: fields.cells("compare"),
@@ -217,10 +217,10 @@ function keepNumbers(
   return typeof value === "number" ? new NumberText(context?.source ?? String(value)) : value;
 }
 
-const SHOWN_MAX = 40;
+const EXCERPT_LENGTH_MAX = 40;
 
 /** Typed access to the fields of one line. Each accessor throws a `HistoryError` on a mismatch. */
-class Fields {
+class LineFields {
   readonly #fields: Readonly<Record<string, unknown>>;
   readonly #line: number;
 
@@ -231,15 +231,16 @@ class Fields {
       found = parseJson(content, keepNumbers);
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
-      const shown = content.length > SHOWN_MAX ? `${content.slice(0, SHOWN_MAX)}…` : content;
-      const why = error.culprit === null ? "" : `: ${error.reason}`;
-      this.refuse(`expected one JSON object, got ${JSON.stringify(shown.trim())}${why}`);
+      const excerpt =
+        content.length > EXCERPT_LENGTH_MAX ? `${content.slice(0, EXCERPT_LENGTH_MAX)}…` : content;
+      const detail = error.culprit === null ? "" : `: ${error.reason}`;
+      this.reject(`expected one JSON object, got ${JSON.stringify(excerpt.trim())}${detail}`);
     }
-    if (!isObject(found)) this.refuse(`expected one JSON object, got ${nameOf(found)}`);
+    if (!isObject(found)) this.reject(`expected one JSON object, got ${describeJson(found)}`);
     this.#fields = found;
   }
 
-  refuse(reason: string): never {
+  reject(reason: string): never {
     throw new HistoryError(this.#line, reason);
   }
 
@@ -264,19 +265,19 @@ class Fields {
     return typeof found === "boolean" ? found : this.#mustBe(name, "true or false", found);
   }
 
-  whole(name: string): number {
+  integer(name: string): number {
     const found = this.#get(name);
-    const whole = found instanceof NumberText ? Number(found.text) : Number.NaN;
-    return Number.isSafeInteger(whole) ? whole : this.#mustBe(name, "a whole number", found);
+    const integer = found instanceof NumberText ? Number(found.text) : Number.NaN;
+    return Number.isSafeInteger(integer) ? integer : this.#mustBe(name, "a whole number", found);
   }
 
-  wholes(name: string): readonly number[] {
+  integers(name: string): readonly number[] {
     const found = this.#get(name);
     const wanted = "a list of whole numbers";
     if (!Array.isArray(found)) return this.#mustBe(name, wanted, found);
     return found.map((one: unknown): number => {
-      const whole = one instanceof NumberText ? Number(one.text) : Number.NaN;
-      return Number.isSafeInteger(whole) ? whole : this.#mustBe(name, wanted, one);
+      const integer = one instanceof NumberText ? Number(one.text) : Number.NaN;
+      return Number.isSafeInteger(integer) ? integer : this.#mustBe(name, wanted, one);
     });
   }
 
@@ -309,11 +310,11 @@ class Fields {
 
   #get(name: string): unknown {
     if (Object.hasOwn(this.#fields, name)) return this.#fields[name];
-    return this.refuse(`expected a field "${name}", got none`);
+    return this.reject(`expected a field "${name}", got none`);
   }
 
   #mustBe(name: string, expected: string, found: unknown): never {
-    return this.refuse(`expected "${name}" to be ${expected}, got ${nameOf(found)}`);
+    return this.reject(`expected "${name}" to be ${expected}, got ${describeJson(found)}`);
   }
 }
 
@@ -322,7 +323,7 @@ function isObject(found: unknown): found is Readonly<Record<string, unknown>> {
   return isPlain && !(found instanceof NumberText);
 }
 
-function nameOf(found: unknown): string {
+function describeJson(found: unknown): string {
   if (found instanceof NumberText) return found.text;
   if (Array.isArray(found)) return "a list";
   return typeof found === "object" && found !== null ? "an object" : JSON.stringify(found);

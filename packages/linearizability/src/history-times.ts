@@ -1,6 +1,6 @@
 /** Converts timestamps of any size to numbers while preserving their order. */
 
-export interface Times {
+export interface TimeMapping {
   of(time: bigint): number;
   /** Describes the conversion for the user. Empty if the timestamps are unchanged. */
   readonly note: string;
@@ -13,7 +13,7 @@ export interface Times {
  *
  * @param all every timestamp that will be converted.
  */
-export function createTimes(all: readonly bigint[]): Times {
+export function createTimeMapping(all: readonly bigint[]): TimeMapping {
   let [min, max] = [all[0] ?? 0n, all[0] ?? 0n];
   for (const time of all) {
     if (time < min) min = time;
@@ -25,9 +25,9 @@ export function createTimes(all: readonly bigint[]): Times {
     return { of: (time) => Number(time - min), note };
   }
   const sorted = [...new Set(all)].toSorted((left, right) => (left < right ? -1 : 1));
-  const places = new Map(sorted.map((time, place) => [time, place]));
+  const ranks = new Map(sorted.map((time, rank) => [time, rank]));
   const note = "times are too far apart to display, so they are replaced by their ranks";
-  return { of: (time) => places.get(time)!, note };
+  return { of: (time) => ranks.get(time)!, note };
 }
 
 function isSafe(time: bigint): boolean {

@@ -1,20 +1,20 @@
 /** Tests that the search stays small on long and on highly concurrent histories. */
 import { describe, expect, test } from "vitest";
 import { checkLinearizable } from "./check.ts";
-import { createChance } from "./testing/chance.ts";
+import { createRng } from "./testing/chance.ts";
 import { ORDINARY, generateHistory, type HistoryShape } from "./testing/histories.ts";
 import { swapReads } from "./testing/spoils.ts";
 
 const LONG: HistoryShape = { ...ORDINARY, mix: { put: 30, get: 45, delete: 8, cas: 17 } };
-const CROWDED: HistoryShape = { ...LONG, operations: 500, clients: 50, keys: 1 };
+const CONTENDED: HistoryShape = { ...LONG, operations: 500, clients: 50, keys: 1 };
 
 describe.each([
   ["10,000 operations of 10 clients on 20 keys", LONG, 50_000],
-  ["500 operations of 50 clients on one key", CROWDED, 500_000],
+  ["500 operations of 50 clients on one key", CONTENDED, 500_000],
 ])("%s", { timeout: 120_000 }, (_name, shape, visitedMax) => {
   test("linearizable histories pass within the configuration limit", () => {
     for (let seed = 1; seed <= 4; seed += 1) {
-      const result = checkLinearizable(generateHistory(shape, createChance(seed)));
+      const result = checkLinearizable(generateHistory(shape, createRng(seed)));
       expect(result.explanation).toBe("");
       expect(result.verdict).toBe("ok");
       expect(result.visitedCount).toBeLessThan(visitedMax);
@@ -24,8 +24,8 @@ describe.each([
   test("histories with swapped reads are decided within the configuration limit", () => {
     let illegal = 0;
     for (let seed = 1; seed <= 6; seed += 1) {
-      const chance = createChance(seed);
-      const result = checkLinearizable(swapReads(generateHistory(shape, chance), chance));
+      const rng = createRng(seed);
+      const result = checkLinearizable(swapReads(generateHistory(shape, rng), rng));
       expect(result.verdict).not.toBe("unknown");
       expect(result.visitedCount).toBeLessThan(visitedMax);
       if (result.verdict === "ok") continue;

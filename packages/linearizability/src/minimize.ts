@@ -30,23 +30,24 @@ export function minimize(group: Group, limits: SearchLimits, lastCall: number): 
     const rest = withoutUnneeded(steps, upTo, steps.length);
     if (isIllegal(rest)) steps = rest;
   }
-  let piece = Math.ceil(steps.length / 2);
+  let chunkSize = Math.ceil(steps.length / 2);
   for (;;) {
     let removedAny = false;
-    let doubts = 0;
-    for (let end = steps.length; end > 0; end -= piece) {
+    let undecidedCount = 0;
+    for (let end = steps.length; end > 0; end -= chunkSize) {
       if (limits.isOutOfTime()) return { group: { keys, steps }, isSmallest: false };
-      const start = Math.max(0, end - piece);
+      const start = Math.max(0, end - chunkSize);
       const rest = withoutUnneeded(steps, start, end);
       if (rest.length === steps.length) continue;
       const verdict = verdictOn(rest);
-      if (verdict === "unknown") doubts += 1;
+      if (verdict === "unknown") undecidedCount += 1;
       if (verdict !== "illegal") continue;
       steps = rest;
       removedAny = true;
     }
-    if (piece <= 1 && !removedAny) return { group: { keys, steps }, isSmallest: doubts === 0 };
-    piece = Math.ceil(piece / 2);
+    if (chunkSize <= 1 && !removedAny)
+      return { group: { keys, steps }, isSmallest: undecidedCount === 0 };
+    chunkSize = Math.ceil(chunkSize / 2);
   }
 }
 
@@ -57,33 +58,33 @@ function isInformative({ succeeds, requires }: Step): boolean {
 
 /** Removes the steps from `start` up to `end`, except those that the remaining steps depend on. */
 function withoutUnneeded(steps: readonly Step[], start: number, end: number): readonly Step[] {
-  const staying = new Set(steps);
-  for (let at = start; at < end && at < steps.length; at += 1) staying.delete(steps[at]!);
-  return withNeeded(steps, staying);
+  const kept = new Set(steps);
+  for (let at = start; at < end && at < steps.length; at += 1) kept.delete(steps[at]!);
+  return withDependencies(steps, kept);
 }
 
 /** Returns `some` plus every step that wrote a value they depend on, transitively. */
-export function withNeeded(steps: readonly Step[], some: Iterable<Step>): readonly Step[] {
-  const staying = new Set(some);
+export function withDependencies(steps: readonly Step[], some: Iterable<Step>): readonly Step[] {
+  const kept = new Set(some);
   // Iterate to a fixed point, because a restored write may depend on other writes.
   for (let changed = true; changed;) {
     changed = false;
-    const needs = needsOf(staying);
+    const needs = dependenciesOf(kept);
     for (const step of steps) {
       // A step whose compares failed wrote nothing.
-      if (staying.has(step) || step.succeeds === false) continue;
+      if (kept.has(step) || step.succeeds === false) continue;
       if (!step.writes.some((cell) => needs.has(cell) || needs.has(cell.slot))) continue;
-      staying.add(step);
+      kept.add(step);
       changed = true;
     }
   }
-  return steps.filter((step) => staying.has(step));
+  return steps.filter((step) => kept.has(step));
 }
 
 /**
  * Returns the cells whose writers these steps depend on. A slot number stands for all its cells.
  */
-function needsOf(steps: ReadonlySet<Step>): ReadonlySet<Cell | number> {
+function dependenciesOf(steps: ReadonlySet<Step>): ReadonlySet<Cell | number> {
   const needs = new Set<Cell | number>();
   for (const { requires, succeeds, compare } of steps) {
     for (const cell of requires) needs.add(cell);

@@ -1,8 +1,8 @@
 /** Tests the checker by corrupting valid histories and comparing its verdict with brute force. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "./history.ts";
-import { isExplainable } from "./testing/brute-force.ts";
-import { createChance } from "./testing/chance.ts";
+import { isLinearizableByBruteForce } from "./testing/brute-force.ts";
+import { createRng } from "./testing/chance.ts";
 import { generateHistory } from "./testing/histories.ts";
 import { moveReturn, swapReads } from "./testing/spoils.ts";
 import type { Chance, HistoryShape } from "./testing/histories.ts";
@@ -26,7 +26,7 @@ const shapes: readonly [string, HistoryShape][] = [
   ["no unknown outcomes", { ...tiny, unknownOneIn: 1_000_000 }],
 ];
 
-type Tamper = (history: readonly Operation[], chance: Chance) => readonly Operation[];
+type Tamper = (history: readonly Operation[], rng: Chance) => readonly Operation[];
 
 const tampers: readonly [string, Tamper][] = [
   ["two reads exchange their results", swapReads],
@@ -38,39 +38,39 @@ const SEEDS = 300;
 describe.each(shapes)("tiny histories, %s", { timeout: 60_000 }, (_, shape) => {
   test("uncorrupted histories are linearizable", () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const history = generateHistory(shape, createChance(seed));
-      expect(isExplainable(history), `seed ${seed}`).toBe(true);
-      expectRight(history, seed);
+      const history = generateHistory(shape, createRng(seed));
+      expect(isLinearizableByBruteForce(history), `seed ${seed}`).toBe(true);
+      expectCorrectVerdict(history, seed);
     }
   });
 
   test.each(tampers)("the verdict matches brute force when %s", (_, tamper) => {
-    expectSomeIllegal((chance) => tamper(generateHistory(shape, chance), chance));
+    expectSomeIllegal((rng) => tamper(generateHistory(shape, rng), rng));
   });
 
   test("the verdict matches brute force when an acknowledged write is lost", () => {
-    expectSomeIllegal((chance) => generateHistory({ ...shape, lost: 1 }, chance));
+    expectSomeIllegal((rng) => generateHistory({ ...shape, lost: 1 }, rng));
   });
 });
 
 /** Asserts that every generated history gets the correct verdict, and that some are illegal. */
-function expectSomeIllegal(make: (chance: Chance) => readonly Operation[]): void {
+function expectSomeIllegal(make: (rng: Chance) => readonly Operation[]): void {
   let illegal = 0;
   for (let seed = 1; seed <= SEEDS; seed += 1) {
-    if (expectRight(make(createChance(seed)), seed) === "illegal") illegal += 1;
+    if (expectCorrectVerdict(make(createRng(seed)), seed) === "illegal") illegal += 1;
   }
   expect(illegal).toBeGreaterThan(SEEDS / 100);
 }
 
-function expectRight(history: readonly Operation[], seed: number): string {
-  const expected = isExplainable(history) ? "ok" : "illegal";
+function expectCorrectVerdict(history: readonly Operation[], seed: number): string {
+  const expected = isLinearizableByBruteForce(history) ? "ok" : "illegal";
   const result = checkLinearizable(history, { thorough: true });
   expect(result.verdict, `seed ${seed}`).toBe(expected);
   if (expected === "ok") {
     for (const { order } of result.groups) expectOrder(history, order);
     return expected;
   }
-  expect(isExplainable(result.window), `seed ${seed}`).toBe(false);
+  expect(isLinearizableByBruteForce(result.window), `seed ${seed}`).toBe(false);
   expect(result.window, `seed ${seed}`).toContain(result.impossible);
   expect(result.sentence).not.toBe("");
   return expected;
@@ -86,8 +86,8 @@ function expectOrder(history: readonly Operation[], order: readonly Operation[])
     if (operation.outcome === "ok") expect(latestCall).toBeLessThanOrEqual(operation.return!);
   }
   if (order.some(({ action }) => action.kind === "cas" && action.swapped === null)) return;
-  const inARow = order.map((operation, at) => {
+  const sequential = order.map((operation, at) => {
     return { ...operation, call: at * 2, return: at * 2 + 1, outcome: "ok" as const };
   });
-  expect(isExplainable(inARow)).toBe(true);
+  expect(isLinearizableByBruteForce(sequential)).toBe(true);
 }

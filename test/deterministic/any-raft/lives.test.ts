@@ -18,7 +18,7 @@ interface ReadBack {
   readonly original: ClusterView;
   readonly read: ClusterView;
   /** The invariants that the checker finds violated in the original observations. */
-  readonly broken: readonly string[];
+  readonly violated: readonly string[];
 }
 
 function readBack(seed: number, overrides: World = {}, sabotage: Sabotage = {}): ReadBack {
@@ -27,19 +27,22 @@ function readBack(seed: number, overrides: World = {}, sabotage: Sabotage = {}):
   const reader = createReader({ onObservation: (observation) => read.apply(observation) });
   const nodeCount = seed % 2 === 0 ? 3 : 5;
   const printer = new Printer(nodeCount, (line) => reader.read(`${line}\n`));
-  const hear = (observation: Observation): void => {
+  const onObservation = (observation: Observation): void => {
     original.apply(observation);
     checker.observe(observation);
     printer.take(observation);
   };
-  watchLife({ seed, nodeCount, seconds: SECONDS, overrides, sabotage, toTheEnd: true }, hear);
+  watchLife(
+    { seed, nodeCount, seconds: SECONDS, overrides, sabotage, toTheEnd: true },
+    onObservation,
+  );
   printer.end();
   reader.end();
   return {
     run: reader.runs()[0],
     original: original.snapshot(),
     read: read.snapshot(),
-    broken: checker.violations.map(({ invariant }) => invariant),
+    violated: checker.violations.map(({ invariant }) => invariant),
   };
 }
 
@@ -63,14 +66,14 @@ describe("correct implementation", () => {
   test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     "seed %i is read back with the same roles and logs, and without findings",
     (seed) => {
-      const { run, original, read, broken } = readBack(seed);
+      const { run, original, read, violated } = readBack(seed);
       const known = new Set(reported(original, original).map(({ nodeId }) => nodeId));
       expect(known.size).toBeGreaterThan(0);
       expect(reported(read, original).filter(({ nodeId }) => known.has(nodeId))).toEqual(
         reported(original, original),
       );
       expect(run?.findings).toEqual([]);
-      expect(broken).toEqual([]);
+      expect(violated).toEqual([]);
     },
   );
 });
@@ -81,17 +84,17 @@ describe("mutated implementation", () => {
     ["a node votes for two candidates in one term", "election safety"],
     ["a follower keeps its own entry where the leader has another", "log matching"],
     ["a vote is not on disk before it is given", "persist before promise"],
-  ])("the reader detects the mutant '%s' as a violation of %s", async (bug, promise) => {
+  ])("the reader detects the mutant '%s' as a violation of %s", async (bug, expectedInvariant) => {
     const mutant = MUTANTS.find((other) => other.bug === bug);
     if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
     using loaded = await loadMutant(mutant);
     const found = new Map<string, number>();
-    for (let seed = 1; seed <= 40 && !found.has(promise); seed += 1) {
-      const { run, broken } = readBack(seed, mutant.world ?? {}, loaded.sabotage);
+    for (let seed = 1; seed <= 40 && !found.has(expectedInvariant); seed += 1) {
+      const { run, violated } = readBack(seed, mutant.world ?? {}, loaded.sabotage);
       const first = run?.findings.find(({ kind }) => kind === "promise")?.name;
-      expect(first, `seed ${seed}`).toBe(broken[0]);
+      expect(first, `seed ${seed}`).toBe(violated[0]);
       if (first !== undefined) found.set(first, seed);
     }
-    expect([...found.keys()]).toContain(promise);
+    expect([...found.keys()]).toContain(expectedInvariant);
   });
 });

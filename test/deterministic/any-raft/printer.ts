@@ -3,7 +3,7 @@ import type { MessageSummary, NodeView, Observation } from "@raftarium/observer"
 
 type Entry = readonly [term: number, command: string];
 
-interface Printed {
+interface PrintedNode {
   readonly incarnation: number;
   role: string;
   term: number;
@@ -44,12 +44,12 @@ function fieldsOf(message: MessageSummary, source: number): object {
 
 /** Prints observations as events, coalescing consecutive changes of a node into one `state`. */
 export class Printer {
-  readonly #nodes = new Map<number, Printed>();
+  readonly #nodes = new Map<number, PrintedNode>();
   readonly #nodeIds: readonly number[];
   readonly #print: (line: string) => void;
   /** Commands by index and term, to fill in the entries that a long append's observation omits. */
   readonly #commands = new Map<string, string>();
-  #busy: number | null = null;
+  #currentNodeId: number | null = null;
   #nowUs = 0;
 
   constructor(nodeCount: number, print: (line: string) => void) {
@@ -60,8 +60,8 @@ export class Printer {
   take(observation: Observation): void {
     const { nodeId, timeUs, body } = observation;
     if (nodeId === 0) return;
-    if (this.#busy !== nodeId) this.end();
-    this.#busy = nodeId;
+    if (this.#currentNodeId !== nodeId) this.end();
+    this.#currentNodeId = nodeId;
     this.#nowUs = Math.max(this.#nowUs, timeUs);
     if (body.kind === "node-view") return this.#begin(observation, body.view);
     const node = this.#nodes.get(nodeId);
@@ -80,16 +80,17 @@ export class Printer {
         return;
       case "message-sent":
         this.end();
-        return this.#say("send", nodeId, {
+        return this.#printEvent("send", nodeId, {
           to: body.target,
           message: fieldsOf(body.message, nodeId),
         });
       case "message-received": {
         const from = body.id.source;
-        return this.#say("got", nodeId, { from, message: fieldsOf(body.message, from) });
+        return this.#printEvent("got", nodeId, { from, message: fieldsOf(body.message, from) });
       }
       case "health-changed":
-        if (body.health === "crashed" || body.health === "stopped") this.#say("stop", nodeId, {});
+        if (body.health === "crashed" || body.health === "stopped")
+          this.#printEvent("stop", nodeId, {});
         return;
       default:
         return;
@@ -98,24 +99,33 @@ export class Printer {
 
   /** Prints the pending state change of the current node, if there is one. */
   end(): void {
-    const node = this.#nodes.get(this.#busy ?? 0);
+    const node = this.#nodes.get(this.#currentNodeId ?? 0);
     if (node?.isChanged !== true) return;
     const { role, term, vote, commit, first, log } = node;
     const from = Math.max(first, node.changedFrom);
     const changed = node.changedFrom !== Infinity && { from, log: log.slice(from - first) };
-    this.#say("state", this.#busy ?? 0, { role, term, vote, commit, first, ...changed });
+    this.#printEvent("state", this.#currentNodeId ?? 0, {
+      role,
+      term,
+      vote,
+      commit,
+      first,
+      ...changed,
+    });
     node.isChanged = false;
     node.changedFrom = Infinity;
   }
 
-  #say(raft: string, node: number, more: object): void {
+  #printEvent(raft: string, node: number, more: object): void {
     this.#print(JSON.stringify({ raft, node, us: this.#nowUs, ...more }));
   }
 
   #begin({ nodeId, incarnation }: Observation, view: NodeView): void {
     const { role, term, votedFor: vote, commitIndex: commit, entries, lastIndex } = view;
     if (this.#nodes.get(nodeId)?.incarnation !== incarnation) {
-      this.#say("start", nodeId, { peers: this.#nodeIds.filter((other) => other !== nodeId) });
+      this.#printEvent("start", nodeId, {
+        peers: this.#nodeIds.filter((other) => other !== nodeId),
+      });
     }
     const first = entries[0]?.index ?? lastIndex + 1;
     const log = entries.map(({ term: of, description }): Entry => [of, description]);
@@ -125,7 +135,7 @@ export class Printer {
   }
 
   /** Applies an observation to a node's log, and returns whether it concerned the log. */
-  #changeLog(node: Printed, { body }: Observation): boolean {
+  #changeLog(node: PrintedNode, { body }: Observation): boolean {
     switch (body.kind) {
       case "entries-omitted":
         for (const { firstIndex, count, term } of body.runs) {
@@ -141,7 +151,7 @@ export class Printer {
         }
         return true;
       case "log-truncated":
-        cut(node, body.fromIndex);
+        truncate(node, body.fromIndex);
         return true;
       case "log-compacted":
         node.log = node.log.slice(Math.max(0, body.throughIndex + 1 - node.first));
@@ -152,22 +162,22 @@ export class Printer {
         if (body.direction !== "receiving" || !body.done) return true;
         node.log = [];
         node.first = body.snapshotIndex + 1;
-        cut(node, node.first);
+        truncate(node, node.first);
         return true;
       default:
         return false;
     }
   }
 
-  #append(node: Printed, index: number, entry: Entry): void {
+  #append(node: PrintedNode, index: number, entry: Entry): void {
     if (index > node.first + node.log.length)
       throw new Error(`expected a contiguous log, got a gap before index ${index}`);
-    cut(node, index);
+    truncate(node, index);
     node.log.push(entry);
   }
 }
 
-function cut(node: Printed, fromIndex: number): void {
+function truncate(node: PrintedNode, fromIndex: number): void {
   node.log.length = Math.max(0, Math.min(node.log.length, fromIndex - node.first));
   node.changedFrom = Math.min(node.changedFrom, fromIndex);
   node.isChanged = true;

@@ -9,19 +9,19 @@ export interface LogEnd {
   readonly term: Term;
 }
 
-interface Moment {
+interface NodeEvent {
   readonly atUs: number;
   readonly nodeId: NodeId;
 }
 
 /** A candidate's RequestVote for one term, recorded once for all recipients. */
-export interface Candidacy extends Moment, LogEnd {
+export interface Candidacy extends NodeEvent, LogEnd {
   readonly ofTerm: Term;
   /** Id of the RequestVote message sent to each voter. */
   readonly messageIds: Map<NodeId, MessageId>;
 }
 
-export interface Grant extends Moment {
+export interface GrantedVote extends NodeEvent {
   readonly ofTerm: Term;
   readonly candidateId: NodeId;
   readonly messageId: MessageId;
@@ -29,7 +29,7 @@ export interface Grant extends Moment {
   readonly end: LogEnd;
 }
 
-export interface Commit extends Moment {
+export interface Commit extends NodeEvent {
   readonly index: LogIndex;
   /** The term of the node that committed the entry. */
   readonly inTerm: Term;
@@ -40,7 +40,7 @@ export interface Commit extends Moment {
   readonly messageId: MessageId | null;
 }
 
-export interface Append extends Moment {
+export interface Append extends NodeEvent {
   readonly sourceId: NodeId;
   readonly message: MessageSummary;
   readonly messageId: MessageId;
@@ -48,7 +48,7 @@ export interface Append extends Moment {
   readonly previousTerm: Term;
 }
 
-export interface Cut extends Moment {
+export interface Truncation extends NodeEvent {
   readonly fromIndex: LogIndex;
   readonly throughIndex: LogIndex;
   /** The last AppendEntries received before the truncation, or null if there was none. */
@@ -56,19 +56,19 @@ export interface Cut extends Moment {
 }
 
 /** Maximum number of records kept of each kind. */
-const REMEMBERED_MAX = 400;
+const RECORDS_MAX = 400;
 
 function remember<Item>(list: Item[], item: Item): void {
   list.push(item);
-  if (list.length > REMEMBERED_MAX) list.splice(0, REMEMBERED_MAX / 2);
+  if (list.length > RECORDS_MAX) list.splice(0, RECORDS_MAX / 2);
 }
 
-export class Chronicle {
+export class Timeline {
   readonly candidacies: Candidacy[] = [];
-  readonly grants: Grant[] = [];
+  readonly grants: GrantedVote[] = [];
   readonly commits: Commit[] = [];
-  readonly cuts: Cut[] = [];
-  readonly starts: Moment[] = [];
+  readonly truncations: Truncation[] = [];
+  readonly starts: NodeEvent[] = [];
   readonly lastAppend = new Map<NodeId, Append>();
   /** The last non-empty AppendEntries that each node received. */
   readonly #lastEntries = new Map<NodeId, Append>();
@@ -87,28 +87,33 @@ export class Chronicle {
 
   /** Records an observation. Call this before passing the observation to the checker. */
   take({ nodeId, timeUs: atUs, body }: Observation): void {
-    const moment = { atUs, nodeId };
+    const event = { atUs, nodeId };
     switch (body.kind) {
       case "node-view":
-        remember(this.starts, moment);
+        remember(this.starts, event);
         for (const voter of body.view.configuration.voters) this.#nodeIds.add(voter);
         this.#nodeIds.add(nodeId);
         this.#terms.set(nodeId, body.view.term);
-        return this.#commit(moment, body.view.commitIndex);
+        return this.#commit(event, body.view.commitIndex);
       case "role-changed":
         this.#terms.set(nodeId, body.term);
         return;
       case "commit-advanced":
-        return this.#commit(moment, body.commitIndex);
+        return this.#commit(event, body.commitIndex);
       case "message-sent":
-        return this.#sent(moment, body);
+        return this.#sent(event, body);
       case "message-received":
-        return this.#received(moment, body);
+        return this.#received(event, body);
       case "log-truncated": {
         const log = this.#logOf(nodeId);
         const by = this.lastAppend.get(nodeId) ?? null;
         const throughIndex = Math.max(body.fromIndex, log?.lastIndexBefore ?? 0);
-        return remember(this.cuts, { ...moment, fromIndex: body.fromIndex, throughIndex, by });
+        return remember(this.truncations, {
+          ...event,
+          fromIndex: body.fromIndex,
+          throughIndex,
+          by,
+        });
       }
       default:
         return;
@@ -129,53 +134,53 @@ export class Chronicle {
     return { index: log.lastIndex, term: log.termAt(log.lastIndex) };
   }
 
-  #sent(moment: Moment, { id: messageId, target, message }: BodyOf<"message-sent">): void {
+  #sent(event: NodeEvent, { id: messageId, target, message }: BodyOf<"message-sent">): void {
     const { kind, reply, success, term: ofTerm, prevLogIndex, prevLogTerm } = message;
     if (kind !== "vote") return;
     if (reply) {
       if (!success) return;
-      const end = this.endOf(moment.nodeId);
-      remember(this.grants, { ...moment, ofTerm, candidateId: target, messageId, end });
+      const end = this.endOf(event.nodeId);
+      remember(this.grants, { ...event, ofTerm, candidateId: target, messageId, end });
       return;
     }
-    const known = this.candidacyOf(moment.nodeId, ofTerm);
+    const known = this.candidacyOf(event.nodeId, ofTerm);
     if (known !== undefined) {
       known.messageIds.set(target, messageId);
       return;
     }
     const end = { index: prevLogIndex, term: prevLogTerm };
     const messageIds = new Map([[target, messageId]]);
-    remember(this.candidacies, { ...moment, ofTerm, messageIds, ...end });
+    remember(this.candidacies, { ...event, ofTerm, messageIds, ...end });
   }
 
-  #received(moment: Moment, { id, message }: BodyOf<"message-received">): void {
+  #received(event: NodeEvent, { id, message }: BodyOf<"message-received">): void {
     const { kind, reply, prevLogIndex } = message;
     if (reply || (kind !== "append" && kind !== "heartbeat")) return;
-    const previousTerm = this.#logOf(moment.nodeId)?.termAt(prevLogIndex) ?? 0;
-    const append = { ...moment, sourceId: id.source, message, messageId: id, previousTerm };
-    this.lastAppend.set(moment.nodeId, append);
-    if (message.entryCount > 0) this.#lastEntries.set(moment.nodeId, append);
+    const previousTerm = this.#logOf(event.nodeId)?.termAt(prevLogIndex) ?? 0;
+    const append = { ...event, sourceId: id.source, message, messageId: id, previousTerm };
+    this.lastAppend.set(event.nodeId, append);
+    if (message.entryCount > 0) this.#lastEntries.set(event.nodeId, append);
   }
 
-  #commit(moment: Moment, index: LogIndex): void {
+  #commit(event: NodeEvent, index: LogIndex): void {
     if (index <= this.#committedIndex) return;
     this.#committedIndex = index;
-    const entryTerm = this.#logOf(moment.nodeId)?.termAt(index) ?? 0;
+    const entryTerm = this.#logOf(event.nodeId)?.termAt(index) ?? 0;
     const holders = [...this.#nodeIds].filter(
       (nodeId) => this.#logOf(nodeId)?.termAt(index) === entryTerm,
     );
-    const inTerm = this.#terms.get(moment.nodeId) ?? 0;
-    const messageId = this.#bringer(index, holders);
-    remember(this.commits, { ...moment, index, inTerm, entryTerm, holders, messageId });
+    const inTerm = this.#terms.get(event.nodeId) ?? 0;
+    const messageId = this.#deliveringMessage(index, holders);
+    remember(this.commits, { ...event, index, inTerm, entryTerm, holders, messageId });
   }
 
-  #bringer(index: LogIndex, holders: readonly NodeId[]): MessageId | null {
-    const brought = holders
+  #deliveringMessage(index: LogIndex, holders: readonly NodeId[]): MessageId | null {
+    const delivery = holders
       .flatMap((holder) => this.#lastEntries.get(holder) ?? [])
       .find(({ message: { prevLogIndex, entryCount } }) => {
         return index > prevLogIndex && index <= prevLogIndex + entryCount;
       });
-    return brought?.messageId ?? null;
+    return delivery?.messageId ?? null;
   }
 
   candidacyOf(nodeId: NodeId, term: Term): Candidacy | undefined {

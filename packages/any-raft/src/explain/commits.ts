@@ -3,13 +3,19 @@ import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
 import type { Step } from "../run.ts";
-import { isUpToDate, type Chronicle, type Commit, type Cut, type Grant } from "./chronicle.ts";
-import { CAUSES, type Cause, type Explained } from "./explained.ts";
-import { endWords, type Naming } from "./phrases.ts";
+import {
+  isUpToDate,
+  type Timeline,
+  type Commit,
+  type Truncation,
+  type GrantedVote,
+} from "./chronicle.ts";
+import { CAUSES, type Cause, type Explanation } from "./explained.ts";
+import { formatLogEnd, type NodeFormatter } from "./phrases.ts";
 
 type FactsOf<Kind extends ViolationFacts["kind"]> = Extract<ViolationFacts, { kind: Kind }>;
 
-export function commitStep(commit: Commit, naming: Naming): Step {
+export function commitStep(commit: Commit, naming: NodeFormatter): Step {
   const { atUs, nodeId, index, inTerm, holders, messageId } = commit;
   const have =
     holders.length === 0
@@ -22,17 +28,20 @@ export function commitStep(commit: Commit, naming: Naming): Step {
 /**
  * Finds a vote that was granted although the voter's log was more up to date than the candidate's.
  */
-function wrongGrant(grants: readonly Grant[], chronicle: Chronicle): Grant | undefined {
+function findInvalidVote(
+  grants: readonly GrantedVote[],
+  timeline: Timeline,
+): GrantedVote | undefined {
   return grants.find(({ candidateId, ofTerm, end }) => {
-    const asked = chronicle.candidacyOf(candidateId, ofTerm);
-    const isKnown = asked !== undefined && (end.term > 0 || end.index === 0);
-    return isKnown && !isUpToDate(asked, end);
+    const candidacy = timeline.candidacyOf(candidateId, ofTerm);
+    const isKnown = candidacy !== undefined && (end.term > 0 || end.index === 0);
+    return isKnown && !isUpToDate(candidacy, end);
   });
 }
 
-function grantStep(grant: Grant, isWrong: boolean, naming: Naming): Step {
+function grantStep(grant: GrantedVote, isInvalid: boolean, naming: NodeFormatter): Step {
   const { atUs, nodeId, messageId, end, candidateId } = grant;
-  const own = isWrong ? say`, although its own log ${endWords(end)}` : "";
+  const own = isInvalid ? say`, although its own log ${formatLogEnd(end)}` : "";
   const words = say`${naming.Node(nodeId)} votes for ${naming.node(candidateId)}${own}.`;
   return { atUs, nodeId, words, messageId };
 }
@@ -43,91 +52,103 @@ function grantStep(grant: Grant, isWrong: boolean, naming: Naming): Step {
 export function electionSteps(
   leaderId: NodeId,
   ofTerm: number,
-  chronicle: Chronicle,
-  naming: Naming,
-): { readonly steps: readonly Step[]; readonly wrong: readonly Grant[] } {
-  const asked = chronicle.candidacyOf(leaderId, ofTerm);
-  const grants = chronicle.grants.filter(
+  timeline: Timeline,
+  naming: NodeFormatter,
+): { readonly steps: readonly Step[]; readonly invalidVotes: readonly GrantedVote[] } {
+  const candidacy = timeline.candidacyOf(leaderId, ofTerm);
+  const grants = timeline.grants.filter(
     (grant) => grant.candidateId === leaderId && grant.ofTerm === ofTerm,
   );
-  const wrong = grants.filter((grant) => wrongGrant([grant], chronicle) !== undefined);
-  const steps = grants.map((grant) => grantStep(grant, wrong.includes(grant), naming));
-  if (asked === undefined) return { steps, wrong };
+  const invalidVotes = grants.filter((grant) => findInvalidVote([grant], timeline) !== undefined);
+  const steps = grants.map((grant) => grantStep(grant, invalidVotes.includes(grant), naming));
+  if (candidacy === undefined) return { steps, invalidVotes };
   const name = naming.Node(leaderId);
-  const words = say`${name} requests votes in ${plainTerm(ofTerm)}. Its log ${endWords(asked)}.`;
+  const words = say`${name} requests votes in ${plainTerm(ofTerm)}. Its log ${formatLogEnd(candidacy)}.`;
   // Link the step to a request that was granted, preferring one that should have been rejected.
-  const [messageId] = [...wrong, ...grants].flatMap(
-    ({ nodeId }) => asked.messageIds.get(nodeId) ?? [],
+  const [messageId] = [...invalidVotes, ...grants].flatMap(
+    ({ nodeId }) => candidacy.messageIds.get(nodeId) ?? [],
   );
-  const first = { atUs: asked.atUs, nodeId: leaderId, words };
-  return { steps: [messageId === undefined ? first : { ...first, messageId }, ...steps], wrong };
+  const first = { atUs: candidacy.atUs, nodeId: leaderId, words };
+  return {
+    steps: [messageId === undefined ? first : { ...first, messageId }, ...steps],
+    invalidVotes,
+  };
 }
 
 /** Returns true if an AppendEntries truncated a log although none of its entries conflicted. */
-function isNeedless({ fromIndex, by }: Cut): boolean {
+function isUnnecessaryTruncation({ fromIndex, by }: Truncation): boolean {
   if (by === null) return false;
   const { prevLogIndex, prevLogTerm, entryCount } = by.message;
   const agrees = by.previousTerm === 0 || by.previousTerm === prevLogTerm;
   return agrees && fromIndex > prevLogIndex + entryCount;
 }
 
-function cutStep({ atUs, nodeId, fromIndex, throughIndex, by }: Cut, naming: Naming): Step {
-  const what =
+function truncationStep(
+  { atUs, nodeId, fromIndex, throughIndex, by }: Truncation,
+  naming: NodeFormatter,
+): Step {
+  const range =
     fromIndex === throughIndex ? `index ${fromIndex}` : `indexes ${fromIndex} to ${throughIndex}`;
-  const why = by === null ? "" : ` after a message from ${naming.node(by.sourceId)}`;
-  const words = say`${naming.Node(nodeId)} deletes ${what}${why}.`;
+  const trigger = by === null ? "" : ` after a message from ${naming.node(by.sourceId)}`;
+  const words = say`${naming.Node(nodeId)} deletes ${range}${trigger}.`;
   return { atUs, nodeId, words, ...(by !== null && { messageId: by.messageId }) };
 }
 
 /** Determines the likely reason why an entry that was reported as committed was lost. */
-function causeOf(index: number, chronicle: Chronicle): { cause: Cause; steps: readonly Cut[] } {
-  const commit = chronicle.commitOf(index);
-  const all = chronicle.cuts.filter(
+function causeOf(
+  index: number,
+  timeline: Timeline,
+): { cause: Cause; steps: readonly Truncation[] } {
+  const commit = timeline.commitOf(index);
+  const all = timeline.truncations.filter(
     ({ fromIndex, throughIndex }) => fromIndex <= index && throughIndex >= index,
   );
-  const needless = all.filter(isNeedless);
-  if (needless.length > 0) return { cause: CAUSES.cutByOldAppend, steps: needless.slice(0, 2) };
+  const unnecessary = all.filter(isUnnecessaryTruncation);
+  if (unnecessary.length > 0)
+    return { cause: CAUSES.staleAppendTruncates, steps: unnecessary.slice(0, 2) };
   if (commit === null || commit.entryTerm === 0) return { cause: CAUSES.unknown, steps: [] };
-  const cuts = all.filter(({ atUs }) => atUs >= commit.atUs);
+  const truncations = all.filter(({ atUs }) => atUs >= commit.atUs);
   if (commit.entryTerm < commit.inTerm) return { cause: CAUSES.earlierTerm, steps: [] };
-  const isMajority = commit.holders.length * 2 > chronicle.nodeCount;
+  const isMajority = commit.holders.length * 2 > timeline.nodeCount;
   if (!isMajority) return { cause: CAUSES.majority, steps: [] };
-  const restarted = chronicle.starts.filter(({ atUs }) => atUs > commit.atUs);
-  if (restarted.length > 0) return { cause: CAUSES.stableStorage, steps: cuts.slice(0, 2) };
-  return { cause: CAUSES.unknown, steps: cuts.slice(0, 2) };
+  const restarted = timeline.starts.filter(({ atUs }) => atUs > commit.atUs);
+  if (restarted.length > 0) return { cause: CAUSES.stableStorage, steps: truncations.slice(0, 2) };
+  return { cause: CAUSES.unknown, steps: truncations.slice(0, 2) };
 }
 
 export function explainMissing(
   leaderId: NodeId,
   facts: FactsOf<"committed-missing">,
-  chronicle: Chronicle,
-  naming: Naming,
-): Explained {
+  timeline: Timeline,
+  naming: NodeFormatter,
+): Explanation {
   const { index, leaderTerm, committedIn, foundTerm, committedTerm } = facts;
-  const { steps, wrong } = electionSteps(leaderId, leaderTerm, chronicle, naming);
-  const commit = chronicle.commitOf(index);
+  const { steps, invalidVotes } = electionSteps(leaderId, leaderTerm, timeline, naming);
+  const commit = timeline.commitOf(index);
   const found =
     foundTerm === null
       ? say`without index ${index}, which was`
       : say`with an entry of ${plainTerm(foundTerm)} at index ${index}, but an entry of ${plainTerm(committedTerm)} was`;
   const leads = say`${naming.Node(leaderId)} leads ${plainTerm(leaderTerm)} ${found}`;
-  const voters = wrong.map(({ nodeId }) => nodeId);
+  const voters = invalidVotes.map(({ nodeId }) => nodeId);
   const although =
     voters.length === 0
       ? ""
       : ` ${capitalised(naming.nodes(voters))} voted for it although ${
           voters.length === 1 ? "its log is" : "their logs are"
         } more up to date.`;
-  const other = causeOf(index, chronicle);
+  const other = causeOf(index, timeline);
   const all = [
     ...(commit === null ? [] : [commitStep(commit, naming)]),
-    ...(wrong.length > 0 ? [] : other.steps.map((cut) => cutStep(cut, naming))),
+    ...(invalidVotes.length > 0
+      ? []
+      : other.steps.map((truncation) => truncationStep(truncation, naming))),
     ...steps,
   ];
   return {
     sentence: say`${leads} committed in ${plainTerm(committedIn)}.${although}`,
     steps: all.toSorted((a, b) => a.atUs - b.atUs),
-    ...(wrong.length > 0 ? CAUSES.upToDate : other.cause),
+    ...(invalidVotes.length > 0 ? CAUSES.upToDate : other.cause),
   };
 }
 
@@ -135,29 +156,29 @@ export function explainMissing(
 export function explainCommitted(
   nodeId: NodeId,
   facts: FactsOf<"committed-differs" | "committed-beyond-log" | "committed-cut">,
-  chronicle: Chronicle,
-  naming: Naming,
-): Explained {
+  timeline: Timeline,
+  naming: NodeFormatter,
+): Explanation {
   const name = naming.Node(nodeId);
-  const last = chronicle.appendOf(nodeId);
+  const last = timeline.appendOf(nodeId);
   const lastSteps: Step[] = [];
   if (last !== null) {
     const { prevLogIndex, entryCount, leaderCommit } = last.message;
-    const brings =
+    const payload =
       entryCount === 0
         ? "no entries"
         : `${entryCount} ${entryCount === 1 ? "entry" : "entries"} after index ${prevLogIndex}`;
-    const words = say`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${brings}, with leaderCommit ${leaderCommit}.`;
+    const words = say`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${payload}, with leaderCommit ${leaderCommit}.`;
     lastSteps.push({ atUs: last.atUs, nodeId: last.sourceId, words, messageId: last.messageId });
   }
-  const shownThrough =
+  const matchedThrough =
     last === null ? Infinity : last.message.prevLogIndex + last.message.entryCount;
   if (facts.kind === "committed-cut") {
     const { fromIndex, commitIndex } = facts;
-    const cut = chronicle.cuts.findLast((other) => other.nodeId === nodeId);
-    const isNeedlessCut = cut !== undefined && isNeedless(cut);
+    const truncation = timeline.truncations.findLast((other) => other.nodeId === nodeId);
+    const isUnnecessary = truncation !== undefined && isUnnecessaryTruncation(truncation);
     const sentence = say`${name} truncates its log from index ${fromIndex}, although its commit index is ${commitIndex}.`;
-    const cause = isNeedlessCut ? CAUSES.cutByOldAppend : causeOf(fromIndex, chronicle).cause;
+    const cause = isUnnecessary ? CAUSES.staleAppendTruncates : causeOf(fromIndex, timeline).cause;
     return { sentence, steps: lastSteps, ...cause };
   }
   if (facts.kind === "committed-beyond-log") {
@@ -166,12 +187,12 @@ export function explainCommitted(
     return { sentence, steps: lastSteps, ...CAUSES.beyondAppend };
   }
   const { index, committedTerm, foundTerm } = facts;
-  const commit = chronicle.commitOf(index);
+  const commit = timeline.commitOf(index);
   const steps = [...(commit === null ? [] : [commitStep(commit, naming)]), ...lastSteps];
   const sentence = say`${name} commits an entry of ${plainTerm(foundTerm)} at index ${index}, where an entry of ${plainTerm(committedTerm)} is already committed.`;
   const isMismatch =
     last !== null && last.previousTerm > 0 && last.previousTerm !== last.message.prevLogTerm;
   if (isMismatch) return { sentence, steps, ...CAUSES.previousTerm };
-  if (index > shownThrough) return { sentence, steps, ...CAUSES.beyondAppend };
-  return { sentence, steps, ...causeOf(index, chronicle).cause };
+  if (index > matchedThrough) return { sentence, steps, ...CAUSES.beyondAppend };
+  return { sentence, steps, ...causeOf(index, timeline).cause };
 }

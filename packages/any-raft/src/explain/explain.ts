@@ -5,45 +5,45 @@ import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
 import type { Step } from "../run.ts";
-import type { Chronicle, Grant } from "./chronicle.ts";
+import type { Timeline, GrantedVote } from "./chronicle.ts";
 import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
-import { CAUSES, type Explained } from "./explained.ts";
-import type { Naming } from "./phrases.ts";
+import { CAUSES, type Explanation } from "./explained.ts";
+import type { NodeFormatter } from "./phrases.ts";
 
-export function explain(
+export function explainViolation(
   { facts, explanation, nodeIds }: Violation,
-  chronicle: Chronicle,
-  naming: Naming,
-): Explained {
+  timeline: Timeline,
+  naming: NodeFormatter,
+): Explanation {
   const nodeId = nodeIds.at(-1) ?? 0;
   const name = naming.Node(nodeId);
   switch (facts?.kind) {
     case "committed-missing":
-      return explainMissing(nodeId, facts, chronicle, naming);
+      return explainMissing(nodeId, facts, timeline, naming);
     case "committed-differs":
     case "committed-beyond-log":
     case "committed-cut":
-      return explainCommitted(nodeId, facts, chronicle, naming);
+      return explainCommitted(nodeId, facts, timeline, naming);
     case "two-leaders":
-      return twoLeaders(nodeId, facts.otherId, facts.term, chronicle, naming);
+      return twoLeaders(nodeId, facts.otherId, facts.term, timeline, naming);
     case "two-votes":
-      return twoVotes(nodeId, facts, chronicle, naming);
+      return twoVotes(nodeId, facts, timeline, naming);
     case "two-pasts":
     case "two-entries":
     case "hole":
-      return differentLogs(nodeId, facts, chronicle, naming);
+      return differentLogs(nodeId, facts, timeline, naming);
     case "own-log-cut": {
       const { term, fromIndex } = facts;
       const sentence = say`${name} truncates its own log from index ${fromIndex} while it leads ${plainTerm(term)}.`;
-      return { sentence, steps: lastMessage(nodeId, chronicle, naming), ...CAUSES.ownLog };
+      return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.ownLog };
     }
     case "term-back": {
       const sentence = say`${name} goes back from ${plainTerm(facts.from)} to ${plainTerm(facts.to)}.`;
-      return { sentence, steps: lastMessage(nodeId, chronicle, naming), ...CAUSES.termOnlyRises };
+      return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.termOnlyRises };
     }
     case "commit-back": {
       const sentence = say`${name} goes back from commit index ${facts.from} to ${facts.to}.`;
-      return { sentence, steps: lastMessage(nodeId, chronicle, naming), ...CAUSES.commitOnlyRises };
+      return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.commitOnlyRises };
     }
     case "forgot-term": {
       const [before, after] = [plainTerm(facts.term), plainTerm(facts.foundTerm)];
@@ -52,13 +52,13 @@ export function explain(
     }
     case "forgot-vote": {
       const { term, candidateId } = facts;
-      const whom = candidateId === nodeId ? "itself" : naming.node(candidateId);
-      const sentence = say`${name} voted for ${whom} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
-      const given = chronicle.grants.filter(
+      const candidate = candidateId === nodeId ? "itself" : naming.node(candidateId);
+      const sentence = say`${name} voted for ${candidate} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
+      const given = timeline.grants.filter(
         (grant) => grant.nodeId === nodeId && grant.ofTerm === term,
       );
       const isOwn = candidateId === nodeId;
-      const own = isOwn ? electionSteps(nodeId, term, chronicle, naming).steps : [];
+      const own = isOwn ? electionSteps(nodeId, term, timeline, naming).steps : [];
       return { sentence, steps: [...own, ...votesFor(given, naming)], ...CAUSES.stableStorage };
     }
     case "forgot-entries": {
@@ -71,8 +71,8 @@ export function explain(
   }
 }
 
-function lastMessage(nodeId: NodeId, chronicle: Chronicle, naming: Naming): readonly Step[] {
-  const last = chronicle.lastAppend.get(nodeId);
+function lastMessage(nodeId: NodeId, timeline: Timeline, naming: NodeFormatter): readonly Step[] {
+  const last = timeline.lastAppend.get(nodeId);
   if (last === undefined) return [];
   const { atUs, sourceId, message, messageId } = last;
   const from = naming.node(sourceId);
@@ -80,10 +80,10 @@ function lastMessage(nodeId: NodeId, chronicle: Chronicle, naming: Naming): read
   return [{ atUs, nodeId, words, messageId }];
 }
 
-function votesFor(grants: readonly Grant[], naming: Naming): readonly Step[] {
+function votesFor(grants: readonly GrantedVote[], naming: NodeFormatter): readonly Step[] {
   return grants.map(({ atUs, nodeId, candidateId, ofTerm, messageId }) => {
-    const [who, whom] = [naming.Node(nodeId), naming.node(candidateId)];
-    const words = say`${who} votes for ${whom} in ${plainTerm(ofTerm)}.`;
+    const [voter, candidate] = [naming.Node(nodeId), naming.node(candidateId)];
+    const words = say`${voter} votes for ${candidate} in ${plainTerm(ofTerm)}.`;
     return { atUs, nodeId, words, messageId };
   });
 }
@@ -91,40 +91,44 @@ function votesFor(grants: readonly Grant[], naming: Naming): readonly Step[] {
 function twoLeaders(
   nodeId: NodeId,
   otherId: NodeId,
-  of: number,
-  chronicle: Chronicle,
-  naming: Naming,
-): Explained {
-  const elections = [otherId, nodeId].map((id) => electionSteps(id, of, chronicle, naming));
-  const grants = chronicle.grants.filter(({ ofTerm }) => ofTerm === of);
-  const twice = grants.find((grant) =>
+  electionTerm: number,
+  timeline: Timeline,
+  naming: NodeFormatter,
+): Explanation {
+  const elections = [otherId, nodeId].map((id) =>
+    electionSteps(id, electionTerm, timeline, naming),
+  );
+  const grants = timeline.grants.filter(({ ofTerm }) => ofTerm === electionTerm);
+  const doubleVote = grants.find((grant) =>
     grants.some(
       (other) => other.nodeId === grant.nodeId && other.candidateId !== grant.candidateId,
     ),
   );
-  const both = twice === undefined ? "" : ` ${naming.Node(twice.nodeId)} voted for both.`;
+  const both = doubleVote === undefined ? "" : ` ${naming.Node(doubleVote.nodeId)} voted for both.`;
   return {
-    sentence: say`${capitalised(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(of)}.${both}`,
+    sentence: say`${capitalised(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(electionTerm)}.${both}`,
     steps: elections.flatMap(({ steps }) => steps).toSorted((a, b) => a.atUs - b.atUs),
-    ...(twice === undefined ? CAUSES.voteCount : CAUSES.votedFor),
+    ...(doubleVote === undefined ? CAUSES.voteCount : CAUSES.votedFor),
   };
 }
 
 function twoVotes(
   nodeId: NodeId,
   facts: { readonly term: number; readonly firstId: NodeId; readonly secondId: NodeId | null },
-  chronicle: Chronicle,
-  naming: Naming,
-): Explained {
-  const { term: of, firstId, secondId } = facts;
-  const whom = (id: NodeId): string => (id === nodeId ? "itself" : naming.node(id));
+  timeline: Timeline,
+  naming: NodeFormatter,
+): Explanation {
+  const { term: electionTerm, firstId, secondId } = facts;
+  const candidate = (id: NodeId): string => (id === nodeId ? "itself" : naming.node(id));
   const then =
     secondId === null
       ? ", then cleared that vote, so it could vote twice."
-      : `, then for ${whom(secondId)}.`;
-  const given = chronicle.grants.filter((grant) => grant.nodeId === nodeId && grant.ofTerm === of);
+      : `, then for ${candidate(secondId)}.`;
+  const given = timeline.grants.filter(
+    (grant) => grant.nodeId === nodeId && grant.ofTerm === electionTerm,
+  );
   return {
-    sentence: say`${naming.Node(nodeId)} voted for ${whom(firstId)} in ${plainTerm(of)}${then}`,
+    sentence: say`${naming.Node(nodeId)} voted for ${candidate(firstId)} in ${plainTerm(electionTerm)}${then}`,
     steps: votesFor(given, naming),
     ...CAUSES.votedFor,
   };
@@ -133,12 +137,12 @@ function twoVotes(
 function differentLogs(
   nodeId: NodeId,
   facts: { readonly kind: "two-pasts" | "two-entries" | "hole"; readonly index: number },
-  chronicle: Chronicle,
-  naming: Naming,
-): Explained {
+  timeline: Timeline,
+  naming: NodeFormatter,
+): Explanation {
   const { index, kind } = facts;
-  const last = chronicle.lastAppend.get(nodeId);
-  const steps = [...lastMessage(nodeId, chronicle, naming)];
+  const last = timeline.lastAppend.get(nodeId);
+  const steps = [...lastMessage(nodeId, timeline, naming)];
   const name = naming.Node(nodeId);
   if (last !== undefined && last.previousTerm > 0) {
     const { prevLogIndex, prevLogTerm } = last.message;
@@ -148,13 +152,13 @@ function differentLogs(
       steps.push({ atUs: last.atUs, nodeId, words });
     }
   }
-  const what = {
+  const description = {
     "two-pasts": `${name} has the same entry at index ${index} as another node, but the preceding entries differ.`,
     "two-entries": `${name} has a different command at index ${index} than another node, although the terms match.`,
     hole: `${name} appends index ${index} without having the preceding entry.`,
   }[kind];
   return {
-    sentence: say`${what}`,
+    sentence: say`${description}`,
     steps,
     ...(kind === "two-entries" ? CAUSES.ownLog : CAUSES.previousTerm),
   };

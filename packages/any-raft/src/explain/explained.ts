@@ -1,7 +1,7 @@
 /** The explanation of an invariant violation, and the catalogue of usual causes. */
 import type { Finding } from "../run.ts";
 
-export type Explained = Pick<Finding, "sentence" | "steps" | "section" | "cause" | "lessonId">;
+export type Explanation = Pick<Finding, "sentence" | "steps" | "section" | "cause" | "lessonId">;
 
 /** The rule that was probably broken: its section in the paper, a question and a lesson. */
 export type Cause = Pick<Finding, "section" | "cause" | "lessonId">;
@@ -25,7 +25,7 @@ export const CAUSES = {
       "How does the leader count replicas? More than half of all nodes must have the entry, counting the leader itself once.",
     lessonId: "how-many",
   },
-  cutByOldAppend: {
+  staleAppendTruncates: {
     section: "5.3",
     cause:
       "Does AppendEntries truncate the log although its entries are already present? Delete an entry and its successors only if it conflicts: a delayed message may end before the log does.",

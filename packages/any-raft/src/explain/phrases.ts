@@ -5,7 +5,7 @@ import { plainTerm, say, type Words } from "@raftarium/words";
 import type { LogEnd } from "./chronicle.ts";
 
 /** Formats nodes with the names that the program gave them. */
-export interface Naming {
+export interface NodeFormatter {
   /** Formats a node within a sentence: "node 2". */
   readonly node: (nodeId: NodeId) => string;
   /** Formats a node at the start of a sentence: "Node 2". */
@@ -14,7 +14,7 @@ export interface Naming {
   readonly nodes: (nodeIds: readonly NodeId[]) => string;
 }
 
-export function namingBy(nameOf: (nodeId: NodeId) => string): Naming {
+export function createNodeFormatter(nameOf: (nodeId: NodeId) => string): NodeFormatter {
   const node = (nodeId: NodeId): string => `node ${nameOf(nodeId)}`;
   return {
     node,
@@ -26,7 +26,7 @@ export function namingBy(nameOf: (nodeId: NodeId) => string): Naming {
 }
 
 /** Describes the end of a log: "ends at index 3, of term 2", or "is empty". */
-export function endWords({ index, term }: LogEnd): readonly Words[] {
+export function formatLogEnd({ index, term }: LogEnd): readonly Words[] {
   if (index === 0) return say`is empty`;
   return term === 0
     ? say`ends at index ${index}`

@@ -1,10 +1,10 @@
 /** Parses the timestamp at the start of a log line without using `Date`. */
 
-const DATED =
+const TIMESTAMP =
   /(\d{4})[-/](\d{2})[-/](\d{2})[T ](\d{2}):(\d{2}):(\d{2})(?:[.,](\d{1,9}))?(Z|[+-]\d{2}:?\d{2})?/;
 
 /** Returns the number of days since 1970-01-01 in the Gregorian calendar. */
-function daysOf(year: number, month: number, day: number): number {
+function daysSinceEpoch(year: number, month: number, day: number): number {
   const shifted = month > 2 ? year : year - 1;
   const era = Math.floor(shifted / 400);
   const yearOfEra = shifted - era * 400;
@@ -15,14 +15,14 @@ function daysOf(year: number, month: number, day: number): number {
 }
 
 /** Returns a line's timestamp in microseconds, or null. The minutes of a UTC offset are ignored. */
-export function timeOf(line: string): number | null {
-  const found = DATED.exec(line.slice(0, 200));
+export function parseTimestamp(line: string): number | null {
+  const found = TIMESTAMP.exec(line.slice(0, 200));
   if (found === null) return null;
   const [, ...parts] = found;
   const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = parts.map(Number);
   const fraction = Number((found[7] ?? "").padEnd(6, "0").slice(0, 6));
   const zone = found[8] ?? "Z";
   const zoneHours = zone === "Z" ? 0 : Number(zone.slice(0, 3));
-  const hours = daysOf(year, month, day) * 24 + hour - zoneHours;
+  const hours = daysSinceEpoch(year, month, day) * 24 + hour - zoneHours;
   return ((hours * 60 + minute) * 60 + second) * 1_000_000 + fraction;
 }

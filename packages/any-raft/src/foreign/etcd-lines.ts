@@ -4,7 +4,7 @@
  */
 import type { Fields } from "../events.ts";
 
-type Read = (match: readonly string[]) => readonly Fields[];
+type MatchParser = (match: readonly string[]) => readonly Fields[];
 
 const ID = "([0-9a-f]+)";
 const LOG = String.raw`\[logterm: (\d+), index: (\d+)(?:, vote: [0-9a-f]+)?\]`;
@@ -21,20 +21,20 @@ function voteRequest(kind: string, candidate: string, term: string, log: readonl
 }
 
 /** Creates the parser for a voter's log line, which implies both the request and the response. */
-function answered(isGranted: boolean): Read {
+function voteCast(isGranted: boolean): MatchParser {
   return ([node = "", , , kind = "", from = "", logTerm = "", index = "", term = ""]) => {
     const preVote = kind === "MsgPreVote";
     const message = voteRequest(kind, from, term, [logTerm, index]);
-    const answer = { term: Number(term), voteGranted: isGranted, preVote };
+    const response = { term: Number(term), voteGranted: isGranted, preVote };
     return [
       { raft: "got", node, from, message },
       ...(isGranted && !preVote ? [state(node, "follower", term, { vote: from })] : []),
-      { raft: "send", node, to: from, message: answer },
+      { raft: "send", node, to: from, message: response },
     ];
   };
 }
 
-function heardAnswer(isGranted: boolean): Read {
+function voteReceived(isGranted: boolean): MatchParser {
   return ([node = "", kind = "", from = "", term = ""]) => {
     if (from === node) return [];
     const preVote = kind === "MsgPreVote";
@@ -43,7 +43,7 @@ function heardAnswer(isGranted: boolean): Read {
   };
 }
 
-const RULES: readonly (readonly [RegExp, Read])[] = [
+const RULES: readonly (readonly [RegExp, MatchParser])[] = [
   [
     new RegExp(`${ID} became (follower|pre-candidate|candidate|leader) at term (\\d+)`),
     ([node = "", role = "", term = ""]) => {
@@ -57,13 +57,13 @@ const RULES: readonly (readonly [RegExp, Read])[] = [
       { raft: "send", node, to, message: voteRequest(kind, node, term, [logTerm, index]) },
     ],
   ],
-  [new RegExp(`${ID} ${LOG} cast ${VOTE} for ${ID} ${LOG} at term (\\d+)`), answered(true)],
-  [new RegExp(`${ID} ${LOG} rejected ${VOTE} from ${ID} ${LOG} at term (\\d+)`), answered(false)],
+  [new RegExp(`${ID} ${LOG} cast ${VOTE} for ${ID} ${LOG} at term (\\d+)`), voteCast(true)],
+  [new RegExp(`${ID} ${LOG} rejected ${VOTE} from ${ID} ${LOG} at term (\\d+)`), voteCast(false)],
   [
     new RegExp(`${ID} received ${VOTE}Resp rejection from ${ID} at term (\\d+)`),
-    heardAnswer(false),
+    voteReceived(false),
   ],
-  [new RegExp(`${ID} received ${VOTE}Resp from ${ID} at term (\\d+)`), heardAnswer(true)],
+  [new RegExp(`${ID} received ${VOTE}Resp from ${ID} at term (\\d+)`), voteReceived(true)],
   [
     new RegExp(`newRaft ${ID} \\[peers: \\[(.*?)\\], term: (\\d+)`),
     ([node = "", peers = "", term = ""]) => [
@@ -87,11 +87,11 @@ const RULES: readonly (readonly [RegExp, Read])[] = [
   ],
 ];
 
-const WORDS = [" at term ", "newRaft ", "switched to configuration"];
+const KEYWORDS = [" at term ", "newRaft ", "switched to configuration"];
 
 /** Returns the events that an etcd-io/raft log line implies, or null for any other line. */
 export function readEtcdLine(line: string): readonly Fields[] | null {
-  if (!WORDS.some((words) => line.includes(words))) return null;
+  if (!KEYWORDS.some((keyword) => line.includes(keyword))) return null;
   for (const [pattern, read] of RULES) {
     const found = pattern.exec(line);
     if (found !== null) return read(found.slice(1));

@@ -3,19 +3,19 @@ import { createFold, nodeById, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import type { Run } from "../run.ts";
-import { timeOf } from "./clock.ts";
+import { parseTimestamp } from "./clock.ts";
 
 function read(...texts: readonly string[]): { readonly run: Run; readonly view: ClusterView } {
-  const folding = createFold();
+  const fold = createFold();
   const reader = createReader({
     sources: texts.length,
-    onObservation: (observation) => folding.apply(observation),
+    onObservation: (observation) => fold.apply(observation),
   });
   for (const [source, text] of texts.entries()) reader.read(text, source);
   reader.end();
   const [run] = reader.runs();
   if (run === undefined) throw new Error("expected a run, got none");
-  return { run, view: folding.snapshot() };
+  return { run, view: fold.snapshot() };
 }
 
 const ETCD = `became follower at term 1
@@ -110,9 +110,13 @@ test("hashicorp/raft logs are read in JSON format", () => {
 });
 
 test("timestamps are parsed with and without a time zone", () => {
-  expect(timeOf("1970-01-02 00:00:01 x")).toBe(86_401_000_000);
-  expect(timeOf("2026-12-24T08:08:41.052Z")).toBe(Date.parse("2026-12-24T08:08:41.052Z") * 1000);
-  expect(timeOf("2024/02/29 23:59:59")).toBe(Date.parse("2024-02-29T23:59:59Z") * 1000);
-  expect(timeOf("2026-12-24T08:08:41.5+01:00")).toBe(Date.parse("2026-12-24T07:08:41.5Z") * 1000);
-  expect(timeOf("nothing")).toBeNull();
+  expect(parseTimestamp("1970-01-02 00:00:01 x")).toBe(86_401_000_000);
+  expect(parseTimestamp("2026-12-24T08:08:41.052Z")).toBe(
+    Date.parse("2026-12-24T08:08:41.052Z") * 1000,
+  );
+  expect(parseTimestamp("2024/02/29 23:59:59")).toBe(Date.parse("2024-02-29T23:59:59Z") * 1000);
+  expect(parseTimestamp("2026-12-24T08:08:41.5+01:00")).toBe(
+    Date.parse("2026-12-24T07:08:41.5Z") * 1000,
+  );
+  expect(parseTimestamp("nothing")).toBeNull();
 });

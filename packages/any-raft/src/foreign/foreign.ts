@@ -1,49 +1,49 @@
 /** Converts the log lines of well-known Raft libraries into events. */
 import type { Fields } from "../events.ts";
-import { timeOf } from "./clock.ts";
+import { parseTimestamp } from "./clock.ts";
 import { readEtcdLine } from "./etcd-lines.ts";
-import { HashicorpLines } from "./hashicorp.ts";
-import type { TracedLines } from "./trace.ts";
+import { HashicorpLogParser } from "./hashicorp.ts";
+import type { EtcdTraceParser } from "./trace.ts";
 
-export interface ForeignLine {
+export interface LibraryLine {
   readonly events: readonly Fields[];
   /** True if the line should also be shown as ordinary output. */
-  readonly isForPeople: boolean;
+  readonly isHumanReadable: boolean;
 }
 
 const SECOND_US = 1_000_000;
 const LINE_US = 1000;
 
 /** Parses the library log lines of one source, which may be the log file of a single node. */
-export class ForeignLines {
-  readonly #hashicorp = new HashicorpLines();
-  readonly #traced: TracedLines;
+export class LibraryLogParser {
+  readonly #hashicorp = new HashicorpLogParser();
+  readonly #traced: EtcdTraceParser;
   #second = 0;
   #linesInSecond = 0;
 
   /**
    * @param traced shared by all sources, because a follower's entries are inferred from its peers.
    */
-  constructor(traced: TracedLines) {
+  constructor(traced: EtcdTraceParser) {
     this.#traced = traced;
   }
 
   /** Returns the events in a line, or null if no supported library wrote it. */
-  read(line: string): ForeignLine | null {
+  read(line: string): LibraryLine | null {
     const traced = this.#traced.read(line);
-    if (traced !== null) return { events: traced, isForPeople: false };
+    if (traced !== null) return { events: traced, isHumanReadable: false };
     const events = readEtcdLine(line) ?? this.#hashicorp.read(line);
     if (events === null) return null;
     const us = this.#timeOf(line);
     return {
       events: us === null ? events : events.map((event) => ({ us, ...event })),
-      isForPeople: true,
+      isHumanReadable: true,
     };
   }
 
   /** Returns a line's timestamp. With a clock of whole seconds, each line adds a millisecond. */
   #timeOf(line: string): number | null {
-    const us = timeOf(line);
+    const us = parseTimestamp(line);
     if (us === null || us % SECOND_US !== 0) return us;
     this.#linesInSecond = us === this.#second ? this.#linesInSecond + 1 : 0;
     this.#second = us;

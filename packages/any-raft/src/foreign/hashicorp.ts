@@ -5,7 +5,7 @@
 import { isFields, type Fields } from "../events.ts";
 import { integerOf, nameOf } from "../fields.ts";
 
-interface Logged {
+interface LogRecord {
   readonly message: string;
   readonly values: Readonly<Record<string, unknown>>;
 }
@@ -13,7 +13,7 @@ interface Logged {
 const TEXT = /\[[A-Z]+\]\s+(?:[\w.-]+\.)?raft: ([^:=]+?)(?:: (.*))?$/;
 const VALUE = /([\w-]+)=("(?:[^"\\]|\\.)*"|\S*)/g;
 
-function loggedIn(line: string): Logged | null {
+function parseLogRecord(line: string): LogRecord | null {
   if (line.startsWith("{")) {
     try {
       const values: unknown = JSON.parse(line);
@@ -31,14 +31,14 @@ function loggedIn(line: string): Logged | null {
     name,
     value.startsWith('"') ? value.slice(1, -1) : value,
   ]);
-  return { message, values: Object.fromEntries(values) as Logged["values"] };
+  return { message, values: Object.fromEntries(values) as LogRecord["values"] };
 }
 
 const SERVER = /Suffrage:(\w+) ID:(\S+) Address:([^}\s]+)/g;
 const NODE = /^Node at (\S+) \[/;
 
 /** Stateful parser for the lines of one node's log file. */
-export class HashicorpLines {
+export class HashicorpLogParser {
   readonly #idByAddress = new Map<string, string>();
   #voters: readonly string[] = [];
   /** Name of the node that wrote the file, or null until a line identifies it. */
@@ -49,10 +49,10 @@ export class HashicorpLines {
   /** Returns the events that a hashicorp/raft log line implies, or null for any other line. */
   read(line: string): readonly Fields[] | null {
     if (!line.includes("raft")) return null;
-    const logged = loggedIn(line);
-    if (logged === null) return null;
-    const { message, values } = logged;
-    this.#know(logged);
+    const record = parseLogRecord(line);
+    if (record === null) return null;
+    const { message, values } = record;
+    this.#updateTermAndNode(record);
     if (message === "initial configuration") {
       const servers = [...(nameOf(values["servers"]) ?? "").matchAll(SERVER)];
       for (const [, , id = "", address = ""] of servers) this.#idByAddress.set(address, id);
@@ -62,14 +62,14 @@ export class HashicorpLines {
     }
     const node = this.#node;
     if (node === null) return [];
-    const events = this.#eventsOf(node, logged);
+    const events = this.#eventsOf(node, record);
     if (this.#isStarted) return events;
     this.#isStarted = true;
     const state = { raft: "state", node, role: "follower", term: 0 };
     return [{ raft: "start", node, peers: this.#voters }, state, ...events];
   }
 
-  #know({ message, values }: Logged): void {
+  #updateTermAndNode({ message, values }: LogRecord): void {
     const term = integerOf(values["term"]);
     if (term !== null) this.#term = term;
     if (message.endsWith("voting for self")) this.#node ??= nameOf(values["id"]);
@@ -79,7 +79,7 @@ export class HashicorpLines {
     }
   }
 
-  #eventsOf(node: string, { message, values }: Logged): readonly Fields[] {
+  #eventsOf(node: string, { message, values }: LogRecord): readonly Fields[] {
     const term = this.#term;
     const from = nameOf(values["from"]) ?? "";
     switch (message) {

@@ -36,7 +36,7 @@ function messageOf({ type, ...msg }: Fields): Fields | null {
   return { term, leaderId: from, ...previous, entries, leaderCommit: commit };
 }
 
-export class TracedLines {
+export class EtcdTraceParser {
   readonly #logs = new Map<string, TracedLog>();
 
   /** Returns the events in a trace line, or null for any other line. */
@@ -60,7 +60,7 @@ export class TracedLines {
     }
     const { term, vote, commit } = state;
     const reported = { role: event["role"], term, vote: vote === "0" ? null : vote, commit };
-    const log = this.#changed(node, event);
+    const log = this.#inferLogChange(node, event);
     events.push({ raft: "state", node, ...reported, ...membersOf(event), ...log, ...us });
     const message = isFields(msg) && msg["from"] !== msg["to"] ? messageOf(msg) : null;
     if (message === null || !isFields(msg)) return events;
@@ -73,7 +73,7 @@ export class TracedLines {
   /**
    * Infers the log fields of a `state` event from the log length. Returns `{}` if it is unchanged.
    */
-  #changed(node: string, event: Fields): Fields {
+  #inferLogChange(node: string, event: Fields): Fields {
     const length = integerOf(event["log"]) ?? 0;
     const known = this.#logs.get(node);
     if (known === undefined) {

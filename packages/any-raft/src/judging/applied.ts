@@ -2,10 +2,10 @@
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { say } from "@raftarium/words";
-import type { Explained } from "../explain/explained.ts";
-import type { Naming } from "../explain/phrases.ts";
+import type { Explanation } from "../explain/explained.ts";
+import type { NodeFormatter } from "../explain/phrases.ts";
 
-interface Carried {
+interface AppliedCommand {
   readonly nodeId: NodeId;
   readonly command: string;
 }
@@ -21,7 +21,7 @@ const CAUSE = {
 };
 
 export class AppliedCommands {
-  readonly #byIndex = new Map<LogIndex, Carried>();
+  readonly #byIndex = new Map<LogIndex, AppliedCommand>();
   readonly #lastIndex = new Map<NodeId, LogIndex>();
 
   /** Resets a node's applied index, because a restarted state machine may replay the log. */
@@ -30,7 +30,12 @@ export class AppliedCommands {
   }
 
   /** Records an applied command. Returns the violation that it causes, or null. */
-  take(nodeId: NodeId, index: LogIndex, command: string, naming: Naming): Explained | null {
+  take(
+    nodeId: NodeId,
+    index: LogIndex,
+    command: string,
+    naming: NodeFormatter,
+  ): Explanation | null {
     const lastIndex = this.#lastIndex.get(nodeId) ?? 0;
     this.#lastIndex.set(nodeId, Math.max(lastIndex, index));
     if (index <= lastIndex) {

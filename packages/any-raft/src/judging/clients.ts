@@ -1,7 +1,7 @@
 /** Collects the client history of a run, and checks it for linearizability when the run ends. */
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
 import { say } from "@raftarium/words";
-import type { Explained } from "../explain/explained.ts";
+import type { Explanation } from "../explain/explained.ts";
 import type { Fields } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";
 
@@ -10,7 +10,7 @@ export const OPERATIONS_MAX = 20_000;
 /** Number of configurations that the search may visit, which takes one or two seconds. */
 const BUDGET = 200_000;
 
-interface Called {
+interface PendingCall {
   readonly client: number;
   readonly fields: Fields;
   readonly call: number;
@@ -50,7 +50,7 @@ function actionOf(fields: Fields): Action | null {
 export class ClientHistory {
   readonly #clients = new Map<string, number>();
   /** Pending calls, keyed by client name and by the call id that concurrent calls carry. */
-  readonly #open = new Map<string, Called>();
+  readonly #open = new Map<string, PendingCall>();
   readonly #done: Operation[] = [];
 
   /** Records a `call` or `return` event. Returns the reason for skipping it, or null. */
@@ -68,26 +68,26 @@ export class ClientHistory {
       this.#open.set(key, { client, fields: event, call: atUs });
       return actionOf(event) === null ? "a call that is not put, get, delete or cas" : null;
     }
-    const called = this.#open.get(key);
-    if (called === undefined) return "a return without a matching call";
+    const pending = this.#open.get(key);
+    if (pending === undefined) return "a return without a matching call";
     this.#open.delete(key);
-    this.#finish(called, event, atUs);
+    this.#finish(pending, event, atUs);
     return null;
   }
 
-  #finish(called: Called | undefined, answer: Fields, returnedUs: number | null): void {
-    if (called === undefined) return;
-    const { client, fields, call } = called;
-    const action = actionOf({ ...fields, ...answer, op: fields["op"], key: fields["key"] });
-    const printed = answer["outcome"] ?? "ok";
+  #finish(pending: PendingCall | undefined, response: Fields, returnedUs: number | null): void {
+    if (pending === undefined) return;
+    const { client, fields, call } = pending;
+    const action = actionOf({ ...fields, ...response, op: fields["op"], key: fields["key"] });
+    const printed = response["outcome"] ?? "ok";
     const isKnown = returnedUs !== null && (printed === "ok" || printed === "fail");
     const outcome = isKnown ? printed : "unknown";
     if (action !== null) this.#done.push({ client, action, call, return: returnedUs, outcome });
   }
 
   /** Returns the violation, or null if the history is linearizable or the check is inconclusive. */
-  judge(): (Explained & { readonly atUs: number }) | null {
-    for (const called of this.#open.values()) this.#finish(called, {}, null);
+  check(): (Explanation & { readonly atUs: number }) | null {
+    for (const pending of this.#open.values()) this.#finish(pending, {}, null);
     this.#open.clear();
     if (this.#done.length === 0) return null;
     const { verdict, sentence, window } = checkLinearizable(this.#done, { budget: BUDGET });

@@ -23,9 +23,9 @@ test("applying different commands at one index, or one index twice, violates sta
 
 test("a stale read violates linearizability", () => {
   const cluster = new PrintedCluster();
-  const call = (client: string, more: object, answer: object): void => {
+  const call = (client: string, more: object, response: object): void => {
     cluster.print("call", 0, { client, ...more });
-    cluster.print("return", 0, { client, ...answer });
+    cluster.print("return", 0, { client, ...response });
   };
   call("a", { op: "put", key: "x", value: 1 }, {});
   call("a", { op: "put", key: "x", value: 2 }, {});

@@ -68,11 +68,11 @@ export class PrintedCluster {
   }
 
   /** Prints an election that `node` wins with the votes of `voters`. */
-  elect(node: number, term: number, yes: readonly number[]): void {
+  elect(node: number, term: number, voters: readonly number[]): void {
     this.state(node, { role: "Candidate", term, vote: node });
     const { log } = this.#states.get(node)!;
     const last = { LastLogIndex: log.length, LastLogTerm: log.at(-1)?.[0] ?? 0 };
-    for (const voter of yes) {
+    for (const voter of voters) {
       this.send(node, voter, { Term: term, CandidateId: node, ...last });
       this.send(voter, node, { Term: term, VoteGranted: true });
       this.state(voter, { role: "Follower", term, vote: node });
@@ -86,8 +86,8 @@ export class PrintedCluster {
     const { term } = this.#states.get(node)!;
     for (const other of to) {
       const entries = log.map(([of, command]) => ({ Term: of, Command: command }));
-      const place = { PrevLogIndex: 0, PrevLogTerm: 0, LeaderCommit: 0 };
-      this.send(node, other, { Term: term, ...place, Entries: entries });
+      const position = { PrevLogIndex: 0, PrevLogTerm: 0, LeaderCommit: 0 };
+      this.send(node, other, { Term: term, ...position, Entries: entries });
       this.state(other, { log });
       this.send(other, node, { Term: term, Success: true });
     }

@@ -3,21 +3,21 @@ import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { say } from "@raftarium/words";
 import { isUpToDate } from "../explain/chronicle.ts";
-import { SHOULD_LEAD, durationText, termsText } from "./trouble.ts";
-import type { FoundTrouble, Surroundings, Watch } from "./trouble.ts";
+import { LEADER_LIVENESS, formatDuration, formatTerms } from "./trouble.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
 
 /** If one election in three is split, this many fail in a row less than once in 100,000 times. */
-const IN_A_ROW = 11;
+const CONSECUTIVE_FAILURES = 11;
 
 /** Candidacies count as simultaneous within this multiple of the average message latency. */
-const TOO_LATE = 3;
+const SIMULTANEOUS_LATENCY_FACTOR = 3;
 
-type Why = "later-term" | "has-voted" | "longer-log" | "no-reason";
+type RejectionReason = "later-term" | "has-voted" | "longer-log" | "no-reason";
 
-interface Refusal {
+interface Rejection {
   readonly voterId: NodeId;
   readonly candidateId: NodeId;
-  readonly why: Why;
+  readonly reason: RejectionReason;
 }
 
 interface Attempt {
@@ -25,144 +25,161 @@ interface Attempt {
   /** The time at which each candidate started its election. */
   readonly candidates: Map<NodeId, number>;
   readonly voters: Set<NodeId>;
-  readonly refusals: Refusal[];
+  readonly rejections: Rejection[];
 }
 
-interface Known {
+interface VoterState {
   term: Term;
   votedFor: NodeId | null;
-  heardUs: number;
+  lastAppendUs: number;
 }
 
-export class FailedElections implements Watch {
-  readonly #around: Surroundings;
+export class FailedElections implements Detector {
+  readonly #context: DetectorContext;
   /** Elections since the last leader was elected, oldest first. */
   #attempts: Attempt[] = [];
-  readonly #known = new Map<NodeId, Known>();
-  readonly #asked = new Map<string, MessageSummary>();
+  readonly #voterStates = new Map<NodeId, VoterState>();
+  readonly #voteRequests = new Map<string, MessageSummary>();
   /** Moving average of the message latency. */
   #delayUs = 0;
 
-  constructor(around: Surroundings) {
-    this.#around = around;
+  constructor(context: DetectorContext) {
+    this.#context = context;
   }
 
-  take({ nodeId, timeUs, body }: Observation): FoundTrouble | null {
+  take({ nodeId, timeUs, body }: Observation): DetectedProblem | null {
     switch (body.kind) {
       case "node-view":
-        this.#know(nodeId, { term: body.view.term, votedFor: body.view.votedFor });
+        this.#updateVoter(nodeId, { term: body.view.term, votedFor: body.view.votedFor });
         return null;
       case "role-changed":
-        this.#know(nodeId, { term: body.term, votedFor: body.votedFor });
+        this.#updateVoter(nodeId, { term: body.term, votedFor: body.votedFor });
         if (body.role === "leader") this.#attempts = [];
-        return body.role === "candidate" ? this.#stands(nodeId, body.term, timeUs) : null;
+        return body.role === "candidate" ? this.#onCandidacy(nodeId, body.term, timeUs) : null;
       case "message-received": {
         const { kind, reply } = body.message;
         this.#delayUs += (timeUs - body.sentAtUs - this.#delayUs) / 16;
-        if (kind === "vote" && !reply) this.#asked.set(`${body.id.source}>${nodeId}`, body.message);
+        if (kind === "vote" && !reply)
+          this.#voteRequests.set(`${body.id.source}>${nodeId}`, body.message);
         if (!reply && (kind === "append" || kind === "heartbeat")) {
-          this.#know(nodeId, { heardUs: timeUs });
+          this.#updateVoter(nodeId, { lastAppendUs: timeUs });
         }
         return null;
       }
       case "message-sent":
-        if (body.message.kind === "vote" && body.message.reply) this.#answers(nodeId, body, timeUs);
+        if (body.message.kind === "vote" && body.message.reply)
+          this.#onVoteResponse(nodeId, body, timeUs);
         return null;
       default:
         return null;
     }
   }
 
-  #know(nodeId: NodeId, change: Partial<Known>): void {
-    const known = this.#known.get(nodeId) ?? { term: 0, votedFor: null, heardUs: -Infinity };
-    this.#known.set(nodeId, { ...known, ...change });
+  #updateVoter(nodeId: NodeId, change: Partial<VoterState>): void {
+    const known = this.#voterStates.get(nodeId) ?? {
+      term: 0,
+      votedFor: null,
+      lastAppendUs: -Infinity,
+    };
+    this.#voterStates.set(nodeId, { ...known, ...change });
   }
 
-  #stands(nodeId: NodeId, term: Term, atUs: number): FoundTrouble | null {
+  #onCandidacy(nodeId: NodeId, term: Term, atUs: number): DetectedProblem | null {
     const same = this.#attempts.find((attempt) => attempt.term === term);
     if (same !== undefined) {
       if (!same.candidates.has(nodeId)) same.candidates.set(nodeId, atUs);
       return null;
     }
-    const found = this.#judge();
+    const found = this.#diagnose();
     const candidates = new Map([[nodeId, atUs]]);
-    this.#attempts.push({ term, candidates, voters: new Set(), refusals: [] });
-    if (this.#attempts.length > 2 * IN_A_ROW) this.#attempts.shift();
+    this.#attempts.push({ term, candidates, voters: new Set(), rejections: [] });
+    if (this.#attempts.length > 2 * CONSECUTIVE_FAILURES) this.#attempts.shift();
     return found;
   }
 
-  #answers(voterId: NodeId, { target, message }: BodyOf<"message-sent">, atUs: number): void {
-    const asked = this.#asked.get(`${target}>${voterId}`);
-    const attempt = this.#attempts.find(({ term }) => term === asked?.term);
-    if (asked === undefined || attempt === undefined) return;
+  #onVoteResponse(
+    voterId: NodeId,
+    { target, message }: BodyOf<"message-sent">,
+    atUs: number,
+  ): void {
+    const request = this.#voteRequests.get(`${target}>${voterId}`);
+    const attempt = this.#attempts.find(({ term }) => term === request?.term);
+    if (request === undefined || attempt === undefined) return;
     attempt.voters.add(voterId);
     if (message.success) return;
-    const why = this.#whyRefused(voterId, target, asked, message.term);
-    const isLoyal = why === "no-reason" && this.#heardLately(voterId, atUs);
-    if (!isLoyal) attempt.refusals.push({ voterId, candidateId: target, why });
+    const reason = this.#rejectionReason(voterId, target, request, message.term);
+    const hasLeader = reason === "no-reason" && this.#hasRecentLeader(voterId, atUs);
+    if (!hasLeader) attempt.rejections.push({ voterId, candidateId: target, reason });
   }
 
   /**
    * Returns true if the voter had a leader recently, which justifies rejecting a vote (section 6).
    */
-  #heardLately(voterId: NodeId, atUs: number): boolean {
-    return (this.#known.get(voterId)?.heardUs ?? -Infinity) > atUs - 1_000_000;
+  #hasRecentLeader(voterId: NodeId, atUs: number): boolean {
+    return (this.#voterStates.get(voterId)?.lastAppendUs ?? -Infinity) > atUs - 1_000_000;
   }
 
-  #whyRefused(voterId: NodeId, candidateId: NodeId, asked: MessageSummary, term: Term): Why {
-    if (term > asked.term) return "later-term";
-    const known = this.#known.get(voterId);
+  #rejectionReason(
+    voterId: NodeId,
+    candidateId: NodeId,
+    request: MessageSummary,
+    term: Term,
+  ): RejectionReason {
+    if (term > request.term) return "later-term";
+    const known = this.#voterStates.get(voterId);
     const { votedFor } = known ?? { votedFor: null };
-    if (known?.term === asked.term && votedFor !== null && votedFor !== candidateId) {
+    if (known?.term === request.term && votedFor !== null && votedFor !== candidateId) {
       return "has-voted";
     }
-    const end = this.#around.endOf(voterId);
-    const theirs = { index: asked.prevLogIndex, term: asked.prevLogTerm };
+    const end = this.#context.endOf(voterId);
+    const theirs = { index: request.prevLogIndex, term: request.prevLogTerm };
     const isUnknown = end.index > 0 && end.term === 0;
     return isUnknown || !isUpToDate(theirs, end) ? "longer-log" : "no-reason";
   }
 
-  #judge(): FoundTrouble | null {
-    const last = this.#attempts.slice(-IN_A_ROW);
-    if (last.length < IN_A_ROW) return null;
-    const majority = Math.floor(this.#around.nodeCount() / 2) + 1;
-    const areHeard = last.every(
+  #diagnose(): DetectedProblem | null {
+    const last = this.#attempts.slice(-CONSECUTIVE_FAILURES);
+    if (last.length < CONSECUTIVE_FAILURES) return null;
+    const majority = Math.floor(this.#context.nodeCount() / 2) + 1;
+    const hasMajority = last.every(
       ({ candidates, voters }) => new Set([...candidates.keys(), ...voters]).size >= majority,
     );
-    if (!areHeard) return null;
+    if (!hasMajority) return null;
     const gaps = last.map(gapOf);
     // A node that receives a RequestVote in time grants it instead of becoming a candidate.
-    const isSplit = gaps.every((gapUs) => gapUs < 1000 + TOO_LATE * this.#delayUs);
-    return isSplit ? this.#split(last, gaps) : this.#refused(last);
+    const isSplit = gaps.every(
+      (gapUs) => gapUs < 1000 + SIMULTANEOUS_LATENCY_FACTOR * this.#delayUs,
+    );
+    return isSplit ? this.#splitVotes(last, gaps) : this.#rejectedVotes(last);
   }
 
-  #split(last: readonly Attempt[], gaps: readonly number[]): FoundTrouble {
-    const apart = durationText(Math.max(...gaps));
+  #splitVotes(last: readonly Attempt[], gaps: readonly number[]): DetectedProblem {
+    const apart = formatDuration(Math.max(...gaps));
     const [first, final] = [last[0]!.term, last.at(-1)!.term];
     const nodeIds = [...new Set(last.flatMap(({ candidates }) => [...candidates.keys()]))];
     return {
       name: "split votes",
       nodeIds,
-      sentence: say`No candidate wins in ${termsText(first, final)}: several nodes start each election at once and split the votes. They time out within ${apart} of each other.`,
+      sentence: say`No candidate wins in ${formatTerms(first, final)}: several nodes start each election at once and split the votes. They time out within ${apart} of each other.`,
       section: "5.2",
       cause:
         "Is the election timeout randomized again for each election, over a range much wider than the message latency?",
       lessonId: "split-vote",
-      promise: SHOULD_LEAD,
+      promise: LEADER_LIVENESS,
     };
   }
 
-  #refused(last: readonly Attempt[]): FoundTrouble | null {
-    const found = last[0]?.refusals.find(({ voterId, why }) =>
-      last.every(({ refusals }) =>
-        refusals.some((other) => other.voterId === voterId && other.why === why),
+  #rejectedVotes(last: readonly Attempt[]): DetectedProblem | null {
+    const found = last[0]?.rejections.find(({ voterId, reason }) =>
+      last.every(({ rejections }) =>
+        rejections.some((other) => other.voterId === voterId && other.reason === reason),
       ),
     );
     if (found === undefined) return null;
-    const { voterId, why } = found;
-    const terms = termsText(last[0]!.term, last.at(-1)!.term);
-    const { naming } = this.#around;
-    const { because, ...cause } = REASONS[why];
+    const { voterId, reason } = found;
+    const terms = formatTerms(last[0]!.term, last.at(-1)!.term);
+    const { naming } = this.#context;
+    const { because, ...cause } = REASONS[reason];
     const sentence = say`${naming.Node(voterId)} rejects vote requests in ${terms}, ${because}. No leader is elected.`;
     const nodeIds = [voterId, found.candidateId];
     return {
@@ -170,7 +187,7 @@ export class FailedElections implements Watch {
       nodeIds,
       sentence,
       lessonId: null,
-      promise: SHOULD_LEAD,
+      promise: LEADER_LIVENESS,
       ...cause,
     };
   }

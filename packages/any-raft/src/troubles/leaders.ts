@@ -2,16 +2,16 @@
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { plainTerm, say } from "@raftarium/words";
-import { SHOULD_LEAD, durationText } from "./trouble.ts";
-import type { FoundTrouble, Surroundings, Watch } from "./trouble.ts";
+import { LEADER_LIVENESS, formatDuration } from "./trouble.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
 
 /** Occurrences needed for a report. One or two may be caused by an overloaded host. */
-const TIMES = 3;
+const OCCURRENCES_MIN = 3;
 
 /** Number of requests to one follower in one term that shows that heartbeats are implemented. */
-const HEARTBEATS = 5;
+const HEARTBEATS_MIN = 5;
 
-interface Sent {
+interface SentRequests {
   readonly atUs: number;
   readonly term: Term;
   readonly count: number;
@@ -23,24 +23,24 @@ interface Suspicion {
 }
 
 /** Detects followers that start elections because their live leader sends them nothing. */
-export class SilentLeaders implements Watch {
-  readonly #around: Surroundings;
+export class SilentLeaders implements Detector {
+  readonly #context: DetectorContext;
   readonly #leaders = new Map<NodeId, { readonly term: Term; readonly sinceUs: number }>();
   /** The requests sent in the leader's term, keyed by leader and follower. */
-  readonly #sent = new Map<string, Sent>();
+  readonly #sent = new Map<string, SentRequests>();
   #hasHeartbeats = false;
-  readonly #heardUs = new Map<NodeId, number>();
+  readonly #lastRequestUs = new Map<NodeId, number>();
   /** Suspected leaders that have printed nothing since, and so may simply have stopped. */
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #counts = new Map<NodeId, number>();
 
-  constructor(around: Surroundings) {
-    this.#around = around;
+  constructor(context: DetectorContext) {
+    this.#context = context;
   }
 
-  take(observation: Observation): FoundTrouble | null {
+  take(observation: Observation): DetectedProblem | null {
     const { nodeId, timeUs, body } = observation;
-    const found = this.#isAlive(nodeId, body.kind);
+    const found = this.#confirmSuspicion(nodeId, body.kind);
     if (body.kind === "node-view") this.#leaders.delete(nodeId);
     if (body.kind === "role-changed") {
       if (body.role === "candidate") this.#suspect(nodeId, timeUs);
@@ -50,9 +50,10 @@ export class SilentLeaders implements Watch {
       }
     }
     if (body.kind === "message-sent" && !body.message.reply) {
-      this.#sends(nodeId, body.target, timeUs);
+      this.#onSent(nodeId, body.target, timeUs);
     }
-    if (body.kind === "message-received" && !body.message.reply) this.#heardUs.set(nodeId, timeUs);
+    if (body.kind === "message-received" && !body.message.reply)
+      this.#lastRequestUs.set(nodeId, timeUs);
     return found;
   }
 
@@ -63,26 +64,26 @@ export class SilentLeaders implements Watch {
       const sent = this.#sent.get(`${leaderId}>${followerId}`);
       const sentUs = Math.max(sinceUs, sent?.atUs ?? sinceUs);
       // A message that was sent but not received is the network's fault, not the leader's.
-      const isHeard =
-        sent === undefined || sent.atUs <= (this.#heardUs.get(followerId) ?? -Infinity);
-      if (leaderId !== followerId && isHeard && atUs > sentUs) {
+      const isDelivered =
+        sent === undefined || sent.atUs <= (this.#lastRequestUs.get(followerId) ?? -Infinity);
+      if (leaderId !== followerId && isDelivered && atUs > sentUs) {
         this.#suspicions.set(leaderId, { followerId, silentUs: atUs - sentUs });
       }
     }
   }
 
-  #sends(leaderId: NodeId, followerId: NodeId, atUs: number): void {
+  #onSent(leaderId: NodeId, followerId: NodeId, atUs: number): void {
     const term = this.#leaders.get(leaderId)?.term;
     if (term === undefined) return;
     const link = `${leaderId}>${followerId}`;
     const before = this.#sent.get(link);
     const count = before?.term === term ? before.count + 1 : 1;
     this.#sent.set(link, { atUs, term, count });
-    this.#hasHeartbeats ||= count >= HEARTBEATS;
+    this.#hasHeartbeats ||= count >= HEARTBEATS_MIN;
   }
 
   /** Confirms a suspicion when the leader prints again, which shows that it could have sent. */
-  #isAlive(nodeId: NodeId, kind: Observation["body"]["kind"]): FoundTrouble | null {
+  #confirmSuspicion(nodeId: NodeId, kind: Observation["body"]["kind"]): DetectedProblem | null {
     const suspicion = this.#suspicions.get(nodeId);
     const leads = this.#leaders.get(nodeId);
     if (suspicion === undefined) return null;
@@ -90,71 +91,71 @@ export class SilentLeaders implements Watch {
     if (leads === undefined || kind === "node-view" || kind === "health-changed") return null;
     const count = (this.#counts.get(nodeId) ?? 0) + 1;
     this.#counts.set(nodeId, count);
-    if (count !== TIMES) return null;
-    const { naming } = this.#around;
+    if (count !== OCCURRENCES_MIN) return null;
+    const { naming } = this.#context;
     const { followerId, silentUs } = suspicion;
     return {
       name: "silent leader",
       nodeIds: [nodeId, followerId],
-      sentence: say`${naming.Node(nodeId)} leads ${plainTerm(leads.term)}, but has sent ${naming.node(followerId)} nothing for ${durationText(silentUs)}, so that follower starts an election. This has happened repeatedly.`,
+      sentence: say`${naming.Node(nodeId)} leads ${plainTerm(leads.term)}, but has sent ${naming.node(followerId)} nothing for ${formatDuration(silentUs)}, so that follower starts an election. This has happened repeatedly.`,
       section: "5.2",
       cause:
         "Does the leader send periodic AppendEntries to every follower, even without new entries, at an interval well below the minimum election timeout?",
       lessonId: "a-leader",
-      promise: SHOULD_LEAD,
+      promise: LEADER_LIVENESS,
     };
   }
 }
 
-const REFUSALS_MAX = 20;
+const REJECTIONS_MAX = 20;
 
-interface Refusing {
+interface RejectionStreak {
   /** The `prevLogIndex` of the leader's last AppendEntries. */
   readonly prevLogIndex: LogIndex;
   /** True if the follower has sent a rejection since that AppendEntries. */
-  readonly isRefused: boolean;
+  readonly isRejected: boolean;
   readonly count: number;
 }
 
 /** Detects a leader that keeps resending an AppendEntries that a follower rejects. */
-export class LeftBehind implements Watch {
-  readonly #around: Surroundings;
+export class LeftBehind implements Detector {
+  readonly #context: DetectorContext;
   readonly #terms = new Map<NodeId, Term>();
-  readonly #refusing = new Map<string, Refusing>();
+  readonly #streaks = new Map<string, RejectionStreak>();
 
-  constructor(around: Surroundings) {
-    this.#around = around;
+  constructor(context: DetectorContext) {
+    this.#context = context;
   }
 
-  take({ nodeId, body }: Observation): FoundTrouble | null {
+  take({ nodeId, body }: Observation): DetectedProblem | null {
     if (body.kind === "role-changed") this.#terms.set(nodeId, body.term);
-    if (body.kind === "message-received") this.#hears(nodeId, body);
-    return body.kind === "message-sent" ? this.#sends(nodeId, body) : null;
+    if (body.kind === "message-received") this.#onReceived(nodeId, body);
+    return body.kind === "message-sent" ? this.#onSent(nodeId, body) : null;
   }
 
-  #hears(leaderId: NodeId, { id, message }: BodyOf<"message-received">): void {
-    const { kind, reply, term: of, success } = message;
+  #onReceived(leaderId: NodeId, { id, message }: BodyOf<"message-received">): void {
+    const { kind, reply, term: responseTerm, success } = message;
     if (!reply || (kind !== "append" && kind !== "heartbeat")) return;
     const link = `${leaderId}>${id.source}`;
-    const before = this.#refusing.get(link);
+    const before = this.#streaks.get(link);
     // Ignore rejections of a stale leader, which do not depend on what it sends.
-    const isRefused = !success && of === this.#terms.get(leaderId);
-    if (!isRefused) this.#refusing.delete(link);
-    else if (before !== undefined) this.#refusing.set(link, { ...before, isRefused });
+    const isRejected = !success && responseTerm === this.#terms.get(leaderId);
+    if (!isRejected) this.#streaks.delete(link);
+    else if (before !== undefined) this.#streaks.set(link, { ...before, isRejected });
   }
 
-  #sends(leaderId: NodeId, { target, message }: BodyOf<"message-sent">): FoundTrouble | null {
+  #onSent(leaderId: NodeId, { target, message }: BodyOf<"message-sent">): DetectedProblem | null {
     const { kind, reply, prevLogIndex } = message;
     if (reply || (kind !== "append" && kind !== "heartbeat")) return null;
     const link = `${leaderId}>${target}`;
-    const before = this.#refusing.get(link) ?? { prevLogIndex, isRefused: false, count: 0 };
+    const before = this.#streaks.get(link) ?? { prevLogIndex, isRejected: false, count: 0 };
     // Earlier entries are in the leader's snapshot, whose transfer may take a while.
-    const first = this.#around.beginOf(leaderId);
+    const first = this.#context.firstIndexOf(leaderId);
     const isLower = prevLogIndex < before.prevLogIndex || (first > 1 && prevLogIndex <= first);
-    const count = isLower ? 0 : before.count + (before.isRefused ? 1 : 0);
-    this.#refusing.set(link, { prevLogIndex, isRefused: false, count });
-    if (count !== REFUSALS_MAX) return null;
-    const { naming } = this.#around;
+    const count = isLower ? 0 : before.count + (before.isRejected ? 1 : 0);
+    this.#streaks.set(link, { prevLogIndex, isRejected: false, count });
+    if (count !== REJECTIONS_MAX) return null;
+    const { naming } = this.#context;
     return {
       name: "left behind",
       nodeIds: [target, leaderId],

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import { PrintedCluster } from "../testing/cluster.ts";
 
-function troubles({ runs }: PrintedCluster): readonly string[] {
+function problems({ runs }: PrintedCluster): readonly string[] {
   const findings = runs[0]?.findings ?? [];
   expect(findings.filter(({ kind }) => kind === "promise")).toEqual([]);
   return findings.map(({ name, sentence }) => `${name}: ${wordsText(sentence)}`);
@@ -14,7 +14,7 @@ function candidate(cluster: PrintedCluster, node: number, term: number): void {
   cluster.state(node, { role: "Candidate", term, vote: node });
 }
 
-function ask(cluster: PrintedCluster, from: number, to: number, term: number): void {
+function rejectVote(cluster: PrintedCluster, from: number, to: number, term: number): void {
   const message = { Term: term, CandidateId: from, LastLogIndex: 0, LastLogTerm: 0 };
   cluster.send(from, to, message);
   cluster.send(to, from, { Term: term, VoteGranted: false });
@@ -24,11 +24,11 @@ test("repeated simultaneous candidacies are reported as split votes", () => {
   const cluster = new PrintedCluster();
   for (let term = 1; term <= 13; term += 1) {
     for (const node of [0, 1, 2]) candidate(cluster, node, term);
-    ask(cluster, 0, 1, term);
-    ask(cluster, 1, 2, term);
+    rejectVote(cluster, 0, 1, term);
+    rejectVote(cluster, 1, 2, term);
     cluster.wait(200_000);
   }
-  expect(troubles(cluster)).toEqual([
+  expect(problems(cluster)).toEqual([
     "split votes: No candidate wins in terms 1 to 11: several nodes start each election at once and split the votes. " +
       "They time out within 1 ms of each other.",
   ]);
@@ -38,11 +38,11 @@ test("a voter that keeps rejecting valid candidates is reported", () => {
   const cluster = new PrintedCluster();
   for (let term = 1; term <= 13; term += 1) {
     candidate(cluster, 0, term);
-    ask(cluster, 0, 1, term);
+    rejectVote(cluster, 0, 1, term);
     cluster.state(1, { term });
     cluster.wait(200_000);
   }
-  expect(troubles(cluster)).toEqual([
+  expect(problems(cluster)).toEqual([
     "refused votes: Node 1 rejects vote requests in terms 1 to 11, although it has not voted in those terms " +
       "and its log is not more up to date. No leader is elected.",
   ]);
@@ -55,9 +55,9 @@ test("a live leader that sends no heartbeats is reported as silent", () => {
     cluster.wait(300_000);
     candidate(cluster, 1, term * 2 + 1);
     // The leader responds, which shows that it is alive.
-    ask(cluster, 1, 0, term * 2 + 1);
+    rejectVote(cluster, 1, 0, term * 2 + 1);
   }
-  expect(troubles(cluster)).toEqual([
+  expect(problems(cluster)).toEqual([
     expect.stringMatching(
       /^silent leader: Node 0 leads term 6, but has sent node 1 nothing for 30\d ms/,
     ),
@@ -68,12 +68,12 @@ test("a follower that keeps rejecting the same AppendEntries is reported as left
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   for (let times = 0; times < 25; times += 1) {
-    const place = { PrevLogIndex: 5, PrevLogTerm: 1, LeaderCommit: 0 };
-    cluster.send(0, 2, { Term: 1, ...place, Entries: [] });
+    const position = { PrevLogIndex: 5, PrevLogTerm: 1, LeaderCommit: 0 };
+    cluster.send(0, 2, { Term: 1, ...position, Entries: [] });
     cluster.state(2, { term: 1 });
     cluster.send(2, 0, { Term: 1, Success: false });
   }
-  expect(troubles(cluster)).toEqual([
+  expect(problems(cluster)).toEqual([
     "left behind: Node 2 has rejected AppendEntries 20 times in a row, and node 0 still sends the entries after index 5.",
   ]);
 });
@@ -84,7 +84,7 @@ test("elections that start faster than a round trip are reported as a runaway te
   cluster.wait(500_000);
   cluster.print("got", 1, { from: 0, message: { Term: 0, Success: true } });
   for (let term = 1; term <= 25; term += 1) candidate(cluster, 2, term);
-  expect(troubles(cluster)).toEqual([
+  expect(problems(cluster)).toEqual([
     expect.stringMatching(/^runaway term: Node 2 has started 20/),
   ]);
 });
@@ -93,11 +93,11 @@ test("a node that stops printing is reported as silent, unless the test passes",
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1, 2]);
   for (let times = 0; times < 40; times += 1) {
-    const place = { PrevLogIndex: 0, PrevLogTerm: 0, LeaderCommit: 0 };
-    cluster.send(0, 2, { Term: 1, ...place, Entries: [] }, false);
+    const position = { PrevLogIndex: 0, PrevLogTerm: 0, LeaderCommit: 0 };
+    cluster.send(0, 2, { Term: 1, ...position, Entries: [] }, false);
     cluster.wait(60_000);
   }
-  expect(troubles(cluster)).toEqual([
+  expect(problems(cluster)).toEqual([
     "silent node: Node 2 has printed nothing in the last 2.4 s, while others sent it 40 messages.",
   ]);
   const reader = createReader();

@@ -3,32 +3,32 @@ import type { Observation } from "@raftarium/observer";
 import { FailedElections } from "./elections.ts";
 import { LeftBehind, SilentLeaders } from "./leaders.ts";
 import { RunawayTerm, SilentNodes } from "./nodes.ts";
-import type { FoundTrouble, Surroundings, Watch } from "./trouble.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
 
-export class Troubles {
-  readonly #watches: readonly Watch[];
+export class LivenessChecker {
+  readonly #detectors: readonly Detector[];
   readonly #reported = new Set<string>();
 
-  constructor(around: Surroundings) {
+  constructor(context: DetectorContext) {
     const kinds = [FailedElections, SilentLeaders, LeftBehind, RunawayTerm, SilentNodes];
-    this.#watches = kinds.map((Kind) => new Kind(around));
+    this.#detectors = kinds.map((Kind) => new Kind(context));
   }
 
-  take(observation: Observation): readonly FoundTrouble[] {
-    return this.#news((watch) => watch.take(observation));
+  take(observation: Observation): readonly DetectedProblem[] {
+    return this.#collectNew((detector) => detector.take(observation));
   }
 
-  end(): readonly FoundTrouble[] {
-    return this.#news((watch) => watch.end?.() ?? null);
+  end(): readonly DetectedProblem[] {
+    return this.#collectNew((detector) => detector.end?.() ?? null);
   }
 
-  #news(ask: (watch: Watch) => FoundTrouble | null): readonly FoundTrouble[] {
-    const found: FoundTrouble[] = [];
-    for (const watch of this.#watches) {
-      const trouble = ask(watch);
-      if (trouble === null || this.#reported.has(trouble.name)) continue;
-      this.#reported.add(trouble.name);
-      found.push(trouble);
+  #collectNew(poll: (detector: Detector) => DetectedProblem | null): readonly DetectedProblem[] {
+    const found: DetectedProblem[] = [];
+    for (const detector of this.#detectors) {
+      const problem = poll(detector);
+      if (problem === null || this.#reported.has(problem.name)) continue;
+      this.#reported.add(problem.name);
+      found.push(problem);
     }
     return found;
   }

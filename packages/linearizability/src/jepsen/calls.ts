@@ -1,13 +1,13 @@
 /** Pairs the invocations in a Jepsen history with their completions. */
 import type { FaultBand, Outcome } from "../history.ts";
 import { HistoryError } from "../history-lines.ts";
-import { createTimes } from "../history-times.ts";
-import type { Event } from "./events.ts";
+import { createTimeMapping } from "../history-times.ts";
+import type { JepsenEvent } from "./events.ts";
 
 export interface Call {
-  readonly asked: Event;
+  readonly invocation: JepsenEvent;
   /** The completion event, or the invocation if the operation never completed. */
-  readonly reply: Event;
+  readonly completion: JepsenEvent;
   readonly outcome: Outcome;
   readonly call: number;
   /** The time of the response, or null if the outcome is unknown. */
@@ -22,11 +22,11 @@ export interface Calls {
 
 const OUTCOMES: Readonly<Record<string, Outcome>> = { ok: "ok", fail: "fail", info: "unknown" };
 
-export function callsOf(events: Iterable<Event>): Calls {
-  const pairs: { readonly asked: number; reply: number | null }[] = [];
+export function callsOf(events: Iterable<JepsenEvent>): Calls {
+  const pairs: { readonly invocation: number; completion: number | null }[] = [];
   const open = new Map<string, (typeof pairs)[number]>();
   const bands: { readonly label: string; readonly from: number; to: number | null }[] = [];
-  const all: Event[] = [];
+  const all: JepsenEvent[] = [];
   for (const event of events) {
     const at = all.push(event) - 1;
     const { process, type, line } = event;
@@ -39,7 +39,7 @@ export function callsOf(events: Iterable<Event>): Calls {
           `process ${process} invokes an operation while its previous one is pending`,
         );
       }
-      const pair = { asked: at, reply: null };
+      const pair = { invocation: at, completion: null };
       pairs.push(pair);
       open.set(process, pair);
     } else {
@@ -50,17 +50,17 @@ export function callsOf(events: Iterable<Event>): Calls {
           `process ${process} completes an operation that it did not invoke`,
         );
       }
-      pair.reply = at;
+      pair.completion = at;
       open.delete(process);
     }
   }
   const { timeOf, note } = timesOf(all);
-  const calls = pairs.map(({ asked, reply }): Call => {
-    const answer = reply === null ? undefined : all[reply];
-    const outcome = OUTCOMES[answer?.type ?? "info"]!;
-    const end = reply === null || outcome === "unknown" ? null : timeOf(reply);
-    const [first, last] = [all[asked]!, answer ?? all[asked]!];
-    return { asked: first, reply: last, outcome, call: timeOf(asked), return: end };
+  const calls = pairs.map(({ invocation, completion }): Call => {
+    const completionEvent = completion === null ? undefined : all[completion];
+    const outcome = OUTCOMES[completionEvent?.type ?? "info"]!;
+    const end = completion === null || outcome === "unknown" ? null : timeOf(completion);
+    const [first, last] = [all[invocation]!, completionEvent ?? all[invocation]!];
+    return { invocation: first, completion: last, outcome, call: timeOf(invocation), return: end };
   });
   const faults = bands.map(({ label, from, to }): FaultBand => {
     return { label, from: timeOf(from), to: to === null ? null : timeOf(to) };
@@ -74,11 +74,11 @@ export function callsOf(events: Iterable<Event>): Calls {
  */
 function noteFault(
   bands: { readonly label: string; readonly from: number; to: number | null }[],
-  { f }: Event,
+  { f }: JepsenEvent,
   at: number,
 ): void {
-  const [, verb = "", what = ""] = /^(start|stop|heal)-?(.*)$/.exec(f) ?? [];
-  const label = what === "" ? "fault" : what;
+  const [, verb = "", faultName = ""] = /^(start|stop|heal)-?(.*)$/.exec(f) ?? [];
+  const label = faultName === "" ? "fault" : faultName;
   const open = bands.findLast((band) => band.label === label && band.to === null);
   if (verb === "start" && open === undefined) bands.push({ label, from: at, to: null });
   else if (verb !== "start" && verb !== "" && open !== undefined) open.to = at;
@@ -88,7 +88,7 @@ function noteFault(
  * Assigns a time to each event. The event order is authoritative, so recorded times are used only
  * if they strictly increase across invocations and completions.
  */
-function timesOf(events: readonly Event[]) {
+function timesOf(events: readonly JepsenEvent[]) {
   const bounds = events.filter(({ type }) => type !== "info");
   const isOrdered = bounds.every(({ time }, at) => {
     const before = at === 0 ? null : bounds[at - 1]!.time;
@@ -97,6 +97,6 @@ function timesOf(events: readonly Event[]) {
   if (!isOrdered || events.some(({ time }) => time === null)) {
     return { timeOf: (at: number): number => at, note: "times are positions in the history" };
   }
-  const times = createTimes(events.map(({ time }) => time!));
+  const times = createTimeMapping(events.map(({ time }) => time!));
   return { timeOf: (at: number): number => times.of(events[at]!.time!), note: times.note };
 }

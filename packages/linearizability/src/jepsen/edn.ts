@@ -45,7 +45,7 @@ export class EdnReader {
   }
 
   /** Returns true if the reader is at the closing bracket of the top-level list. */
-  ends(): boolean {
+  isAtListEnd(): boolean {
     this.#skip();
     return /[\])]/.test(this.#text.charAt(this.#at));
   }
@@ -68,12 +68,12 @@ export class EdnReader {
     return this.#line;
   }
 
-  #refuse(reason: string): never {
+  #reject(reason: string): never {
     throw new HistoryError(this.#lineHere(), reason);
   }
 
   #read(depth: number): Datum {
-    if (depth > DEPTH_MAX) this.#refuse(`expected at most ${DEPTH_MAX} levels of nesting`);
+    if (depth > DEPTH_MAX) this.#reject(`expected at most ${DEPTH_MAX} levels of nesting`);
     this.#skip();
     const first = this.#text.charAt(this.#at);
     const end = ENDS[first];
@@ -83,7 +83,7 @@ export class EdnReader {
       return first === "{" ? this.#mapOf(items) : items;
     }
     if (first === '"') {
-      const [, content = ""] = this.#take(STRING) ?? this.#refuse('expected a closing ", got none');
+      const [, content = ""] = this.#take(STRING) ?? this.#reject('expected a closing ", got none');
       return content.replaceAll(/\\([^])/g, (_whole, letter: string) => ESCAPES[letter] ?? letter);
     }
     if (first === "#") return this.#readTagged(depth);
@@ -93,7 +93,7 @@ export class EdnReader {
       this.#read(depth + 1);
       return this.#read(depth + 1);
     }
-    const [atom] = this.#take(ATOM) ?? this.#refuse(`expected a value, got ${first || "the end"}`);
+    const [atom] = this.#take(ATOM) ?? this.#reject(`expected a value, got ${first || "the end"}`);
     return atomOf(atom);
   }
 
@@ -122,7 +122,7 @@ export class EdnReader {
       const here = this.#text.charAt(this.#at);
       if (here === end) break;
       if (here === "")
-        this.#refuse(`expected ${end}, got the end of the input: is the file truncated?`);
+        this.#reject(`expected ${end}, got the end of the input: is the file truncated?`);
       items.push(this.#read(depth));
     }
     this.#at += 1;
@@ -130,7 +130,7 @@ export class EdnReader {
   }
 
   #mapOf(items: readonly Datum[]): Datum {
-    if (items.length % 2 === 1) this.#refuse("expected a value for each key of a map");
+    if (items.length % 2 === 1) this.#reject("expected a value for each key of a map");
     const map = new Map<string, Datum>();
     for (let at = 0; at < items.length; at += 2) map.set(textOf(items[at]!), items[at + 1]!);
     return map;

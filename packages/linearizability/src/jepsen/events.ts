@@ -11,7 +11,7 @@ import { HistoryError } from "../history-lines.ts";
 import { nameOf, type Datum } from "./datum.ts";
 import { EdnReader } from "./edn.ts";
 
-export interface Event {
+export interface JepsenEvent {
   readonly line: number;
   readonly process: string;
   readonly type: string;
@@ -29,7 +29,7 @@ const EDN = /^(?:;[^\n]*\n\s*){0,100}[[(]?\s*(?:#[\w.]+)?\{\s*:/;
 const ROW = /^(?:.*\s)?(\S+)\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
 
 /** Detects the format and returns the events, or null if the text is not a Jepsen history. */
-export function eventsOf(text: string): Iterable<Event> | null {
+export function eventsOf(text: string): Iterable<JepsenEvent> | null {
   const content = text.trimStart();
   if (EDN.test(content)) return ednEvents(text);
   const [line = ""] = content.split("\n", 1);
@@ -37,11 +37,11 @@ export function eventsOf(text: string): Iterable<Event> | null {
   return ROW.test(line) || /\bjepsen\b/.test(line) ? rowEvents(text) : null;
 }
 
-function* ednEvents(text: string): Generator<Event> {
+function* ednEvents(text: string): Generator<JepsenEvent> {
   const reader = new EdnReader(text);
   const isList = reader.enter();
   for (;;) {
-    if (isList && reader.ends()) return;
+    if (isList && reader.isAtListEnd()) return;
     const form = reader.next();
     if (form === null) {
       if (isList)
@@ -53,7 +53,7 @@ function* ednEvents(text: string): Generator<Event> {
   }
 }
 
-function* jsonEvents(text: string): Generator<Event> {
+function* jsonEvents(text: string): Generator<JepsenEvent> {
   let line = 0;
   for (const content of linesOf(text)) {
     line += 1;
@@ -79,7 +79,7 @@ function datumOf(_name: string, value: unknown, context?: { readonly source?: st
   return value instanceof Map ? value : new Map(Object.entries(value));
 }
 
-function eventOf(fields: ReadonlyMap<string, Datum>, line: number, colon: string): Event {
+function eventOf(fields: ReadonlyMap<string, Datum>, line: number, colon: string): JepsenEvent {
   const get = (name: string): Datum | undefined => fields.get(`${colon}${name}`);
   const type = nameOf(get("type"));
   if (!TYPES.includes(type)) {
@@ -97,7 +97,7 @@ function eventOf(fields: ReadonlyMap<string, Datum>, line: number, colon: string
   };
 }
 
-function* rowEvents(text: string): Generator<Event> {
+function* rowEvents(text: string): Generator<JepsenEvent> {
   let line = 0;
   for (const content of linesOf(text)) {
     line += 1;

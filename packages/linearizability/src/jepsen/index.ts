@@ -7,10 +7,10 @@ import { HistoryError, type ParsedHistory } from "../history-lines.ts";
 import { actionOf } from "./actions.ts";
 import { callsOf, type Call } from "./calls.ts";
 import { eventsOf } from "./events.ts";
-import { Lists } from "./lists.ts";
-import { isIndependent, stepsOf, type Step } from "./steps.ts";
+import { AppendLists } from "./lists.ts";
+import { isIndependent, microOpsOf, type MicroOp } from "./steps.ts";
 
-const JUDGED = "registers (read, write, cas) and transactions that read, write or append";
+const SUPPORTED = "registers (read, write, cas) and transactions that read, write or append";
 
 /**
  * Parses a Jepsen history, or returns null if the text is not one.
@@ -22,29 +22,29 @@ export function parseJepsen(text: string): ParsedHistory | null {
   if (events === null) return null;
   const { calls, faults, timesNote } = callsOf(events);
   const independent = isIndependent(calls);
-  const known: { readonly call: Call; readonly steps: readonly Step[] }[] = [];
-  const others = new Map<string, number>();
+  const known: { readonly call: Call; readonly steps: readonly MicroOp[] }[] = [];
+  const unsupported = new Map<string, number>();
   for (const call of calls) {
-    const steps = stepsOf(call, independent);
+    const steps = microOpsOf(call, independent);
     if (steps !== null) known.push({ call, steps });
-    else others.set(call.asked.f, (others.get(call.asked.f) ?? 0) + 1);
+    else unsupported.set(call.invocation.f, (unsupported.get(call.invocation.f) ?? 0) + 1);
   }
-  const names = [...others].map(([f, count]) => `${count} ${f}`).join(", ");
+  const names = [...unsupported].map(([f, count]) => `${count} ${f}`).join(", ");
   if (known.length === 0 && names !== "") {
-    throw new HistoryError(calls[0]!.asked.line, `expected ${JUDGED}, got only ${names}`);
+    throw new HistoryError(calls[0]!.invocation.line, `expected ${SUPPORTED}, got only ${names}`);
   }
-  const answered = known.filter(({ call }) => call.outcome === "ok").map(({ steps }) => steps);
-  const lists = new Lists(answered);
+  const completed = known.filter(({ call }) => call.outcome === "ok").map(({ steps }) => steps);
+  const lists = new AppendLists(completed);
   const history = known.map(({ call, steps }): Operation => {
-    const { asked, outcome, call: from, return: to } = call;
+    const { invocation: asked, outcome, call: from, return: to } = call;
     const action = actionOf(steps, lists, outcome);
     return { client: Number(asked.process), action, call: from, return: to, outcome };
   });
   return {
     history,
-    lines: known.map(({ call }) => call.asked.line),
+    lines: known.map(({ call }) => call.invocation.line),
     faults,
-    notes: names === "" ? [] : [`not checked: ${names}; the checker supports ${JUDGED}`],
+    notes: names === "" ? [] : [`not checked: ${names}; the checker supports ${SUPPORTED}`],
     doubts: names === "" ? [] : [`unchecked operations may have written: ${names}`],
     timesNote,
   };

@@ -114,7 +114,7 @@ describe("list-append histories", () => {
       "illegal",
     ],
     ["a stale read", [...add(0, 1), ...add(0, 2), ...read("[1 2]"), ...read("[1]")], "illegal"],
-  ])("a list-append history with %s gets the expected verdict", (_what, rows, verdict) => {
+  ])("a list-append history with %s gets the expected verdict", (_title, rows, verdict) => {
     expect(verdictOf(rowsOf(...rows))).toBe(verdict);
   });
 

@@ -4,21 +4,21 @@
  */
 import type { Value } from "../history.ts";
 import { isList, textOf, type Datum } from "./datum.ts";
-import type { Step } from "./steps.ts";
+import type { MicroOp } from "./steps.ts";
 
 /** Number of trailing elements that are shown for a long list. */
 const NAMED_MAX = 8;
 
-export class Lists {
+export class AppendLists {
   /** The longest list that was read for each key. */
   readonly #longest = new Map<string, readonly string[]>();
-  readonly #places = new Map<string, ReadonlyMap<string, number>>();
+  readonly #positions = new Map<string, ReadonlyMap<string, number>>();
 
   /** @param completed the steps of all operations that completed successfully. */
-  constructor(answered: Iterable<readonly Step[]>) {
+  constructor(completed: Iterable<readonly MicroOp[]>) {
     const appended = new Set<string>();
     const seen: { readonly key: string; readonly value: Datum }[] = [];
-    for (const steps of answered) {
+    for (const steps of completed) {
       for (const step of steps) {
         if (step.kind === "append") appended.add(step.key);
         else if (step.kind === "read") seen.push(step);
@@ -32,7 +32,7 @@ export class Lists {
       }
     }
     for (const [key, list] of this.#longest) {
-      this.#places.set(key, new Map(list.map((element, place) => [element, place])));
+      this.#positions.set(key, new Map(list.map((element, position) => [element, position])));
     }
   }
 
@@ -44,8 +44,8 @@ export class Lists {
    * Returns the elements before this one, or null if it was never read and so follows all others.
    */
   before(key: string, element: string): readonly string[] | null {
-    const place = this.#places.get(key)?.get(element);
-    return place === undefined ? null : this.#longest.get(key)!.slice(0, place);
+    const position = this.#positions.get(key)?.get(element);
+    return position === undefined ? null : this.#longest.get(key)!.slice(0, position);
   }
 
   all(key: string): readonly string[] {
@@ -59,7 +59,7 @@ export class Lists {
   textOf(key: string, list: readonly string[]): Value {
     if (list.length === 0) return null;
     const longest = this.all(key);
-    const isInOrder = list.every((element, place) => element === longest[place]);
+    const isInOrder = list.every((element, position) => element === longest[position]);
     if (!isInOrder) return `[${list.join(" ")}]`;
     if (list.length <= NAMED_MAX) return `[${list.join(" ")}]`;
     return `[… ${list.slice(-NAMED_MAX).join(" ")}] (${list.length})`;

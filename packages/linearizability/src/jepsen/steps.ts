@@ -2,12 +2,12 @@
 import { isList, nameOf, textOf, type Datum } from "./datum.ts";
 import type { Call } from "./calls.ts";
 
-export type Step =
+export type MicroOp =
   | { readonly kind: "read" | "write" | "append"; readonly key: string; readonly value: Datum }
   | { readonly kind: "cas"; readonly key: string; readonly from: Datum; readonly to: Datum };
 
 /** The key that is used for a history with a single, unnamed register. */
-const ONLY = "register";
+const DEFAULT_KEY = "register";
 
 const KINDS: Readonly<Record<string, "read" | "write" | "append">> = {
   r: "read",
@@ -28,12 +28,12 @@ function isPair(value: Datum): value is readonly [Datum, Datum] {
  * nil]` reads register 0, and `[0 [3 4]]` is a cas on it.
  */
 export function isIndependent(calls: readonly Call[]): boolean {
-  const asked = calls
-    .map(({ asked: { f, value, key } }) => ({ f, value, key }))
+  const invocations = calls
+    .map(({ invocation: { f, value, key } }) => ({ f, value, key }))
     .filter(({ f, key }) => key === undefined && (f === "cas" || KINDS[f] !== undefined));
   return (
-    asked.length > 0 &&
-    asked.every(({ f, value }) => {
+    invocations.length > 0 &&
+    invocations.every(({ f, value }) => {
       if (!isPair(value)) return false;
       return f === "cas" ? isPair(value[1]) : KINDS[f] !== "read" || value[1] === null;
     })
@@ -41,12 +41,15 @@ export function isIndependent(calls: readonly Call[]): boolean {
 }
 
 /** Returns the micro-operations of a call, or null if the operation is not supported. */
-export function stepsOf({ asked, reply }: Call, independent: boolean): readonly Step[] | null {
+export function microOpsOf(
+  { invocation: asked, completion: reply }: Call,
+  independent: boolean,
+): readonly MicroOp[] | null {
   const { f, key: named } = asked;
   const value = reply.value ?? asked.value;
-  if (f === "txn") return transactionSteps(value);
+  if (f === "txn") return transactionMicroOps(value);
   const isKeyed = independent && named === undefined && isPair(value);
-  const key = named !== undefined ? textOf(named) : isKeyed ? textOf(value[0]) : ONLY;
+  const key = named !== undefined ? textOf(named) : isKeyed ? textOf(value[0]) : DEFAULT_KEY;
   const content = isKeyed ? value[1] : value;
   const kind = KINDS[f];
   if (kind !== undefined) return [{ kind, key, value: content }];
@@ -55,9 +58,9 @@ export function stepsOf({ asked, reply }: Call, independent: boolean): readonly 
 }
 
 /** Parses the value of a transaction, such as `[[:r 1 nil] [:append 2 9] [:w 3 1]]`. */
-function transactionSteps(value: Datum): readonly Step[] | null {
+function transactionMicroOps(value: Datum): readonly MicroOp[] | null {
   if (!isList(value)) return null;
-  const steps: Step[] = [];
+  const steps: MicroOp[] = [];
   for (const one of value) {
     const [name, key, content] = isList(one) ? one : [];
     const kind = KINDS[nameOf(name)];

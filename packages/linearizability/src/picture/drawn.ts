@@ -23,7 +23,7 @@ export interface Bar {
   readonly impossible?: true;
 }
 
-export interface Drawn {
+export interface ReportData {
   readonly keys: readonly string[];
   readonly clients: readonly number[];
   /** The number of lanes of each client. */

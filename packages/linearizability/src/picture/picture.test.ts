@@ -12,7 +12,7 @@ const stale = [
   ok(4, 50, 60, get("2")),
 ];
 
-interface Drawn {
+interface ReportData {
   readonly bars: readonly {
     from: number;
     window?: true;
@@ -28,7 +28,7 @@ function page(history: readonly Operation[], faults = [{ label: "cut", from: 1, 
   const result = checkLinearizable(history, { thorough: true });
   const html = historyPage({ title: "a < b", history, result, faults, lines: [1, 2, 4, 5] });
   const data = /<script type="application\/json" id="data">(.*?)<\/script>/s.exec(html)?.[1] ?? "";
-  return { html, data: JSON.parse(data) as Drawn };
+  return { html, data: JSON.parse(data) as ReportData };
 }
 
 test("the report marks the window and the first impossible operation, and gives the reason", () => {

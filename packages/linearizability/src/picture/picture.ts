@@ -8,9 +8,9 @@ import type { FaultBand, Operation } from "../history.ts";
 import type { LinearizabilityResult } from "../check.ts";
 import { describeAction, describeWindow } from "../describe.ts";
 import { PICTURE_SCRIPT } from "../gen/picture-script.ts";
-import type { Bar, Drawn } from "./drawn.ts";
+import type { Bar, ReportData } from "./drawn.ts";
 import { lanesOf } from "./lanes.ts";
-import { PICTURE_STYLE } from "./style.ts";
+import { REPORT_STYLE } from "./style.ts";
 
 export interface Picture {
   readonly title: string;
@@ -51,17 +51,17 @@ export function historyPage(picture: Picture): string {
 <meta name="color-scheme" content="dark light">
 <meta http-equiv="Content-Security-Policy"
  content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'${fontPolicy}">
-<title>${escaped(`${VERDICTS[result.verdict]}: ${title}`)}</title>
-<style>${faces.join("")}${PICTURE_STYLE}</style>
+<title>${escapeHtml(`${VERDICTS[result.verdict]}: ${title}`)}</title>
+<style>${faces.join("")}${REPORT_STYLE}</style>
 </head>
 <body>
-${headOf(picture)}
+${renderHeader(picture)}
 <main>
 ${STAGE}
-${windowOf(picture)}
+${renderWindow(picture)}
 <details id="all"><summary>All operations as a table</summary><div id="table"></div></details>
 </main>
-<script type="application/json" id="data">${dataOf(picture)}</script>
+<script type="application/json" id="data">${serializeData(picture)}</script>
 <script>${PICTURE_SCRIPT}</script>
 </body>
 </html>
@@ -84,15 +84,15 @@ const STAGE = `<div class="bar" role="group" aria-label="View">
 whole history, W steps through the window. Filled: writes. Hollow: reads and failed compares. Fading:
 unknown outcome. A tick below a bar marks its linearization point in the order that was found.</p>`;
 
-function headOf(picture: Picture): string {
+function renderHeader(picture: Picture): string {
   const { title, history, result, note = "", asides = [], isWhole = true, home } = picture;
   const { verdict, sentence } = result;
   const keys = new Set(history.flatMap(({ action }) => keysOf(action))).size;
   const clients = new Set(history.map(({ client }) => client)).size;
   const open = history.filter(({ outcome }) => outcome === "unknown").length;
   const counts =
-    `${counted(history.length, "operation")} of ${counted(clients, "client")} on ` +
-    `${counted(keys, "key")}, ${open} of unknown outcome`;
+    `${pluralize(history.length, "operation")} of ${pluralize(clients, "client")} on ` +
+    `${pluralize(keys, "key")}, ${open} of unknown outcome`;
   const found = {
     ok: isWhole
       ? "Every response is consistent with one sequential order of the operations."
@@ -100,24 +100,25 @@ function headOf(picture: Picture): string {
     illegal: `Reason: ${sentence}.`,
     unknown: `Reason: ${sentence}.`,
   }[verdict];
-  const why = history.length === 0 ? "The history is empty, so nothing was checked." : found;
-  const back = home === undefined ? "" : `<a href="${escaped(home)}">← Back to the cluster</a>\n`;
+  const summary = history.length === 0 ? "The history is empty, so nothing was checked." : found;
+  const back =
+    home === undefined ? "" : `<a href="${escapeHtml(home)}">← Back to the cluster</a>\n`;
   return `<header class="${verdict}">
-${back}<p class="title">${escaped(title)}</p>
+${back}<p class="title">${escapeHtml(title)}</p>
 <h1>${VERDICTS[verdict]}</h1>
-<p class="why">${escaped(why)}</p>
-<p class="muted">${escaped(counts)}${note === "" ? "" : `; ${escaped(note)}`}</p>
-${asides.map((aside) => `<p class="aside">${escaped(aside)}</p>\n`).join("")}</header>`;
+<p class="why">${escapeHtml(summary)}</p>
+<p class="muted">${escapeHtml(counts)}${note === "" ? "" : `; ${escapeHtml(note)}`}</p>
+${asides.map((aside) => `<p class="aside">${escapeHtml(aside)}</p>\n`).join("")}</header>`;
 }
 
 /** Renders the window as a table, which is accessible to screen readers and can be copied. */
-function windowOf({ history, result, lines }: Picture): string {
+function renderWindow({ history, result, lines }: Picture): string {
   const { window, impossible, isSmallest } = result;
   if (window.length === 0) return "";
-  const places = new Map(history.map((operation, at) => [operation, at]));
+  const positions = new Map(history.map((operation, at) => [operation, at]));
   const rows = window.slice(0, ROWS_MAX).map((operation) => {
-    const at = places.get(operation)!;
-    const what = describeAction(operation.action);
+    const at = positions.get(operation)!;
+    const description = describeAction(operation.action);
     const mark = operation === impossible ? " <b>cannot be linearized</b>" : "";
     const open = operation.outcome === "unknown" ? " (unknown)" : "";
     return (
@@ -125,82 +126,82 @@ function windowOf({ history, result, lines }: Picture): string {
       `<td><button type="button" data-bar="${at}">${lines?.[at] ?? at + 1}</button></td>` +
       `<td>${operation.client}</td><td data-time="${operation.call}"></td>` +
       `<td${operation.return === null ? "" : ` data-time="${operation.return}"`}></td>` +
-      `<td>${escaped(cut(what))}${open}${mark}</td></tr>`
+      `<td>${escapeHtml(truncate(description))}${open}${mark}</td></tr>`
     );
   });
   const more = window.length - rows.length;
-  const few = isSmallest
+  const minimality = isSmallest
     ? "This set is minimal: no operation can be removed."
     : "Minimization stopped early, so a smaller set may exist.";
   return `<section aria-labelledby="smallest"><h2 id="smallest">${describeWindow(window)}</h2>
-${window.length === 1 ? "" : `<p class="muted">${few}</p>\n`}<table><thead><tr><th>${lines === undefined ? "no." : "line"}</th><th>client</th><th>call</th>
+${window.length === 1 ? "" : `<p class="muted">${minimality}</p>\n`}<table><thead><tr><th>${lines === undefined ? "no." : "line"}</th><th>client</th><th>call</th>
 <th>return</th><th>operation</th></tr></thead><tbody>${rows.join("\n")}</tbody></table>
 ${more > 0 ? `<p class="muted">and ${more} more</p>` : ""}</section>`;
 }
 
-function dataOf({ history, result, faults = [], lines }: Picture): string {
+function serializeData({ history, result, faults = [], lines }: Picture): string {
   const keys = [...new Set(history.flatMap(({ action }) => keysOf(action)))];
-  const keyPlaces = new Map(keys.map((key, at) => [key, at]));
+  const keyIndexes = new Map(keys.map((key, at) => [key, at]));
   const clients = [...new Set(history.map(({ client }) => client))].toSorted(
     (left, right) => left - right,
   );
-  const clientPlaces = new Map(clients.map((client, at) => [client, at]));
+  const clientIndexes = new Map(clients.map((client, at) => [client, at]));
   const lanes = lanesOf(history);
   const window = new Set(result.window);
-  const moments = momentsOf(result);
+  const points = linearizationPoints(result);
   const bars = history.map((operation, at): Bar => {
     const { client, action, call, outcome } = operation;
     const refused =
       (action.kind === "cas" && action.swapped === false) ||
       (action.kind === "txn" && action.succeeded === false);
-    const moment = moments.get(operation);
+    const point = points.get(operation);
     const line = lines?.[at];
     const lane = lanes.of[at]!;
     return {
-      c: clientPlaces.get(client)!,
-      k: keyPlaces.get(keysOf(action)[0] ?? "") ?? 0,
+      c: clientIndexes.get(client)!,
+      k: keyIndexes.get(keysOf(action)[0] ?? "") ?? 0,
       ...(lane === 0 ? {} : { lane }),
       op: action.kind,
       from: call,
       to: operation.return,
       outcome,
-      text: shown(cut(describeAction(action))),
+      text: shown(truncate(describeAction(action))),
       ...(refused ? { refused: true } : {}),
       ...(line === undefined ? {} : { line }),
-      ...(moment === undefined ? {} : { at: moment }),
+      ...(point === undefined ? {} : { at: point }),
       ...(window.has(operation) ? { window: true } : {}),
       ...(operation === result.impossible ? { impossible: true } : {}),
     };
   });
-  const drawn: Drawn = {
-    keys: keys.map((key) => shown(cut(key))),
+  const data: ReportData = {
+    keys: keys.map((key) => shown(truncate(key))),
     clients,
     lanes: clients.map((client) => lanes.counts.get(client)!),
     bars,
     faults,
   };
   // Escape "<" so that a closing tag in a value cannot end the script element.
-  return JSON.stringify(drawn).replaceAll("<", "\\u003c");
+  return JSON.stringify(data).replaceAll("<", "\\u003c");
 }
 
 /** Returns the earliest linearization point of each operation that its call and the order allow. */
-function momentsOf({ groups }: LinearizabilityResult): ReadonlyMap<Operation, number> {
-  const moments = new Map<Operation, number>();
+function linearizationPoints({ groups }: LinearizabilityResult): ReadonlyMap<Operation, number> {
+  const points = new Map<Operation, number>();
   for (const { order } of groups) {
     let now = Number.NEGATIVE_INFINITY;
     for (const operation of order) {
       now = Math.max(now, operation.call);
-      moments.set(operation, now);
+      points.set(operation, now);
     }
   }
-  return moments;
+  return points;
 }
 
-function counted(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-function cut(text: string): string {
+function truncate(text: string): string {
   return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
 }
 
@@ -211,6 +212,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': "&quot;",
 };
 
-function escaped(text: string): string {
+function escapeHtml(text: string): string {
   return shown(text).replaceAll(/[&<>"]/g, (character) => ESCAPES[character] ?? character);
 }

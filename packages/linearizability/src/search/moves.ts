@@ -7,14 +7,14 @@ import type { Cell, Group, Step } from "../steps.ts";
 
 export interface Move {
   /** Index of the move's step in the group. */
-  readonly at: number;
+  readonly stepIndex: number;
   /** Cells that must hold when the move takes effect, at most one per slot. */
   readonly requires: readonly number[];
   /**
    * The cells of a failed compare, of which at least one must not hold. Their slots are not in
    * `requires`.
    */
-  readonly refuses: readonly number[];
+  readonly excludes: readonly number[];
   /** Cells that the move writes, at most one per slot. */
   readonly writes: readonly number[];
   readonly call: number;
@@ -37,7 +37,7 @@ const IMPOSSIBLE = "impossible";
 export function toMoves({ keys, steps }: Group): Moves | null {
   const slotOf: number[] = [];
   const cells = new Map<number, number>();
-  const nameOf = (slot: number, value: number): number => {
+  const internCell = (slot: number, value: number): number => {
     const key = value * keys.length + slot;
     const known = cells.get(key);
     if (known !== undefined) return known;
@@ -46,50 +46,59 @@ export function toMoves({ keys, steps }: Group): Moves | null {
     slotOf.push(slot);
     return cell;
   };
-  for (const slot of keys.keys()) nameOf(slot, ABSENT);
+  for (const slot of keys.keys()) internCell(slot, ABSENT);
   const moves: Move[] = [];
   for (const [at, step] of steps.entries()) {
-    const move = moveOf(step, at, nameOf);
+    const move = moveOf(step, at, internCell);
     if (move === IMPOSSIBLE) return null;
     if (move !== null) moves.push(move);
   }
   return { moves, slotCount: keys.length, slotOf };
 }
 
-type NameOf = (slot: number, value: number) => number;
+type InternCell = (slot: number, value: number) => number;
 
 /** Compiles a step, or returns null if the step cannot affect the verdict. */
-function moveOf(step: Step, at: number, nameOf: NameOf): Move | null | typeof IMPOSSIBLE {
+function moveOf(step: Step, at: number, internCell: InternCell): Move | null | typeof IMPOSSIBLE {
   const { succeeds, optional } = step;
   const found = new Map<number, number>();
-  const refuses: number[] = [];
+  const excludes: number[] = [];
   const writes: number[] = [];
   if (succeeds === false) {
-    if (!step.reads.every((cell) => isOnly(found, cell))) return IMPOSSIBLE;
-    const others = refusedOnes(step.compare, found);
+    if (!step.reads.every((cell) => recordValue(found, cell))) return IMPOSSIBLE;
+    const others = excludedValues(step.compare, found);
     if (others?.size === 0) return IMPOSSIBLE;
-    for (const [slot, value] of others ?? []) refuses.push(nameOf(slot, value));
+    for (const [slot, value] of others ?? []) excludes.push(internCell(slot, value));
   } else {
-    if (!step.compare.every((cell) => isOnly(found, cell))) return optional ? null : IMPOSSIBLE;
+    if (!step.compare.every((cell) => recordValue(found, cell)))
+      return optional ? null : IMPOSSIBLE;
     const after = new Map(step.writes.map(({ slot, value }) => [slot, value]));
     for (const cell of step.reads) {
-      const isRight = after.has(cell.slot)
+      const isConsistent = after.has(cell.slot)
         ? after.get(cell.slot) === cell.value
-        : isOnly(found, cell);
-      if (!isRight) return IMPOSSIBLE;
+        : recordValue(found, cell);
+      if (!isConsistent) return IMPOSSIBLE;
     }
     for (const [slot, value] of after) {
-      if (found.get(slot) !== value) writes.push(nameOf(slot, value));
+      if (found.get(slot) !== value) writes.push(internCell(slot, value));
     }
   }
-  const requires = [...found].map(([slot, value]) => nameOf(slot, value));
-  const saysNothing = optional || (requires.length === 0 && refuses.length === 0);
-  if (writes.length === 0 && saysNothing) return null;
-  return { at, requires, refuses, writes, call: step.call, return: step.return, optional };
+  const requires = [...found].map(([slot, value]) => internCell(slot, value));
+  const isUnconstrained = optional || (requires.length === 0 && excludes.length === 0);
+  if (writes.length === 0 && isUnconstrained) return null;
+  return {
+    stepIndex: at,
+    requires,
+    excludes,
+    writes,
+    call: step.call,
+    return: step.return,
+    optional,
+  };
 }
 
 /** Records that a slot held a value. Returns false if a different value is already recorded. */
-function isOnly(found: Map<number, number>, { slot, value }: Cell): boolean {
+function recordValue(found: Map<number, number>, { slot, value }: Cell): boolean {
   if (!found.has(slot)) found.set(slot, value);
   return found.get(slot) === value;
 }
@@ -98,14 +107,14 @@ function isOnly(found: Map<number, number>, { slot, value }: Cell): boolean {
  * Returns the conditions of a failed compare that `found` does not already satisfy. Returns null if
  * they can never all hold, in which case the failure needs no further explanation.
  */
-function refusedOnes(
+function excludedValues(
   compare: readonly Cell[],
   found: ReadonlyMap<number, number>,
 ): ReadonlyMap<number, number> | null {
   const others = new Map<number, number>();
   for (const cell of compare) {
     const known = found.get(cell.slot);
-    if (known === undefined ? !isOnly(others, cell) : known !== cell.value) return null;
+    if (known === undefined ? !recordValue(others, cell) : known !== cell.value) return null;
   }
   return others;
 }

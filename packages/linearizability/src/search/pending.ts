@@ -5,7 +5,7 @@
 import type { Move, Moves } from "./moves.ts";
 
 /** A write of unknown outcome is overdue after this many events per client since its call. */
-const OVERDUE_TURNS = 6;
+const OVERDUE_EVENTS_PER_CLIENT = 6;
 
 /** Precomputed data that every search over the same moves shares. */
 export interface Plan extends Moves {
@@ -17,7 +17,7 @@ export interface Plan extends Moves {
   /** The maximum number of non-optional moves that are pending at the same time. */
   readonly clientCount: number;
   /** The bit position of each move in the bitsets. It is reused after the move returns. */
-  readonly seats: Int32Array;
+  readonly bitIndexes: Int32Array;
   /** The length of one bitset in 32-bit words. */
   readonly words: number;
 }
@@ -34,42 +34,42 @@ export function planOf(prepared: Moves): Plan {
   events.sort(
     (left, right) => times(left) - times(right) || rank(left) - rank(right) || left - right,
   );
-  const seats = new Int32Array(moves.length);
+  const bitIndexes = new Int32Array(moves.length);
   const free: number[] = [];
-  let [seatCount, busyCount, clientCount] = [0, 0, 0];
+  let [bitIndexCount, busyCount, clientCount] = [0, 0, 0];
   const callEvents = new Int32Array(moves.length);
   const returnEvents = new Int32Array(moves.length);
-  for (const [place, event] of events.entries()) {
+  for (const [position, event] of events.entries()) {
     const at = event >> 1;
-    ((event & 1) === 0 ? callEvents : returnEvents)[at] = place;
-    if ((event & 1) === 1) free.push(seats[at]!);
-    else seats[at] = free.pop() ?? seatCount++;
+    ((event & 1) === 0 ? callEvents : returnEvents)[at] = position;
+    if ((event & 1) === 1) free.push(bitIndexes[at]!);
+    else bitIndexes[at] = free.pop() ?? bitIndexCount++;
     if (!moves[at]!.optional) busyCount += (event & 1) === 0 ? 1 : -1;
     clientCount = Math.max(clientCount, busyCount);
   }
-  const words = Math.max(1, Math.ceil(seatCount / 32));
-  return { ...prepared, events, callEvents, returnEvents, clientCount, seats, words };
+  const words = Math.max(1, Math.ceil(bitIndexCount / 32));
+  return { ...prepared, events, callEvents, returnEvents, clientCount, bitIndexes, words };
 }
 
 /** Returns true for a blind write: an unconditional write of one key, which can go unobserved. */
-export function isBlind({ requires, refuses, writes }: Move): boolean {
+export function isBlind({ requires, excludes: refuses, writes }: Move): boolean {
   return requires.length === 0 && refuses.length === 0 && writes.length === 1;
 }
 
-export class Pending {
+export class PendingMoves {
   /** For each cell, the bitset of pending non-optional moves that require it. */
   readonly needs: Int32Array;
   /** For each cell, the bitset of read-only moves whose only condition is that it holds. */
   readonly readers: Int32Array;
   /** For each cell, the bitset of read-only moves whose only condition is that it does not hold. */
-  readonly refusers: Int32Array;
+  readonly excluders: Int32Array;
   readonly writers: Int32Array;
   readonly blindWriters: Int32Array;
   /** For each cell, the bitset of moves that require it and also write. */
-  readonly users: Int32Array;
+  readonly conditionalWriters: Int32Array;
   /** For each slot, the bitset of pending blind writes. */
   readonly blindOfSlot: Int32Array;
-  readonly refusersOfSlot: Int32Array;
+  readonly excludersOfSlot: Int32Array;
   /**
    * Pending blind writes. This list and the following are sorted by return, optional moves last.
    */
@@ -78,63 +78,63 @@ export class Pending {
   readonly swapsFrom: readonly number[][];
   readonly swapsFromAny: number[] = [];
   /** Pending non-optional moves that require at least one cell. */
-  readonly owing: number[] = [];
+  readonly requiring: number[] = [];
   /** Pending read-only moves with more than one condition. */
-  readonly wideLooks: number[] = [];
+  readonly multiConditionReads: number[] = [];
   /** The pending move at each bit position, or -1 if the position is free. */
-  readonly bySeat: Int32Array;
+  readonly moveByBit: Int32Array;
   /** For each cell, the number of moves that require or exclude it and have not returned yet. */
-  readonly looksLeft: Int32Array;
+  readonly observersLeft: Int32Array;
   readonly #plan: Plan;
-  readonly #isWide: Uint8Array;
+  readonly #isMultiKey: Uint8Array;
 
   constructor(plan: Plan) {
     const { words, slotOf, slotCount, moves } = plan;
     this.#plan = plan;
-    this.#isWide = Uint8Array.from(moves, ({ requires, refuses, writes }) => {
+    this.#isMultiKey = Uint8Array.from(moves, ({ requires, excludes: refuses, writes }) => {
       const slots = [...requires, ...refuses, ...writes].map((cell) => slotOf[cell]);
       return slots.some((slot) => slot !== slots[0]) ? 1 : 0;
     });
     const perCell = (): Int32Array => new Int32Array(slotOf.length * words);
     this.needs = perCell();
     this.readers = perCell();
-    this.refusers = perCell();
+    this.excluders = perCell();
     this.writers = perCell();
     this.blindWriters = perCell();
-    this.users = perCell();
+    this.conditionalWriters = perCell();
     this.blindOfSlot = new Int32Array(slotCount * words);
-    this.refusersOfSlot = new Int32Array(slotCount * words);
+    this.excludersOfSlot = new Int32Array(slotCount * words);
     this.swapsFrom = slotOf.map(() => []);
-    this.bySeat = new Int32Array(words * 32).fill(-1);
-    this.looksLeft = new Int32Array(slotOf.length);
-    for (const at of moves.keys()) this.#countLooks(at, 1);
+    this.moveByBit = new Int32Array(words * 32).fill(-1);
+    this.observersLeft = new Int32Array(slotOf.length);
+    for (const at of moves.keys()) this.#countObservers(at, 1);
   }
 
   /** Returns true if a move touches more than one key. */
-  isWide(at: number): boolean {
-    return this.#isWide[at] === 1;
+  isMultiKey(at: number): boolean {
+    return this.#isMultiKey[at] === 1;
   }
 
   /** Returns true for a write of unknown outcome so old that it is unlikely to take effect now. */
   isOverdue(at: number, event: number): boolean {
     const { moves, callEvents, clientCount } = this.#plan;
-    return moves[at]!.optional && callEvents[at]! + OVERDUE_TURNS * clientCount < event;
+    return moves[at]!.optional && callEvents[at]! + OVERDUE_EVENTS_PER_CLIENT * clientCount < event;
   }
 
   call(at: number): void {
-    const { moves, seats } = this.#plan;
-    this.bySeat[seats[at]!] = at;
-    this.#turnBits(at);
+    const { moves, bitIndexes } = this.#plan;
+    this.moveByBit[bitIndexes[at]!] = at;
+    this.#toggleBits(at);
     for (const list of this.#listsOf(at)) {
-      let place = list.length;
-      while (place > 0 && this.#isBefore(moves[at]!, moves[list[place - 1]!]!)) place -= 1;
-      list.splice(place, 0, at);
+      let position = list.length;
+      while (position > 0 && this.#isBefore(moves[at]!, moves[list[position - 1]!]!)) position -= 1;
+      list.splice(position, 0, at);
     }
   }
 
   end(at: number): void {
     this.#remove(at);
-    this.#countLooks(at, -1);
+    this.#countObservers(at, -1);
   }
 
   /** Reverts the most recent event, given in the encoding of `Plan.events`. */
@@ -142,19 +142,19 @@ export class Pending {
     const at = event >> 1;
     if ((event & 1) === 0) return this.#remove(at);
     this.call(at);
-    this.#countLooks(at, 1);
+    this.#countObservers(at, 1);
   }
 
   #remove(at: number): void {
-    this.bySeat[this.#plan.seats[at]!] = -1;
-    this.#turnBits(at);
+    this.moveByBit[this.#plan.bitIndexes[at]!] = -1;
+    this.#toggleBits(at);
     for (const list of this.#listsOf(at)) list.splice(list.indexOf(at), 1);
   }
 
-  #countLooks(at: number, change: number): void {
-    const { requires, refuses } = this.#plan.moves[at]!;
-    for (const cell of requires) this.looksLeft[cell]! += change;
-    for (const cell of refuses) this.looksLeft[cell]! += change;
+  #countObservers(at: number, change: number): void {
+    const { requires, excludes: refuses } = this.#plan.moves[at]!;
+    for (const cell of requires) this.observersLeft[cell]! += change;
+    for (const cell of refuses) this.observersLeft[cell]! += change;
   }
 
   /** Orders moves by return time, with optional moves last. */
@@ -165,39 +165,40 @@ export class Pending {
 
   #listsOf(at: number): number[][] {
     const move = this.#plan.moves[at]!;
-    const { requires, refuses, writes, optional } = move;
+    const { requires, excludes: refuses, writes, optional } = move;
     const lists: number[][] = [];
     if (isBlind(move)) lists.push(this.blind);
     else if (writes.length > 0) {
       const from = requires[0];
       lists.push(from === undefined ? this.swapsFromAny : this.swapsFrom[from]!);
     }
-    if (requires.length > 0 && !optional) lists.push(this.owing);
-    if (writes.length === 0 && requires.length + refuses.length > 1) lists.push(this.wideLooks);
+    if (requires.length > 0 && !optional) lists.push(this.requiring);
+    if (writes.length === 0 && requires.length + refuses.length > 1)
+      lists.push(this.multiConditionReads);
     return lists;
   }
 
-  #turnBits(at: number): void {
-    const { seats, words, slotOf, moves } = this.#plan;
-    const { requires, refuses, writes, optional } = moves[at]!;
-    const [word, bit] = [seats[at]! >> 5, 1 << (seats[at]! & 31)];
-    const looks = writes.length === 0;
-    const turn = (sets: Int32Array, row: number): void => {
+  #toggleBits(at: number): void {
+    const { bitIndexes, words, slotOf, moves } = this.#plan;
+    const { requires, excludes: refuses, writes, optional } = moves[at]!;
+    const [word, bit] = [bitIndexes[at]! >> 5, 1 << (bitIndexes[at]! & 31)];
+    const isReadOnly = writes.length === 0;
+    const toggle = (sets: Int32Array, row: number): void => {
       sets[row * words + word]! ^= bit;
     };
     for (const cell of requires) {
-      if (!optional) turn(this.needs, cell);
-      if (!looks) turn(this.users, cell);
-      else if (requires.length === 1 && refuses.length === 0) turn(this.readers, cell);
+      if (!optional) toggle(this.needs, cell);
+      if (!isReadOnly) toggle(this.conditionalWriters, cell);
+      else if (requires.length === 1 && refuses.length === 0) toggle(this.readers, cell);
     }
     if (refuses.length === 1 && requires.length === 0) {
-      turn(this.refusers, refuses[0]!);
-      turn(this.refusersOfSlot, slotOf[refuses[0]!]!);
+      toggle(this.excluders, refuses[0]!);
+      toggle(this.excludersOfSlot, slotOf[refuses[0]!]!);
     }
-    for (const cell of writes) turn(this.writers, cell);
+    for (const cell of writes) toggle(this.writers, cell);
     if (isBlind(moves[at]!)) {
-      turn(this.blindWriters, writes[0]!);
-      turn(this.blindOfSlot, slotOf[writes[0]!]!);
+      toggle(this.blindWriters, writes[0]!);
+      toggle(this.blindOfSlot, slotOf[writes[0]!]!);
     }
   }
 }

@@ -45,20 +45,20 @@ export class RecordSet {
   /** Adds a record. Returns false if an equal record was already present. */
   add(record: Int32Array): boolean {
     const { count } = this.records;
-    return this.placeOf(record) === count;
+    return this.intern(record) === count;
   }
 
   /** Returns the index of a record, adding the record first if it is new. */
-  placeOf(record: Int32Array): number {
+  intern(record: Int32Array): number {
     const { words, data } = this.records;
     const mask = this.#table.length - 1;
-    let place = hashOf(record, 0, words - 1) & mask;
-    for (; this.#table[place] !== -1; place = (place + 1) & mask) {
-      const entry = this.#table[place]!;
+    let bucket = hashOf(record, 0, words - 1) & mask;
+    for (; this.#table[bucket] !== -1; bucket = (bucket + 1) & mask) {
+      const entry = this.#table[bucket]!;
       if (isSame(data, entry * words, record, words - 1)) return entry;
     }
     const added = this.records.count;
-    this.#table[place] = added;
+    this.#table[bucket] = added;
     this.records.push(record, 0);
     if (this.records.count * 2 > this.#table.length) this.#grow();
     return added;
@@ -69,9 +69,9 @@ export class RecordSet {
     this.#table = new Int32Array(this.#table.length * 2).fill(-1);
     const mask = this.#table.length - 1;
     for (let entry = 0; entry < count; entry += 1) {
-      let place = hashOf(data, entry * words, words - 1) & mask;
-      while (this.#table[place] !== -1) place = (place + 1) & mask;
-      this.#table[place] = entry;
+      let bucket = hashOf(data, entry * words, words - 1) & mask;
+      while (this.#table[bucket] !== -1) bucket = (bucket + 1) & mask;
+      this.#table[bucket] = entry;
     }
   }
 }

@@ -1,8 +1,8 @@
 /** Tests the beam search against brute force and on long histories. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
-import { isExplainable, isRightInThisOrder } from "../testing/brute-force.ts";
-import { createChance } from "../testing/chance.ts";
+import { isLinearizableByBruteForce, isValidSequence } from "../testing/brute-force.ts";
+import { createRng } from "../testing/chance.ts";
 import { ORDINARY, REGISTER, generateHistory } from "../testing/histories.ts";
 import type { Chance, HistoryShape } from "../testing/histories.ts";
 import { get, ok, open, put } from "../testing/operations.ts";
@@ -32,7 +32,7 @@ const swaps: HistoryShape = {
   mix: { put: 1, get: 1, delete: 1, cas: 5 },
 };
 
-const spoils: readonly ((history: readonly Operation[], chance: Chance) => Operation[])[] = [
+const corruptions: readonly ((history: readonly Operation[], rng: Chance) => Operation[])[] = [
   (history) => [...history],
   swapReads,
   moveReturn,
@@ -40,19 +40,19 @@ const spoils: readonly ((history: readonly Operation[], chance: Chance) => Opera
 ];
 
 /** Turns some gets and puts into two-key transactions, so that both keys are in one group. */
-function joined(history: readonly Operation[], chance: Chance): Operation[] {
+function withTransactions(history: readonly Operation[], rng: Chance): Operation[] {
   return history.map((operation) => {
     const { action } = operation;
     if (action.kind !== "get" && action.kind !== "put") return operation;
-    if (chance.integer(0, 2) > 0) return operation;
+    if (rng.integer(0, 2) > 0) return operation;
     const other = {
       key: action.key === "k1" ? "k2" : "k1",
-      value: chance.integer(1, 2).toString(),
+      value: rng.integer(1, 2).toString(),
     };
     const isKnown = operation.outcome === "ok";
     const txn = { kind: "txn" as const, succeeded: isKnown ? true : null };
     const own = { key: action.key, value: action.value };
-    const compare = chance.integer(0, 3) === 0 ? [other] : [];
+    const compare = rng.integer(0, 3) === 0 ? [other] : [];
     return action.kind === "get"
       ? { ...operation, action: { ...txn, compare, writes: [], reads: [own] } }
       : { ...operation, action: { ...txn, compare, writes: [own, other], reads: [] } };
@@ -76,14 +76,20 @@ function expectOrder({ steps }: Group, order: readonly Step[], seed: number): vo
     latestCall = Math.max(latestCall, step.call);
     expect(latestCall, `seed ${seed}`).toBeLessThanOrEqual(step.return);
   }
-  const inARow = order.map(({ operation }, place): Operation => {
+  const sequential = order.map(({ operation }, position): Operation => {
     const failedSwap = operation.action.kind === "cas" && operation.action.swapped === null;
     const action = failedSwap ? { ...operation.action, swapped: true } : operation.action;
     const isTxn = action.kind === "txn" && action.succeeded === null;
     const certain = isTxn ? { ...action, succeeded: true } : action;
-    return { client: 1, action: certain, call: place * 2, return: place * 2 + 1, outcome: "ok" };
+    return {
+      client: 1,
+      action: certain,
+      call: position * 2,
+      return: position * 2 + 1,
+      outcome: "ok",
+    };
   });
-  expect(isRightInThisOrder(inARow), `seed ${seed}`).toBe(true);
+  expect(isValidSequence(sequential), `seed ${seed}`).toBe(true);
   const taken = new Set(order);
   // The order may omit failed compares that fit anywhere.
   const missing = steps.filter(
@@ -104,11 +110,11 @@ describe.each([
   test("the beam search agrees with brute force on tiny histories", () => {
     let illegal = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const chance = createChance(seed);
-      const made = generateHistory(shape, chance);
-      const spoilt = spoils[seed % spoils.length]!(made, chance);
-      const history = isJoined ? joined(spoilt, chance) : spoilt;
-      const expected = isExplainable(history) ? "ok" : "illegal";
+      const rng = createRng(seed);
+      const generated = generateHistory(shape, rng);
+      const corrupted = corruptions[seed % corruptions.length]!(generated, rng);
+      const history = isJoined ? withTransactions(corrupted, rng) : corrupted;
+      const expected = isLinearizableByBruteForce(history) ? "ok" : "illegal";
       expect(verdictOf(history, seed), `seed ${seed}`).toBe(expected);
       if (expected === "illegal") illegal += 1;
     }
@@ -120,7 +126,7 @@ describe.each([
 test.each([5, 20])(
   "the search linearizes 4,000 operations with %i values and unknown outcomes within the budget",
   (values) => {
-    const [group] = groupsOf(generateHistory({ ...REGISTER, values }, createChance(1)));
+    const [group] = groupsOf(generateHistory({ ...REGISTER, values }, createRng(1)));
     const { verdict, order } = search(group!, { ...generous, budget: 400_000 });
     expect(verdict).toBe("ok");
     expectOrder(group!, order, values);
@@ -159,7 +165,7 @@ test("dropping configurations yields the verdict unknown, never illegal", () => 
   const shape = { ...ORDINARY, operations: 500, keys: 1, clients: 50, values: 20 };
   let unknown = 0;
   for (let seed = 1; seed <= 4; seed += 1) {
-    for (const group of groupsOf(generateHistory(shape, createChance(seed)))) {
+    for (const group of groupsOf(generateHistory(shape, createRng(seed)))) {
       const { verdict } = search(group, { ...generous, budget: 5000 });
       expect(verdict).not.toBe("illegal");
       if (verdict === "unknown") unknown += 1;

@@ -5,15 +5,15 @@
  */
 import type { Verdict, SearchLimits } from "./verdict.ts";
 import type { Group, Step } from "../steps.ts";
-import { Frontier, type Outcome } from "./frontier.ts";
+import { Frontier, type RunOutcome } from "./frontier.ts";
 import { toMoves } from "./moves.ts";
 import { planOf } from "./pending.ts";
-import { withFewAlike, withoutUnseen } from "./unseen.ts";
+import { limitEquivalentWrites, boundUnknownWrites } from "./unseen.ts";
 
 /** The beam width of the first attempt. */
 const WIDTH_MIN = 8;
 /** A retry rewinds by this many events times the factor by which it widens the beam. */
-const STRETCH_EVENTS = 32;
+const REWIND_EVENTS = 32;
 /** After a difficult region, the beam width is halved once per this many events. */
 const NARROWING_EVENTS = 64;
 
@@ -28,7 +28,7 @@ export interface SearchResult {
 }
 
 /** The result for a group that is found illegal without a search. */
-export const PLAINLY_ILLEGAL: SearchResult = {
+export const TRIVIALLY_ILLEGAL: SearchResult = {
   verdict: "illegal",
   visitedCount: 0,
   order: [],
@@ -39,16 +39,16 @@ export const PLAINLY_ILLEGAL: SearchResult = {
  * Searches for a linearization of one group.
  * @param useLookahead false to extend an order as far as possible, even if it cannot be completed.
  */
-export function search(group: Group, limits: SearchLimits, looksAhead = true): SearchResult {
+export function search(group: Group, limits: SearchLimits, useLookahead = true): SearchResult {
   const moves = toMoves(group);
-  if (moves === null) return PLAINLY_ILLEGAL;
-  const all = withoutUnseen(moves);
+  if (moves === null) return TRIVIALLY_ILLEGAL;
+  const all = boundUnknownWrites(moves);
   let visitedCount = 0;
   let farthest = { event: -1, order: [] as readonly number[] };
   for (let width = WIDTH_MIN; ; width *= 2) {
-    const tried = withFewAlike(all, width);
+    const tried = limitEquivalentWrites(all, width);
     const budget = limits.budget - visitedCount;
-    const frontier = new Frontier(planOf(tried), { ...limits, budget }, looksAhead);
+    const frontier = new Frontier(planOf(tried), { ...limits, budget }, useLookahead);
     const verdict = attempt(frontier, width);
     visitedCount += frontier.visitedCount;
     if (frontier.farthestEvent > farthest.event || verdict === "ok") {
@@ -61,7 +61,7 @@ export function search(group: Group, limits: SearchLimits, looksAhead = true): S
 }
 
 /** Runs the search with local retries. Returns `stuck` when a restart would cost about the same. */
-function attempt(frontier: Frontier, width: number): Exclude<Outcome, "arrived"> {
+function attempt(frontier: Frontier, width: number): Exclude<RunOutcome, "arrived"> {
   let factor = 1;
   let endEvent = NARROWING_EVENTS;
   for (;;) {
@@ -72,9 +72,9 @@ function attempt(frontier: Frontier, width: number): Exclude<Outcome, "arrived">
       continue;
     }
     factor *= 2;
-    const stretch = STRETCH_EVENTS * factor;
-    if (outcome !== "stuck" || stretch * factor > frontier.event) return outcome;
+    const rewindEvents = REWIND_EVENTS * factor;
+    if (outcome !== "stuck" || rewindEvents * factor > frontier.event) return outcome;
     endEvent = Math.max(endEvent, frontier.event + NARROWING_EVENTS);
-    frontier.goBack(frontier.event - stretch);
+    frontier.rewind(frontier.event - rewindEvents);
   }
 }

@@ -1,6 +1,6 @@
 /** Records the effects that led to each configuration, as a tree of nodes with parent pointers. */
 
-export interface Happening {
+export interface AppliedEffect {
   readonly move: number;
   /** Index of the event at which the move took effect. */
   readonly event: number;
@@ -29,11 +29,11 @@ export class Trail {
   }
 
   /** Returns the effects on the path from the root to a node, oldest first. */
-  to(place: number): readonly Happening[] {
-    const happenings: Happening[] = [];
-    for (let at = place; at !== Trail.START; at = this.#nodes[at * WORDS]!) {
-      happenings.push({ move: this.#nodes[at * WORDS + 1]!, event: this.#nodes[at * WORDS + 2]! });
+  pathTo(node: number): readonly AppliedEffect[] {
+    const effects: AppliedEffect[] = [];
+    for (let at = node; at !== Trail.START; at = this.#nodes[at * WORDS]!) {
+      effects.push({ move: this.#nodes[at * WORDS + 1]!, event: this.#nodes[at * WORDS + 2]! });
     }
-    return happenings.toReversed();
+    return effects.toReversed();
   }
 }

@@ -5,7 +5,7 @@
 import type { Move, Moves } from "./moves.ts";
 import { isBlind } from "./pending.ts";
 
-type Draft = { -readonly [Name in keyof Move]: Move[Name] };
+type MutableMove = { -readonly [Name in keyof Move]: Move[Name] };
 
 /**
  * Drops the writes of unknown outcome that no operation can have observed, and ends each of the
@@ -14,31 +14,37 @@ type Draft = { -readonly [Name in keyof Move]: Move[Name] };
  * A failed compare can be caused by any write of a different value. However, most failed compares
  * fit into every order of the other operations, and so need no write of unknown outcome.
  */
-export function withoutUnseen({ moves, slotOf, slotCount }: Moves): Moves {
-  const drafts: readonly Draft[] = moves.map((move) => ({ ...move }));
-  const open = drafts.filter(({ optional }) => optional);
-  const witnesses = witnessesOf(drafts, slotOf);
-  const others = drafts.filter((draft) => !isRefusal(draft));
-  const spares = sparesOf(drafts, slotOf);
+export function boundUnknownWrites({ moves, slotOf, slotCount }: Moves): Moves {
+  const mutables: readonly MutableMove[] = moves.map((move) => ({ ...move }));
+  const unknownWrites = mutables.filter(({ optional }) => optional);
+  const witnesses = witnessesOf(mutables, slotOf);
+  const others = mutables.filter((mutable) => !isFailedCompare(mutable));
+  const spares = sparesOf(mutables, slotOf);
   // Start by assuming that every failed compare fits. Those that may not fit extend the lifetime of
   // unknown writes, which can invalidate others, so iterate to a fixed point.
-  let fitting = drafts.filter(isRefusal);
-  let doubtful: readonly Draft[] = [];
-  let helpers: ReadonlyMap<Draft, Draft>;
+  let fitting = mutables.filter(isFailedCompare);
+  let uncertain: readonly MutableMove[] = [];
+  let assigned: ReadonlyMap<MutableMove, MutableMove>;
   for (;;) {
-    helpers = helpersOf(doubtful, spares, slotOf);
-    endOpen(open, [...others, ...doubtful.filter((draft) => !helpers.has(draft))], slotOf);
-    const written = writtenTimes(drafts, slotOf);
-    const still = new Set(fitting.filter((draft) => fitsAlways(draft, written, witnesses, slotOf)));
+    assigned = assignSpares(uncertain, spares, slotOf);
+    setReturnTimes(
+      unknownWrites,
+      [...others, ...uncertain.filter((mutable) => !assigned.has(mutable))],
+      slotOf,
+    );
+    const written = writtenTimes(mutables, slotOf);
+    const still = new Set(
+      fitting.filter((mutable) => fitsAlways(mutable, written, witnesses, slotOf)),
+    );
     if (still.size === fitting.length) break;
     fitting = [...still];
-    doubtful = drafts.filter((draft) => isRefusal(draft) && !still.has(draft));
+    uncertain = mutables.filter((mutable) => isFailedCompare(mutable) && !still.has(mutable));
   }
-  for (const [refusal, spare] of helpers) {
-    spare.call = refusal.call;
-    spare.return = refusal.return;
+  for (const [failedCompare, spare] of assigned) {
+    spare.call = failedCompare.call;
+    spare.return = failedCompare.return;
   }
-  return { moves: drafts.filter((draft) => draft.call <= draft.return), slotOf, slotCount };
+  return { moves: mutables.filter((mutable) => mutable.call <= mutable.return), slotOf, slotCount };
 }
 
 /**
@@ -48,17 +54,17 @@ export function withoutUnseen({ moves, slotOf, slotCount }: Moves): Moves {
  *
  * @returns `all` itself if the limit changes nothing.
  */
-export function withFewAlike(all: Moves, count: number): Moves {
+export function limitEquivalentWrites(all: Moves, count: number): Moves {
   const moves = [...all.moves];
   const byEffect = new Map<string, number[]>();
   let isChanged = false;
   for (const [at, { optional, requires, writes, call }] of all.moves.entries()) {
     if (!optional) continue;
     const effect = `${requires.join()} ${writes.join()}`;
-    const alike = byEffect.get(effect) ?? [];
-    byEffect.set(effect, alike);
-    const oldest = alike.at(-count);
-    alike.push(at);
+    const equivalent = byEffect.get(effect) ?? [];
+    byEffect.set(effect, equivalent);
+    const oldest = equivalent.at(-count);
+    equivalent.push(at);
     if (oldest === undefined) continue;
     const move = moves[oldest]!;
     if (call < move.call || call >= move.return) continue;
@@ -74,20 +80,23 @@ export function withFewAlike(all: Moves, count: number): Moves {
  * in a failed compare with several conditions are excluded.
  */
 function sparesOf(
-  drafts: readonly Draft[],
+  mutables: readonly MutableMove[],
   slotOf: readonly number[],
-): ReadonlyMap<number, readonly Draft[]> {
-  const lookedAt = new Set(drafts.flatMap(({ requires, refuses }) => [...requires, ...refuses]));
-  const spares = new Map<number, Draft[]>();
-  for (const draft of drafts) {
-    const cell = draft.writes[0];
-    if (cell === undefined || !draft.optional || !isBlind(draft) || lookedAt.has(cell)) continue;
+): ReadonlyMap<number, readonly MutableMove[]> {
+  const observed = new Set(
+    mutables.flatMap(({ requires, excludes: refuses }) => [...requires, ...refuses]),
+  );
+  const spares = new Map<number, MutableMove[]>();
+  for (const mutable of mutables) {
+    const cell = mutable.writes[0];
+    if (cell === undefined || !mutable.optional || !isBlind(mutable) || observed.has(cell))
+      continue;
     const slot = slotOf[cell]!;
     const list = spares.get(slot) ?? [];
     spares.set(slot, list);
-    list.push(draft);
+    list.push(mutable);
   }
-  for (const { requires, refuses } of drafts) {
+  for (const { requires, excludes: refuses } of mutables) {
     if (requires.length + refuses.length < 2) continue;
     for (const cell of refuses) spares.delete(slotOf[cell]!);
   }
@@ -100,44 +109,47 @@ function sparesOf(
  *
  * @param failedCompares sorted by call time.
  */
-function helpersOf(
-  refusals: readonly Draft[],
-  spares: ReadonlyMap<number, readonly Draft[]>,
+function assignSpares(
+  failedCompares: readonly MutableMove[],
+  spares: ReadonlyMap<number, readonly MutableMove[]>,
   slotOf: readonly number[],
-): ReadonlyMap<Draft, Draft> {
-  const slotFor = ({ refuses }: Draft): number => slotOf[refuses[0]!]!;
-  const helpers = new Map<Draft, Draft>();
+): ReadonlyMap<MutableMove, MutableMove> {
+  const slotFor = ({ excludes: refuses }: MutableMove): number => slotOf[refuses[0]!]!;
+  const assigned = new Map<MutableMove, MutableMove>();
   const counts = new Map<number, number>();
   const lacking = new Set<number>();
-  for (const refusal of refusals) {
-    const slot = slotFor(refusal);
+  for (const failedCompare of failedCompares) {
+    const slot = slotFor(failedCompare);
     const count = counts.get(slot) ?? 0;
     counts.set(slot, count + 1);
     const spare = spares.get(slot)?.[count];
-    if (spare === undefined || spare.call > refusal.call) lacking.add(slot);
-    else helpers.set(refusal, spare);
+    if (spare === undefined || spare.call > failedCompare.call) lacking.add(slot);
+    else assigned.set(failedCompare, spare);
   }
-  return new Map([...helpers].filter(([refusal]) => !lacking.has(slotFor(refusal))));
+  return new Map([...assigned].filter(([failedCompare]) => !lacking.has(slotFor(failedCompare))));
 }
 
-function isRefusal({ refuses, requires }: Draft): boolean {
+function isFailedCompare({ excludes: refuses, requires }: MutableMove): boolean {
   return refuses.length > 0 && requires.length === 0;
 }
 
 /** The time range in which a cell can have been written. */
-interface Written {
+interface WriteRange {
   from: number;
   to: number;
 }
 
-function writtenTimes(drafts: readonly Draft[], slotOf: readonly number[]): readonly Written[] {
+function writtenTimes(
+  mutables: readonly MutableMove[],
+  slotOf: readonly number[],
+): readonly WriteRange[] {
   const times = slotOf.map(() => ({
     from: Number.POSITIVE_INFINITY,
     to: Number.NEGATIVE_INFINITY,
   }));
   // The first cell of each slot is the absence of its key, which holds from the start.
   for (const slot of new Set(slotOf)) times[slot]!.from = Number.NEGATIVE_INFINITY;
-  for (const { writes, call, return: end } of drafts) {
+  for (const { writes, call, return: end } of mutables) {
     if (call > end) continue;
     for (const cell of writes) {
       times[cell]!.from = Math.min(times[cell]!.from, call);
@@ -156,11 +168,11 @@ interface Witness {
 
 /** Returns the witnesses of each slot, sorted by call time. */
 function witnessesOf(
-  drafts: readonly Draft[],
+  mutables: readonly MutableMove[],
   slotOf: readonly number[],
 ): readonly (readonly Witness[])[] {
   const bySlot: Witness[][] = slotOf.map(() => []);
-  for (const { requires, writes, call, return: end, optional } of drafts) {
+  for (const { requires, writes, call, return: end, optional } of mutables) {
     if (optional) continue;
     for (const cell of [...requires, ...writes]) {
       bySlot[slotOf[cell]!]!.push({ cell, call, return: end });
@@ -175,8 +187,8 @@ function witnessesOf(
  * was witnessed during the compare or after the value's last write.
  */
 function fitsAlways(
-  { refuses, call, return: end }: Draft,
-  written: readonly Written[],
+  { excludes: refuses, call, return: end }: MutableMove,
+  written: readonly WriteRange[],
   witnesses: readonly (readonly Witness[])[],
   slotOf: readonly number[],
 ): boolean {
@@ -206,30 +218,36 @@ function firstAfter(list: readonly Witness[], time: number): number {
 }
 
 /** Sets the return time of each unknown write to that of the last move that can observe it. */
-function endOpen(open: readonly Draft[], seers: readonly Draft[], slotOf: readonly number[]): void {
-  const lookedAtUntil = new Float64Array(slotOf.length).fill(Number.NEGATIVE_INFINITY);
+function setReturnTimes(
+  unknownWrites: readonly MutableMove[],
+  observers: readonly MutableMove[],
+  slotOf: readonly number[],
+): void {
+  const observedUntil = new Float64Array(slotOf.length).fill(Number.NEGATIVE_INFINITY);
   /** For each slot, the latest return of a failed compare, which any value could have caused. */
-  const refusedUntil = new Float64Array(slotOf.length).fill(Number.NEGATIVE_INFINITY);
-  const seenUntil = ({ writes }: Draft): number =>
-    Math.max(...writes.map((cell) => Math.max(lookedAtUntil[cell]!, refusedUntil[slotOf[cell]!]!)));
-  for (const { requires, refuses, optional, return: end } of seers) {
+  const excludedUntil = new Float64Array(slotOf.length).fill(Number.NEGATIVE_INFINITY);
+  const seenUntil = ({ writes }: MutableMove): number =>
+    Math.max(
+      ...writes.map((cell) => Math.max(observedUntil[cell]!, excludedUntil[slotOf[cell]!]!)),
+    );
+  for (const { requires, excludes: refuses, optional, return: end } of observers) {
     if (optional) continue;
-    for (const cell of requires) lookedAtUntil[cell] = Math.max(lookedAtUntil[cell]!, end);
+    for (const cell of requires) observedUntil[cell] = Math.max(observedUntil[cell]!, end);
     for (const cell of refuses) {
-      refusedUntil[slotOf[cell]!] = Math.max(refusedUntil[slotOf[cell]!]!, end);
+      excludedUntil[slotOf[cell]!] = Math.max(excludedUntil[slotOf[cell]!]!, end);
     }
   }
   // The values that an optional move requires matter for as long as its write can be observed.
   for (let changed = true; changed;) {
     changed = false;
-    for (const draft of open) {
-      const until = seenUntil(draft);
-      for (const cell of draft.requires) {
-        if (lookedAtUntil[cell]! >= until) continue;
-        lookedAtUntil[cell] = until;
+    for (const mutable of unknownWrites) {
+      const until = seenUntil(mutable);
+      for (const cell of mutable.requires) {
+        if (observedUntil[cell]! >= until) continue;
+        observedUntil[cell] = until;
         changed = true;
       }
     }
   }
-  for (const draft of open) draft.return = seenUntil(draft);
+  for (const mutable of unknownWrites) mutable.return = seenUntil(mutable);
 }

@@ -9,7 +9,7 @@
  * otherwise be lost; and replace the value as late as an operation that needs another one allows.
  * If an operation misses the value even then, the configuration is a dead end.
  */
-import type { Pending, Plan } from "./pending.ts";
+import type { PendingMoves, Plan } from "./pending.ts";
 import { RecordSet, bitCount } from "./records.ts";
 
 const NEVER = 0x7fffffff;
@@ -18,16 +18,16 @@ const HORIZON_MAX = 400;
 const NOTHING = -1;
 
 const OUTSIDE = -1;
-const UNANSWERED = -1;
-const LACKING = 0;
-const ENOUGH = 1;
+const NOT_COMPUTED = -1;
+const INFEASIBLE = 0;
+const FEASIBLE = 1;
 
-const FEEDS = 0;
-const LOOKS = 1;
-const DRAINS = 2;
+const PRODUCES = 0;
+const READS = 1;
+const CONSUMES = 2;
 
 /** The events of the moves that write or require a cell, in time order. */
-interface Course {
+interface CellTimeline {
   readonly events: readonly number[];
   readonly roles: readonly number[];
   /** Index of the first event that has not happened yet. */
@@ -36,55 +36,59 @@ interface Course {
 
 export class ValueFeasibility {
   readonly #plan: Plan;
-  readonly #pending: Pending;
-  readonly #courses: readonly Course[];
+  readonly #pending: PendingMoves;
+  readonly #timelines: readonly CellTimeline[];
   /** For each slot, the moves that require or write any of its values, sorted by call time. */
   readonly #bySlot: readonly (readonly number[])[];
   /** Memoized results for the current event. The payload of each record is the result. */
-  readonly #known: RecordSet;
-  readonly #question: Int32Array;
+  readonly #memo: RecordSet;
+  readonly #memoKey: Int32Array;
   #event = NOTHING;
   #horizon = 0;
   /**
    * Scratch lists for one cell: its unused writes and the moves that must still overwrite it, both
    * sorted by return time, and the reads that were waiting for it when the lookahead began.
    */
-  readonly #feeders: number[] = [];
-  readonly #drains: number[] = [];
+  readonly #producers: number[] = [];
+  readonly #consumers: number[] = [];
   readonly #waiting: number[] = [];
   /**
    * Whether the key holds the value, the event by which it must hold another, and the last event at
    * which it held the value.
    */
-  #isIn = false;
+  #holdsValue = false;
   #leaveAt = NEVER;
-  #lastIn = NOTHING;
+  #lastHeldAt = NOTHING;
 
-  constructor(plan: Plan, pending: Pending) {
+  constructor(plan: Plan, pending: PendingMoves) {
     this.#plan = plan;
     this.#pending = pending;
     const { moves, events, slotOf, slotCount, words } = plan;
-    this.#question = new Int32Array(3 + words * 2);
-    this.#known = new RecordSet(this.#question.length);
-    const courses = slotOf.map(() => ({ events: [] as number[], roles: [] as number[], next: 0 }));
+    this.#memoKey = new Int32Array(3 + words * 2);
+    this.#memo = new RecordSet(this.#memoKey.length);
+    const timelines = slotOf.map(() => ({
+      events: [] as number[],
+      roles: [] as number[],
+      next: 0,
+    }));
     const bySlot: number[][] = Array.from({ length: slotCount }, () => []);
     for (const [event, entry] of events.entries()) {
       const at = entry >> 1;
       const { requires, writes, optional } = moves[at]!;
       const add = (cell: number, role: number): void => {
-        courses[cell]!.events.push(event);
-        courses[cell]!.roles.push(role);
+        timelines[cell]!.events.push(event);
+        timelines[cell]!.roles.push(role);
       };
-      for (const cell of writes) add(cell, FEEDS);
+      for (const cell of writes) add(cell, PRODUCES);
       if (optional) continue;
       for (const cell of requires) {
-        add(cell, writes.some((written) => slotOf[written] === slotOf[cell]) ? DRAINS : LOOKS);
+        add(cell, writes.some((written) => slotOf[written] === slotOf[cell]) ? CONSUMES : READS);
       }
       if ((entry & 1) === 1) continue;
       const slots = new Set([...requires, ...writes].map((cell) => slotOf[cell]!));
       for (const slot of slots) bySlot[slot]!.push(at);
     }
-    this.#courses = courses;
+    this.#timelines = timelines;
     this.#bySlot = bySlot;
   }
 
@@ -92,7 +96,7 @@ export class ValueFeasibility {
   moveTo(event: number, horizon: number): void {
     this.#horizon = Math.min(horizon, HORIZON_MAX);
     this.#event = event;
-    this.#known.clear();
+    this.#memo.clear();
   }
 
   /**
@@ -100,39 +104,41 @@ export class ValueFeasibility {
    * the record at `start`.
    */
   isFeasible(cells: readonly number[], data: Int32Array, start: number): boolean {
-    const { looksLeft } = this.#pending;
+    const { observersLeft: looksLeft } = this.#pending;
     for (const cell of cells) {
-      if (looksLeft[cell]! > 0 && !this.#isEnough(data, start, cell)) return false;
+      if (looksLeft[cell]! > 0 && !this.#isCellFeasible(data, start, cell)) return false;
     }
     return true;
   }
 
-  #isEnough(data: Int32Array, start: number, cell: number): boolean {
+  #isCellFeasible(data: Int32Array, start: number, cell: number): boolean {
     const { words, slotCount, slotOf } = this.#plan;
     const { writers, needs } = this.#pending;
     const slot = slotOf[cell]!;
     const isThere = data[start + slot] === cell;
     const used = start + slotCount;
-    const question = this.#question;
+    const memoKey = this.#memoKey;
     let supply = 0;
     for (let word = 0; word < words; word += 1) {
       const row = cell * words + word;
-      question[word] = writers[row]! & ~data[used + word]!;
-      question[words + word] = needs[row]! & data[used + words + word]!;
-      supply += bitCount(question[word]!);
+      memoKey[word] = writers[row]! & ~data[used + word]!;
+      memoKey[words + word] = needs[row]! & data[used + words + word]!;
+      supply += bitCount(memoKey[word]!);
     }
     // Skip the simulation if there is a write for every operation within the horizon.
     if (supply * 2 >= this.#horizon) return true;
     const leave = isThere ? this.#nextOther(cell, this.#event) : OUTSIDE;
-    question[words * 2] = cell;
-    question[words * 2 + 1] = leave;
-    question[words * 2 + 2] = UNANSWERED;
-    const { records } = this.#known;
-    const note = (this.#known.placeOf(question) + 1) * records.words - 1;
-    if (records.data[note] === UNANSWERED) {
-      records.data[note] = this.#play(data, start, cell, isThere, leave) ? ENOUGH : LACKING;
+    memoKey[words * 2] = cell;
+    memoKey[words * 2 + 1] = leave;
+    memoKey[words * 2 + 2] = NOT_COMPUTED;
+    const { records } = this.#memo;
+    const resultOffset = (this.#memo.intern(memoKey) + 1) * records.words - 1;
+    if (records.data[resultOffset] === NOT_COMPUTED) {
+      records.data[resultOffset] = this.#simulate(data, start, cell, isThere, leave)
+        ? FEASIBLE
+        : INFEASIBLE;
     }
-    return records.data[note] === ENOUGH;
+    return records.data[resultOffset] === FEASIBLE;
   }
 
   #isOther(at: number, slot: number, cell: number): boolean {
@@ -169,19 +175,26 @@ export class ValueFeasibility {
   }
 
   /** Simulates the cell's next events with the greedy rule. Returns false if a move misses it. */
-  #play(data: Int32Array, start: number, cell: number, isThere: boolean, leave: number): boolean {
-    this.#gather(data, start, cell);
-    this.#isIn = isThere;
+  #simulate(
+    data: Int32Array,
+    start: number,
+    cell: number,
+    isThere: boolean,
+    leave: number,
+  ): boolean {
+    this.#collectPending(data, start, cell);
+    this.#holdsValue = isThere;
     this.#leaveAt = leave;
-    this.#lastIn = isThere ? this.#event : NOTHING;
-    const course = this.#courses[cell]!;
-    const { events } = course;
-    while (course.next > 0 && events[course.next - 1]! > this.#event) course.next -= 1;
-    while (course.next < events.length && events[course.next]! <= this.#event) course.next += 1;
-    const end = Math.min(events.length, course.next + this.#horizon);
-    for (let place = course.next; place < end; place += 1) {
-      if (this.#isIn && this.#leaveAt < events[place]!) this.#leave(this.#leaveAt);
-      if (!this.#goThrough(events[place]!, course.roles[place]!, cell)) return false;
+    this.#lastHeldAt = isThere ? this.#event : NOTHING;
+    const timeline = this.#timelines[cell]!;
+    const { events } = timeline;
+    while (timeline.next > 0 && events[timeline.next - 1]! > this.#event) timeline.next -= 1;
+    while (timeline.next < events.length && events[timeline.next]! <= this.#event)
+      timeline.next += 1;
+    const end = Math.min(events.length, timeline.next + this.#horizon);
+    for (let position = timeline.next; position < end; position += 1) {
+      if (this.#holdsValue && this.#leaveAt < events[position]!) this.#leave(this.#leaveAt);
+      if (!this.#simulateEvent(events[position]!, timeline.roles[position]!, cell)) return false;
     }
     return true;
   }
@@ -189,86 +202,86 @@ export class ValueFeasibility {
   /**
    * Collects the pending writes of a cell, and the pending moves that require it, from a record.
    */
-  #gather(data: Int32Array, start: number, cell: number): void {
+  #collectPending(data: Int32Array, start: number, cell: number): void {
     const { words, slotCount, moves, slotOf } = this.#plan;
-    const { writers, needs, bySeat } = this.#pending;
+    const { writers, needs, moveByBit: bySeat } = this.#pending;
     const used = start + slotCount;
     const slot = slotOf[cell]!;
-    for (const list of [this.#feeders, this.#drains, this.#waiting]) list.length = 0;
+    for (const list of [this.#producers, this.#consumers, this.#waiting]) list.length = 0;
     for (let word = 0; word < words; word += 1) {
       const row = cell * words + word;
       for (let left = writers[row]! & ~data[used + word]!; left !== 0; left &= left - 1) {
-        this.#insert(this.#feeders, bySeat[word * 32 + 31 - Math.clz32(left & -left)]!);
+        this.#insert(this.#producers, bySeat[word * 32 + 31 - Math.clz32(left & -left)]!);
       }
       for (let left = needs[row]! & data[used + words + word]!; left !== 0; left &= left - 1) {
         const at = bySeat[word * 32 + 31 - Math.clz32(left & -left)]!;
-        const drains = moves[at]!.writes.some((written) => slotOf[written] === slot);
-        if (drains) this.#insert(this.#drains, at);
+        const consumes = moves[at]!.writes.some((written) => slotOf[written] === slot);
+        if (consumes) this.#insert(this.#consumers, at);
         else this.#waiting.push(at);
       }
     }
   }
 
   /** Simulates one event. Returns false if a move cannot observe the value. */
-  #goThrough(event: number, role: number, cell: number): boolean {
+  #simulateEvent(event: number, role: number, cell: number): boolean {
     const entry = this.#plan.events[event]!;
     const at = entry >> 1;
     if ((entry & 1) === 0) {
-      if (role === FEEDS) this.#insert(this.#feeders, at);
-      if (role === DRAINS) this.#insert(this.#drains, at);
+      if (role === PRODUCES) this.#insert(this.#producers, at);
+      if (role === CONSUMES) this.#insert(this.#consumers, at);
       return true;
     }
     switch (role) {
-      case FEEDS:
-        if (!takeOut(this.#feeders, at)) return true;
+      case PRODUCES:
+        if (!removeFrom(this.#producers, at)) return true;
         // The write must take effect by now, so use it to keep the value for longer.
-        if (this.#isIn) this.#leave(event);
+        if (this.#holdsValue) this.#leave(event);
         this.#enter(event, cell);
         return true;
-      case LOOKS:
-        if (this.#isIn || this.#hasLooked(at)) return true;
-        if (this.#feeders.shift() === undefined) return false;
+      case READS:
+        if (this.#holdsValue || this.#hasObserved(at)) return true;
+        if (this.#producers.shift() === undefined) return false;
         this.#enter(event, cell);
         return true;
       default:
-        if (!takeOut(this.#drains, at)) return true;
-        if (!this.#isIn && this.#feeders.shift() === undefined) return false;
-        this.#isIn = false;
-        this.#lastIn = event;
+        if (!removeFrom(this.#consumers, at)) return true;
+        if (!this.#holdsValue && this.#producers.shift() === undefined) return false;
+        this.#holdsValue = false;
+        this.#lastHeldAt = event;
         return true;
     }
   }
 
   #enter(event: number, cell: number): void {
-    this.#isIn = true;
-    this.#lastIn = event;
+    this.#holdsValue = true;
+    this.#lastHeldAt = event;
     this.#leaveAt = this.#nextOther(cell, event);
   }
 
   /** Replaces the value, using a pending move that requires and overwrites it if there is one. */
   #leave(event: number): void {
-    this.#isIn = false;
-    this.#lastIn = event;
-    this.#drains.shift();
+    this.#holdsValue = false;
+    this.#lastHeldAt = event;
+    this.#consumers.shift();
   }
 
-  #hasLooked(at: number): boolean {
+  #hasObserved(at: number): boolean {
     const call = this.#plan.callEvents[at]!;
-    if (call > this.#event) return this.#lastIn > call;
-    return this.#lastIn > this.#event || !this.#waiting.includes(at);
+    if (call > this.#event) return this.#lastHeldAt > call;
+    return this.#lastHeldAt > this.#event || !this.#waiting.includes(at);
   }
 
   #insert(list: number[], at: number): void {
     const end = this.#plan.returnEvents[at]!;
-    let place = list.length;
-    while (place > 0 && this.#plan.returnEvents[list[place - 1]!]! > end) place -= 1;
-    list.splice(place, 0, at);
+    let position = list.length;
+    while (position > 0 && this.#plan.returnEvents[list[position - 1]!]! > end) position -= 1;
+    list.splice(position, 0, at);
   }
 }
 
 /** Removes a move from a list. Returns false if the list did not contain it. */
-function takeOut(list: number[], at: number): boolean {
-  const place = list.indexOf(at);
-  if (place !== -1) list.splice(place, 1);
-  return place !== -1;
+function removeFrom(list: number[], at: number): boolean {
+  const position = list.indexOf(at);
+  if (position !== -1) list.splice(position, 1);
+  return position !== -1;
 }

@@ -35,19 +35,22 @@ function outcomes(state: State, { action, outcome }: Operation): readonly State[
  * Checks linearizability directly from its definition: picks each operation that may come first,
  * and recurses on the rest. The cost is exponential, so use it only for a few operations.
  */
-export function isExplainable(history: readonly Operation[], state: State = new Map()): boolean {
+export function isLinearizableByBruteForce(
+  history: readonly Operation[],
+  state: State = new Map(),
+): boolean {
   const definite = history.filter(({ outcome }) => outcome === "ok");
   if (definite.length === 0) return true;
   const firstReturn = Math.min(...definite.map((operation) => operation.return!));
   return history.some((operation) => {
     if (operation.outcome === "fail" || operation.call > firstReturn) return false;
     const rest = history.filter((other) => other !== operation);
-    return outcomes(state, operation).some((after) => isExplainable(rest, after));
+    return outcomes(state, operation).some((after) => isLinearizableByBruteForce(rest, after));
   });
 }
 
 /** Returns true if a sequential store gives these results in this order. Suits long histories. */
-export function isRightInThisOrder(operations: readonly Operation[]): boolean {
+export function isValidSequence(operations: readonly Operation[]): boolean {
   let state: State | undefined = new Map();
   for (const operation of operations) state &&= outcomes(state, operation)[0];
   return state !== undefined;

@@ -2,7 +2,7 @@
 import type { Chance } from "./histories.ts";
 
 /** Creates a mulberry32 generator, so that a failing seed is reproducible. */
-export function createChance(seed: number): Chance {
+export function createRng(seed: number): Chance {
   let state = seed;
   return {
     integer(min, max) {

@@ -40,7 +40,7 @@ export const FIFTY_AT_ONCE: CrowdShape = {
   pace: "wide",
 };
 
-interface Running {
+interface ScheduledOperation {
   readonly client: number;
   readonly kind: "get" | "put" | "delete" | "cas" | "txn";
   readonly call: number;
@@ -53,25 +53,25 @@ interface Running {
 const LENGTH = 1000;
 
 /** Generates a linearizable history, sorted by call time. */
-export function playCrowd(shape: CrowdShape, chance: Chance): Operation[] {
-  const running = schedule(shape, chance);
+export function playCrowd(shape: CrowdShape, rng: Chance): Operation[] {
+  const scheduled = schedule(shape, rng);
   const store = new Map<string, Value>();
   const lastSeen = new Map<string, Value>();
   const done: Operation[] = [];
   let written = 0;
-  const keyName = (): string => `key${chance.integer(1, shape.keys)}`;
+  const keyName = (): string => `key${rng.integer(1, shape.keys)}`;
   const newValue = (): string => {
     written += 1;
-    return `v${shape.values === null ? written : chance.integer(1, shape.values)}`;
+    return `v${shape.values === null ? written : rng.integer(1, shape.values)}`;
   };
-  for (const { client, kind, call, end, isUnknown, hasEffect } of running) {
+  for (const { client, kind, call, end, isUnknown, hasEffect } of scheduled) {
     const key = keyName();
     const now = (name: string): Value => store.get(name) ?? null;
     const expect = (name: string): Value => {
-      const dice = chance.integer(1, 10);
-      if (dice <= 6) return now(name);
-      if (dice <= 8) return lastSeen.get(`${client} ${name}`) ?? null;
-      return shape.values === null ? `v${chance.integer(1, written + 1)}` : newValue();
+      const roll = rng.integer(1, 10);
+      if (roll <= 6) return now(name);
+      if (roll <= 8) return lastSeen.get(`${client} ${name}`) ?? null;
+      return shape.values === null ? `v${rng.integer(1, written + 1)}` : newValue();
     };
     const action = ((): Action => {
       switch (kind) {
@@ -86,38 +86,38 @@ export function playCrowd(shape: CrowdShape, chance: Chance): Operation[] {
           return { kind, key, expected, value: newValue(), swapped: now(key) === expected };
         }
         case "txn":
-          return playTxn(keyName, expect, newValue, now, chance);
+          return generateTxn(keyName, expect, newValue, now, rng);
       }
     })();
     if (hasEffect) apply(action, store);
     if (action.kind === "get") lastSeen.set(`${client} ${key}`, action.value);
     done.push({
       client,
-      action: isUnknown ? withoutAnswer(action) : action,
+      action: isUnknown ? withoutResult(action) : action,
       call,
-      return: isUnknown && chance.integer(0, 1) === 0 ? null : end,
+      return: isUnknown && rng.integer(0, 1) === 0 ? null : end,
       outcome: isUnknown ? "unknown" : "ok",
     });
   }
   return done.toSorted((left, right) => left.call - right.call);
 }
 
-function playTxn(
+function generateTxn(
   keyName: () => string,
   expect: (key: string) => Value,
   newValue: () => string,
   now: (key: string) => Value,
-  chance: Chance,
+  rng: Chance,
 ): Action {
   const keys = [...new Set([keyName(), keyName(), keyName()])];
   const compare: KeyValue[] = [];
   const writes: KeyValue[] = [];
   const readKeys: string[] = [];
   for (const key of keys) {
-    const dice = chance.integer(1, 6);
-    if (dice <= 2) compare.push({ key, value: expect(key) });
-    if (dice >= 2 && dice <= 4) writes.push({ key, value: newValue() });
-    if (dice >= 4) readKeys.push(key);
+    const roll = rng.integer(1, 6);
+    if (roll <= 2) compare.push({ key, value: expect(key) });
+    if (roll >= 2 && roll <= 4) writes.push({ key, value: newValue() });
+    if (roll >= 4) readKeys.push(key);
   }
   const succeeded = compare.every(({ key, value }) => now(key) === value);
   const after = (key: string): Value =>
@@ -146,70 +146,70 @@ function apply(action: Action, store: Map<string, Value>): void {
 }
 
 /** Removes the result fields that only a response could provide. */
-function withoutAnswer(action: Action): Action {
+function withoutResult(action: Action): Action {
   if (action.kind === "cas") return { ...action, swapped: null };
   if (action.kind === "txn") return { ...action, succeeded: null, reads: [] };
   return action;
 }
 
 /** Schedules the operations, sorted by the time at which they take effect. */
-function schedule(shape: CrowdShape, chance: Chance): Running[] {
+function schedule(shape: CrowdShape, rng: Chance): ScheduledOperation[] {
   const { puts, deletes, cas, txns } = shape;
-  const running: Running[] = [];
-  const freeAt = Array.from({ length: shape.clients }, () => chance.integer(0, LENGTH));
+  const scheduled: ScheduledOperation[] = [];
+  const freeAt = Array.from({ length: shape.clients }, () => rng.integer(0, LENGTH));
   for (let count = 0; count < shape.operations; count += 1) {
     const client = freeAt.indexOf(Math.min(...freeAt));
-    const call = freeAt[client]! + chance.integer(1, 9);
-    const [before, after] = legs(shape.pace, chance);
-    const dice = chance.integer(1, 100);
+    const call = freeAt[client]! + rng.integer(1, 9);
+    const [before, after] = latencies(shape.pace, rng);
+    const roll = rng.integer(1, 100);
     const kind =
-      dice <= puts
+      roll <= puts
         ? "put"
-        : dice <= puts + deletes
+        : roll <= puts + deletes
           ? "delete"
-          : dice <= puts + deletes + cas
+          : roll <= puts + deletes + cas
             ? "cas"
-            : dice <= puts + deletes + cas + txns
+            : roll <= puts + deletes + cas + txns
               ? "txn"
               : "get";
-    const isUnknown = kind !== "get" && chance.integer(1, 100) <= shape.unknown;
-    const fate = isUnknown ? chance.integer(1, 4) : 1;
-    const late = fate === 2 ? chance.integer(0, LENGTH * 10) : 0;
+    const isUnknown = kind !== "get" && rng.integer(1, 100) <= shape.unknown;
+    const fate = isUnknown ? rng.integer(1, 4) : 1;
+    const late = fate === 2 ? rng.integer(0, LENGTH * 10) : 0;
     const effect = call + before + late;
     const end = call + before + after;
-    running.push({ client, kind, call, effect, end, isUnknown, hasEffect: fate <= 2 });
+    scheduled.push({ client, kind, call, effect, end, isUnknown, hasEffect: fate <= 2 });
     freeAt[client] = end;
   }
-  return running.toSorted((left, right) => left.effect - right.effect);
+  return scheduled.toSorted((left, right) => left.effect - right.effect);
 }
 
 /** Returns the time from an operation's call to its effect, and from its effect to its return. */
-function legs(pace: CrowdShape["pace"], chance: Chance): readonly [number, number] {
+function latencies(pace: CrowdShape["pace"], rng: Chance): readonly [number, number] {
   switch (pace) {
     case "wide": {
-      const before = chance.integer(0, LENGTH);
+      const before = rng.integer(0, LENGTH);
       return [before, LENGTH - before];
     }
     case "ends": {
-      const length = chance.integer(1, LENGTH);
-      return chance.integer(0, 1) === 0 ? [0, length] : [length, 0];
+      const length = rng.integer(1, LENGTH);
+      return rng.integer(0, 1) === 0 ? [0, length] : [length, 0];
     }
     case "heavy": {
-      const most = chance.integer(1, 20) === 1 ? LENGTH * 10 : LENGTH / 4;
-      return [chance.integer(0, most), chance.integer(0, most)];
+      const most = rng.integer(1, 20) === 1 ? LENGTH * 10 : LENGTH / 4;
+      return [rng.integer(0, most), rng.integer(0, most)];
     }
   }
 }
 
-export type Wrong = (history: readonly Operation[], chance: Chance) => Operation[];
+export type Wrong = (history: readonly Operation[], rng: Chance) => Operation[];
 
-function change(
+function mutateOne(
   history: readonly Operation[],
-  chance: Chance,
+  rng: Chance,
   to: (operation: Operation, at: number) => Operation | null,
 ): Operation[] {
   for (let tries = 0; history.length > 0 && tries < 1000; tries += 1) {
-    const at = chance.integer(0, history.length - 1);
+    const at = rng.integer(0, history.length - 1);
     const changed = to(history[at]!, at);
     if (changed === null) continue;
     return history.toSpliced(at, 1, changed).toSorted((left, right) => left.call - right.call);
@@ -230,33 +230,33 @@ function valuesOf(history: readonly Operation[], key: string): readonly Value[] 
 /** Corruptions by name, which need no knowledge of the generator. Some leave a history valid. */
 export const WRONGS: Readonly<Record<string, Wrong>> = {
   /** A read returns a different value of its key. */
-  "another value read": (history, chance) =>
-    change(history, chance, (operation) => {
+  "another value read": (history, rng) =>
+    mutateOne(history, rng, (operation) => {
       const { action } = operation;
       if (action.kind !== "get") return null;
       const others = valuesOf(history, action.key).filter((value) => value !== action.value);
       if (others.length === 0) return null;
-      const value = others[chance.integer(0, others.length - 1)]!;
+      const value = others[rng.integer(0, others.length - 1)]!;
       return { ...operation, action: { ...action, value } };
     }),
   /** A read in the second half of the history returns the result of a read in the first half. */
-  "an old value read": (history, chance) =>
-    change(history, chance, (operation, at) => {
+  "an old value read": (history, rng) =>
+    mutateOne(history, rng, (operation, at) => {
       const { action } = operation;
       if (action.kind !== "get" || at < history.length / 2) return null;
-      const old = history[chance.integer(0, Math.floor(history.length / 2))]!.action;
+      const old = history[rng.integer(0, Math.floor(history.length / 2))]!.action;
       if (old.kind !== "get" || old.key !== action.key || old.value === action.value) return null;
       return { ...operation, action: old };
     }),
   /** An operation is shifted to a later time and keeps its duration. */
-  "an operation moved": (history, chance) =>
-    change(history, chance, (operation) => {
+  "an operation moved": (history, rng) =>
+    mutateOne(history, rng, (operation) => {
       if (operation.outcome !== "ok") return null;
-      const by = chance.integer(LENGTH, LENGTH * 3);
+      const by = rng.integer(LENGTH, LENGTH * 3);
       return { ...operation, call: operation.call + by, return: operation.return! + by };
     }),
   /** A put whose value was read is removed, as if an unrecorded client had made it. */
-  "a write left out": (history, chance) => {
+  "a write left out": (history, rng) => {
     const read = new Set(
       history.map(({ action }) => (action.kind === "get" ? `${action.key} ${action.value}` : "")),
     );
@@ -264,12 +264,12 @@ export const WRONGS: Readonly<Record<string, Wrong>> = {
       ({ action }) => action.kind === "put" && read.has(`${action.key} ${action.value}`),
     );
     if (writes.length === 0) return [...history];
-    const victim = writes[chance.integer(0, writes.length - 1)]!;
+    const victim = writes[rng.integer(0, writes.length - 1)]!;
     return history.filter((operation) => operation !== victim);
   },
   /** A write returns at the instant of its call. */
-  "a short write": (history, chance) =>
-    change(history, chance, (operation) => {
+  "a short write": (history, rng) =>
+    mutateOne(history, rng, (operation) => {
       if (operation.outcome !== "ok" || operation.action.kind === "get") return null;
       return { ...operation, return: operation.call };
     }),

@@ -46,7 +46,7 @@ export const REGISTER: HistoryShape = {
   mix: { put: 1, get: 1, delete: 0, cas: 1 },
 };
 
-interface Planned {
+interface PlannedOperation {
   readonly client: number;
   readonly key: string;
   readonly kind: keyof HistoryShape["mix"];
@@ -58,23 +58,23 @@ interface Planned {
 }
 
 /** Generates a history, sorted by call time. It is linearizable unless `shape.lost` is set. */
-export function generateHistory(shape: HistoryShape, random: Chance): Operation[] {
-  const planned = plan(shape, random);
+export function generateHistory(shape: HistoryShape, rng: Chance): Operation[] {
+  const planned = plan(shape, rng);
   const store = new Map<string, string>();
-  const actions = new Map<Planned, Action>();
-  const answered = planned.filter(({ kind, unknown }) => kind === "put" && !unknown);
+  const actions = new Map<PlannedOperation, Action>();
+  const acknowledged = planned.filter(({ kind, unknown }) => kind === "put" && !unknown);
   const lost = new Set(
-    Array.from({ length: answered.length === 0 ? 0 : (shape.lost ?? 0) }, () =>
-      any(answered, random),
+    Array.from({ length: acknowledged.length === 0 ? 0 : (shape.lost ?? 0) }, () =>
+      pickRandom(acknowledged, rng),
     ),
   );
   const byEffect = planned.toSorted((left, right) => (left.at ?? 0) - (right.at ?? 0));
   let written = 0;
   for (const operation of byEffect) {
     written += 1;
-    const value = String(shape.values === null ? written : random.integer(1, shape.values));
-    const where = operation.at === null || lost.has(operation) ? new Map(store) : store;
-    actions.set(operation, carryOut(operation, where, value, random));
+    const value = String(shape.values === null ? written : rng.integer(1, shape.values));
+    const target = operation.at === null || lost.has(operation) ? new Map(store) : store;
+    actions.set(operation, execute(operation, target, value, rng));
   }
   return planned.map((operation) => ({
     client: operation.client,
@@ -85,8 +85,8 @@ export function generateHistory(shape: HistoryShape, random: Chance): Operation[
   }));
 }
 
-function plan(shape: HistoryShape, random: Chance): Planned[] {
-  const planned: Planned[] = [];
+function plan(shape: HistoryShape, rng: Chance): PlannedOperation[] {
+  const planned: PlannedOperation[] = [];
   const bag = Object.entries(shape.mix).flatMap(([kind, count]) =>
     Array.from({ length: count }, () => kind as keyof HistoryShape["mix"]),
   );
@@ -94,16 +94,16 @@ function plan(shape: HistoryShape, random: Chance): Planned[] {
   let lastClient = shape.clients;
   for (let count = 0; count < shape.operations; count += 1) {
     const client = clients.reduce((left, right) => (right.free < left.free ? right : left));
-    const kind = bag[random.integer(0, bag.length - 1)]!;
-    const [call, end] = times(client.free, shape, random);
-    const unknown = kind !== "get" && random.integer(1, shape.unknownOneIn) === 1;
-    const late = random.integer(0, 3);
+    const kind = bag[rng.integer(0, bag.length - 1)]!;
+    const [call, end] = times(client.free, shape, rng);
+    const unknown = kind !== "get" && rng.integer(1, shape.unknownOneIn) === 1;
+    const late = rng.integer(0, 3);
     const at = !unknown
-      ? random.integer(call, end)
+      ? rng.integer(call, end)
       : late < 2
         ? null
-        : call + random.integer(0, shape.lengthMax * (late === 2 ? 1 : 100));
-    const key = `k${random.integer(1, shape.keys)}`;
+        : call + rng.integer(0, shape.lengthMax * (late === 2 ? 1 : 100));
+    const key = `k${rng.integer(1, shape.keys)}`;
     planned.push({ client: client.id, key, kind, call, return: end, at, unknown });
     client.free = end;
     // A client that got no response continues under a new id.
@@ -118,17 +118,17 @@ function plan(shape: HistoryShape, random: Chance): Planned[] {
 function times(
   free: number,
   { lengthMax, lengths = "any" }: HistoryShape,
-  random: Chance,
+  rng: Chance,
 ): readonly [number, number] {
-  const rest = random.integer(0, Math.ceil(lengthMax / 50));
+  const rest = rng.integer(0, Math.ceil(lengthMax / 50));
   switch (lengths) {
     case "any":
-      return [free + rest, free + rest + random.integer(0, lengthMax)];
+      return [free + rest, free + rest + rng.integer(0, lengthMax)];
     case "alike":
-      return [free + rest, free + rest + random.integer(Math.ceil(lengthMax / 2), lengthMax)];
+      return [free + rest, free + rest + rng.integer(Math.ceil(lengthMax / 2), lengthMax)];
     case "stragglers": {
-      const factor = random.integer(1, 10) === 1 ? 10 : 0.5;
-      return [free + rest, free + rest + Math.ceil(random.integer(0, lengthMax) * factor)];
+      const factor = rng.integer(1, 10) === 1 ? 10 : 0.5;
+      return [free + rest, free + rest + Math.ceil(rng.integer(0, lengthMax) * factor)];
     }
     case "in step": {
       const call = Math.ceil((free + 1) / lengthMax) * lengthMax + rest;
@@ -137,11 +137,11 @@ function times(
   }
 }
 
-function carryOut(
-  { key, kind, unknown }: Planned,
+function execute(
+  { key, kind, unknown }: PlannedOperation,
   store: Map<string, string>,
   value: string,
-  random: Chance,
+  rng: Chance,
 ): Action {
   const before = store.get(key) ?? null;
   switch (kind) {
@@ -154,8 +154,8 @@ function carryOut(
       store.delete(key);
       return { kind, key };
     case "cas": {
-      const some = String(random.integer(1, Number(value)));
-      const expected = random.integer(0, 2) === 0 ? some : before;
+      const some = String(rng.integer(1, Number(value)));
+      const expected = rng.integer(0, 2) === 0 ? some : before;
       const swapped = expected === before;
       if (swapped) store.set(key, value);
       return { kind, key, expected, value, swapped: unknown ? null : swapped };
@@ -163,8 +163,8 @@ function carryOut(
   }
 }
 
-export function any<Item>(items: readonly Item[], random: Chance): Item {
-  const item = items[random.integer(0, items.length - 1)];
+export function pickRandom<Item>(items: readonly Item[], rng: Chance): Item {
+  const item = items[rng.integer(0, items.length - 1)];
   if (item === undefined)
     throw new Error("cannot pick an item: expected a non-empty list, got an empty one");
   return item;

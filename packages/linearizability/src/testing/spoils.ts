@@ -1,18 +1,18 @@
 /** Corruptions that make a history look like the output of a faulty store or client. */
 import type { Action, Operation, Value } from "../history.ts";
-import { any, generateHistory } from "./histories.ts";
+import { pickRandom, generateHistory } from "./histories.ts";
 import type { Chance, HistoryShape } from "./histories.ts";
 
-export type Spoil = (history: readonly Operation[], chance: Chance) => Operation[];
+export type Corruption = (history: readonly Operation[], rng: Chance) => Operation[];
 
 type Get = Operation & { readonly action: Action & { readonly kind: "get" } };
 type Cas = Operation & { readonly action: Action & { readonly kind: "cas" } };
 
 /** Swaps the results of two reads of one key that returned different values, if there are any. */
-export function swapReads(history: readonly Operation[], chance: Chance): Operation[] {
+export function swapReads(history: readonly Operation[], rng: Chance): Operation[] {
   const reads = history.filter(isRead);
   for (let tries = 0; reads.length > 0 && tries < 100; tries += 1) {
-    const [left, right] = [any(reads, chance), any(reads, chance)];
+    const [left, right] = [pickRandom(reads, rng), pickRandom(reads, rng)];
     if (left.action.key !== right.action.key || left.action.value === right.action.value) continue;
     return history.map((operation) => {
       if (operation === left) return { ...left, action: right.action };
@@ -23,37 +23,37 @@ export function swapReads(history: readonly Operation[], chance: Chance): Operat
 }
 
 /** Moves the return of a random operation to the time of its call. */
-export function moveReturn(history: readonly Operation[], chance: Chance): Operation[] {
-  const answered = history.filter(({ outcome }) => outcome === "ok");
-  if (answered.length === 0) return [...history];
-  const victim = any(answered, chance);
+export function moveReturn(history: readonly Operation[], rng: Chance): Operation[] {
+  const completed = history.filter(({ outcome }) => outcome === "ok");
+  if (completed.length === 0) return [...history];
+  const victim = pickRandom(completed, rng);
   return history.map((operation) =>
     operation === victim ? { ...victim, return: victim.call } : operation,
   );
 }
 
 /** Makes a read return the result of another read that returned before it was called. */
-export function readStale(history: readonly Operation[], chance: Chance): Operation[] {
-  return replaceRead(history, chance, (victim, reads) => {
+export function readStale(history: readonly Operation[], rng: Chance): Operation[] {
+  return replaceRead(history, rng, (victim, reads) => {
     const older = reads.filter(
       ({ return: end, action }) =>
         action.key === victim.action.key &&
         end! < victim.call &&
         action.value !== victim.action.value,
     );
-    return older.length === 0 ? undefined : any(older, chance).action.value;
+    return older.length === 0 ? undefined : pickRandom(older, rng).action.value;
   });
 }
 
 /** Makes a read return a value that was never written. */
-export function readFromNowhere(history: readonly Operation[], chance: Chance): Operation[] {
-  return replaceRead(history, chance, () => "nobody wrote this");
+export function readUnwritten(history: readonly Operation[], rng: Chance): Operation[] {
+  return replaceRead(history, rng, () => "nobody wrote this");
 }
 
 /** Swaps the results of a read and the next read of its key that returned a different value. */
-export function reorderReads(history: readonly Operation[], chance: Chance): Operation[] {
+export function reorderReads(history: readonly Operation[], rng: Chance): Operation[] {
   const reads = history.filter(isRead);
-  const early = any(reads, chance);
+  const early = pickRandom(reads, rng);
   const late = reads.find(
     ({ call, action: { key, value } }) =>
       call > early.return! && key === early.action.key && value !== early.action.value,
@@ -66,7 +66,7 @@ export function reorderReads(history: readonly Operation[], chance: Chance): Ope
 }
 
 /** Makes the value of a write of unknown outcome reappear after it was read and overwritten. */
-export function reappear(history: readonly Operation[], chance: Chance): Operation[] {
+export function reappear(history: readonly Operation[], rng: Chance): Operation[] {
   const open = new Set<string>();
   for (const { action, outcome } of history) {
     if (outcome === "unknown" && action.kind === "put") open.add(`${action.key} ${action.value}`);
@@ -74,8 +74,8 @@ export function reappear(history: readonly Operation[], chance: Chance): Operati
   const reads = history.filter(isRead);
   const first = reads.filter(({ action }) => open.has(`${action.key} ${action.value}`));
   if (first.length === 0) return [...history];
-  const seen = any(first, chance);
-  return replaceRead(history, chance, (victim) => {
+  const seen = pickRandom(first, rng);
+  return replaceRead(history, rng, (victim) => {
     const { key, value } = victim.action;
     if (key !== seen.action.key || value === seen.action.value) return undefined;
     const gone = reads.some(
@@ -90,12 +90,12 @@ export function reappear(history: readonly Operation[], chance: Chance): Operati
 }
 
 /** Inverts the `swapped` result of a random cas. */
-export function flipSwapped(history: readonly Operation[], chance: Chance): Operation[] {
-  const answered = history.filter(
+export function flipSwapped(history: readonly Operation[], rng: Chance): Operation[] {
+  const completed = history.filter(
     (operation): operation is Cas => operation.action.kind === "cas" && operation.outcome === "ok",
   );
-  if (answered.length === 0) return [...history];
-  const victim = any(answered, chance);
+  if (completed.length === 0) return [...history];
+  const victim = pickRandom(completed, rng);
   return history.map((operation) =>
     operation === victim
       ? { ...victim, action: { ...victim.action, swapped: !victim.action.swapped! } }
@@ -103,32 +103,32 @@ export function flipSwapped(history: readonly Operation[], chance: Chance): Oper
   );
 }
 
-export type MakeHistory = (shape: HistoryShape, chance: Chance) => Operation[];
+export type HistoryGenerator = (shape: HistoryShape, rng: Chance) => Operation[];
 
-const spoiltBy =
-  (spoil: Spoil): MakeHistory =>
-  (shape, chance) =>
-    spoil(generateHistory(shape, chance), chance);
+const corruptedBy =
+  (corrupt: Corruption): HistoryGenerator =>
+  (shape, rng) =>
+    corrupt(generateHistory(shape, rng), rng);
 const losing =
-  (lost: number): MakeHistory =>
-  (shape, chance) =>
-    generateHistory({ ...shape, lost }, chance);
+  (lost: number): HistoryGenerator =>
+  (shape, rng) =>
+    generateHistory({ ...shape, lost }, rng);
 
 /**
  * History generators by name. `good` is linearizable, and the others are corrupted, although a
  * corruption does not always cause a violation.
  */
-export const MAKES: Readonly<Record<string, MakeHistory>> = {
+export const MAKES: Readonly<Record<string, HistoryGenerator>> = {
   good: generateHistory,
-  "a stale read": spoiltBy(readStale),
+  "a stale read": corruptedBy(readStale),
   "a write lost": losing(1),
   "ten writes lost": losing(10),
-  "a value from nowhere": spoiltBy(readFromNowhere),
-  "two reads swapped": spoiltBy(swapReads),
-  "two reads out of order": spoiltBy(reorderReads),
-  "a write that reappears": spoiltBy(reappear),
-  "swapped said wrongly": spoiltBy(flipSwapped),
-  "a return too early": spoiltBy(moveReturn),
+  "a value from nowhere": corruptedBy(readUnwritten),
+  "two reads swapped": corruptedBy(swapReads),
+  "two reads out of order": corruptedBy(reorderReads),
+  "a write that reappears": corruptedBy(reappear),
+  "swapped said wrongly": corruptedBy(flipSwapped),
+  "a return too early": corruptedBy(moveReturn),
 };
 
 /**
@@ -136,13 +136,13 @@ export const MAKES: Readonly<Record<string, MakeHistory>> = {
  */
 function replaceRead(
   history: readonly Operation[],
-  chance: Chance,
-  answer: (victim: Get, reads: readonly Get[]) => Value | undefined,
+  rng: Chance,
+  replacement: (victim: Get, reads: readonly Get[]) => Value | undefined,
 ): Operation[] {
   const reads = history.filter(isRead);
-  const start = chance.integer(0, Math.max(0, reads.length - 1));
+  const start = rng.integer(0, Math.max(0, reads.length - 1));
   for (const victim of [...reads.slice(start), ...reads.slice(0, start)]) {
-    const value = answer(victim, reads);
+    const value = replacement(victim, reads);
     if (value === undefined) continue;
     return history.map((operation) =>
       operation === victim ? { ...victim, action: { ...victim.action, value } } : operation,
