@@ -1,7 +1,7 @@
 /** Tests that the reader consumes any input to its end and counts the lines that it skips. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { LINE_LENGTH_MAX } from "./lines.ts";
+import { LINE_LENGTH_MAX } from "./line-splitter.ts";
 import { PrintedCluster, runsOf } from "./testing/cluster.ts";
 
 function cluster(): PrintedCluster {

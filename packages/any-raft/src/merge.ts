@@ -3,11 +3,11 @@
  * by timestamp, corrected by causality: a message is never received before it was sent.
  */
 import { dropOldest } from "@raftarium/observer";
-import { clockOffsets, type LinkTimestamp } from "./clocks.ts";
+import { clockOffsets, type LinkTimestamp } from "./clock-skew.ts";
 import { isFields, splitLine, type Fields } from "./events.ts";
 import { byNormalizedName, integerOf, nameOf } from "./fields.ts";
-import { parseTimestamp } from "./foreign/clock.ts";
-import { readEtcdLine } from "./foreign/etcd-lines.ts";
+import { parseTimestamp } from "./libraries/timestamp.ts";
+import { readEtcdLine } from "./libraries/etcd-log.ts";
 
 export interface MergedLine {
   readonly line: string;

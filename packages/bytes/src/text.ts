@@ -1,5 +1,5 @@
 /** Ordering, map keys and UTF-8 conversion for byte strings. Pure packages have no TextDecoder. */
-import { WHITESPACE_ESCAPES, isSteering } from "./shown.ts";
+import { WHITESPACE_ESCAPES, isSteering } from "./sanitize.ts";
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 

@@ -1,5 +1,5 @@
 /** Registry of log entries by index and term, used to check Log Matching. */
-import { IndexWindow } from "./recent.ts";
+import { IndexWindow } from "./index-window.ts";
 
 export interface RegisteredEntry {
   readonly term: number;

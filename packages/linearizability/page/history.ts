@@ -1,7 +1,7 @@
 /**
  * Loads the history that is embedded in the HTML report, and indexes its bars by client and lane.
  */
-import type { Bar, ReportData } from "../src/picture/drawn.ts";
+import type { Bar, ReportData } from "../src/report/report-data.ts";
 
 export const byId = (id: string): HTMLElement => document.getElementById(id)!;
 

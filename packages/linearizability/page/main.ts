@@ -1,5 +1,5 @@
 /** Script of the HTML history report: zooming, scrolling and selection of an operation. */
-import type { Bar } from "../src/picture/drawn.ts";
+import type { Bar } from "../src/report/report-data.ts";
 import {
   bars,
   byId,

@@ -2,7 +2,7 @@
  * Draws the operation bars. The canvas covers only the viewport, so that scrolling stays fast with
  * tens of thousands of operations.
  */
-import type { Bar } from "../src/picture/drawn.ts";
+import type { Bar } from "../src/report/report-data.ts";
 import {
   clientOfLane,
   clients,

@@ -2,9 +2,9 @@
 import { describe, expect, test } from "vitest";
 import type { Operation } from "./history.ts";
 import { isLinearizableByBruteForce } from "./testing/brute-force.ts";
-import { createRng } from "./testing/chance.ts";
+import { createRng } from "./testing/rng.ts";
 import { generateHistory } from "./testing/histories.ts";
-import { moveReturn, swapReads } from "./testing/spoils.ts";
+import { moveReturn, swapReads } from "./testing/corruptions.ts";
 import type { Chance, HistoryShape } from "./testing/histories.ts";
 import { checkLinearizable } from "./check.ts";
 

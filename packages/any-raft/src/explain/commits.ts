@@ -9,9 +9,9 @@ import {
   type Commit,
   type Truncation,
   type GrantedVote,
-} from "./chronicle.ts";
-import { CAUSES, type Cause, type Explanation } from "./explained.ts";
-import { formatLogEnd, type NodeFormatter } from "./phrases.ts";
+} from "./timeline.ts";
+import { CAUSES, type Cause, type Explanation } from "./causes.ts";
+import { formatLogEnd, type NodeFormatter } from "./format.ts";
 
 type FactsOf<Kind extends ViolationFacts["kind"]> = Extract<ViolationFacts, { kind: Kind }>;
 

@@ -5,10 +5,10 @@ import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
 import type { Step } from "../run.ts";
-import type { Timeline, GrantedVote } from "./chronicle.ts";
+import type { Timeline, GrantedVote } from "./timeline.ts";
 import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
-import { CAUSES, type Explanation } from "./explained.ts";
-import type { NodeFormatter } from "./phrases.ts";
+import { CAUSES, type Explanation } from "./causes.ts";
+import type { NodeFormatter } from "./format.ts";
 
 export function explainViolation(
   { facts, explanation, nodeIds }: Violation,

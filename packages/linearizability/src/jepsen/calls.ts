@@ -1,6 +1,6 @@
 /** Pairs the invocations in a Jepsen history with their completions. */
 import type { FaultBand, Outcome } from "../history.ts";
-import { HistoryError } from "../history-lines.ts";
+import { HistoryError } from "../history-file.ts";
 import { createTimeMapping } from "../history-times.ts";
 import type { JepsenEvent } from "./events.ts";
 

@@ -2,7 +2,7 @@
  * Parses the subset of EDN, Clojure's data notation, that Jepsen writes. A custom parser is needed
  * to report the line of each form and to keep integers of any size.
  */
-import { HistoryError } from "../history-lines.ts";
+import { HistoryError } from "../history-file.ts";
 import { textOf, type Datum } from "./datum.ts";
 
 export interface Form {

@@ -7,7 +7,7 @@
  *     {"process":0,"type":"invoke","f":"write","value":3,"time":11}       JSON lines
  */
 import { linesOf } from "@raftarium/bytes";
-import { HistoryError } from "../history-lines.ts";
+import { HistoryError } from "../history-file.ts";
 import { nameOf, type Datum } from "./datum.ts";
 import { EdnReader } from "./edn.ts";
 

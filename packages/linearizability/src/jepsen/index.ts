@@ -3,12 +3,12 @@
  * and transactions that read, write and append to lists. Other operations are listed in a note.
  */
 import type { Operation } from "../history.ts";
-import { HistoryError, type ParsedHistory } from "../history-lines.ts";
+import { HistoryError, type ParsedHistory } from "../history-file.ts";
 import { actionOf } from "./actions.ts";
 import { callsOf, type Call } from "./calls.ts";
 import { eventsOf } from "./events.ts";
 import { AppendLists } from "./lists.ts";
-import { isIndependent, microOpsOf, type MicroOp } from "./steps.ts";
+import { isIndependent, microOpsOf, type MicroOp } from "./micro-ops.ts";
 
 const SUPPORTED = "registers (read, write, cas) and transactions that read, write or append";
 

@@ -4,7 +4,7 @@
  */
 import type { Value } from "../history.ts";
 import { isList, textOf, type Datum } from "./datum.ts";
-import type { MicroOp } from "./steps.ts";
+import type { MicroOp } from "./micro-ops.ts";
 
 /** Number of trailing elements that are shown for a long list. */
 const NAMED_MAX = 8;

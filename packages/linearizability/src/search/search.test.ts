@@ -2,11 +2,11 @@
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { isLinearizableByBruteForce, isValidSequence } from "../testing/brute-force.ts";
-import { createRng } from "../testing/chance.ts";
+import { createRng } from "../testing/rng.ts";
 import { ORDINARY, REGISTER, generateHistory } from "../testing/histories.ts";
 import type { Chance, HistoryShape } from "../testing/histories.ts";
 import { get, ok, open, put } from "../testing/operations.ts";
-import { flipSwapped, moveReturn, swapReads } from "../testing/spoils.ts";
+import { flipSwapped, moveReturn, swapReads } from "../testing/corruptions.ts";
 import { search } from "./search.ts";
 import { groupsOf } from "../steps.ts";
 import type { Group, Step } from "../steps.ts";

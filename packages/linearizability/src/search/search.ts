@@ -8,7 +8,7 @@ import type { Group, Step } from "../steps.ts";
 import { Frontier, type RunOutcome } from "./frontier.ts";
 import { toMoves } from "./moves.ts";
 import { planOf } from "./pending.ts";
-import { limitEquivalentWrites, boundUnknownWrites } from "./unseen.ts";
+import { limitEquivalentWrites, boundUnknownWrites } from "./unknown-writes.ts";
 
 /** The beam width of the first attempt. */
 const WIDTH_MIN = 8;

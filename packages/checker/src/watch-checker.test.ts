@@ -1,6 +1,6 @@
 /** Tests the checker for watch responses. */
 import { expect, test } from "vitest";
-import { WatchJudge, type WatchedEvent } from "./watch-judge.ts";
+import { WatchJudge, type WatchedEvent } from "./watch-checker.ts";
 
 const WRITTEN = [
   [],

@@ -1,7 +1,7 @@
 /** Tests the parsing and formatting of history files. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { HistoryError, formatHistory, parseHistory } from "./history-lines.ts";
+import { HistoryError, formatHistory, parseHistory } from "./history-file.ts";
 import type { FaultBand } from "./history.ts";
 import { anyAction, ok } from "./testing/operations.ts";
 

@@ -2,17 +2,17 @@
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { isLinearizableByBruteForce } from "../testing/brute-force.ts";
-import { createRng } from "../testing/chance.ts";
-import { FIFTY_AT_ONCE, WRONGS, playCrowd } from "../testing/crowds.ts";
-import type { CrowdShape, Wrong } from "../testing/crowds.ts";
+import { createRng } from "../testing/rng.ts";
+import { FIFTY_AT_ONCE, WRONGS, playCrowd } from "../testing/contention.ts";
+import type { CrowdShape, Wrong } from "../testing/contention.ts";
 import { ORDINARY, pickRandom, generateHistory } from "../testing/histories.ts";
 import type { Chance, HistoryShape } from "../testing/histories.ts";
-import { reorderReads } from "../testing/spoils.ts";
+import { reorderReads } from "../testing/corruptions.ts";
 import { checkLinearizable } from "../check.ts";
 import { toMoves } from "./moves.ts";
 import { planOf } from "./pending.ts";
 import { search } from "./search.ts";
-import { boundUnknownWrites } from "./unseen.ts";
+import { boundUnknownWrites } from "./unknown-writes.ts";
 import { groupsOf } from "../steps.ts";
 
 const generous = { budget: 1_000_000, isOutOfTime: () => false };

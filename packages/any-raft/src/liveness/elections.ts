@@ -2,9 +2,9 @@
 import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { say } from "@raftarium/words";
-import { isUpToDate } from "../explain/chronicle.ts";
-import { LEADER_LIVENESS, formatDuration, formatTerms } from "./trouble.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
+import { isUpToDate } from "../explain/timeline.ts";
+import { LEADER_LIVENESS, formatDuration, formatTerms } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
 /** If one election in three is split, this many fail in a row less than once in 100,000 times. */
 const CONSECUTIVE_FAILURES = 11;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { checkLinearizable } from "../check.ts";
 import { get, ok, put } from "../testing/operations.ts";
-import { historyPage } from "./picture.ts";
+import { historyPage } from "./report.ts";
 
 const stale = [
   ok(1, 10, 20, put("1")),

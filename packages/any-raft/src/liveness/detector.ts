@@ -1,8 +1,8 @@
 /** The interface and helpers shared by the detectors of liveness problems. */
 import type { Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import type { LogEnd } from "../explain/chronicle.ts";
-import type { NodeFormatter } from "../explain/phrases.ts";
+import type { LogEnd } from "../explain/timeline.ts";
+import type { NodeFormatter } from "../explain/format.ts";
 import type { Finding, LivenessProblem } from "../run.ts";
 
 export type DetectedProblem = Pick<

@@ -2,8 +2,8 @@
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { say } from "@raftarium/words";
-import type { Explanation } from "../explain/explained.ts";
-import type { NodeFormatter } from "../explain/phrases.ts";
+import type { Explanation } from "../explain/causes.ts";
+import type { NodeFormatter } from "../explain/format.ts";
 
 interface AppliedCommand {
   readonly nodeId: NodeId;

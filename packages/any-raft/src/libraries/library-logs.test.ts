@@ -3,7 +3,7 @@ import { createFold, nodeById, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import type { Run } from "../run.ts";
-import { parseTimestamp } from "./clock.ts";
+import { parseTimestamp } from "./timestamp.ts";
 
 function read(...texts: readonly string[]): { readonly run: Run; readonly view: ClusterView } {
   const fold = createFold();

@@ -2,7 +2,7 @@
 import { listWords } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { plainTerm, say, type Words } from "@raftarium/words";
-import type { LogEnd } from "./chronicle.ts";
+import type { LogEnd } from "./timeline.ts";
 
 /** Formats nodes with the names that the program gave them. */
 export interface NodeFormatter {

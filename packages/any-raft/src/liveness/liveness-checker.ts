@@ -3,7 +3,7 @@ import type { Observation } from "@raftarium/observer";
 import { FailedElections } from "./elections.ts";
 import { LeftBehind, SilentLeaders } from "./leaders.ts";
 import { RunawayTerm, SilentNodes } from "./nodes.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
 export class LivenessChecker {
   readonly #detectors: readonly Detector[];

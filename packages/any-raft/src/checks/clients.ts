@@ -1,7 +1,7 @@
 /** Collects the client history of a run, and checks it for linearizability when the run ends. */
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
 import { say } from "@raftarium/words";
-import type { Explanation } from "../explain/explained.ts";
+import type { Explanation } from "../explain/causes.ts";
 import type { Fields } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";
 

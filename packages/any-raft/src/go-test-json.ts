@@ -2,7 +2,7 @@
  * Unwraps `go test -json` output, which has a JSON object for each line or chunk of a long line.
  */
 import { isFields } from "./events.ts";
-import { Lines } from "./lines.ts";
+import { Lines } from "./line-splitter.ts";
 
 /** Receives an unwrapped line and the name of the test that printed it, or null. */
 export type LineListener = (line: string, test: string | null) => void;

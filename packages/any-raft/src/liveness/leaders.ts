@@ -2,8 +2,8 @@
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { plainTerm, say } from "@raftarium/words";
-import { LEADER_LIVENESS, formatDuration } from "./trouble.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
+import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
 /** Occurrences needed for a report. One or two may be caused by an overloaded host. */
 const OCCURRENCES_MIN = 3;

@@ -5,10 +5,10 @@ import type { NodeId } from "@raftarium/raft";
 import { parseLogChange, type PrintedChange } from "./entries.ts";
 import { isFields, type Fields } from "./events.ts";
 import { integerOf, nameOf } from "./fields.ts";
-import { InFlightMessages } from "./flights.ts";
+import { InFlightMessages } from "./in-flight.ts";
 import { completeResponse, countsFromZero, summaryOf } from "./messages.ts";
-import { NODES_MAX, type NodeNames } from "./names.ts";
-import { newNodeState, parseRole, type NodeState } from "./node-story.ts";
+import { NODES_MAX, type NodeNames } from "./node-names.ts";
+import { newNodeState, parseRole, type NodeState } from "./node-state.ts";
 import type { PrintedLog } from "./printed-log.ts";
 
 /** The reason for skipping an event, or null if the event was used. */

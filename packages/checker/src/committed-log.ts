@@ -2,7 +2,7 @@
 import type { InvariantOptions } from "./facts.ts";
 import { hasEntry, lastIndexOf, termAt } from "./log-mirror.ts";
 import type { NodeFacts, NodeFactsTable } from "./node-facts.ts";
-import { IndexWindow } from "./recent.ts";
+import { IndexWindow } from "./index-window.ts";
 import type { Invariant, ViolationFacts } from "./violation.ts";
 
 /**

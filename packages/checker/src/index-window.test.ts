@@ -1,6 +1,6 @@
 /** Tests the bounded map from log index to item. */
 import { expect, test } from "vitest";
-import { WINDOW_SIZE, IndexWindow } from "./recent.ts";
+import { WINDOW_SIZE, IndexWindow } from "./index-window.ts";
 
 test("the index window returns stored items, and undefined for gaps", () => {
   const window = new IndexWindow<string>();

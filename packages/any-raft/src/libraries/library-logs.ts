@@ -1,9 +1,9 @@
 /** Converts the log lines of well-known Raft libraries into events. */
 import type { Fields } from "../events.ts";
-import { parseTimestamp } from "./clock.ts";
-import { readEtcdLine } from "./etcd-lines.ts";
-import { HashicorpLogParser } from "./hashicorp.ts";
-import type { EtcdTraceParser } from "./trace.ts";
+import { parseTimestamp } from "./timestamp.ts";
+import { readEtcdLine } from "./etcd-log.ts";
+import { HashicorpLogParser } from "./hashicorp-log.ts";
+import type { EtcdTraceParser } from "./etcd-trace.ts";
 
 export interface LibraryLine {
   readonly events: readonly Fields[];

@@ -2,8 +2,8 @@
 import type { Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { say } from "@raftarium/words";
-import { LEADER_LIVENESS, formatDuration } from "./trouble.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./trouble.ts";
+import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
 const ELECTIONS_MAX = 20;
 /** An election needs one round trip, which is two message latencies. */
