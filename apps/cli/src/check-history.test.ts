@@ -47,9 +47,9 @@ describe("verdicts", () => {
     const { exitCode, output } = await check(stale);
     expect(exitCode).toBe(1);
     const [first = "", , , ...window] = output.split("\n");
-    expect(first).toBe('Illegal: x = "1" was seen although it had been overwritten before.');
+    expect(first).toBe('Illegal: x = "1" was read after it had been overwritten.');
     expect(window).toEqual([
-      "No order explains these 3 operations, and none of them can be left out " +
+      "These 3 operations are not linearizable, and none of them can be left out " +
         "(a write stays while its value is seen):",
       "line  client  call  return  operation",
       '1     1       10    20      put x = "1"',
@@ -68,7 +68,7 @@ describe("verdicts", () => {
       clients: 4,
       keys: 1,
       partitions: 1,
-      reason: 'x = "1" was seen although it had been overwritten before',
+      reason: 'x = "1" was read after it had been overwritten',
       impossibleLine: 4,
       smallest: true,
       window: [
@@ -94,7 +94,7 @@ describe("verdicts", () => {
     const { exitCode, output } = await run(["check-history", file]);
     expect(exitCode).toBe(1);
     expect(output).toContain('4     3       40    50      read x = "1"  <- impossible');
-    expect(output).toContain("(times are counted from the first, 17954496000000000010)");
+    expect(output).toContain("(times are relative to the earliest, 17954496000000000010)");
   });
 
   test("what could steer the terminal is shown as an escape", async () => {
@@ -124,7 +124,9 @@ describe("what is said of the history besides", () => {
     const { exitCode, output } = await check(stale + lines(doubt));
     expect(exitCode).toBe(2);
     const [first] = output.split("\n");
-    expect(first).toBe("Unknown: no order explains all of it, but two writes may be missing.");
+    expect(first).toBe(
+      "Unknown: the recorded history is not linearizable, but two writes may be missing.",
+    );
   });
 
   test("0: what has an explanation is Ok all the same", async () => {

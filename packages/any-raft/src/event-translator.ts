@@ -104,11 +104,11 @@ export class EventTranslator {
 
   #startIncarnation(node: NodeState, incarnationId: string | null): void {
     if (node.incarnationId !== null) node.endedIncarnations.add(node.incarnationId);
-    const { nodeId, incarnation, endedIncarnations: livesOver, isStopped } = node;
+    const { nodeId, incarnation, endedIncarnations, isStopped } = node;
     Object.assign(node, newNodeState(nodeId), {
       incarnation: incarnation + 1,
-      livesOver,
-      life: incarnationId,
+      endedIncarnations,
+      incarnationId,
     });
     if (isStopped) this.#emit(node, { kind: "health-changed", health: "running", ...NO_PROCESS });
   }
@@ -199,9 +199,9 @@ export class EventTranslator {
   }
 
   #changeRole(node: NodeState, next: Pick<NodeState, "role" | "term" | "votedFor">): void {
-    const { nodeId, lastLeader: heard } = node;
-    const isLeaderKnown = heard !== null && heard.term === next.term;
-    const leaderId = next.role === "leader" ? nodeId : isLeaderKnown ? heard.leaderId : null;
+    const { nodeId, lastLeader } = node;
+    const isLeaderKnown = lastLeader !== null && lastLeader.term === next.term;
+    const leaderId = next.role === "leader" ? nodeId : isLeaderKnown ? lastLeader.leaderId : null;
     const isSame =
       next.role === node.role &&
       next.term === node.term &&
@@ -238,11 +238,11 @@ export class EventTranslator {
    * the snapshot must have come from a leader.
    */
   #compact(node: NodeState, first: number): void {
-    const { log, nodeId, lastLeader: heard } = node;
+    const { log, nodeId, lastLeader } = node;
     const throughIndex = first - 1;
     const snapshotTerm = log.termAt(throughIndex);
     if (throughIndex > log.lastIndex) {
-      const peerId = heard?.leaderId ?? nodeId;
+      const peerId = lastLeader?.leaderId ?? nodeId;
       const transfer = { snapshotIndex: throughIndex, offset: 0, done: true } as const;
       this.#emit(node, {
         kind: "snapshot-transfer",

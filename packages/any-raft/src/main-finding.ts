@@ -1,3 +1,4 @@
+/** Selects the most important finding of a run. */
 import type { Finding, Run } from "./run.ts";
 
 /**

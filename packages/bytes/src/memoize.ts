@@ -1,3 +1,5 @@
+/** Single-entry memoization for functions of one argument. */
+
 /** Memoizes a function's most recent result, so that repeating a call with one argument is free. */
 export function keepsLatest<Argument, Result>(
   compute: (argument: Argument) => Result,

@@ -1,4 +1,5 @@
 /** Reads and writes little-endian integers in byte arrays. */
+
 const TWO_TO_32 = 0x1_0000_0000;
 
 export function putU32(target: Uint8Array, at: number, value: number): void {

@@ -113,7 +113,7 @@ export class CommittedLog {
 
   #commitNew(facts: NodeFacts, index: number): void {
     const { nodeId, log } = facts;
-    // Of the entries before the log's first index, only the snapshot's last has a known term.
+    // Before the log's first index, only the term of the snapshot's last entry is known.
     const firstKnown = Math.min(log.firstIndex, log.snapshotIndex || log.firstIndex);
     for (let next = Math.max(this.index + 1, firstKnown); next <= index; next += 1) {
       const term = termAt(log, next);

@@ -1,4 +1,5 @@
 /** The input types of the invariant checker. */
+
 export interface EntryFact {
   readonly index: number;
   readonly term: number;

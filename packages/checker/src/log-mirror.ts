@@ -2,6 +2,7 @@
  * The checker's copy of one node's log: the term at each index from `firstIndex` onwards, and the
  * snapshot before it. It uses a plain array so that checks do not allocate.
  */
+
 export interface LogMirror {
   /** The first index whose term is in `terms`. */
   firstIndex: number;

@@ -45,13 +45,13 @@ async function firstFinding({ command, args, env }: Program): Promise<Finding | 
 /** And what its author is asked. */
 const BUGS = Object.entries({
   "votes-blindly": /^Does RequestVote compare the candidate's log/,
-  "votes-twice": /^Does RequestVote look at votedFor/,
+  "votes-twice": /^Does RequestVote check votedFor/,
   "forgets-vote": /on stable storage/,
   "commits-earlier-term": /^Does the leader commit an entry of an earlier term/,
-  "cuts-log": /^Does AppendEntries cut the log although its entries are there/,
+  "cuts-log": /^Does AppendEntries truncate the log although its entries are already present/,
   "ignores-previous-term": /^Does AppendEntries compare the term at prevLogIndex/,
   "counts-itself-twice": /^How does the leader count/,
-  "commits-unmatched": /^How far does a follower commit/,
+  "commits-unmatched": /^How far does a follower advance commitIndex/,
 });
 
 test.each(["go", "ts"])("its helper is the one that people get: %s", (extension) => {

@@ -71,14 +71,14 @@ test("a value that is gone although nobody took it away is found", async () => {
 });
 
 test("says what it did not judge, and that a stale serializable read is allowed, and why", async () => {
-  expect(await ask("/history.html")).toContain("only because nothing was judged");
+  expect(await ask("/history.html")).toContain("so nothing was checked");
   await put("x", "1");
-  expect(await ask("/history.html")).toContain("everything that everybody saw");
+  expect(await ask("/history.html")).toContain("Every response is consistent");
   const request = create(RangeRequestSchema, { key: bytes("x"), serializable: true });
   await history.record("range", request, () => Promise.resolve(create(RangeResponseSchema, {})));
   const page = await ask("/history.html");
   expect(page).toContain("<h1>Linearizable</h1>");
-  expect(page).toContain("Some order explains everything that was judged.");
+  expect(page).toContain("Every checked response is consistent with one sequential order");
   expect(page).toContain("not judged: 1 serializable read<");
   expect(page).toContain("Client 1 read x = nothing when x = &quot;1&quot; had been acknowledged");
   expect(page).toContain("stale, and allowed");

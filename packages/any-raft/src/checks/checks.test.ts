@@ -33,6 +33,6 @@ test("a stale read violates linearizability", () => {
   expect(findings(cluster)).toEqual([]);
   call("b", { op: "get", key: "x" }, { value: 1 });
   expect(findings(cluster)).toEqual([
-    'linearizability: x = "1" was seen although it had been overwritten before.',
+    'linearizability: x = "1" was read after it had been overwritten.',
   ]);
 });

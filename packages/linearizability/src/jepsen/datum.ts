@@ -1,4 +1,5 @@
 /** A value in a Jepsen history, parsed from EDN or JSON. Keywords keep their leading colon. */
+
 export type Datum =
   | null
   | boolean

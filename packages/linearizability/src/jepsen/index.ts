@@ -36,9 +36,9 @@ export function parseJepsen(text: string): ParsedHistory | null {
   const completed = known.filter(({ call }) => call.outcome === "ok").map(({ steps }) => steps);
   const lists = new AppendLists(completed);
   const history = known.map(({ call, steps }): Operation => {
-    const { invocation: asked, outcome, call: from, return: to } = call;
+    const { invocation, outcome, call: from, return: to } = call;
     const action = actionOf(steps, lists, outcome);
-    return { client: Number(asked.process), action, call: from, return: to, outcome };
+    return { client: Number(invocation.process), action, call: from, return: to, outcome };
   });
   return {
     history,

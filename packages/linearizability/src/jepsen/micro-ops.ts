@@ -42,11 +42,11 @@ export function isIndependent(calls: readonly Call[]): boolean {
 
 /** Returns the micro-operations of a call, or null if the operation is not supported. */
 export function microOpsOf(
-  { invocation: asked, completion: reply }: Call,
+  { invocation, completion }: Call,
   independent: boolean,
 ): readonly MicroOp[] | null {
-  const { f, key: named } = asked;
-  const value = reply.value ?? asked.value;
+  const { f, key: named } = invocation;
+  const value = completion.value ?? invocation.value;
   if (f === "txn") return transactionMicroOps(value);
   const isKeyed = independent && named === undefined && isPair(value);
   const key = named !== undefined ? textOf(named) : isKeyed ? textOf(value[0]) : DEFAULT_KEY;

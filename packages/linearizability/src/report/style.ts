@@ -1,6 +1,7 @@
 /**
  * Style sheet of the HTML report, in the web UI's theme. Colours identify keys; red marks errors.
  */
+
 export const REPORT_STYLE = `
 :root{color-scheme:dark light;--ground:#0d1117;--raised:#121821;--line:#232c39;--text:#e9e6df;
 --muted:#94a0b0;--broken:#ff4d4f;--k0:#5898db;--k1:#e99e10;--k2:#bb719b;--k3:#39cb94;--k4:#f0e343;

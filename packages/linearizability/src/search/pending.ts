@@ -52,8 +52,8 @@ export function planOf(prepared: Moves): Plan {
 }
 
 /** Returns true for a blind write: an unconditional write of one key, which can go unobserved. */
-export function isBlind({ requires, excludes: refuses, writes }: Move): boolean {
-  return requires.length === 0 && refuses.length === 0 && writes.length === 1;
+export function isBlind({ requires, excludes, writes }: Move): boolean {
+  return requires.length === 0 && excludes.length === 0 && writes.length === 1;
 }
 
 export class PendingMoves {
@@ -91,8 +91,8 @@ export class PendingMoves {
   constructor(plan: Plan) {
     const { words, slotOf, slotCount, moves } = plan;
     this.#plan = plan;
-    this.#isMultiKey = Uint8Array.from(moves, ({ requires, excludes: refuses, writes }) => {
-      const slots = [...requires, ...refuses, ...writes].map((cell) => slotOf[cell]);
+    this.#isMultiKey = Uint8Array.from(moves, ({ requires, excludes, writes }) => {
+      const slots = [...requires, ...excludes, ...writes].map((cell) => slotOf[cell]);
       return slots.some((slot) => slot !== slots[0]) ? 1 : 0;
     });
     const perCell = (): Int32Array => new Int32Array(slotOf.length * words);
@@ -152,9 +152,9 @@ export class PendingMoves {
   }
 
   #countObservers(at: number, change: number): void {
-    const { requires, excludes: refuses } = this.#plan.moves[at]!;
+    const { requires, excludes } = this.#plan.moves[at]!;
     for (const cell of requires) this.observersLeft[cell]! += change;
-    for (const cell of refuses) this.observersLeft[cell]! += change;
+    for (const cell of excludes) this.observersLeft[cell]! += change;
   }
 
   /** Orders moves by return time, with optional moves last. */
@@ -165,7 +165,7 @@ export class PendingMoves {
 
   #listsOf(at: number): number[][] {
     const move = this.#plan.moves[at]!;
-    const { requires, excludes: refuses, writes, optional } = move;
+    const { requires, excludes, writes, optional } = move;
     const lists: number[][] = [];
     if (isBlind(move)) lists.push(this.blind);
     else if (writes.length > 0) {
@@ -173,14 +173,14 @@ export class PendingMoves {
       lists.push(from === undefined ? this.swapsFromAny : this.swapsFrom[from]!);
     }
     if (requires.length > 0 && !optional) lists.push(this.requiring);
-    if (writes.length === 0 && requires.length + refuses.length > 1)
+    if (writes.length === 0 && requires.length + excludes.length > 1)
       lists.push(this.multiConditionReads);
     return lists;
   }
 
   #toggleBits(at: number): void {
     const { bitIndexes, words, slotOf, moves } = this.#plan;
-    const { requires, excludes: refuses, writes, optional } = moves[at]!;
+    const { requires, excludes, writes, optional } = moves[at]!;
     const [word, bit] = [bitIndexes[at]! >> 5, 1 << (bitIndexes[at]! & 31)];
     const isReadOnly = writes.length === 0;
     const toggle = (sets: Int32Array, row: number): void => {
@@ -189,11 +189,11 @@ export class PendingMoves {
     for (const cell of requires) {
       if (!optional) toggle(this.needs, cell);
       if (!isReadOnly) toggle(this.conditionalWriters, cell);
-      else if (requires.length === 1 && refuses.length === 0) toggle(this.readers, cell);
+      else if (requires.length === 1 && excludes.length === 0) toggle(this.readers, cell);
     }
-    if (refuses.length === 1 && requires.length === 0) {
-      toggle(this.excluders, refuses[0]!);
-      toggle(this.excludersOfSlot, slotOf[refuses[0]!]!);
+    if (excludes.length === 1 && requires.length === 0) {
+      toggle(this.excluders, excludes[0]!);
+      toggle(this.excludersOfSlot, slotOf[excludes[0]!]!);
     }
     for (const cell of writes) toggle(this.writers, cell);
     if (isBlind(moves[at]!)) {

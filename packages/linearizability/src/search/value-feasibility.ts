@@ -104,9 +104,9 @@ export class ValueFeasibility {
    * the record at `start`.
    */
   isFeasible(cells: readonly number[], data: Int32Array, start: number): boolean {
-    const { observersLeft: looksLeft } = this.#pending;
+    const { observersLeft } = this.#pending;
     for (const cell of cells) {
-      if (looksLeft[cell]! > 0 && !this.#isCellFeasible(data, start, cell)) return false;
+      if (observersLeft[cell]! > 0 && !this.#isCellFeasible(data, start, cell)) return false;
     }
     return true;
   }
@@ -204,17 +204,17 @@ export class ValueFeasibility {
    */
   #collectPending(data: Int32Array, start: number, cell: number): void {
     const { words, slotCount, moves, slotOf } = this.#plan;
-    const { writers, needs, moveByBit: bySeat } = this.#pending;
+    const { writers, needs, moveByBit } = this.#pending;
     const used = start + slotCount;
     const slot = slotOf[cell]!;
     for (const list of [this.#producers, this.#consumers, this.#waiting]) list.length = 0;
     for (let word = 0; word < words; word += 1) {
       const row = cell * words + word;
       for (let left = writers[row]! & ~data[used + word]!; left !== 0; left &= left - 1) {
-        this.#insert(this.#producers, bySeat[word * 32 + 31 - Math.clz32(left & -left)]!);
+        this.#insert(this.#producers, moveByBit[word * 32 + 31 - Math.clz32(left & -left)]!);
       }
       for (let left = needs[row]! & data[used + words + word]!; left !== 0; left &= left - 1) {
-        const at = bySeat[word * 32 + 31 - Math.clz32(left & -left)]!;
+        const at = moveByBit[word * 32 + 31 - Math.clz32(left & -left)]!;
         const consumes = moves[at]!.writes.some((written) => slotOf[written] === slot);
         if (consumes) this.#insert(this.#consumers, at);
         else this.#waiting.push(at);

@@ -47,7 +47,7 @@ export function readStale(history: readonly Operation[], rng: Chance): Operation
 
 /** Makes a read return a value that was never written. */
 export function readUnwritten(history: readonly Operation[], rng: Chance): Operation[] {
-  return replaceRead(history, rng, () => "nobody wrote this");
+  return replaceRead(history, rng, () => "never written");
 }
 
 /** Swaps the results of a read and the next read of its key that returned a different value. */
