@@ -129,6 +129,12 @@ describe("after a follower has acknowledged a write that it has not applied yet"
     expect((await readThenApply(nodes.follower)).count).toBe(1n);
   });
 
+  test("a serializable read waits for a write that was forwarded as a call", async () => {
+    await using nodes = await servePair(WITHOUT_TIMEOUT);
+    await put(nodes.follower, "pear");
+    expect((await readThenApply(nodes.follower)).count).toBe(1n);
+  });
+
   test("Status and a new watch wait for the write", async () => {
     await using nodes = await pair(WITHOUT_TIMEOUT);
     const { follower } = nodes;

@@ -244,7 +244,8 @@ export async function serveScriptedNode(
   serverOptions: ServerOptions = {},
 ): Promise<ServedNode> {
   const node = createScriptedNode(id);
-  const server = new Server(serverOptions);
+  // As in production, unary calls take the fast path, which requires channelz to be disabled.
+  const server = new Server({ "grpc.enable_channelz": 0, ...serverOptions });
   const services = addClientServices(
     server,
     {

@@ -105,8 +105,10 @@ export function endMessages(
   error: StatusError | null,
   last?: Buffer,
   left?: () => void,
+  extraTrailers?: OutgoingHttpHeaders,
 ): void {
-  const trailers = error === null ? TRAILERS : statusOf(error);
+  const status = error === null ? TRAILERS : statusOf(error);
+  const trailers = extraTrailers === undefined ? status : { ...status, ...extraTrailers };
   stream.on("wantTrailers", () => {
     stream.sendTrailers(trailers);
     if (error !== null) takeNoMore(stream);
@@ -148,9 +150,14 @@ function statusOf({ code, details, metadata }: StatusError): OutgoingHttpHeaders
  * Answers with one message, framed, and the status OK. `left` is called when the system has taken it,
  * or never will.
  */
-export function answerStream(stream: ServerHttp2Stream, framed: Buffer, left?: () => void): void {
+export function answerStream(
+  stream: ServerHttp2Stream,
+  framed: Buffer,
+  left?: () => void,
+  extraTrailers?: OutgoingHttpHeaders,
+): void {
   beginMessages(stream);
-  endMessages(stream, null, framed, left);
+  endMessages(stream, null, framed, left, extraTrailers);
 }
 
 /** The same with a message of any size: a piece is handed on when the one before has left. */
@@ -158,6 +165,7 @@ export function answerInPieces(
   stream: ServerHttp2Stream,
   { list, length }: Pieces,
   left: () => void,
+  extraTrailers?: OutgoingHttpHeaders,
 ): void {
   const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix.writeUInt32BE(length, 1);
@@ -174,7 +182,7 @@ export function answerInPieces(
       }
     }
     stream.off("close", left);
-    endMessages(stream, null, undefined, left);
+    endMessages(stream, null, undefined, left, extraTrailers);
   };
   write();
 }

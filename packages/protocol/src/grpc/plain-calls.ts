@@ -4,8 +4,9 @@
  * without them a call costs about half. What is unusual (compressed requests, streams, unknown methods)
  * goes on to grpc-js.
  */
-import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
+import { LOG_INDEX_HEADER } from "../headers.ts";
 import { OUTCOME_HEADER } from "../refusal.ts";
 import { Pieces } from "../pieces.ts";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
@@ -67,6 +68,7 @@ class PlainCall implements Call, Caller {
   #head = NOTHING;
   #rest: Buffer[] | null = null;
   #byteCount = 0;
+  #trailers: OutgoingHttpHeaders | undefined;
   /** Somebody wants to know when it is over. */
   #isAwaited = false;
   /** Not null: the answer is on its way, and they are called when it has left. */
@@ -141,6 +143,10 @@ class PlainCall implements Call, Caller {
     return () => void this.stream.off("close", closed);
   }
 
+  setLogIndex(index: number): void {
+    this.#trailers = { [LOG_INDEX_HEADER]: String(index) };
+  }
+
   #answer(answer: unknown): void {
     if (this.answered || this.cancelled) return;
     this.answered = true;
@@ -148,7 +154,7 @@ class PlainCall implements Call, Caller {
     if (message.length > WHOLE_BYTES_MAX) {
       this.#whenLeft = [];
       const pieces = message instanceof Pieces ? message : Pieces.of(message);
-      answerInPieces(this.stream, pieces, () => this.#left());
+      answerInPieces(this.stream, pieces, () => this.#left(), this.#trailers);
     } else this.#answerWhole(message instanceof Pieces ? message.join() : message);
   }
 
@@ -159,8 +165,8 @@ class PlainCall implements Call, Caller {
     framed.set(message, PREFIX_BYTES);
     if (this.#isAwaited) {
       this.#whenLeft = [];
-      answerStream(this.stream, framed, () => this.#left());
-    } else answerStream(this.stream, framed);
+      answerStream(this.stream, framed, () => this.#left(), this.#trailers);
+    } else answerStream(this.stream, framed, undefined, this.#trailers);
   }
 
   #left(): void {
