@@ -1,8 +1,9 @@
+/** Tests writing and parsing of action files. */
 import { expect, test } from "vitest";
 import type { TimedAction } from "./action.ts";
 import { actionFileText, readActionFile } from "./action-file.ts";
 
-test("a list is the same when it is read again", () => {
+test("an action file parses to the list of actions that was written", () => {
   const actions: readonly TimedAction[] = [
     { atUs: 0, action: { kind: "crash", nodeId: 1 } },
     { atUs: 5, action: { kind: "step", step: { what: "next" } } },
@@ -17,6 +18,6 @@ test.each([
   ["null", "expected a file that the page saved"],
   ['{"raftariumActions":2}', "expected version 1, or a newer Raftarium, got 2"],
   ['{"raftariumActions":1,"actions":[{"atUs":0,"action":{"kind":"explode"}}]}', "cannot read"],
-])("%s is refused with a sentence", (text, reason) => {
+])("readActionFile rejects %s and explains why", (text, reason) => {
   expect(() => readActionFile(text)).toThrow(reason);
 });

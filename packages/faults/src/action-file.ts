@@ -1,4 +1,4 @@
-/** Lists of actions as files: JSON with a version, checked when it is read. */
+/** Reads and writes action files: versioned JSON lists of timed actions, validated on read. */
 import { parseJson } from "@raftarium/bytes";
 import type { TimedAction } from "./action.ts";
 import { FaultError, refuse } from "./fault-error.ts";
@@ -6,13 +6,13 @@ import { readActions } from "./read-actions.ts";
 
 const VERSION = 1;
 
-/** An action a line, for people and for diffs. */
+/** Serializes a list with one action per line, so that the file is easy to read and to diff. */
 export function actionFileText(actions: readonly TimedAction[]): string {
   const lines = actions.map((timed) => `    ${JSON.stringify(timed)}`).join(",\n");
   return `{\n  "raftariumActions": ${VERSION},\n  "actions": [\n${lines}\n  ]\n}\n`;
 }
 
-/** Throws FaultError, with what was expected, if it is no such list. */
+/** Parses an action file. Throws FaultError if the text is not a valid list of actions. */
 export function readActionFile(text: string): readonly TimedAction[] {
   const what = "read this list of actions";
   let found: { readonly raftariumActions?: unknown; readonly actions?: unknown } | null;

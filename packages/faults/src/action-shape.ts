@@ -1,6 +1,6 @@
 /**
- * The fields of every action: what a list of them from elsewhere is checked by, and what the types of
- * action.ts are made of.
+ * Zod schemas of all actions. They validate external input, and the types in action.ts are inferred
+ * from them.
  */
 import type { DiskFault, LinkView, RaftTiming } from "@raftarium/observer";
 import * as z from "zod/mini";
@@ -29,9 +29,9 @@ const disk = z.object({
   full: z.boolean(),
 }) satisfies z.ZodMiniType<DiskFault>;
 
-/** Rate 1: no fault. */
+/** A clock fault. A rate of 1 means no fault. */
 const clock = z.object({
-  /** 1.2: ticks come a fifth too fast. */
+  /** The speed of the node's clock. For example, 1.2 makes ticks 20% faster. */
   rate: amount,
 });
 
@@ -43,46 +43,51 @@ const timing = z.object({
   entriesPerAppendMax: z.optional(id),
 }) satisfies z.ZodMiniType<RaftTiming>;
 
-/** What a client asks. */
+/** A key-value request from a client. */
 const request = z.object({
   operation: z.enum(["put", "get", "delete"]),
   key: z.string(),
-  /** Of a put; else empty. */
+  /** The value to put. Empty for other operations. */
   value: z.string(),
-  /** The node to ask; null: any. */
+  /** The node that receives the request, or null for any node. */
   nodeId: z.nullable(id),
-  /** A get that the asked node answers from what it has, however old. */
+  /** If true, a get is served from the node's local state, which may be stale. */
   serializable: z.boolean(),
-  /** A write in a session: sent until its outcome is known, and carried out once. */
+  /**
+   * If true, the write uses a session: it is retried until its outcome is known, and applied
+   * exactly once.
+   */
   once: z.boolean(),
-  /** The client's own name for it: letters, digits, dots, dashes. */
+  /** A request id chosen by the client, made of letters, digits, dots and dashes. */
   requestId: z.string(),
-  /** The client gives up after so long, in cluster time. */
+  /** The client's timeout, in cluster time. */
   timeoutMs: amount,
 });
 
-/** A client that stays, by its name. */
+/** A command for a long-lived client, which is identified by its name. */
 const client = z.object({
-  /** Letters, digits, dashes. */
+  /** The client's name, made of letters, digits and dashes. */
   name: z.string(),
   /**
-   * `watch`: it hears of all changes of a key, whichever nodes come and go. `lock`: it waits for the lock of
-   * that name, and keeps it by a lease. `pause`: it stands still, and renews nothing. `leave`: it lets go of
-   * what it has, and ends.
+   * The operation that the client performs:
+   * - `watch` receives every change of a key, reconnecting when nodes fail.
+   * - `lock` waits for the named lock and holds it with a lease.
+   * - `pause` suspends the client, so that it stops renewing its leases.
+   * - `leave` releases the client's resources and ends it.
    */
   does: z.enum(["watch", "lock", "pause", "resume", "leave"]),
-  /** Of a watch or a lock; else empty. */
+  /** The key to watch or the name of the lock. Empty for other operations. */
   key: z.string(),
-  /** The node that it asks first; null: any. */
+  /** The node that the client connects to first, or null for any node. */
   nodeId: z.nullable(id),
 });
 
-/** What is done by hand to something that waits. */
+/** A manual step that acts on a pending message or timer. */
 const step = z.discriminatedUnion("what", [
-  /** Time passes up to the earliest thing that is due, and that is done. */
+  /** Advances time to the earliest pending event and executes that event. */
   z.object({ what: z.literal("next") }),
   z.object({
-    /** `hold`: it waits until it is stepped. */
+    /** `hold` keeps the message pending until another step acts on it. */
     what: z.enum(["deliver", "drop", "duplicate", "hold"]),
     messageId: z.object({ source: id, incarnation: count, sequence: count }),
   }),
@@ -96,20 +101,20 @@ export const action = z.discriminatedUnion("kind", [
   }),
   z.object({ kind: z.enum(["heal", "add-node"]) }),
   z.object({ kind: z.literal("link"), link }),
-  /** These at once; the others stay as they are. */
+  /** Sets several links atomically and leaves all other links unchanged. */
   z.object({ kind: z.literal("links"), links: z.array(link) }),
   z.object({ kind: z.literal("partition"), groups: z.array(z.array(id)) }),
   z.object({ kind: z.literal("disk"), nodeId: id, disk }),
   z.object({ kind: z.literal("clock"), nodeId: id, clock }),
-  /** Exactly these members vote, the others learn. */
+  /** Makes exactly these members voters; all other members become learners. */
   z.object({ kind: z.literal("set-voters"), nodeIds: z.array(id) }),
   z.object({ kind: z.literal("timing"), timing }),
-  /** So many requests a second from now on, from clients of no name; 0: none. */
+  /** Sets the rate of background requests from anonymous clients. A rate of 0 stops the load. */
   z.object({ kind: z.literal("load"), requestsPerSecond: amount }),
   z.object({ kind: z.literal("request"), request }),
   z.object({ kind: z.literal("client"), client }),
   z.object({ kind: z.literal("step"), step }),
 ]);
 
-/** `atUs`: cluster time since the beginning. */
+/** A list of timed actions. `atUs` is the cluster time since the start of the run. */
 export const actions = z.array(z.object({ atUs: count, action }));

@@ -1,7 +1,7 @@
 /**
- * Everything that can be done to a cluster, as data. A simulated run is made of a seed, a number of
- * nodes and a list of these with their times; the same list can be carried out on real processes.
- * Their fields are declared once, in action-shape.ts.
+ * Types of all actions that can be applied to a cluster. A simulated run is defined by a seed, a
+ * node count and a list of timed actions; the same list can be applied to real processes. The
+ * fields are declared once, in action-schema.ts.
  */
 import type { DiskFault } from "@raftarium/observer";
 import type * as z from "zod/mini";
@@ -17,7 +17,10 @@ export type ClusterAction = Constant<z.infer<typeof action>>;
 export type ActionKind = ClusterAction["kind"];
 export type ActionOf<Kind extends ActionKind> = ClusterAction & { readonly kind: Kind };
 
-/** All but clients' requests, which have an API of their own. */
+/**
+ * An action that maps to a PlaygroundService RPC: any action except a client request, which has its
+ * own API.
+ */
 export type CalledAction = ActionOf<Exclude<ActionKind, "request">>;
 
 export type ClientRequest = ActionOf<"request">["request"];
@@ -26,11 +29,14 @@ export type Step = ActionOf<"step">["step"];
 export type ClockFault = ActionOf<"clock">["clock"];
 export type ProcessFaultKind = "crash" | "restart" | "pause" | "resume" | "stop" | "wipe";
 
-/** Those that break something, or mend it. */
+/** An action that injects or removes a fault. */
 export type Fault = ActionOf<ProcessFaultKind | "link" | "partition" | "heal" | "disk" | "clock">;
 
 export interface TimedAction {
-  /** Cluster time since the beginning, whole microseconds. Equal times: in the order of the list. */
+  /**
+   * Cluster time since the start of the run, in whole microseconds. Actions with equal times run in
+   * list order.
+   */
   readonly atUs: number;
   readonly action: ClusterAction;
 }

@@ -1,3 +1,4 @@
+/** Tests the validation and the descriptions of actions. */
 import { link } from "@raftarium/observer/testing";
 import { describe, expect, test } from "vitest";
 import type { ClientRequest, ClusterAction } from "./action.ts";
@@ -19,7 +20,7 @@ const PUT: ClientRequest = {
   timeoutMs: 5000,
 };
 
-describe("an action that makes no sense is refused with the reason", () => {
+describe("invalid actions", () => {
   const refused: readonly (readonly [ClusterAction, string])[] = [
     [
       { kind: "link", link: link(1, 7, CUT) },
@@ -93,12 +94,12 @@ describe("an action that makes no sense is refused with the reason", () => {
       "cannot fire the timer of node 0: expected a node out of 1, 2, got 0",
     ],
   ];
-  test.each(refused)("%j", (action, message) => {
+  test.each(refused)("validateAction rejects %j and explains why", (action, message) => {
     expect(() => validateAction(action, NODES)).toThrow(new FaultError(message));
   });
 });
 
-test("what makes sense is accepted", () => {
+test("validateAction accepts valid actions", () => {
   const actions: readonly ClusterAction[] = [
     { kind: "crash", nodeId: 1 },
     { kind: "resume", nodeId: 1 },
@@ -143,6 +144,6 @@ test.each<readonly [ClusterAction, string]>([
     },
     "drop a message of node 4",
   ],
-])("%j is called: %s", (action, words) => {
+])("the action %j is described as: %s", (action, words) => {
   expect(actionWords(action)).toBe(words);
 });

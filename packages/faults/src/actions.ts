@@ -1,6 +1,6 @@
 /**
- * Of each action that there is: what it is called, and when it makes no sense. Those that are done to
- * one node are in node-actions.ts.
+ * Defines the RPC name, description and validation of each action. Actions that take only a node id
+ * are listed in node-actions.ts.
  */
 import type { NodeId } from "@raftarium/raft";
 import type {
@@ -24,15 +24,23 @@ import { NODE_ACTIONS, isNodeAction, type NodeActionKind } from "./node-actions.
 import { validateTiming } from "./timing.ts";
 
 interface Definition<Action> {
-  /** Of PlaygroundService: a request with the action's fields does it to a live cluster. */
+  /**
+   * The PlaygroundService RPC that applies the action to a live cluster. Its request has the
+   * action's fields.
+   */
   readonly call?: string;
-  /** In a few words, the name of what came of it: "put fruit = pear". */
-  readonly words: (action: Action) => string;
-  /** Throws FaultError, naming what is wrong. Says nothing about whether it would have an effect. */
+  /** Returns a short description of the action, such as "put fruit = pear". */
+  readonly describe: (action: Action) => string;
+  /**
+   * Throws FaultError if the action is invalid. Does not check whether the action would have an
+   * effect.
+   */
   readonly check: (action: Action, nodeIds: readonly NodeId[]) => void;
 }
 
-/** Beyond these a clock is not wrong but absurd: timers would fire all the time, or never. */
+/**
+ * Limits of a clock's rate. Outside this range, timers would fire constantly or practically never.
+ */
 export const CLOCK_RATE_MIN = 0.01;
 export const CLOCK_RATE_MAX = 100;
 export const REQUESTS_PER_SECOND_MAX = 100_000;
@@ -42,16 +50,20 @@ const always = (): void => undefined;
 
 function onNode(kind: NodeActionKind): Definition<{ readonly nodeId: NodeId }> {
   const { verb, call } = NODE_ACTIONS[kind];
-  const words = ({ nodeId }: { readonly nodeId: NodeId }) => `${verb} node ${nodeId}`;
-  return { call, words, check: (action, ids) => validateNodeId(words(action), action.nodeId, ids) };
+  const describe = ({ nodeId }: { readonly nodeId: NodeId }) => `${verb} node ${nodeId}`;
+  return {
+    call,
+    describe,
+    check: (action, ids) => validateNodeId(describe(action), action.nodeId, ids),
+  };
 }
 
 const ACTIONS = {
-  "add-node": { call: "addNode", words: () => "add a node", check: always },
-  heal: { call: "heal", words: () => "heal all links", check: always },
+  "add-node": { call: "addNode", describe: () => "add a node", check: always },
+  heal: { call: "heal", describe: () => "heal all links", check: always },
   link: {
     call: "setLink",
-    words({ link }) {
+    describe({ link }) {
       const where = `the link from ${link.source} to ${link.target}`;
       if (!isFaulty(link)) return `heal ${where}`;
       return `${link.cut ? "cut" : "disturb"} ${where}`;
@@ -60,7 +72,7 @@ const ACTIONS = {
   },
   links: {
     call: "setLinks",
-    words({ links }) {
+    describe({ links }) {
       const what = links.every(({ cut }) => cut) ? "cut" : "change";
       return `${what} ${links.length} ways between nodes`;
     },
@@ -68,7 +80,7 @@ const ACTIONS = {
   },
   partition: {
     call: "partition",
-    words({ groups }) {
+    describe({ groups }) {
       const alone = groups.length === 2 ? groups.find((group) => group.length === 1) : undefined;
       if (alone !== undefined) return `cut off node ${alone[0]}`;
       return `part ${groups.map((group) => group.join(", ")).join(" | ")}`;
@@ -77,8 +89,8 @@ const ACTIONS = {
   },
   disk: {
     call: "setDisk",
-    words({ nodeId, disk: { delayMs, fail, full } }) {
-      const what = fail ? "break" : full ? "fill" : delayMs > 0 ? "slow down" : "mend";
+    describe({ nodeId, disk: { delayMs, fail, full } }) {
+      const what = fail ? "break" : full ? "fill" : delayMs > 0 ? "slow down" : "repair";
       return `${what} the disk of node ${nodeId}`;
     },
     check({ nodeId, disk }, nodeIds) {
@@ -89,7 +101,7 @@ const ACTIONS = {
   },
   clock: {
     call: "setClock",
-    words({ nodeId, clock: { rate } }) {
+    describe({ nodeId, clock: { rate } }) {
       const what = rate === 1 ? "set right" : rate > 1 ? "speed up" : "slow down";
       return `${what} the clock of node ${nodeId}`;
     },
@@ -102,7 +114,7 @@ const ACTIONS = {
   },
   "set-voters": {
     call: "setVoters",
-    words: ({ nodeIds }) => `let ${nodeIds.join(", ")} vote`,
+    describe: ({ nodeIds }) => `let ${nodeIds.join(", ")} vote`,
     check({ nodeIds: voters }, nodeIds) {
       const what = "change who votes";
       if (voters.length === 0) refuse(what, "at least one voter", "none");
@@ -112,12 +124,12 @@ const ACTIONS = {
   },
   timing: {
     call: "setTiming",
-    words: () => "change Raft's times",
+    describe: () => "change Raft's times",
     check: ({ timing }) => validateTiming(timing),
   },
   load: {
     call: "setLoad",
-    words: ({ requestsPerSecond }) => `send ${requestsPerSecond} requests a second`,
+    describe: ({ requestsPerSecond }) => `send ${requestsPerSecond} requests a second`,
     check({ requestsPerSecond }) {
       if (requestsPerSecond >= 0 && requestsPerSecond <= REQUESTS_PER_SECOND_MAX) return;
       const expected = `from 0 to ${REQUESTS_PER_SECOND_MAX} requests a second`;
@@ -125,13 +137,13 @@ const ACTIONS = {
     },
   },
   request: {
-    words: ({ request: { operation, key, value } }) =>
+    describe: ({ request: { operation, key, value } }) =>
       operation === "put" ? `put ${key} = ${value}` : `${operation} ${key}`,
     check: ({ request }, nodeIds) => validateRequest(request, nodeIds),
   },
   client: {
     call: "setClient",
-    words({ client: { name, does, key } }) {
+    describe({ client: { name, does, key } }) {
       if (does === "watch") return `let ${name} watch ${key}`;
       if (does === "lock") return `let ${name} ask for the lock ${key}`;
       return `${does === "leave" ? "end" : does} ${name}`;
@@ -140,7 +152,7 @@ const ACTIONS = {
   },
   step: {
     call: "step",
-    words({ step }) {
+    describe({ step }) {
       if (step.what === "next") return "take one step";
       if (step.what === "fire-timer") return `end the timer of node ${step.nodeId}`;
       return `${step.what} a message of node ${step.messageId.source}`;
@@ -151,7 +163,10 @@ const ACTIONS = {
   readonly [Kind in Exclude<ActionKind, NodeActionKind>]: Definition<ActionOf<Kind>>;
 };
 
-/** The kind has chosen the definition. */
+/**
+ * Returns the definition for an action's kind. The cast is safe because the kind selects the
+ * definition.
+ */
 function definitionOf({ kind }: ClusterAction): Definition<ClusterAction> {
   const found = isNodeAction(kind) ? onNode(kind) : ACTIONS[kind];
   return found as Definition<ClusterAction>;
@@ -161,12 +176,17 @@ export function callNameOf(kind: CalledAction["kind"]) {
   return isNodeAction(kind) ? NODE_ACTIONS[kind].call : ACTIONS[kind].call;
 }
 
-/** "crash node 1", "put fruit = pear", "cut the link from 1 to 2". */
+/**
+ * Returns a short description of an action, such as "crash node 1" or "cut the link from 1 to 2".
+ */
 export function actionWords(action: ClusterAction): string {
-  return definitionOf(action).words(action);
+  return definitionOf(action).describe(action);
 }
 
-/** Throws FaultError, naming what is wrong. Says nothing about whether it would have an effect. */
+/**
+ * Throws FaultError if the action is invalid. Does not check whether the action would have an
+ * effect.
+ */
 export function validateAction(action: ClusterAction, nodeIds: Iterable<NodeId>): void {
   definitionOf(action).check(action, [...nodeIds]);
 }

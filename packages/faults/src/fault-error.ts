@@ -1,9 +1,11 @@
-/** A fault that makes no sense. Nothing was changed by it. */
+/** The error that is thrown for invalid faults and actions. */
+
+/** Thrown for an invalid fault or action, before any state is changed. */
 export class FaultError extends Error {
   override readonly name = "FaultError";
 }
 
-/** The grammar of all of these: `cannot <what>: expected <expected>, got <found>`. */
+/** Throws a FaultError with the message `cannot <operation>: expected <expected>, got <found>`. */
 export function refuse(what: string, expected: string, found: unknown): never {
   throw new FaultError(`cannot ${what}: expected ${expected}, got ${String(found)}`);
 }

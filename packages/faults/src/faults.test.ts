@@ -1,3 +1,4 @@
+/** Tests the table of link faults. */
 import { link } from "@raftarium/observer/testing";
 import { describe, expect, test } from "vitest";
 import type { LinkView } from "./index.ts";
@@ -6,8 +7,8 @@ import { CUT, FaultError, NO_LINK_FAULT, affects, createLinkTable } from "./inde
 const cuts = (links: readonly LinkView[]): string[] =>
   links.filter(({ cut }) => cut).map(({ source, target }) => `${source}>${target}`);
 
-describe("the table of links", () => {
-  test("a fault holds for one direction only, until it is set to nothing", () => {
+describe("LinkTable", () => {
+  test("a link fault applies to one direction only, until it is cleared", () => {
     const table = createLinkTable(() => [1, 2, 3]);
     table.set(link(1, 2, { delayMs: 40, messageKinds: ["vote"] }));
     expect(table.of(1, 2)).toEqual({ ...NO_LINK_FAULT, delayMs: 40, messageKinds: ["vote"] });
@@ -17,7 +18,7 @@ describe("the table of links", () => {
     expect(table.links()).toEqual([]);
   });
 
-  test("a partition cuts both ways between groups; a node in no group is alone", () => {
+  test("a partition cuts links between groups in both directions and isolates nodes that are in no group", () => {
     const table = createLinkTable(() => [1, 2, 3, 4]);
     table.partition([[1, 2], [3]]);
     expect(cuts(table.links())).toEqual([
@@ -34,7 +35,7 @@ describe("the table of links", () => {
     ]);
   });
 
-  test("a new partition takes the place of the last, and leaves delays inside a group", () => {
+  test("a new partition replaces the previous one and keeps delays within a group", () => {
     const table = createLinkTable(() => [1, 2, 3]);
     table.set(link(1, 2, { delayMs: 9 }));
     table.partition([[1, 2], [3]]);
@@ -42,7 +43,7 @@ describe("the table of links", () => {
     expect(table.links()).toEqual([link(1, 2, { delayMs: 9 })]);
   });
 
-  test("heal heals everything; prune drops what leads to nodes that are gone", () => {
+  test("prune removes the link faults of removed nodes, and heal removes all link faults", () => {
     let ids = [1, 2, 3];
     const table = createLinkTable(() => ids);
     table.partition([[1], [2], [3]]);
@@ -53,7 +54,7 @@ describe("the table of links", () => {
     expect(table.links()).toEqual([]);
   });
 
-  test("several at once are all or nothing", () => {
+  test("setAll changes no link if one of the links is invalid", () => {
     const table = createLinkTable(() => [1, 2, 3]);
     table.set(link(1, 2, CUT));
     expect(() => table.setAll([link(2, 3, CUT), link(3, 9, CUT)])).toThrow(FaultError);
@@ -62,7 +63,7 @@ describe("the table of links", () => {
     expect(cuts(table.links())).toEqual(["1>2", "2>3"]);
   });
 
-  test("a fault without kinds affects all of them", () => {
+  test("a link fault affects the message kinds that it lists, or all kinds if it lists none", () => {
     expect(affects(CUT, "snapshot")).toBe(true);
     expect(affects({ ...CUT, messageKinds: ["vote"] }, "snapshot")).toBe(false);
     expect(affects({ ...CUT, messageKinds: ["vote"] }, "vote")).toBe(true);

@@ -1,41 +1,41 @@
-/** What a node's own store holds, a page at a time, for whoever looks at it from outside. */
+/** Types and helpers for listing the keys in a node's local store, one page at a time. */
 import { bytesOf, prefixEnd, textOf } from "@raftarium/bytes";
 
 export interface KeysWanted {
-  /** All keys that begin with it. */
+  /** Only keys with this prefix are listed. */
   readonly prefix: string;
-  /** Only what comes after this key; null: from the first on. */
+  /** The page starts after this key, or at the first key if null. */
   readonly after: Uint8Array | null;
 }
 
 export interface FoundKey {
   readonly bytes: Uint8Array;
-  /** As it is shown. */
+  /** The key as display text. */
   readonly key: string;
   readonly value: string;
 }
 
 export interface KeysFound {
-  /** In the order of their bytes, KEYS_MAX at most. */
+  /** At most KEYS_MAX keys, in byte order. */
   readonly rows: readonly FoundKey[];
-  /** How many there are, those on later pages included. */
+  /** The number of matching keys, including those on later pages. */
   readonly count: number;
-  /** Of the store, then. */
+  /** The store's revision at the time of the read. */
   readonly revision: number;
 }
 
-/** On one page. */
+/** The maximum number of keys per page. */
 export const KEYS_MAX = 100;
 
-/** The range that this is, as etcd's API has ranges. */
+/** Converts a page request to the `key` and `rangeEnd` of an etcd Range request. */
 export function keyRangeOf({ prefix, after }: KeysWanted) {
   const begin = bytesOf(prefix);
-  // The next key that there can be is longer by a zero byte.
+  // Appending a zero byte gives the smallest key that sorts after `after`.
   const key = after === null ? begin : Uint8Array.of(...after, 0);
   return { key: key.length === 0 ? new Uint8Array(1) : key, rangeEnd: prefixEnd(begin) };
 }
 
-/** A key as an answer of that API has it. */
+/** Converts a key-value pair from an etcd Range response to a row for display. */
 export function foundKey(found: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;

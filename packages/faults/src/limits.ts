@@ -1,8 +1,8 @@
-/** What a cluster that is shown on the page can be like, live or simulated. */
+/** Limits of the clusters that the web UI shows, whether live or simulated. */
 
-/** So many nodes have room on the page. */
+/** The maximum number of nodes that fit in the web UI. */
 export const NODES_MAX = 9;
-/** How fast time may run: cluster seconds per second. */
+/** The lowest speed, in seconds of cluster time per second of wall-clock time. */
 export const SPEED_MIN = 0.001;
-/** Real time. */
+/** The highest speed, which is real time. */
 export const SPEED_MAX = 1;

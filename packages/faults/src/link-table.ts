@@ -1,11 +1,15 @@
-/** Which links of a cluster are faulty, and how. */
+/** Tracks the current fault of each link in a cluster. */
 import type { NodeId } from "@raftarium/raft";
 import type { LinkView, LinkFault } from "./link.ts";
 import { CUT, NO_LINK_FAULT, isFaulty, validateLink, validatePartition } from "./link.ts";
 
 export type LinkTable = ReturnType<typeof createLinkTable>;
 
-/** @param nodeIds asked anew each time: members come and go. */
+/**
+ * Creates an empty link table.
+ * @param nodeIds returns the current members. It is called on every use, because membership
+ *   changes.
+ */
 export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
   let faulty: readonly {
     readonly source: NodeId;
@@ -13,7 +17,10 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
     readonly fault: LinkFault;
   }[] = [];
 
-  /** The fault of one direction; NO_LINK_FAULT if there is none. */
+  /**
+   * Returns the fault of the link from `source` to `target`, or NO_LINK_FAULT if the link is
+   * healthy.
+   */
   const of = (source: NodeId, target: NodeId): LinkFault =>
     faulty.find((link) => link.source === source && link.target === target)?.fault ?? NO_LINK_FAULT;
 
@@ -22,7 +29,9 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
     faulty = isFaulty(fault) ? [...others, { source, target, fault }] : others;
   }
 
-  /** The same as `set` for several at once; the others stay. Throws FaultError, then nothing is changed. */
+  /**
+   * Sets several links atomically. If any link is invalid, throws FaultError and changes nothing.
+   */
   function setAll(links: readonly LinkView[]): void {
     for (const link of links) validateLink(link, nodeIds());
     links.forEach(put);
@@ -30,12 +39,13 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
 
   return {
     of,
-    /** Puts this fault in the place of whatever the link had. Throws FaultError. */
+    /** Replaces the fault of one link. Throws FaultError if the link is invalid. */
     set: (link: LinkView): void => setAll([link]),
     setAll,
     /**
-     * Cuts every link between different groups, both ways, and un-cuts those inside a group. What
-     * else a link inside a group has stays. Nodes in no group are alone. Throws FaultError.
+     * Cuts all links between different groups in both directions, and reconnects the links within
+     * each group, keeping their other faults. Nodes that are in no group are isolated. Throws
+     * FaultError if the groups are invalid.
      */
     partition(groups: readonly (readonly NodeId[])[]): void {
       validatePartition(groups, nodeIds());
@@ -49,16 +59,16 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
         }
       }
     },
-    /** Every link is well again. */
+    /** Removes all link faults. */
     heal(): void {
       faulty = [];
     },
-    /** Drops the faults of links that lead to or from nodes that are no longer there. */
+    /** Removes the faults of links to or from nodes that are no longer members. */
     prune(): void {
       const ids = new Set(nodeIds());
       faulty = faulty.filter(({ source, target }) => ids.has(source) && ids.has(target));
     },
-    /** The faulty links, by source and then target. */
+    /** Returns the faulty links, sorted by source and then by target. */
     links: (): LinkView[] =>
       faulty
         .map(({ source, target, fault }) => ({ source, target, ...fault }))

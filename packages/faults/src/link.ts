@@ -1,4 +1,7 @@
-/** Faults of links: one direction of one pair of nodes, all kinds of messages or some. */
+/**
+ * Defines and validates link faults. A link fault affects one direction between two nodes, for some
+ * or all message kinds.
+ */
 import type { LinkFault, LinkView, MessageKind } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { refuse } from "./fault-error.ts";
@@ -26,7 +29,10 @@ export const NO_LINK_FAULT: LinkFault = {
 
 export const CUT: LinkFault = { ...NO_LINK_FAULT, cut: true };
 
-/** Kinds alone are no fault: they only narrow one. */
+/**
+ * Returns true if the fault has any effect. `messageKinds` only restricts a fault and is not a
+ * fault by itself.
+ */
 export function isFaulty(fault: LinkFault): boolean {
   const { cut, delayMs, jitterMs, dropRate, duplicateRate } = fault;
   return cut || [delayMs, jitterMs, dropRate, duplicateRate].some((amount) => amount > 0);
@@ -36,7 +42,7 @@ export function affects(fault: LinkFault, kind: MessageKind): boolean {
   return fault.messageKinds.length === 0 || fault.messageKinds.includes(kind);
 }
 
-/** Throws FaultError, naming what is wrong, unless the link could be set. */
+/** Throws FaultError if the link's node ids or fault settings are invalid. */
 export function validateLink(link: LinkView, nodeIds: Iterable<NodeId>): void {
   const what = `set the link from ${link.source} to ${link.target}`;
   const ids = [...nodeIds];
@@ -54,7 +60,7 @@ export function validateLink(link: LinkView, nodeIds: Iterable<NodeId>): void {
   }
 }
 
-/** Groups must not overlap and must name nodes that exist. Nodes in no group are alone. */
+/** Throws FaultError if the groups overlap or contain unknown nodes. A node may be in no group. */
 export function validatePartition(
   groups: readonly (readonly NodeId[])[],
   nodeIds: Iterable<NodeId>,

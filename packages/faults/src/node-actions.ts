@@ -1,13 +1,14 @@
 /**
- * What can be done to one node, if nothing need be said but to which. Lists of actions, the calls of a
- * live cluster and the client tool have all that they know of it from here.
+ * The table of actions whose only parameter is a node id. Action lists, the RPCs of a live cluster
+ * and `raft-client` all take their definitions from this table.
  */
 
 /**
- * @param verb as in "crash node 1"
- * @param call of PlaygroundService
- * @param command of `raft-client`: its name, its help, and what is said of the node then. Left out: the
- *   tool has more to say.
+ * Creates a row of NODE_ACTIONS.
+ * @param verb the verb in the action's description, as in "crash node 1".
+ * @param call the name of the PlaygroundService RPC.
+ * @param command the name, help text and success message of the `raft-client` command. Omitted if
+ *   `raft-client` defines the command itself.
  */
 function toNode<const Call extends string>(
   verb: string,
@@ -17,30 +18,30 @@ function toNode<const Call extends string>(
   return { verb, call, command };
 }
 
-/** In the order of the client tool's help. */
+/** The node actions, in the order in which `raft-client --help` lists them. */
 export const NODE_ACTIONS = {
   crash: toNode("crash", "crashNode", ["crash", "SIGKILL", "crashed"]),
-  restart: toNode("restart", "restartNode", ["restart", "start a node again", "restarted"]),
+  restart: toNode("restart", "restartNode", ["restart", "restart a node", "restarted"]),
   pause: toNode("pause", "pauseNode", ["pause", "SIGSTOP", "paused"]),
   resume: toNode("resume", "resumeNode", ["resume", "SIGCONT", "resumed"]),
   stop: toNode("stop", "stopNode", [
     "stop",
-    "SIGTERM, the node hands over and leaves cleanly",
+    "SIGTERM: transfer leadership and shut down",
     "stopped",
   ]),
   "remove-node": toNode("remove", "removeNode", [
     "remove",
-    "take a node out of the cluster, then end it",
+    "remove a node from the cluster, then stop it",
     "removed",
   ]),
   "transfer-leadership": toNode("hand leadership to", "transferLeadership", [
     "transfer",
-    "hand leadership over to a node",
+    "transfer leadership to a node",
     "asked to lead",
   ]),
   campaign: toNode("time out", "campaign", [
     "campaign",
-    "let a node's election timer fire now",
+    "fire a node's election timer now",
     "timed out: campaigning",
   ]),
   wipe: toNode("wipe", "wipeNode"),

@@ -1,3 +1,4 @@
+/** Tests the validation of action lists from external sources. */
 import { expect, test } from "vitest";
 import { NO_DISK_FAULT } from "./action.ts";
 import { CUT } from "./link.ts";
@@ -16,7 +17,7 @@ const request = {
   timeoutMs: 5000,
 } as const;
 
-/** What some kinds say, that say more than a node. */
+/** Sample fields for each action kind that is not in NODE_ACTIONS. */
 const OTHERS = {
   "add-node": {},
   heal: {},
@@ -33,7 +34,7 @@ const OTHERS = {
   step: { step: { what: "drop", messageId: { source: 1, incarnation: 1, sequence: 4 } } },
 };
 
-test("every kind of action comes back as it was", () => {
+test("readActions accepts every kind of action unchanged after a JSON round trip", () => {
   const all = [
     ...Object.keys(NODE_ACTIONS).map((kind) => ({ kind, nodeId: 1 })),
     ...Object.entries(OTHERS).map(([kind, rest]) => ({ kind, ...rest })),
@@ -61,6 +62,6 @@ test.each([
     ],
     "cannot read action 1: expected at_us of 5 or more, got 4",
   ],
-])("what is no such list is refused with the place: %j", (found, message) => {
+])("readActions rejects the invalid list %j and reports where the error is", (found, message) => {
   expect(() => readActions(found)).toThrow(message);
 });

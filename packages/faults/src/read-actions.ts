@@ -1,4 +1,4 @@
-/** Lists of actions that come from elsewhere: a link, a file. Every mistake is named. */
+/** Validates lists of actions from external sources, such as URLs and files. */
 import type * as z from "zod/mini";
 import type { TimedAction } from "./action.ts";
 import { actions } from "./action-shape.ts";
@@ -27,7 +27,10 @@ function oneOf(values: readonly unknown[]): string {
   return values.length === 1 ? String(values[0]) : `one of ${values.join(", ")}`;
 }
 
-/** Throws FaultError with the place of the first that can't be read, or is out of order. */
+/**
+ * Validates a list of actions. Throws FaultError with the position of the first invalid or
+ * out-of-order action.
+ */
 export function readActions(found: unknown): readonly TimedAction[] {
   const read = actions.safeParse(found);
   if (!read.success) {

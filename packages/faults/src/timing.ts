@@ -1,4 +1,4 @@
-/** Raft's own times, as people set them. */
+/** Defaults and validation for the Raft timing settings that users can change. */
 import type { RaftTiming } from "@raftarium/observer";
 import { refuse } from "./fault-error.ts";
 import { validateAmount } from "./link.ts";
@@ -11,7 +11,7 @@ export const DEFAULT_TIMING: RaftTiming = {
 
 export const TIMING_MS_MAX = 60_000;
 
-/** Throws FaultError, naming what is wrong. */
+/** Throws FaultError if a timing setting is out of range or inconsistent with another. */
 export function validateTiming(timing: RaftTiming): void {
   const what = "set Raft's times";
   const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;

@@ -1,16 +1,19 @@
-/** `pnpm lesson [NAME] [--seed S] [--seeds N]`: what a lesson says, and whether it happens. */
+/**
+ * The `pnpm lesson` command: runs lessons in the simulator, prints their text and checks that every
+ * step completes.
+ */
 import { parseArgs } from "node:util";
 import { LESSONS, type Lesson } from "../src/index.ts";
 import { playLesson } from "../src/testing/index.ts";
 
 const USAGE = `usage: pnpm lesson [NAME] [--seed S] [--seeds N]
 
-Plays a lesson in the simulator, by 'Do it for me', and prints what it says there. Without a name: all.
+Runs a lesson in the simulator with 'Do it for me' and prints its text. Runs all lessons if NAME is omitted.
 
-  --seed S    the first seed (default: the lesson's own)
-  --seeds N   tries it with so many, and prints only the first (default 1)
+  --seed S    the first seed (default: the lesson's seed)
+  --seeds N   the number of seeds to run; only the first run is printed (default 1)
 
-Exit code 0: all that it promises happened. 1: something did not. 64: bad options.
+Exits with 0 if every step completed, 1 if a step did not, and 64 if the options are invalid.
 `;
 
 function play(lesson: Lesson, firstSeed: number, seedCount: number): void {
@@ -18,7 +21,7 @@ function play(lesson: Lesson, firstSeed: number, seedCount: number): void {
   const steps = texts.map(({ title, text, seen }) => `${title}\n  ${text}\n  > ${seen}`);
   process.stdout.write(`# ${lesson.title}\n\n${steps.join("\n\n")}\n\n`);
   for (let seed = firstSeed + 1; seed < firstSeed + seedCount; seed += 1) playLesson(lesson, seed);
-  if (seedCount > 1) process.stdout.write(`It happened with ${seedCount} seeds.\n\n`);
+  if (seedCount > 1) process.stdout.write(`All steps completed with ${seedCount} seeds.\n\n`);
 }
 
 function main(): number {

@@ -1,4 +1,7 @@
-/** What 'Do it for me' does, one action after the other, and what a set-up does before a lesson begins. */
+/**
+ * The actions that a lesson performs during its setup, or in a step when the user clicks 'Do it for
+ * me'.
+ */
 import type { ClientRequest, ClusterAction, RaftTiming } from "@raftarium/faults";
 import { hasProcess, type ClusterNode } from "@raftarium/observer";
 import { holds, type Condition } from "./condition.ts";
@@ -10,16 +13,19 @@ export type LessonAction =
   | { readonly kind: "freeze" | "thaw" }
   | { readonly kind: "run"; readonly until: Condition }
   | { readonly kind: "act"; readonly action: ActionNow; readonly isDone?: Condition }
-  /** Asked by a client. */
+  /** A client request. */
   | {
       readonly kind: "put" | "get";
       readonly key: string;
       readonly action: ActionNow;
-      /** The person has done it already, since the step began: it is not done again. */
+      /**
+       * Holds if the user has already sent this request during the step, in which case the action
+       * is skipped.
+       */
       readonly isDone: Condition;
     };
 
-/** An action, with the nodes that names stand for now. */
+/** Builds a cluster action, resolving node names against the current cluster. */
 type ActionNow = (now: Now) => ClusterAction;
 
 const PATIENCE_MS = 30_000;
@@ -27,7 +33,7 @@ const PATIENCE_MS = 30_000;
 export const freeze: LessonAction = { kind: "freeze" };
 export const thaw: LessonAction = { kind: "thaw" };
 
-/** Time goes on until that is so. */
+/** Advances time until the condition holds. */
 export function run(until: Condition): LessonAction {
   return { kind: "run", until };
 }
@@ -36,7 +42,10 @@ function act(action: ActionNow): Extract<LessonAction, { kind: "act" }> {
   return { kind: "act", action };
 }
 
-/** Each with how the node is once it is done; undefined: it has left. */
+/**
+ * For each node action, a predicate that is true once the action has taken effect. `node` is
+ * undefined if it was removed.
+ */
 const TO_NODE = {
   crash: (node) => node !== undefined && !hasProcess(node),
   restart: (node) => node !== undefined && hasProcess(node),
@@ -57,11 +66,11 @@ export const crash = toNode("crash");
 export const restart = toNode("restart");
 export const pause = toNode("pause");
 export const resume = toNode("resume");
-/** 'Time out now'. */
+/** Makes a node start an election, like the 'Time out now' button. */
 export const campaign = toNode("campaign");
 export const removeNode = toNode("remove-node");
 
-/** While time is frozen: its timer ends. */
+/** Fires a node's timer while time is frozen. */
 export function fireTimer(node: Who): LessonAction {
   return act((now) => ({ kind: "step", step: { what: "fire-timer", nodeId: idOf(node, now) } }));
 }
@@ -70,7 +79,7 @@ export function setVoters(...nodes: readonly Who[]): LessonAction {
   return act((now) => ({ kind: "set-voters", nodeIds: nodes.map((node) => idOf(node, now)) }));
 }
 
-/** No group hears another one; those who are in none are one more. */
+/** Partitions the cluster into the given groups. The remaining nodes form one additional group. */
 export function partition(...groups: readonly (readonly Who[])[]): LessonAction {
   return act((now) => {
     const named = groups.map((group) => group.map((node) => idOf(node, now)));
@@ -87,12 +96,12 @@ export function setTiming(timing: RaftTiming): LessonAction {
   return act(() => ({ kind: "timing", timing }));
 }
 
-/** So many writes a second, from clients of no name. */
+/** Sets the rate of background writes from anonymous clients. */
 export function load(requestsPerSecond: number): LessonAction {
   return act(() => ({ kind: "load", requestsPerSecond }));
 }
 
-/** A client of that name watches a key from now on, at this node first. */
+/** Starts a named client that watches a key, connecting to node `to` first. */
 export function watch(client: string, key: string, to: Who): LessonAction {
   return {
     ...act((now) => ({
@@ -103,7 +112,7 @@ export function watch(client: string, key: string, to: Who): LessonAction {
   };
 }
 
-/** A client of that name wants a lock, and keeps it; it asks this node first. */
+/** Starts a named client that acquires and holds a lock, connecting to node `to` first. */
 export function takeLock(client: string, lock: string, to: Who): LessonAction {
   return act((now) => ({
     kind: "client",
@@ -111,7 +120,7 @@ export function takeLock(client: string, lock: string, to: Who): LessonAction {
   }));
 }
 
-/** It does nothing more, and does not know it. */
+/** Suspends a named client. The client does not notice that it was suspended. */
 export function pauseClient(client: string): LessonAction {
   return act(() => ({
     kind: "client",
@@ -120,11 +129,11 @@ export function pauseClient(client: string): LessonAction {
 }
 
 interface Asking {
-  /** The node to ask; left out: any. */
+  /** The node that receives the request. Defaults to any node. */
   readonly to?: Who;
-  /** Of a put: in a session. */
+  /** If true, a put uses a session and is applied exactly once. */
   readonly once?: boolean;
-  /** Of a get: from what the asked node has, however old. */
+  /** If true, a get is served from the node's local state, which may be stale. */
   readonly serializable?: boolean;
 }
 
@@ -138,7 +147,7 @@ function ask(operation: "put" | "get", key: string, value: string, asking: Askin
       nodeId: to === undefined ? null : idOf(to, now),
       serializable,
       once,
-      // So much had been observed by then: no other request has this name.
+      // The view's version counts observations, so it makes the request id unique.
       requestId: `lesson-${now.view.version}`,
       timeoutMs: PATIENCE_MS,
     };

@@ -1,4 +1,7 @@
-/** Each lesson as people take it: what its words say is done by hand, and what it says then is so. */
+/**
+ * Tests each lesson with a simulated user who follows the instructions manually, and checks that
+ * the lesson's claims are true.
+ */
 import { describe, expect, test } from "vitest";
 import { crash, put, type LessonAction } from "./actions.ts";
 import type { Lesson } from "./lesson.ts";
@@ -23,12 +26,16 @@ const WAYS: Record<string, Way> = {
   },
 };
 
-/** Before the page has seen it, they press 'Next'. */
+/**
+ * Strategies in which the user clicks 'Next' before the web UI has detected that the step is
+ * complete.
+ */
 const HASTY_WAYS: Record<string, Way> = {
-  whole: asItSays,
-  "half of it": (student, deeds) => student.does(deeds.slice(0, Math.ceil(deeds.length / 2))),
-  "the other way round"(student, deeds) {
-    // Whom they only find on the way can't be asked before.
+  all: asItSays,
+  "only the first half": (student, deeds) =>
+    student.does(deeds.slice(0, Math.ceil(deeds.length / 2))),
+  "in reverse order"(student, deeds) {
+    // Reverse only between `run` actions, because later actions may use names that a `run` binds.
     const parts: LessonAction[][] = [[]];
     for (const deed of deeds) {
       if (deed.kind === "run") parts.push([deed], []);
@@ -38,19 +45,22 @@ const HASTY_WAYS: Record<string, Way> = {
   },
 };
 
-/** What the page says of a key, and what a get must say then. */
-const CLAIMS: readonly (readonly [says: RegExp, key: string, value: string | null])[] = [
+/** Claims that lessons make about a key, each with the value that a get must then return. */
+const CLAIMS: readonly (readonly [pattern: RegExp, key: string, value: string | null])[] = [
   [/All five have it/u, "colour", "red"],
   [/fruit is still pear|Fruit is pear|the pear stays|^Pear\.|The plum is lost/u, "fruit", "pear"],
   [/have the pear\./u, "fruit", "pear"],
   [/There is no fruit|^There is none/u, "fruit", null],
   [/its lines replaced the pear|^Plum\./u, "fruit", "plum"],
-  [/It was done after all|it was written anew/u, "fruit", "fig"],
+  [/It was done after all|it was written again/u, "fruit", "fig"],
   [/There is no tea/u, "drink", null],
   [/The tea, still waiting/u, "drink", "tea"],
 ];
 
-/** Up to this step, from 0. What the page said of each. */
+/**
+ * Takes a lesson through the zero-based step `last`. Returns the student and the result text of
+ * each step.
+ */
 function take(lesson: Lesson, way: Way, last = lesson.steps.length): [Student, string[]] {
   const student = new Student(lesson);
   const texts: string[] = [];
@@ -58,7 +68,7 @@ function take(lesson: Lesson, way: Way, last = lesson.steps.length): [Student, s
     if (texts.length > 0) student.next();
     const { text } = student;
     way(student, doIt);
-    expect(student.waitsForIt(), `it sees '${title}'`).toBe(true);
+    expect(student.waitsForIt(), `expected the step '${title}' to complete`).toBe(true);
     expect(student.text).toBe(text);
     texts.push(student.seen);
   }
@@ -67,40 +77,59 @@ function take(lesson: Lesson, way: Way, last = lesson.steps.length): [Student, s
 
 const SLOW = { timeout: 60_000 };
 
-test.each(LESSONS)("$name: what it says, a get says, too", SLOW, (lesson) => {
-  for (const [at, texts] of take(lesson, asItSays)[1].entries()) {
-    for (const [, key, value] of CLAIMS.filter(([says]) => says.test(texts))) {
-      expect(take(lesson, asItSays, at)[0].finds(key), texts).toBe(value);
+test.each(LESSONS)(
+  "lesson $name: a get confirms every claim about a key's value",
+  SLOW,
+  (lesson) => {
+    for (const [at, texts] of take(lesson, asItSays)[1].entries()) {
+      for (const [, key, value] of CLAIMS.filter(([says]) => says.test(texts))) {
+        expect(take(lesson, asItSays, at)[0].finds(key), texts).toBe(value);
+      }
     }
-  }
+  },
+);
+
+describe.each(Object.entries(WAYS))("actions performed %s", (_, way) => {
+  test.each(LESSONS)(
+    "lesson $name detects that each step was completed manually",
+    SLOW,
+    (lesson) => void take(lesson, way),
+  );
 });
 
-describe.each(Object.entries(WAYS))("done %s", (_, way) => {
-  test.each(LESSONS)("$name sees it", SLOW, (lesson) => void take(lesson, way));
-});
+describe.each(Object.entries(HASTY_WAYS))(
+  "actions performed (%s), followed by 'Next'",
+  (_, way) => {
+    test.each(LESSONS)(
+      "lesson $name: 'Next' completes a step without repeating the user's writes",
+      SLOW,
+      (lesson) => {
+        const student = new Student(lesson);
+        for (const { doIt = [] } of stepsOf(lesson)) {
+          way(student, doIt);
+          const { writes } = student;
+          if (!student.isDone) student.next();
+          expect(student.isDone).toBe(true);
+          const more = student.writes.slice(writes.length);
+          expect(more.filter((write) => writes.includes(write))).toEqual([]);
+          student.next();
+        }
+      },
+    );
+  },
+);
 
-describe.each(Object.entries(HASTY_WAYS))("done %s, and 'Next'", (_, way) => {
-  test.each(LESSONS)("$name goes on, and writes nothing again", SLOW, (lesson) => {
-    const student = new Student(lesson);
-    for (const { doIt = [] } of stepsOf(lesson)) {
-      way(student, doIt);
-      const { writes } = student;
-      if (!student.isDone) student.next();
-      expect(student.isDone).toBe(true);
-      const more = student.writes.slice(writes.length);
-      expect(more.filter((write) => writes.includes(write))).toEqual([]);
-      student.next();
-    }
-  });
-});
-
-test("who crashes the watched node too early reads which node sent it to the reader", SLOW, () => {
-  const student = new Student(LESSONS.find(({ name }) => name === "missing-nothing")!);
-  student.does([crash("a")]);
-  student.waits(3);
-  student.does([put("fruit", "pear")]);
-  expect(student.waitsForIt()).toBe(true);
-  const [, watched] = /at node (\d)/u.exec(student.text)!;
-  expect(student.seen).toMatch(/^Node \d sent it/u);
-  expect(student.seen).not.toContain(`Node ${watched} sent it`);
-});
+test(
+  "missing-nothing names the node that really sent the event if the watched node is crashed early",
+  SLOW,
+  () => {
+    const student = new Student(LESSONS.find(({ name }) => name === "missing-nothing")!);
+    student.does([crash("a")]);
+    student.waits(3);
+    student.does([put("fruit", "pear")]);
+    expect(student.waitsForIt()).toBe(true);
+    const [, watched] = /at node (\d)/u.exec(student.text)!;
+    expect(student.seen).toMatch(/^Node \d sent it/u);
+    expect(student.seen).not.toContain(`Node ${watched} sent it`);
+  },
+);

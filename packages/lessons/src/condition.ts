@@ -1,36 +1,39 @@
 /**
- * What a step waits for: a question about the view of the cluster. The answer names what was found, for
- * the texts and steps that follow.
+ * Conditions are the predicates on a cluster view that complete a lesson step. A condition can bind
+ * names to the nodes, entries and requests that it matched, for use in later texts and steps.
  */
 import type { ClusterView } from "@raftarium/observer";
 import type { Names, Now } from "./names.ts";
 
-/** What a condition is judged by. */
+/** The input of a condition. */
 export interface Look extends Now {
-  /** The view when the step began. */
+  /** The view at the start of the step. */
   readonly start: ClusterView;
 }
 
-/** The names that were found; null: it is not so (yet). */
+/** Returns the names that the condition binds if it holds, or null if it does not hold. */
 export type Condition = (look: Look) => Names | null;
 
-/** A condition that names nothing. */
+/** Creates a condition that binds no names from a predicate. */
 export function holds(isSo: (look: Look) => boolean): Condition {
   return (look) => (isSo(look) ? {} : null);
 }
 
-/** What was found, with a name if one is wanted; undefined: nothing was. */
+/**
+ * Builds a condition's result. Returns null if there is no match; otherwise binds the match to the
+ * name `as`, if given.
+ */
 export function named(thing: Names[string] | undefined, as: string | undefined): Names | null {
   if (thing === undefined) return null;
   return as === undefined ? {} : { [as]: thing };
 }
 
-/** Something has got this name. */
+/** Holds if the name is bound. */
 export function known(name: string): Condition {
   return holds(({ names }) => names[name] !== undefined);
 }
 
-/** What the first ones name, the next ones may speak of. */
+/** Holds if all conditions hold. Later conditions can use the names that earlier ones bind. */
 export function all(...conditions: readonly Condition[]): Condition {
   return (look) => {
     let names: Names = {};

@@ -1,4 +1,7 @@
-/** 'Do it for me': the actions of a lesson, turned into moves on the cluster as it is. */
+/**
+ * Implements lesson setup and 'Do it for me' by translating lesson actions into moves on the
+ * current cluster.
+ */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
 import { calm } from "./conditions/nodes.ts";
@@ -10,21 +13,28 @@ import { beginLesson, stepsOf, type Progress } from "./progress.ts";
 export type Move =
   | { readonly kind: "act"; readonly action: ClusterAction }
   | { readonly kind: "freeze" | "thaw" }
-  /** Frozen: the next thing happens. Else time passes. */
+  /** Executes the next pending event if time is frozen; otherwise lets time pass. */
   | { readonly kind: "time" }
-  /** To the moment at which the step began: from where the cluster is now it would not happen any more. */
+  /**
+   * Rewinds to the start of the step, because the step can no longer complete from the current
+   * state.
+   */
   | { readonly kind: "back" };
 
-/** So long it may take once all is done: in the cluster's time, or in steps while that stands still. */
+/**
+ * Limits on waiting for a step to complete after the last action: in cluster time, or in single
+ * steps if time is frozen.
+ */
 const PATIENCE_US = 4_000_000;
 const PATIENCE_STEPS = 600;
 const NEXT: ClusterAction = { kind: "step", step: { what: "next" } };
 
 /**
- * Gives one move after the other, and must be given the view after each. Returns that view, and what was
- * named on the way.
+ * Yields the moves for a list of actions. The caller must pass in the view after each move. Returns
+ * the final view and the bound names.
  *
- * @param start what has happened since then counts for `run`
+ * @param start the view at the start of the step. Conditions consider everything that happened
+ *   after it.
  */
 function* movesOf(
   actions: readonly LessonAction[],
@@ -32,7 +42,10 @@ function* movesOf(
   start = first.view,
 ): Generator<Move, Now, ClusterView> {
   let { view, names } = first;
-  /** The places among the requests of the last write, and of the one that the next must come after. */
+  /**
+   * Positions in `view.requests` of the latest write, and of the write that the next write must
+   * follow.
+   */
   let [writtenAt, afterAt] = [-1, -1];
   for (const next of actions) {
     if (next.kind === "run") {
@@ -60,7 +73,7 @@ function placeOf(found: Names | null, view: ClusterView): number {
   return asked?.kind === "request" ? [...view.requests.keys()].indexOf(asked.requestId) : -1;
 }
 
-/** Makes of any cluster with a leader the one with which the lesson begins. */
+/** Brings any cluster that has a leader into the lesson's initial state. */
 export function* setUp(lesson: Lesson, first: ClusterView): Generator<Move, Progress, ClusterView> {
   return yield* begin(lesson, yield* arrange(lesson, first));
 }
@@ -70,14 +83,15 @@ function* arrange(lesson: Lesson, first: ClusterView): Generator<Move, Now, Clus
   return yield* movesOf(lesson.setUp ?? [], { view, names: namesIn(view) });
 }
 
-/** Of a cluster that `arrangeFrozen` has prepared. */
+/** Starts a lesson on a cluster that `arrangeFrozen` has prepared. */
 export function* begin(lesson: Lesson, now: Now): Generator<Move, Progress, ClusterView> {
-  // Whoever comes back to the beginning finds it as it was: frozen only if the lesson begins so.
+  // Thaw before recording the initial view, so that rewinding to it freezes time only in lessons
+  // that start frozen.
   const begun = lesson.frozen === true ? now.view : yield { kind: "thaw" };
   return beginLesson(lesson, begun, { ...now.names, ...namesIn(begun) });
 }
 
-/** The first part of `setUp`, as actions on a cluster whose time stands still. Gives what it has named. */
+/** Runs the first part of `setUp` as plain actions on a frozen cluster. Returns the bound names. */
 export function* arrangeFrozen(
   lesson: Lesson,
   first: ClusterView,
@@ -91,7 +105,10 @@ export function* arrangeFrozen(
   return move.value.names;
 }
 
-/** Of the step that is shown, until it has happened. What the person has done is not done again. */
+/**
+ * Yields moves until the current step is complete, skipping actions that the user has already
+ * performed.
+ */
 export function* doItForMe(
   progress: Progress,
   first: ClusterView,
@@ -103,7 +120,10 @@ export function* doItForMe(
   }
 }
 
-/** False: it does not happen. */
+/**
+ * Tries to complete the current step. Returns false if the step does not complete within the
+ * limits.
+ */
 function* tryIt(
   { lesson, at, start, names }: Progress,
   first: ClusterView,

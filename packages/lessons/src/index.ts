@@ -1,6 +1,6 @@
 /**
- * Lessons: what they are (`lesson.ts`), the conditions that say that something has happened
- * (`condition.ts`), and what follows a person through one (`progress.ts`, `do-it.ts`).
+ * Interactive lessons: their definition (`lesson.ts`), the conditions that complete a step
+ * (`condition.ts`), the user's progress (`progress.ts`) and 'Do it for me' (`autoplay.ts`).
  */
 export type { LessonAction } from "./actions.ts";
 export type { Lesson } from "./lesson.ts";

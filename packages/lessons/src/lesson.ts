@@ -1,11 +1,14 @@
 /**
- * A lesson, as data: what it says, what the person does, and how it is known that it has happened.
- * The README of this package shows how to write one.
+ * Defines a lesson as data: its text, the user's actions, and the condition that completes each
+ * step. The package README explains how to write a lesson.
  */
 import type { Condition } from "./condition.ts";
 import type { LessonAction } from "./actions.ts";
 
-/** What was seen, if it can be one thing or another: the first of which `when` is so. */
+/**
+ * One of several possible result texts of a step. The first outcome whose `when` condition holds is
+ * shown.
+ */
 export interface Outcome {
   readonly when: Condition;
   readonly text: string;
@@ -16,44 +19,52 @@ export function when(condition: Condition, text: string): Outcome {
 }
 
 export interface Step {
-  /** What it is about, in a few words. */
+  /** A short heading for the step. */
   readonly title: string;
-  /** What to know and what to do. Texts may have `code` and {names}. */
+  /** The explanation and instructions. Texts may contain `code` spans and {name} placeholders. */
   readonly text: string;
   readonly until: Condition;
-  /** Something that passes before: what has got a name while it was so keeps it, for `seen`. */
+  /**
+   * A transient condition that may hold before `until` does. The names that it binds remain
+   * available to `seen`.
+   */
   readonly meanwhile?: Condition;
-  /** What has happened, with the nodes and numbers of this run. */
+  /**
+   * The result text, shown when the step is complete. Placeholders are filled in with values from
+   * this run.
+   */
   readonly seen: string | readonly Outcome[];
-  /** Left out: time goes on until it has happened. */
+  /** The actions of 'Do it for me'. If omitted, time just advances until the step is complete. */
   readonly doIt?: readonly LessonAction[];
 }
 
-/** Something to try at the end: the cluster answers. */
+/** The final step of a lesson: a question that the user answers by experimenting on the cluster. */
 export interface Question extends Step {
   /**
-   * Tried from the moment at which this step (1: the first; 0: the beginning) had happened, as another
-   * future. Left out: from now on.
+   * The step after which the question branches off: 1 for the first step, or 0 for the start of the
+   * lesson. If omitted, the question continues from the current state.
    */
   readonly from?: number;
 }
 
 export interface Lesson {
-  /** In the link: `?lesson=a-write`. */
+  /** The lesson's id in URLs, as in `?lesson=a-write`. */
   readonly name: string;
   readonly title: string;
-  /** One sentence for the list: what is found out. */
+  /** A short summary for the list of lessons. */
   readonly idea: string;
   readonly minutes: number;
   readonly nodes: number;
-  /** Of the simulated cluster on the page. It must work with any other, too. */
+  /**
+   * The seed of the simulated cluster in the web UI. The lesson must also work with any other seed.
+   */
   readonly seed: number;
-  /** Time stands still when it begins: the person steps. */
+  /** If true, the lesson starts with time frozen, and the user advances it step by step. */
   readonly frozen?: true;
-  /** Done before it begins, from when somebody leads. */
+  /** Actions that run before the lesson starts, once the cluster has a leader. */
   readonly setUp?: readonly LessonAction[];
   readonly steps: readonly Step[];
   readonly question: Question;
-  /** Why real processes can't do it; left out: they can. */
+  /** The reason why the lesson cannot run on real processes. Omitted if it can. */
   readonly onlySimulated?: string;
 }

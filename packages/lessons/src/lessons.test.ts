@@ -1,4 +1,4 @@
-/** Each lesson happens as it says, whatever the cluster is like. */
+/** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
 import { leader } from "./conditions/nodes.ts";
 import { answered } from "./conditions/requests.ts";
@@ -7,20 +7,27 @@ import type { Lesson } from "./lesson.ts";
 import { LESSONS } from "./lessons/index.ts";
 import { playLesson } from "./testing/index.ts";
 
-/** Dealt out to the lessons; `pnpm lesson --seeds 100` plays each with all of them. */
+/**
+ * The number of seeds that are divided among the lessons. `pnpm lesson --seeds 100` runs every
+ * lesson with every seed.
+ */
 const SEEDS = 50;
-/** A second or two, on a machine that has nothing else to do. */
+/** A lesson takes a second or two on an idle host. The long timeout allows for busy hosts. */
 const BUSY = { timeout: 60_000 };
 
 describe("lessons", () => {
-  test.each(LESSONS)("$name happens with its own seed, and with others", BUSY, (lesson) => {
-    playLesson(lesson, lesson.seed);
-    for (let seed = 1 + LESSONS.indexOf(lesson); seed <= SEEDS; seed += LESSONS.length) {
-      playLesson(lesson, seed);
-    }
-  });
+  test.each(LESSONS)(
+    "lesson $name completes with its own seed and with other seeds",
+    BUSY,
+    (lesson) => {
+      playLesson(lesson, lesson.seed);
+      for (let seed = 1 + LESSONS.indexOf(lesson); seed <= SEEDS; seed += LESSONS.length) {
+        playLesson(lesson, seed);
+      }
+    },
+  );
 
-  test("each has a link of its own", () => {
+  test("every lesson has a unique, URL-safe name", () => {
     const names = LESSONS.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     for (const name of names) expect(name).toMatch(/^[a-z0-9-]+$/);
@@ -52,23 +59,23 @@ const HONEST: Lesson = {
   },
 };
 
-describe("a lesson that is wrong fails, and says where", () => {
+describe("playLesson with an incorrect lesson", () => {
   const [step] = HONEST.steps;
 
-  test("what it promises does not happen", () => {
+  test("playLesson reports the lesson, seed and step if a step never completes", () => {
     const without = { ...HONEST, steps: [{ ...step!, doIt: [] }] };
     expect(() => playLesson(HONEST, 1)).not.toThrow();
     expect(() => playLesson(without, 1)).toThrow(
-      "lesson 'honest', seed 1, 'one': expected it to happen",
+      "lesson 'honest', seed 1, 'one': expected the step to complete",
     );
   });
 
-  test("there is nothing to do", () => {
+  test("playLesson fails if a step is complete before any action", () => {
     const done = { ...HONEST, steps: [{ ...step!, until: leader({ as: "heir" }) }] };
-    expect(() => playLesson(done, 1)).toThrow("it has happened already");
+    expect(() => playLesson(done, 1)).toThrow("the step is already complete");
   });
 
-  test("it speaks of somebody whom it has not named", () => {
+  test("playLesson fails if a text uses an unbound name", () => {
     const strange = { ...HONEST, steps: [{ ...step!, seen: "{hair} leads" }] };
     expect(() => playLesson(strange, 1)).toThrow("cannot fill in {hair}: expected a name");
   });

@@ -1,10 +1,14 @@
-/** What the words of a lesson stand for in this run: `leader` is node 3, `entry` is index 7 of term 2. */
+/**
+ * Binds the names in a lesson to objects of the current run: for example, `leader` to node 3, or
+ * `entry` to index 7 of term 2.
+ */
 import { leaderOf, nodeById, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 
 /**
- * A node: a name that it got when the lesson began (`leader`; the others `a`, `b`, `c`…) or from a
- * condition's `as`; or the first that runs and is none of these.
+ * Refers to a node. A string is a name that was bound at the start of the lesson (`leader`, `a`,
+ * `b`, `c`…) or by a condition's `as`. `{ but }` selects the first running node that is not in the
+ * list.
  */
 export type Who = string | { readonly but: readonly Who[] };
 
@@ -15,13 +19,13 @@ export type Thing =
 
 export type Names = Readonly<Record<string, Thing>>;
 
-/** A cluster, and what has a name in it. */
+/** A cluster view together with the names that are bound in it. */
 export interface Now {
   readonly view: ClusterView;
   readonly names: Names;
 }
 
-/** Of the nodes as a lesson finds them. */
+/** Binds the initial node names: `leader`, and `a`, `b`, `c`… for the other nodes. */
 export function namesIn(view: ClusterView): Names {
   const leaderId = leaderOf(view)?.nodeId;
   const names: Record<string, Thing> = {};
@@ -48,14 +52,15 @@ export function thingOf<Kind extends Thing["kind"]>(
   throw new Error(`cannot find '${name}': expected the name of a ${kind}, got ${found}`);
 }
 
-/** Throws where a lesson speaks of somebody whom it has not named. */
+/** Resolves a node reference to an id. Throws if the reference uses an unbound name. */
 export function idOf(who: Who, now: Now): NodeId {
   if (typeof who === "string") return thingOf(who, "node", now.names).nodeId;
   const not = who.but.map((other) => idOf(other, now));
   const found = now.view.nodes.find(
     ({ nodeId, health }) => health === "running" && !not.includes(nodeId),
   );
-  // 0: there is none, and the action that needs it is refused with the reason.
+  // If no node matches, return the invalid id 0, so that the action is rejected with an
+  // explanation.
   return found?.nodeId ?? 0;
 }
 

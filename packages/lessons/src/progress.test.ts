@@ -1,3 +1,4 @@
+/** Tests navigation between the steps of a lesson. */
 import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { not } from "./condition.ts";
@@ -44,7 +45,7 @@ const LESSON: Lesson = {
   question: { title: "why", text: "", from: 1, until: healed, seen: "healed again" },
 };
 
-test("a step is left once it has happened; back is to read, and undoes nothing", () => {
+test("a lesson advances only after the step is complete, and going back undoes nothing", () => {
   const begun = beginLesson(LESSON, FROZEN, {});
   expect(look(begun, FROZEN)).toBe(begun);
   expect(forward(begun)).toBe(begun);
@@ -57,7 +58,7 @@ test("a step is left once it has happened; back is to read, and undoes nothing",
   expect(forward(back(question))).toEqual(question);
 });
 
-test("the question is tried from the moment that it names, as often as one likes", () => {
+test("a question starts from the step that it names and can be retried", () => {
   const asked = forward(look(beginLesson(LESSON, FROZEN, {}), LED));
   expect(questionFrom(asked)).toBe(LED);
   const answered = look(tryQuestion(asked, LED), FROZEN);

@@ -1,6 +1,6 @@
 /**
- * How far somebody is in a lesson. Values only: `look` takes every new view, and gives back the same
- * object unless something has happened.
+ * Tracks a user's progress through a lesson as an immutable value. `updateProgress` takes each new
+ * view and returns the same object if nothing changed.
  */
 import type { ClusterView } from "@raftarium/observer";
 import type { Look } from "./condition.ts";
@@ -8,9 +8,9 @@ import type { Lesson, Step } from "./lesson.ts";
 import type { Names } from "./names.ts";
 import { fill, type Piece } from "./words.ts";
 
-/** What was seen when a step had happened. */
+/** The record of a completed step. */
 export interface Seen {
-  /** What the step said, as long as it had not happened. */
+  /** The instructions that were shown before the step completed. */
   readonly text: readonly Piece[];
   readonly pieces: readonly Piece[];
   readonly view: ClusterView;
@@ -18,14 +18,14 @@ export interface Seen {
 
 export interface Progress {
   readonly lesson: Lesson;
-  /** The step that is shown, from 0; after the last one the question. */
+  /** The zero-based index of the current step. The question follows the last step. */
   readonly at: number;
   readonly names: Names;
-  /** The cluster when the lesson began. */
+  /** The view at the start of the lesson. */
   readonly begun: ClusterView;
-  /** The cluster when the step that is waited for began. */
+  /** The view at the start of the first incomplete step. */
   readonly start: ClusterView;
-  /** One for each step that has happened, in order. */
+  /** The results of the completed steps, in order. */
   readonly seen: readonly Seen[];
 }
 
@@ -41,7 +41,7 @@ export function stepOf({ lesson, at }: Progress): Step {
   return stepsOf(lesson)[at]!;
 }
 
-/** Whether the step that is shown has happened. */
+/** Returns true if the current step is complete. */
 export function hasHappened({ at, seen }: Progress): boolean {
   return at < seen.length;
 }
@@ -61,7 +61,7 @@ export function look(progress: Progress, view: ClusterView): Progress {
   return { ...progress, names: outcome.names, start: view, seen: [...seen, happened] };
 }
 
-/** What is said of it, and all that has a name by then. */
+/** Returns the result text of a completed step, and all names that are bound at that point. */
 function outcomeOf({ seen, title }: Step, now: Look): { text: string; names: Names } {
   if (typeof seen === "string") return { text: seen, names: now.names };
   for (const { when, text } of seen) {
@@ -69,35 +69,41 @@ function outcomeOf({ seen, title }: Step, now: Look): { text: string; names: Nam
     if (found !== null) return { text, names: { ...now.names, ...found } };
   }
   throw new Error(
-    `cannot say what was seen of '${title}': expected an outcome that fits, found none`,
+    `cannot choose the result text of '${title}': expected a matching outcome, found none`,
   );
 }
 
-/** To the next step; the same if this one has not happened, or is the last. */
+/** Moves to the next step. Does nothing if the current step is incomplete or is the last one. */
 export function forward(progress: Progress): Progress {
   const isLast = progress.at >= progress.lesson.steps.length;
   return isLast || !hasHappened(progress) ? progress : { ...progress, at: progress.at + 1 };
 }
 
-/** To read what was before; nothing is undone. */
+/** Shows the previous step again, without undoing anything in the cluster. */
 export function back(progress: Progress): Progress {
   return progress.at === 0 ? progress : { ...progress, at: progress.at - 1 };
 }
 
-/** The view from which the question is to be tried; null: from now on. */
+/**
+ * Returns the view from which the question branches off, or null if it continues from the current
+ * state.
+ */
 export function questionFrom({ lesson, begun, seen }: Progress): ClusterView | null {
   const { from } = lesson.question;
   if (from === undefined) return null;
   return from === 0 ? begun : (seen[from - 1]?.view ?? null);
 }
 
-/** The question is tried from here on: again, too. */
+/** Starts or restarts the question from the given view. */
 export function tryQuestion(progress: Progress, view: ClusterView): Progress {
   const { steps } = progress.lesson;
   return { ...progress, at: steps.length, start: view, seen: progress.seen.slice(0, steps.length) };
 }
 
-/** What the step says, with all that had a name when it began. */
+/**
+ * Returns the instructions of the current step, filled in with the values from the start of the
+ * step.
+ */
 export function textOf(progress: Progress): readonly Piece[] {
   const { seen, at } = progress;
   return seen[at]?.text ?? fill(stepOf(progress).text, progress.names, progress.start);

@@ -1,16 +1,19 @@
-/** Texts of lessons, with the nodes and numbers of this run in place of {names}. */
+/** Fills in the {name} placeholders of lesson texts with values from the current run. */
 import { holdersOf, listWords, nodeById, type ClusterView } from "@raftarium/observer";
 import { plainTerm, type Words } from "@raftarium/words";
 import type { Names, Thing } from "./names.ts";
 
-/** A piece of a text; `code`: as one types it. */
+/** A span of lesson text. `code` is true for text that the user types literally. */
 export interface Piece extends Words {
   readonly code: boolean;
 }
 
 const TOKEN = /`(?<code>[^`]*)`|\{(?<name>[^}]*)\}/gu;
 
-/** Throws if it speaks of something that has no name, or not that property. */
+/**
+ * Fills in a text's placeholders and splits it into spans. Throws if a placeholder uses an unknown
+ * name or property.
+ */
 export function fill(text: string, names: Names, view: ClusterView): readonly Piece[] {
   const pieces: Piece[] = [];
   const push = (piece: string | Words, code = false): void => {

@@ -1,13 +1,14 @@
+/** Tests splitting an observation stream into chunks. */
 import { expect, test } from "vitest";
 import { createChunker, createFold, type Chunk } from "./index.ts";
 import { committed, observer } from "./testing/index.ts";
 
-test("each chunk leads to the next one's view, stamps crossing or not", () => {
+test("folding a chunk yields the next chunk's keyframe, even if timestamps are out of order", () => {
   const emit = observer();
   const chunks: Chunk[] = [];
   const chunker = createChunker({ chunkSize: 10, onChunk: (chunk) => chunks.push(chunk) });
   for (let index = 1; index <= 95; index += 1) {
-    // What node 2 observed comes late, with the stamps of when it happened.
+    // Node 2's observations arrive late but keep their original timestamps.
     const atUs = (index - (index % 2) * 3) * 1000;
     chunker.append(emit(1 + (index % 2), committed(index), 1, atUs));
   }

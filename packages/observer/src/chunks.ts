@@ -1,38 +1,41 @@
 /**
- * Cuts what is observed into chunks that can each be folded alone. Their order is that of arrival:
- * nodes' stamps may cross by a little.
+ * Splits an observation stream into chunks that can each be folded independently. Observations stay
+ * in arrival order, so timestamps from different nodes may be slightly out of order.
  */
 import type { Observation } from "./observation.ts";
 import { EMPTY_VIEW, createFold } from "./fold.ts";
 import type { ClusterView } from "./view.ts";
 
-/** A view, and what was observed from then on. */
+/** A starting view (the keyframe) and the observations that follow it. */
 export interface Chunk {
   readonly keyframe: ClusterView;
   readonly observations: readonly Observation[];
 }
 
-/** Its first moment, microseconds; 0: there is none. */
+/** Returns a chunk's start time in microseconds, or 0 if the chunk has none. */
 export function beginningOf({ keyframe, observations }: Chunk): number {
   return keyframe.timeUs || (observations[0]?.timeUs ?? 0);
 }
 
 export interface ChunkerOptions {
-  /** So many observations are a chunk. */
+  /** The number of observations per chunk. */
   readonly chunkSize?: number;
-  /** The view that it begins with: nothing known, unless others recorded what was before. */
+  /** The initial view. Defaults to the empty view; set it to continue an earlier recording. */
   readonly start?: ClusterView;
-  /** Gets each chunk once nothing is added to it any more. */
+  /** Called with each chunk when it is complete. */
   readonly onChunk?: (chunk: Chunk) => void;
 }
 
 export interface Chunker {
   append(observation: Observation): void;
-  /** The newest chunk, to which observations are added. */
+  /** Returns the newest chunk, which is still receiving observations. */
   readonly current: () => Chunk;
-  /** The view after everything appended. */
+  /** Returns the view after all appended observations. */
   view(): ClusterView;
-  /** The same without the messages, to look at before the next observation and then forget. */
+  /**
+   * Like `view`, but cheaper: the result may omit messages and is valid only until the next
+   * observation.
+   */
   readonly glance: () => ClusterView;
 }
 

@@ -1,3 +1,4 @@
+/** Property-based tests for comparing two cluster views. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { differencesBetween } from "./compare.ts";
@@ -39,7 +40,7 @@ function swapped(difference: Difference): Difference {
   return { ...difference, here: difference.there, there: difference.here } as Difference;
 }
 
-/** The logs that it says are alike before a place, and differ there. */
+/** Asserts that logs are equal before each reported index and differ at that index. */
 function demandLogs(here: ClusterView, there: ClusterView, found: readonly Difference[]): void {
   for (const [at, { entries, nodeId }] of here.nodes.entries()) {
     const others = there.nodes[at]?.entries;
@@ -51,8 +52,8 @@ function demandLogs(here: ClusterView, there: ClusterView, found: readonly Diffe
   }
 }
 
-describe("two moments of a cluster", () => {
-  test("that are the same do not differ", () => {
+describe("differencesBetween", () => {
+  test("a view has no differences from itself", () => {
     fc.assert(
       fc.property(view, (one) => {
         expect(differencesBetween(one, one)).toEqual([]);
@@ -60,7 +61,7 @@ describe("two moments of a cluster", () => {
     );
   });
 
-  test("differ alike from both sides", () => {
+  test("swapping two views swaps the sides of each difference", () => {
     fc.assert(
       fc.property(view, view, (here, there) => {
         expect(differencesBetween(there, here)).toEqual(
@@ -70,7 +71,7 @@ describe("two moments of a cluster", () => {
     );
   });
 
-  test("have nothing else that differs", () => {
+  test("comparing two views reports exactly the log and term differences that exist", () => {
     fc.assert(
       fc.property(view, view, (here, there) => {
         const found = differencesBetween(here, there);
@@ -82,7 +83,7 @@ describe("two moments of a cluster", () => {
     );
   });
 
-  test("in words of their own: a term, a leader, a log, a key", () => {
+  test("a different term, leader, log and key are each reported as a separate difference", () => {
     const first: ClusterNode = { ...newNode(1), health: "running", role: "leader" };
     const entry = { index: 4, term: 2, kind: "command", description: "x=1" } as const;
     const here = { ...first, term: 2, entries: [entry], rows: [{ key: "x", value: "1" }] };

@@ -1,16 +1,19 @@
 /**
- * Which of the nodes that vote on an entry have it on disk. Learners don't vote, and neither do
- * members that were added or removed later.
+ * Determines which voters have a log entry on disk. Learners do not count, and membership is taken
+ * from the configuration that applies to the entry.
  */
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { bestInformed, electoratesOf } from "./reach.ts";
 import { entryAt, type ClusterNode, type ClusterView } from "./view.ts";
 
-/** The members that vote on the entry at an index. In joint consensus (section 6) two sets. */
+/**
+ * Returns the voter sets that decide on the entry at `index`: one set, or two in joint consensus
+ * (section 6).
+ */
 export function electorates(view: ClusterView, index: LogIndex): readonly (readonly NodeId[])[] {
   const node = bestInformed(view);
   const before = node?.earlierConfigurations?.find(({ throughIndex }) => index <= throughIndex);
-  // An entry that is not committed yet is counted by the members in force.
+  // An uncommitted entry is decided by the current configuration.
   const isOpen = node !== undefined && index > node.commitIndex;
   const configuration = isOpen
     ? node.configuration
@@ -18,7 +21,10 @@ export function electorates(view: ClusterView, index: LogIndex): readonly (reado
   return electoratesOf(view, configuration).map(({ voters }) => voters);
 }
 
-/** Who has this very entry on disk, as far as the logs are in view. */
+/**
+ * Returns the nodes that have the entry with this index and term on disk, as far as the view shows
+ * their logs.
+ */
 export function holdersOf(view: ClusterView, index: LogIndex, term: Term): readonly NodeId[] {
   return view.nodes.filter((node) => holds(node, index, term)).map(({ nodeId }) => nodeId);
 }
@@ -27,7 +33,7 @@ function holds(node: ClusterNode, index: LogIndex, term: Term): boolean {
   return node.durableIndex >= index && (entryAt(node, index)?.term ?? term) === term;
 }
 
-/** How many of those who vote on this very entry have it on disk. */
+/** Returns the number of voters that have the entry with this index and term on disk. */
 export function disksWith(view: ClusterView, index: LogIndex, term: Term): number {
   const [voters = []] = electorates(view, index);
   return holdersOf(view, index, term).filter((nodeId) => voters.includes(nodeId)).length;

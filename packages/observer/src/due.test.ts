@@ -1,3 +1,4 @@
+/** Tests the list of pending events and the stop conditions of a run. */
 import { describe, expect, test } from "vitest";
 import { dueOf, type Due } from "./due.ts";
 import { hasComeTrue } from "./compare.ts";
@@ -9,13 +10,13 @@ const leads = (nodeId: number, term: number): say.Said => [
   say.role("leader", term, { leaderId: nodeId }),
 ];
 
-/** A frozen cluster of three, of which node 1 leads, after these observations. */
+/** Returns the view of a frozen three-node cluster led by node 1, after the given observations. */
 function frozen(...more: readonly say.Said[]) {
   const time = { kind: "speed-changed", speed: 1, frozen: true } as const;
   return say.clusterOf(3, [leads(1, 2), [0, time], ...more]);
 }
 
-/** Before node 3. */
+/** Creates an observation of a message that is waiting at node 3's gate. */
 function waits(
   sequence: number,
   leftUs: number | undefined,
@@ -32,8 +33,8 @@ function nameOf(due: Due): string {
   return due.kind === "timer" ? `timer ${due.node.nodeId}` : `message ${due.flight.key}`;
 }
 
-describe("what is due", () => {
-  test("is in order of time; messages before timers of the same moment; what is on hold last", () => {
+describe("dueOf", () => {
+  test("pending events are sorted by time, with messages before simultaneous timers and held messages last", () => {
     const view = frozen(
       [1, { kind: "timer-held", leftUs: 30_000 }],
       [3, { kind: "timer-held", leftUs: 4000 }],
@@ -53,13 +54,13 @@ describe("what is due", () => {
     ]);
   });
 
-  test("is nothing that a node without a running process would do", () => {
+  test("messages and timers of a paused node are not listed as due", () => {
     const held = { kind: "timer-held", leftUs: 4000 } as const;
     const view = frozen([3, held], waits(1, 0, vote), [3, say.health("paused")]);
     expect(dueOf(view)).toEqual([]);
   });
 
-  test("a message that was delivered and kept as a copy is due again", () => {
+  test("a duplicate of a delivered message is listed as due again", () => {
     const [target, arriving] = waits(1, 0, vote);
     if (arriving.kind !== "message-arriving") throw new Error("expected a message");
     const { dueAtUs: _, leftUs: __, ...flight } = arriving;
@@ -70,14 +71,14 @@ describe("what is due", () => {
   });
 });
 
-describe("to run until", () => {
-  test("somebody leads: not whoever led at the start", () => {
+describe("run conditions", () => {
+  test("the leader condition is met only by a different leader or a different term", () => {
     expect(hasComeTrue("leader", frozen(), frozen())).toBe(false);
     expect(hasComeTrue("leader", frozen(), frozen(leads(2, 3)))).toBe(true);
     expect(hasComeTrue("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
   });
 
-  test("an entry is committed; a log has changed, if only by the term of its last entry", () => {
+  test("the commit condition is met by a new commit, and the log condition by an appended or replaced entry", () => {
     const appended = [2, say.appended(say.entry(1, 1))] as const;
     const start = frozen(appended);
     expect(hasComeTrue("log", frozen(), start)).toBe(true);
@@ -89,7 +90,7 @@ describe("to run until", () => {
     expect(hasComeTrue("commit", frozen(), committed)).toBe(true);
   });
 
-  test("a promise is broken", () => {
+  test("the violation condition is met when an invariant is violated", () => {
     const broken = { kind: "invariant-violated", invariant: "i", explanation: "e" } as const;
     expect(hasComeTrue("violation", frozen(), frozen([0, broken]))).toBe(true);
     expect(hasComeTrue("violation", frozen(), frozen())).toBe(false);

@@ -1,12 +1,20 @@
-/** What waits while time is frozen, in the order in which it would happen. */
+/**
+ * Lists the messages and timers that are pending while time is frozen, in the order in which they
+ * are due.
+ */
 import { nodeById, type ClusterNode, type ClusterView, type MessageFlight } from "./view.ts";
 
 export type Due =
-  /** Cluster time until it reaches its target; null: it was put on hold, and waits to be stepped. */
+  /**
+   * A pending message. `leftUs` is the cluster time until delivery, or null if the message is held
+   * until it is stepped.
+   */
   | { readonly kind: "message"; readonly flight: MessageFlight; readonly leftUs: number | null }
   | { readonly kind: "timer"; readonly node: ClusterNode; readonly leftUs: number };
 
-/** The earliest first; what is on hold last. Only of nodes that run: the others do nothing. */
+/**
+ * Returns the pending events of running nodes, earliest first, with manually held messages last.
+ */
 export function dueOf(view: ClusterView): readonly Due[] {
   const due: Due[] = [];
   for (const flight of view.messages.values()) {
@@ -17,7 +25,7 @@ export function dueOf(view: ClusterView): readonly Due[] {
     const { health, timerLeftUs: leftUs = null } = node;
     if (health === "running" && leftUs !== null) due.push({ kind: "timer", node, leftUs });
   }
-  // Of the same moment: messages first, as they were sent.
+  // Break ties by putting messages before timers, in the order in which they were sent.
   return due.toSorted((a, b) => (a.leftUs ?? Infinity) - (b.leftUs ?? Infinity) || before(a, b));
 }
 

@@ -1,12 +1,13 @@
+/** Tests how the fold tracks messages in flight. */
 import { describe, expect, test } from "vitest";
 import { MESSAGE_AFTERLIFE_US, MESSAGES_IN_VIEW_MAX, createFold } from "./index.ts";
 import { committed, killed, message, observer, viewOf } from "./testing/index.ts";
 
-describe("a message", () => {
+describe("messages in flight", () => {
   const heartbeat = message(1, 2, 7);
   const sent = { kind: "message-sent", ...heartbeat } as const;
 
-  test("flies from its sending to its due time, and stays a while after its end", () => {
+  test("a message is tracked from sending to delivery and stays in the view briefly afterwards", () => {
     const emit = observer();
     const folding = createFold();
     folding.apply(emit(1, sent, 1, 1000));
@@ -22,7 +23,7 @@ describe("a message", () => {
     expect(flight()).toBeUndefined();
   });
 
-  test("is known by its receiver alone, when its sender could not report it", () => {
+  test("a message appears in the view even if only its receiver reported it", () => {
     const dropped = { kind: "message-dropped", reason: "cut", sentAtUs: 5, ...heartbeat } as const;
     const view = viewOf([observer()(2, dropped)]);
     const known = { source: 1, end: "dropped", dropReason: "cut" };
@@ -30,7 +31,7 @@ describe("a message", () => {
     expect(view.droppedCount).toBe(1);
   });
 
-  test("in the gate of a process that is killed is lost; on the wire it flies on", () => {
+  test("killing a receiver loses the messages in its gate but not those still in transit", () => {
     const emit = observer();
     const view = viewOf([
       emit(1, { kind: "message-sent", ...message(1, 2, 8) }),
@@ -41,7 +42,7 @@ describe("a message", () => {
     expect(view.messages.get("1.1.8")).toMatchObject({ end: null });
   });
 
-  test("is given up when its receiver reports a sample only", () => {
+  test("an unreported message expires early when its receiver reports only a sample", () => {
     const emit = observer();
     const omitted = { kind: "messages-omitted", count: 3, bytes: 300 } as const;
     const isThere = (nodeId: number, atUs: number) =>
@@ -51,7 +52,7 @@ describe("a message", () => {
     expect(isThere(2, 200_000)).toBe(false);
   });
 
-  test("nothing queues without bound", () => {
+  test("the number of messages in a view is bounded, and unreported messages expire", () => {
     const emit = observer();
     const folding = createFold();
     for (let sequence = 1; sequence <= MESSAGES_IN_VIEW_MAX + 500; sequence += 1) {

@@ -1,7 +1,7 @@
 /**
- * The messages in flight. A message is reported up to three times (sent, arriving, ended), by two
- * nodes, and any of these may be missing: its sender killed before it could report, its receiver
- * killed with the message in its gate. Whatever comes first creates the flight.
+ * Tracks messages in flight. Two nodes report a message up to three times (sent, arriving, ended).
+ * Any report may be missing, because the sender or the receiver may be killed first, so whichever
+ * report comes first creates the flight.
  */
 import type { NodeId } from "@raftarium/raft";
 import { dropOldest } from "./drop-oldest.ts";
@@ -16,15 +16,15 @@ import {
   type MessageFlight,
 } from "./view.ts";
 
-/** A message is given up this long after the last observation of it. */
+/** A message is discarded from the view this long after its last observation. */
 const SILENCE_US_MAX = 10_000_000;
 
 type Sent = Pick<MessageFlight, "id" | "target" | "message" | "sentAtUs">;
 
-/** Where its receiver leaves messages out, it is given up after this long. */
+/** The shorter limit that applies when the receiver reports only a sample of its messages. */
 const OMITTED_US_MAX = 100_000;
 
-/** Of which nothing is known but that it was sent. */
+/** Creates the flight of a message that is only known to have been sent. */
 export function newFlight({ id, target, message, sentAtUs }: Sent): MessageFlight {
   return {
     key: messageKey(id),
@@ -41,7 +41,10 @@ export function newFlight({ id, target, message, sentAtUs }: Sent): MessageFligh
   };
 }
 
-/** What is silent is looked for once in each second of the clock, wherever a fold began. */
+/**
+ * Returns the next whole second. Sweeps run on whole seconds, so the result does not depend on
+ * where a fold started.
+ */
 function nextSecond(us: number): number {
   return (Math.floor(us / 1_000_000) + 1) * 1_000_000;
 }
@@ -49,7 +52,7 @@ function nextSecond(us: number): number {
 export class Flights {
   #flights: Map<string, MessageFlight>;
   #shared = true;
-  /** Keys of flights that have ended, by the moment of their end. */
+  /** The keys of ended flights, sorted by end time. */
   #ended: { key: string; atUs: number }[] = [];
   #endedFrom = 0;
   #sweepAtUs: number;
@@ -80,7 +83,7 @@ export class Flights {
       }
       case "message-arriving": {
         const end = this.#flights.get(messageKey(body.id))?.end ?? null;
-        // After it was received there may be a copy of it.
+        // A message that was already received can arrive again as a duplicate.
         if (end !== null && end !== "received") break;
         const flight = newFlight(body);
         const held = body.dueAtUs === 0;
@@ -109,7 +112,10 @@ export class Flights {
     this.#prune(nowUs, isPaused);
   }
 
-  /** Removes those that were not observed since a moment. What is held waits. */
+  /**
+   * Removes matching flights that have not been observed since `sinceUs`. Ended and held messages
+   * are kept.
+   */
   #giveUp(sinceUs: number, isMeant: (flight: MessageFlight) => boolean): void {
     for (const flight of this.#flights.values()) {
       const isOpen = flight.end === null && !flight.held;
@@ -118,10 +124,10 @@ export class Flights {
     }
   }
 
-  /** What waited in the gate of a process that ended is gone with it. */
+  /** Marks the messages that were waiting in the gate of an exited process as lost. */
   receiverEnded(target: NodeId, atUs: number): void {
     for (const flight of this.#flights.values()) {
-      // What the gate never had may still be on the wire, and may find the next process.
+      // A message that has not reached the gate may still be delivered to the next incarnation.
       const inGate = flight.held || flight.dueAtUs !== null;
       if (flight.target === target && inGate) this.#finish(flight, "lost", atUs, null);
     }
@@ -151,18 +157,21 @@ export class Flights {
       endedAtUs: atUs,
       dropReason: reason,
     });
-    // Nodes' stamps may cross by a little: it is near the end.
+    // Timestamps are only slightly out of order, so search for the insertion point from the end.
     let at = this.#ended.length;
     while (at > this.#endedFrom && (this.#ended[at - 1]?.atUs ?? 0) > atUs) at -= 1;
     this.#ended.splice(at, 0, { key: flight.key, atUs });
   }
 
-  /** Removes what ended long enough ago, then what has been silent too long, then the excess. */
+  /**
+   * Removes flights that ended long enough ago, then those that timed out, then the oldest ones
+   * above the size limit.
+   */
   #prune(nowUs: number, isPaused: (nodeId: NodeId) => boolean): void {
     for (; this.#endedFrom < this.#ended.length; this.#endedFrom += 1) {
       const next = this.#ended[this.#endedFrom];
       if (next === undefined || next.atUs + MESSAGE_AFTERLIFE_US > nowUs) break;
-      // It may be gone already, and a duplicate of it on its way.
+      // The flight may already be removed, or replaced by a duplicate that is still in flight.
       if (this.#flights.get(next.key)?.endedAtUs === next.atUs) this.#own().delete(next.key);
     }
     if (this.#endedFrom > 1024) {

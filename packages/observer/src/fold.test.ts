@@ -1,3 +1,4 @@
+/** Tests folding observations into cluster views. */
 import { describe, expect, test } from "vitest";
 import {
   committedIndex,
@@ -28,8 +29,8 @@ import {
 
 const row = (key: string, value: string | null) => ({ key, value });
 
-describe("a node", () => {
-  test("that lost its data directory takes no part until its next start", () => {
+describe("folding a node's observations", () => {
+  test("a node that lost its data directory stays excluded until it restarts", () => {
     const emit = observer();
     const exclusionOf = (...observations: Observation[]) =>
       nodeById(viewOf(observations), 2)?.exclusion;
@@ -41,7 +42,7 @@ describe("a node", () => {
     expect(exclusionOf(excluded, next)).toBe(undefined);
   });
 
-  test("follows its log through append, truncate and compact", () => {
+  test("a node's log in the view reflects appends, truncation and compaction", () => {
     const emit = observer();
     const node = nodeById(
       viewOf([
@@ -63,7 +64,7 @@ describe("a node", () => {
     expect(node).toMatchObject({ firstIndex: 4, lastIndex: 8, durableIndex: 6, snapshotIndex: 4 });
   });
 
-  test("an append that overwrites takes back what was durable there", () => {
+  test("an append that overwrites entries lowers the durable index", () => {
     const emit = observer();
     const node = nodeById(
       viewOf([
@@ -77,14 +78,14 @@ describe("a node", () => {
     expect(node?.entries.at(-1)).toMatchObject({ index: 4, term: 2 });
   });
 
-  test("keeps only the newest entries", () => {
+  test("the view keeps only a node's newest 200 entries", () => {
     const emit = observer();
     const node = nodeById(viewOf([emit(1, appended(...entries(1, 500, 1)))]), 1);
     expect(node?.entries.length).toBe(200);
     expect(node?.entries.at(-1)?.index).toBe(500);
   });
 
-  test("keeps its rows sorted, and forgets deleted ones", () => {
+  test("the view keeps a node's rows sorted and removes deleted keys", () => {
     const emit = observer();
     const node = nodeById(
       viewOf([
@@ -98,7 +99,7 @@ describe("a node", () => {
     expect(node?.appliedIndex).toBe(6);
   });
 
-  test("a leader's voters are known until its term ends", () => {
+  test("the view keeps a leader's granted votes until its term ends", () => {
     const emit = observer();
     const votes = { kind: "votes-changed", preVote: false, rejected: [] } as const;
     const folding = createFold();
@@ -112,7 +113,7 @@ describe("a node", () => {
     expect(votersOnce(role("follower", 3))).toEqual([]);
   });
 
-  test("a crash keeps what was last known, and the next process starts as a follower", () => {
+  test("a crashed node keeps its last known state and restarts as a follower", () => {
     const emit = observer();
     const folding = createFold();
     folding.apply(emit(1, health("running")));
@@ -126,7 +127,7 @@ describe("a node", () => {
       health: "crashed",
       cause: "SIGKILL",
     });
-    // The supervisor knows the new incarnation only once the process has said it.
+    // The supervisor learns the new incarnation only after the process has reported it.
     folding.apply(emit(1, health("starting", { pid: 43 })));
     expect(nodeById(folding.snapshot(), 1)).toMatchObject({ role: "follower", leaderId: null });
     folding.apply(emit(1, health("running", { pid: 43 }), 2));
@@ -136,12 +137,12 @@ describe("a node", () => {
       known: false,
       incarnation: 2,
     });
-    // A late word of the dead process changes nothing.
+    // A late observation from the previous incarnation is ignored.
     folding.apply(emit(1, committed(99), 1));
     expect(committedIndex(folding.snapshot())).toBe(0);
   });
 
-  test("a full view supersedes, and holes and gaps are counted", () => {
+  test("a full node view replaces earlier state, and missing sequence numbers and gaps count as lost", () => {
     const emit = observer();
     const folding = createFold();
     folding.apply(emit(2, nodeView(2)));
@@ -156,7 +157,7 @@ describe("a node", () => {
   });
 });
 
-test("the cluster: links, speed, requests", () => {
+test("the view tracks link faults, speed and client requests", () => {
   const emit = observer();
   const view = viewOf([
     emit(0, links(link(1, 2, { cut: true }))),
@@ -183,7 +184,7 @@ test("the cluster: links, speed, requests", () => {
   });
 });
 
-test("what is wrong with a node's disk and clock outlives its process", () => {
+test("a node's disk and clock faults persist across a restart", () => {
   const emit = observer();
   const disk = { delayMs: 20, fail: false, full: true };
   const view = viewOf([
@@ -196,7 +197,7 @@ test("what is wrong with a node's disk and clock outlives its process", () => {
   expect(view.lostCount).toBe(0);
 });
 
-test("a learner shows no election timer: it may not campaign", () => {
+test("a learner has no election timer in the view, because it cannot campaign", () => {
   const emit = observer();
   const folding = createFold();
   const timer = { atUs: 1, elapsedTicks: 0, timeoutTicks: 40, tickUs: 10_000 };
@@ -212,7 +213,7 @@ test("a learner shows no election timer: it may not campaign", () => {
   expect(shown()).toEqual(timer);
 });
 
-test("once a removal is committed, the leader's progress has nobody who is out", () => {
+test("a leader's progress drops a removed member once the removal is committed", () => {
   const emit = observer();
   const folding = createFold();
   for (const peerId of [2, 3]) {
@@ -228,7 +229,7 @@ test("once a removal is committed, the leader's progress has nobody who is out",
   expect(peers()).toEqual([2]);
 });
 
-test("a snapshot never changes, and shares what did not change", () => {
+test("a view snapshot is immutable and shares unchanged parts with later snapshots", () => {
   const emit = observer();
   const folding = createFold();
   folding.apply(emit(1, committed(1)));
@@ -245,8 +246,8 @@ test("a snapshot never changes, and shares what did not change", () => {
   expect(nodeById(before, 2)?.commitIndex).toBe(1);
 });
 
-describe("entries of which only the terms are reported", () => {
-  test("lengthen the log, and the view goes on with those that are reported after them", () => {
+describe("omitted entries", () => {
+  test("omitted entries extend the log, and the view lists the entries that are reported after them", () => {
     const emit = observer();
     const observations = [
       emit(1, appended(...entries(1, 10, 1))),
@@ -268,7 +269,7 @@ describe("entries of which only the terms are reported", () => {
     expect(node?.entries).toEqual(entries(501, 700, 2));
   });
 
-  test("are not on disk yet, wherever they begin", () => {
+  test("omitted entries that overwrite the log lower the durable index", () => {
     const emit = observer();
     const view = viewOf([
       emit(1, appended(...entries(1, 10, 1))),
@@ -279,7 +280,7 @@ describe("entries of which only the terms are reported", () => {
   });
 });
 
-test("requests that were only counted are counted, and leave no hole", () => {
+test("omitted requests are counted and are not treated as lost observations", () => {
   const emit = observer();
   const view = viewOf([
     emit(1, committed(1)),

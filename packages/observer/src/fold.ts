@@ -1,9 +1,10 @@
 /**
- * Observations in, a `ClusterView` out. Pure: no clock, no chance; the same observations in the
- * same order give the same view, live, recorded or simulated.
+ * Folds observations into a `ClusterView`. The fold uses no clock and no randomness, so the same
+ * observations in the same order give the same view, whether they are live, recorded or simulated.
  *
- * The fold writes in place and shares on demand: `apply` is cheap (thousands a second), and
- * `snapshot` gives a view that never changes again, at the cost of what changed since the last.
+ * The fold is copy-on-write: `apply` mutates in place and can run thousands of times per second,
+ * while `snapshot` returns an immutable view at a cost proportional to what changed since the
+ * previous snapshot.
  */
 import type { NodeId } from "@raftarium/raft";
 import type { Observation, ObservationKind } from "./observation.ts";
@@ -40,7 +41,10 @@ export const EMPTY_VIEW: ClusterView = {
   lostCount: 0,
 };
 
-/** Observations about a node that others make: they are not in its own sequence. */
+/**
+ * Observation kinds that others report about a node. They are not part of the node's own sequence
+ * numbering.
+ */
 const SAID_BY_OTHERS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "health-changed",
   "node-removed",
@@ -51,10 +55,15 @@ const SAID_BY_OTHERS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
 ]);
 
 export class Fold {
-  /** What of the view is written in place; the rest is put together when somebody looks. */
+  /**
+   * The view fields that are updated in place. Nodes, messages and requests are added when a view
+   * is requested.
+   */
   readonly #view: Mutable<ClusterView>;
   readonly #drafts: Map<NodeId, NodeDraft>;
-  /** Drafts that no snapshot has handed out yet: these may be written in place. */
+  /**
+   * The ids of node drafts that no snapshot shares yet, and that can therefore be mutated in place.
+   */
   readonly #owned = new Set<NodeId>();
   readonly #flights: Flights;
   #nodes: ClusterView["nodes"] | null;
@@ -82,16 +91,22 @@ export class Fold {
     } else this.#applyToNode(observation);
   }
 
-  /** The view now. It never changes afterwards; unchanged parts are shared between snapshots. */
+  /**
+   * Returns the current view. The view is immutable, and unchanged parts are shared between
+   * snapshots.
+   */
   snapshot(): ClusterView {
     if (this.#latest !== null) return this.#latest;
-    // From now on, what it holds belongs to whoever has it.
+    // The snapshot now shares all drafts, so they must be copied before the next write.
     this.#owned.clear();
     this.#latest = this.#put(this.#flights.snapshot(), this.#requests.snapshot());
     return this.#latest;
   }
 
-  /** The same without the messages, to look at before the next observation and then forget: nothing is copied. */
+  /**
+   * Like `snapshot`, but copies nothing: the result may omit messages and is valid only until the
+   * next observation.
+   */
   glance(): ClusterView {
     return this.#latest ?? this.#put(NO_MESSAGES, this.#requests.glance());
   }
@@ -187,14 +202,18 @@ export class Fold {
 }
 
 /**
- * @param start where to begin: a keyframe, or nothing known. A view is all that a fold remembers:
- *   from any of them on, the same observations give the same views.
+ * Creates a fold. A view is the fold's entire state, so resuming from any view gives the same
+ * results.
+ * @param start the initial view, such as a keyframe. Defaults to the empty view.
  */
 export function createFold(start: ClusterView = EMPTY_VIEW): Fold {
   return new Fold(start);
 }
 
-/** One observation onto a view, for those who keep views rather than a fold. */
+/**
+ * Applies one observation to a view and returns the new view, for callers that do not keep a
+ * `Fold`.
+ */
 export function fold(view: ClusterView, observation: Observation): ClusterView {
   const folding = createFold(view);
   folding.apply(observation);

@@ -1,6 +1,7 @@
 /**
- * Locks and elections, as etcd's clients make them: a client that wants one has a key below its name that
- * ends with its lease, and the one whose key was created first has it. Some have one key with a lease, and no line.
+ * Derives locks and elections from keys and leases, following the convention of etcd's clients:
+ * each contender creates the key `<name>/<lease id>`, and the oldest key holds the lock. Any other
+ * leased key is treated as a lock without a wait queue.
  */
 import type { BodyOf, LeasedKey, LeaseView, Stamp } from "./observation.ts";
 import { nodeById, type ClusterView, type LeasesView } from "./view.ts";
@@ -10,15 +11,15 @@ export interface LockPlace {
   readonly key: LeasedKey;
 }
 
-/** Whoever has the lock, then those who wait, in order. */
+/** A lock and its contenders: the holder first, followed by the waiters in order. */
 export interface LockView {
   readonly name: string;
-  /** Others can wait for it. */
+  /** True if the lock has a wait queue. */
   readonly hasLine: boolean;
   readonly places: readonly LockPlace[];
 }
 
-/** In the order in which they were taken. */
+/** Returns the locks that the leases' keys represent, in the order in which they were acquired. */
 export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
   const places = leases
     .flatMap((lease) => lease.keys.map((key) => ({ lease, key })))
@@ -36,7 +37,10 @@ export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
   return [...locks.values()];
 }
 
-/** A new leader does not know yet whose they are. */
+/**
+ * Builds the view of all leases. Owners carry over from the previous view, because a new leader
+ * does not know them yet.
+ */
 export function leasesFrom(
   { nodeId, timeUs }: Stamp,
   { leases, otherCount }: BodyOf<"leases-changed">,
@@ -50,7 +54,10 @@ export function leasesFrom(
   return { nodeId, atUs: timeUs, leases: known, otherCount };
 }
 
-/** Cluster time that is left of a lease. Nobody counts it while time is frozen, or its leader is gone. */
+/**
+ * Returns a lease's remaining TTL in cluster time. The countdown stops while time is frozen or the
+ * leader is not running.
+ */
 export function leaseLeftMs(view: ClusterView, { leftMs }: LeaseView, timeUs: number): number {
   const { leases, frozen, speed } = view;
   const leader = nodeById(view, leases?.nodeId ?? 0);

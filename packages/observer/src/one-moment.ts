@@ -1,11 +1,15 @@
 /**
- * Under load each node reports its log a few times a second, and not all at once: side by side these are
- * no moment that ever was, and a follower may seem to have what its leader lacks. So followers are shown
- * as they were when the leader reported last, as far as it is certain that the difference comes from that.
+ * Aligns followers' logs with the leader's last report. Under load, each node reports its log only
+ * a few times per second, at different times, so a follower can appear to have entries that its
+ * leader lacks. A follower is adjusted only when the difference is certain to be caused by this
+ * reporting skew.
  */
 import { leaderOf, entryAt, type ClusterNode, type ClusterView } from "./view.ts";
 
-/** The same object if nobody has reported earlier or later than the leader. */
+/**
+ * Returns the view with followers aligned to the leader, or the same object if no follower needs
+ * adjusting.
+ */
 export function atOneMoment(view: ClusterView): ClusterView {
   const leader = leaderOf(view);
   if (leader === undefined) return view;
@@ -20,12 +24,13 @@ function withLeader(node: ClusterNode, leader: ClusterNode): ClusterNode {
   const progress = leader.progress.find(({ peerId }) => peerId === node.nodeId);
   const matchIndex = progress?.state === "replicate" ? progress.matchIndex : 0;
   const isOfLeader = (index: number): boolean => entryAt(node, index)?.term === leader.term;
-  // It has confirmed them to the leader, and not reported them yet.
+  // The follower has acknowledged entries to the leader but has not reported them yet.
   if (lastIndex < matchIndex) {
     const commit = Math.max(commitIndex, Math.min(matchIndex, leader.commitIndex));
     return withLogOf(leader, node, matchIndex, commit);
   }
-  // Only the leader writes entries of its term, and nobody else says that they are committed.
+  // Only the leader creates and commits entries of its term, so a follower cannot really be ahead
+  // of it.
   const commit = isOfLeader(commitIndex) ? Math.min(commitIndex, leader.commitIndex) : commitIndex;
   if (lastIndex > leader.lastIndex && isOfLeader(lastIndex)) {
     return withLogOf(leader, node, leader.lastIndex, commit);
@@ -34,7 +39,10 @@ function withLeader(node: ClusterNode, leader: ClusterNode): ClusterNode {
   return { ...node, commitIndex: commit, appliedIndex: Math.min(node.appliedIndex, commit) };
 }
 
-/** Up to there the two logs are the same (section 5.3, log matching). */
+/**
+ * Copies the leader's entries through `lastIndex` to a follower. The logs are identical up to there
+ * (Log Matching, section 5.3).
+ */
 function withLogOf(
   { entries }: ClusterNode,
   node: ClusterNode,

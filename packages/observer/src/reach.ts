@@ -1,4 +1,7 @@
-/** Who is heard by whom, as far as processes and links go; and whether that is enough to decide. */
+/**
+ * Computes which nodes can reach each other, given process health and link faults, and whether they
+ * form a quorum.
+ */
 import type { Configuration, NodeId } from "@raftarium/raft";
 import type { LinkView, MessageKind } from "./observation.ts";
 import {
@@ -10,18 +13,24 @@ import {
   type ClusterView,
 } from "./view.ts";
 
-/** A majority of each of these must agree; of one set, or in joint consensus of two (section 6). */
+/**
+ * A set of voters and the size of its majority. Joint consensus needs a majority of each of two
+ * sets (section 6).
+ */
 export interface Electorate {
   readonly voters: readonly NodeId[];
   readonly needed: number;
 }
 
-/** How many of an electorate a node has on its side, itself included, and how many it needs. */
+/** A voter set and the number of its voters that a node can reach, including the node itself. */
 export interface Backing extends Electorate {
   readonly reached: number;
 }
 
-/** Who knows best who takes part: the leader; without one, whose log is committed furthest. */
+/**
+ * Returns the node with the most reliable configuration: the leader, or else the node with the
+ * highest commit index.
+ */
 export function bestInformed(view: ClusterView): ClusterNode | undefined {
   let best = leaderOf(view);
   if (best !== undefined) return best;
@@ -36,7 +45,10 @@ function electorateOf(voters: readonly NodeId[]): Electorate {
   return { voters, needed: Math.floor(voters.length / 2) + 1 };
 }
 
-/** The members that vote; all nodes if no configuration is known. */
+/**
+ * Returns the voter sets of a configuration. If no configuration is known, all nodes count as
+ * voters.
+ */
 export function electoratesOf(
   view: ClusterView,
   configuration?: Configuration,
@@ -47,17 +59,17 @@ export function electoratesOf(
   return [electorateOf(all), ...outgoing];
 }
 
-/** From the newest configuration observed. */
+/** Returns the voters of the newest observed configuration. */
 export function votersOf(view: ClusterView): readonly NodeId[] {
   return electoratesOf(view, bestInformed(view)?.configuration)[0].voters;
 }
 
-/** Whether it runs and is counted by the others. */
+/** Returns true if the node is running and is not excluded from the cluster. */
 export function takesPart(node: ClusterNode | undefined): node is ClusterNode {
   return node !== undefined && node.health === "running" && !isExcluded(node);
 }
 
-/** Whether a message of this kind gets from one node to the other. */
+/** Returns true if the link from `source` to `target` can deliver messages of this kind. */
 export function passes(
   view: ClusterView,
   source: NodeId,
@@ -69,7 +81,9 @@ export function passes(
   return link.messageKinds.length > 0 && !link.messageKinds.includes(kind);
 }
 
-/** Whether a node can ask another and hear the answer. */
+/**
+ * Returns true if `source` can send a request of this kind to `target` and receive the response.
+ */
 export function isAnswered(
   view: ClusterView,
   source: NodeId,
@@ -78,14 +92,18 @@ export function isAnswered(
 ): boolean {
   if (source === target) return true;
   const other = nodeById(view, target);
-  // What gives us no answer may well answer others: they report it.
+  // A node that does not respond to the observer may still respond to a peer, which then reports a
+  // ready connection.
   const isHeard =
     other?.health === "silent" && nodeById(view, source)?.connections.get(target) === "ready";
   const isThere = isHeard || takesPart(other);
   return isThere && passes(view, source, target, kind) && passes(view, target, source, kind);
 }
 
-/** The first electorate of which too few answer this node; undefined: there are enough. */
+/**
+ * Returns the first voter set in which the node cannot reach a majority, or undefined if it can
+ * reach a quorum.
+ */
 export function lackOf(
   view: ClusterView,
   { nodeId, configuration }: Pick<ClusterNode, "nodeId" | "configuration">,
@@ -99,22 +117,26 @@ export function lackOf(
     .find(({ reached, needed }) => reached < needed);
 }
 
-/** Whether this node reaches, itself included, a majority of the voters; of both sets, if joint. */
+/**
+ * Returns true if the node can reach a majority of the voters, counting itself. In joint consensus,
+ * both sets are checked.
+ */
 export function reachesMajority(view: ClusterView, node: ClusterNode): boolean {
   const { nodeId } = node;
   const { configuration } = bestInformed(view) ?? node;
   return takesPart(node) && lackOf(view, { nodeId, configuration }, "append") === undefined;
 }
 
-/** Nothing at all gets through. */
+/** Returns true if the link is cut for all message kinds. */
 export function isCut(link: LinkView | undefined): boolean {
   return link !== undefined && link.cut && link.messageKinds.length === 0;
 }
 
 /**
- * Groups of nodes that hear each other, directly or through others; each in ascending order.
+ * Returns the groups of nodes that are connected directly or through other nodes. Each group is
+ * sorted by id.
  *
- * @param links by `linkKey`
+ * @param links the links, keyed by `linkKey`.
  */
 export function partitionGroups(
   nodeIds: readonly NodeId[],

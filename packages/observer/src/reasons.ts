@@ -1,4 +1,7 @@
-/** Why a node's role changed, in words: as released programs read them, and as people do. */
+/**
+ * Formats the reason for a role change. The text is shown to users, and released programs also read
+ * it.
+ */
 import type { NodeId, RoleReason, Term } from "@raftarium/raft";
 
 const EXCLUDED = {
@@ -9,11 +12,12 @@ const EXCLUDED = {
 } as const;
 
 /**
- * "heard no leader for 41 ticks", "won with the votes of itself, 1 and 2".
+ * Formats a reason, such as "heard no leader for 41 ticks" or "won with the votes of itself, 1 and
+ * 2".
  *
- * @param nodeId whose role it is
- * @param term which it is in now
- * @param stretch so many ticks, as they are to be called
+ * @param nodeId the node whose role changed.
+ * @param term the node's term after the change.
+ * @param formatTicks formats a duration that is given in ticks.
  */
 export function reasonText(
   why: RoleReason,
@@ -57,13 +61,13 @@ export function reasonText(
   }
 }
 
-/** "itself, 1 and 4" */
+/** Formats a list of voters from the point of view of `nodeId`, such as "itself, 1 and 4". */
 export function votersText(votes: readonly NodeId[], nodeId: NodeId): string {
   const others = votes.filter((voter) => voter !== nodeId).toSorted((a, b) => a - b);
   return listWords(others.length === votes.length ? others : ["itself", ...others]);
 }
 
-/** "1", "1 and 2", "1, 2 and 3". */
+/** Formats a list in English: "1", "1 and 2" or "1, 2 and 3". */
 export function listWords(items: readonly (string | number)[]): string {
   if (items.length <= 1) return items.join("");
   return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;

@@ -1,8 +1,8 @@
-/** What a message is, in the few numbers that the page and the feed show of it. */
+/** Summarizes Raft messages into the few fields that the web UI and the event feed show. */
 import type { Message } from "@raftarium/raft";
 import type { MessageKind, MessageSummary } from "./observation.ts";
 
-/** A heartbeat of term 0 that says nothing: what of a summary is not known is like this. */
+/** Default values for a summary's fields: an empty heartbeat of term 0. */
 export const BLANK_SUMMARY: MessageSummary = {
   kind: "heartbeat",
   reply: false,
@@ -18,7 +18,10 @@ export const BLANK_SUMMARY: MessageSummary = {
   bytes: 0,
 };
 
-/** The kind that faults are set for and marks are drawn by: a request and its reply share it. */
+/**
+ * Returns the message kind, which link faults and rendering use. A request and its reply have the
+ * same kind.
+ */
 export function messageKindOf(message: Message): MessageKind {
   switch (message.type) {
     case "request-vote":
@@ -46,12 +49,15 @@ const REPLIES: ReadonlySet<Message["type"]> = new Set<Message["type"]>([
   "read-index-response",
 ]);
 
-/** True for a reply, which travels back on the stream that its request came on. */
+/** Returns true for a reply, which is sent back on the stream that carried its request. */
 export function isReply({ type }: Message): boolean {
   return REPLIES.has(type);
 }
 
-/** Everything of a message but its payload. What a type of message doesn't have is 0 or false. */
+/**
+ * Summarizes a message without its payload. Fields that do not apply to the message's type are 0 or
+ * false.
+ */
 export function summarize(message: Message): MessageSummary {
   const common = { kind: messageKindOf(message), reply: isReply(message), term: message.term };
   const blank = { ...BLANK_SUMMARY, ...common };

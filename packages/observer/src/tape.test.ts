@@ -1,3 +1,4 @@
+/** Tests the tape, the timeline of leaders, writes and crashes. */
 import { expect, describe, test } from "vitest";
 import { createTape, joinTapes, type TapeModel } from "./tape.ts";
 import { createFold, type Observation } from "./index.ts";
@@ -15,7 +16,10 @@ const health = (nodeId: number, state: "running" | "paused" | "starting"): say.S
   say.health(state),
 ];
 
-/** Three followers are reported first: the rest happens from the first second on, one a second. */
+/**
+ * Creates observations that start with three running followers and continue with `more`, one per
+ * second.
+ */
 function observed(more: readonly say.Said[]): readonly Observation[] {
   return say.observed([...say.running(3), ...more], 1_000_000);
 }
@@ -35,7 +39,7 @@ const bandsOf = ({ bands }: TapeModel) =>
   ]);
 
 describe("the tape", () => {
-  test("a band for each leader; a gap while nobody leads; a cross for a kill", () => {
+  test("the tape has a band for each leader, a gap while there is no leader, and a mark for each crash", () => {
     const model = tapeOf(leads(1, 1), killed(1), follows(2, 2), leads(2, 2));
     expect(bandsOf(model)).toEqual([
       [1, 2, 1, 1],
@@ -44,44 +48,44 @@ describe("the tape", () => {
     expect(model.kills).toEqual([{ atUs: 2_000_000, nodeId: 1 }]);
   });
 
-  test("a leader that is stopped in mid-life does not lead, and does again when it goes on", () => {
+  test("a leader's band ends when it is paused, and a new band starts when it resumes", () => {
     expect(bandsOf(tapeOf(leads(1, 1), health(1, "paused"), health(1, "running")))).toEqual([
       [1, 2, 1, 1],
       [3, null, 1, 1],
     ]);
   });
 
-  test("of two that believe to lead the one of the later term does", () => {
+  test("if two nodes claim leadership, the tape shows the one with the higher term", () => {
     expect(bandsOf(tapeOf(leads(1, 1), leads(2, 2), follows(1, 2)))).toEqual([
       [1, 2, 1, 1],
       [2, null, 2, 2],
     ]);
   });
 
-  test("a killed leader that starts again is a follower", () => {
+  test("a crashed leader gets no new band when it restarts", () => {
     expect(
       bandsOf(tapeOf(leads(1, 1), killed(1), health(1, "starting"), health(1, "running"))),
     ).toEqual([[1, 2, 1, 1]]);
   });
 
-  test("what the leader commits is a write; what the others hear of it is not", () => {
+  test("the tape records a leader's commits as writes and ignores followers' commits", () => {
     const { writes } = tapeOf(leads(1, 1), commits(1, 1), commits(2, 1), commits(1, 2));
     expect(writes).toEqual([2_000_000, 4_000_000]);
   });
 
-  test("one who was dead before is no kill", () => {
+  test("the tape records no crash for a node that was already down when first observed", () => {
     const tape = createTape();
     const [nodeId, body] = killed(1);
     tape.take({ nodeId, incarnation: 1, sequence: 0, timeUs: 1, body });
     expect(tape.model().kills).toEqual([]);
   });
 
-  test("the model is the same until something changes", () => {
+  test("the tape's model is the same object until the tape changes", () => {
     const tape = createTape();
     expect(tape.model()).toBe(tape.model());
   });
 
-  test("in two parts it is the same, wherever it is parted", () => {
+  test("a tape that is built in two parts equals the whole tape, for every split point", () => {
     const story = [leads(1, 1), commits(1, 1), killed(1), follows(2, 2), leads(2, 2), killed(3)];
     const observations = observed(story);
     const whole = tapeOf(...story);
@@ -103,7 +107,7 @@ describe("the tape", () => {
     }
   });
 
-  test("a long run keeps its first term, its first write and a kill that stands alone", () => {
+  test("downsampling a long run keeps the first term, the first write and an isolated crash", () => {
     const tape = createTape();
     const observations = observed([leads(1, 1), killed(2), commits(1, 1)]);
     for (const observation of observations) tape.take(observation);

@@ -1,12 +1,14 @@
-/** A run on one line, as the tape shows it: who led when, writes, kills. */
+/**
+ * Builds the model of the tape, a timeline of a run that shows leader terms, writes and crashes.
+ */
 import { EMPTY_VIEW } from "./fold.ts";
 import type { Health, Observation } from "./observation.ts";
 import { leaderOf, type ClusterNode, type ClusterView } from "./view.ts";
 
-/** A time with one leader in one term. */
+/** A time range during which one node was leader in one term. */
 export interface Band {
   readonly fromUs: number;
-  /** null: it still leads. */
+  /** The end of the range, or null if the node is still the leader. */
   readonly toUs: number | null;
   readonly term: number;
   readonly leaderId: number;
@@ -19,25 +21,31 @@ export interface Kill {
 
 export interface TapeModel {
   readonly bands: readonly Band[];
-  /** When leaders committed, ascending. */
+  /** The times at which a leader advanced its commit index, in ascending order. */
   readonly writes: readonly number[];
   readonly kills: readonly Kill[];
 }
 
 export interface Tape {
   take(observation: Observation): void;
-  /** The same object until something changes. */
+  /** Returns the current model, which is the same object until the tape changes. */
   model(): TapeModel;
 }
 
 export const EMPTY_TAPE: TapeModel = { bands: [], writes: [], kills: [] };
 
-/** Beyond this many of a kind, those that no screen can tell apart become one. */
+/**
+ * The maximum number of marks of one kind. Above it, marks that are too close to distinguish on
+ * screen are merged.
+ */
 const MARKS_MAX = 4000;
-/** Writes closer than this are one tick. */
+/** Writes that are closer together than this are shown as one mark. */
 const WRITE_APART_US = 20_000;
 
-/** Of marks close together only one stays: the first, unless another counts for more. */
+/**
+ * Downsamples marks that exceed MARKS_MAX. Of marks that are close together, keeps the first one
+ * with the highest weight.
+ */
 function apart<Mark>(
   marks: readonly Mark[],
   atUs: (mark: Mark) => number,
@@ -46,7 +54,7 @@ function apart<Mark>(
   const [first] = marks;
   const last = marks.at(-1);
   if (first === undefined || last === undefined || marks.length <= MARKS_MAX) return [...marks];
-  // So that half as many as allowed fill the time.
+  // Choose the gap so that at most about half of MARKS_MAX marks remain.
   const gapUs = (atUs(last) - atUs(first)) / (MARKS_MAX / 2);
   const kept: Mark[] = [];
   let fromUs = -Infinity;
@@ -63,7 +71,7 @@ function apart<Mark>(
 const itself = (us: number): number => us;
 const killedUs = (kill: Kill): number => kill.atUs;
 
-/** The longest stay. */
+/** Downsamples bands, preferring the longest ones. */
 function bandsApart(bands: readonly Band[]): Band[] {
   return apart(
     bands,
@@ -72,7 +80,10 @@ function bandsApart(bands: readonly Band[]): Band[] {
   );
 }
 
-/** The tape of stretches that follow each other. A band that goes on over a seam is one. */
+/**
+ * Concatenates the tapes of consecutive time ranges, merging a band that continues across a
+ * boundary.
+ */
 export function joinTapes(parts: readonly TapeModel[]): TapeModel {
   const bands: Band[] = [];
   for (const band of parts.flatMap((part) => part.bands)) {
@@ -98,8 +109,9 @@ type Known = Pick<ClusterNode, "nodeId" | "role" | "term" | "health">;
 const UNKNOWN = { role: "follower", term: 0, health: "running" } as const;
 
 /**
- * @param start how the cluster was at the beginning.
- * @param before the tape up to there.
+ * Creates a tape.
+ * @param start the view of the cluster at the start.
+ * @param before the tape of the time before `start`.
  */
 export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = EMPTY_TAPE): Tape {
   const nodes = new Map<number, Known>(start.nodes.map((node) => [node.nodeId, node]));
@@ -109,7 +121,7 @@ export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = 
   let open = bands.at(-1)?.toUs === null ? (bands.at(-1) ?? null) : null;
   let model: TapeModel | null = null;
 
-  /** Whoever leads now, from this moment on. */
+  /** Ends the open band and starts a new one if the leader or its term has changed. */
   function paint(atUs: number): void {
     const now = leaderOf({ nodes: nodes.values() });
     if (open?.leaderId === now?.nodeId && open?.term === now?.term) return;

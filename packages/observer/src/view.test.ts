@@ -1,3 +1,4 @@
+/** Tests the query functions on cluster views. */
 import { expect, test } from "vitest";
 import { endedTermOf, entryAt } from "./index.ts";
 import { newNode } from "./node-fold.ts";
@@ -5,7 +6,7 @@ import { entries } from "./testing/index.ts";
 
 type Nodes = Parameters<typeof endedTermOf>[0];
 
-/** Node 1 led term 3, the others followed it. */
+/** Returns three nodes in term 3 with node 1 as leader, applying overrides to the first two. */
 function nodes(first: Partial<Nodes[0]>, second: Partial<Nodes[0]> = {}): Nodes {
   const follower = { health: "running", role: "follower", term: 3, leaderId: 1 } as const;
   return [
@@ -15,7 +16,7 @@ function nodes(first: Partial<Nodes[0]>, second: Partial<Nodes[0]> = {}): Nodes 
   ];
 }
 
-test("a term has ended once no process can lead it, or a later one", () => {
+test("endedTermOf returns a term only when no process can be the leader of that term or a later one", () => {
   expect(endedTermOf(nodes({}))).toBeNull();
   expect(endedTermOf(nodes({ health: "paused" }))).toBeNull();
   expect(endedTermOf(nodes({ health: "crashed" }))).toBe(3);
@@ -26,7 +27,7 @@ test("a term has ended once no process can lead it, or a later one", () => {
   expect(endedTermOf(nodes({ health: "crashed" }, elected))).toBeNull();
 });
 
-test("a leader that only its followers have reported may lead", () => {
+test("endedTermOf returns null if a follower reports a leader that has not reported itself yet", () => {
   const candidate = { role: "candidate", term: 4, leaderId: null } as const;
   const [first, , third] = nodes({ health: "crashed" });
   const known = nodes({ health: "crashed" }, candidate);
@@ -35,7 +36,7 @@ test("a leader that only its followers have reported may lead", () => {
   expect(endedTermOf(heard)).toBeNull();
 });
 
-test("an entry is found by its index, whatever the log begins with", () => {
+test("entryAt finds an entry by index when the entries in view do not start at 1", () => {
   const node = { ...newNode(1), entries: entries(10, 14, 1) };
   expect([9, 12, 15].map((index) => entryAt(node, index)?.description)).toEqual([
     undefined,

@@ -1,8 +1,9 @@
 /**
- * What the whole cluster looks like at one moment: the fold of its observations.
+ * Defines `ClusterView`, the state of the whole cluster at one point in time, as folded from its
+ * observations.
  *
- * Every object here is a value: whoever holds a view may keep it, and what is unchanged between
- * two snapshots is the same object, so that `===` shows whether something changed.
+ * All objects here are immutable, so callers can keep a view. Unchanged parts are shared between
+ * snapshots, so `===` detects changes.
  */
 import type { Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { EntryView, NodeView } from "./node-view.ts";
@@ -23,14 +24,14 @@ export type ConnectionState = BodyOf<"connection-changed">["state"];
 export type DropReason = BodyOf<"message-dropped">["reason"];
 export type TransferPhase = BodyOf<"transfer-changed">["phase"];
 
-/** A snapshot on its way from or to one peer. */
+/** A snapshot transfer to or from one peer. */
 export type SnapshotTransferView = Omit<BodyOf<"snapshot-transfer">, "kind"> & {
   readonly atUs: number;
 };
 
-/** The answers to a node that asked for votes, or whether it would get them. */
+/** The responses that a node has received in an election or pre-vote. */
 export type ElectionView = Omit<BodyOf<"votes-changed">, "kind" | "refusal"> & {
-  /** Of those who refused and said why. */
+  /** The rejections for which the voter gave a reason. */
   readonly refusals: readonly RefusedVote[];
 };
 
@@ -39,89 +40,131 @@ export interface EarlierConfiguration {
   readonly throughIndex: LogIndex;
 }
 
-/** One node: what the core says (`NodeView`) beside what whoever watches its process says. */
+/** A node's self-reported state (`NodeView`) combined with what its supervisor reports. */
 export interface ClusterNode extends NodeView {
-  /** False until the node itself has spoken in this incarnation: the rest is what was last known. */
+  /**
+   * False until the node has sent a full view in this incarnation. Until then, the other fields
+   * hold the last known state.
+   */
   readonly known: boolean;
   readonly health: Health;
-  /** Since when, microseconds; 0: never reported. */
+  /** The time of the last health change in microseconds, or 0 if health was never reported. */
   readonly healthAtUs: number;
-  /** 0: no process. */
+  /** The process id, or 0 if the node has no process. */
   readonly pid: number;
-  /** host:port; empty until reported. */
+  /** The node's address as host:port, or empty until it is reported. */
   readonly address: string;
-  /** Why the process ended: "SIGKILL", "exit 1"; empty while it has not. */
+  /** The exit reason, such as "SIGKILL" or "exit 1". Empty if the process has not exited. */
   readonly cause: string;
   readonly lastWords: string;
-  /** It has this bug on purpose, so that people see it caught. */
+  /**
+   * A description of the bug that was deliberately enabled in this node to demonstrate the
+   * checkers.
+   */
   readonly bug?: string;
-  /** The last election that it stood for, until it hears of a leader; left out: none since then. */
+  /**
+   * The node's most recent election. Cleared when the node learns of a leader, votes or campaigns
+   * again.
+   */
   readonly election?: ElectionView;
   readonly commitAtUs: number;
   readonly connections: ReadonlyMap<NodeId, ConnectionState>;
-  /** A leadership transfer under way; null: none. */
+  /** The target of the leadership transfer in progress, or null if there is none. */
   readonly transferTargetId: NodeId | null;
-  /** While time is frozen: what is left until its timer ends, microseconds; null: it has none. */
+  /**
+   * While time is frozen, the microseconds until the node's timer fires, or null if it has no
+   * timer.
+   */
   readonly timerLeftUs?: number | null;
-  /** At most one per peer. */
+  /** The latest snapshot transfer for each peer and direction. */
   readonly snapshotTransfers: readonly SnapshotTransferView[];
-  /** Whether the members in force are committed. */
+  /** True if the node's current configuration is committed. */
   readonly configurationCommitted: boolean;
-  /** Members who voted before, and the last index that they voted on; oldest first. */
+  /** Earlier configurations, oldest first, each with the last index to which it applied. */
   readonly earlierConfigurations?: readonly EarlierConfiguration[];
-  /** Between these indexes other leaders' entries took the place of its own. */
+  /**
+   * The index range in which the node's entries were truncated and replaced by another leader's
+   * entries.
+   */
   readonly takenBack?: { readonly fromIndex: LogIndex; readonly throughIndex: LogIndex };
-  /** What is wrong with its disk; all zero: nothing. */
+  /** The fault that is injected into the node's disk. */
   readonly disk: DiskFault;
-  /** How fast its clock runs; 1: right. */
+  /** The rate of the node's clock, where 1 is normal speed. */
   readonly clockRate: number;
-  /** It was found running, and its stamps may be wrong by so much. Left out: we started it. */
+  /**
+   * The maximum error of an attached node's timestamps. Omitted for nodes that the supervisor
+   * started.
+   */
   readonly clockErrorUs?: number;
-  /** Another program than ours, of which only what it reports is known: "etcd 3.4.23". */
+  /**
+   * The name and version of the server if it is not Raftarium, such as "etcd 3.4.23". Such servers
+   * report less.
+   */
   readonly program?: string;
-  /** What that complains of; empty: nothing. */
+  /** Problems that the third-party server reports, or empty if there are none. */
   readonly trouble?: string;
-  /** The last of its own observations in this incarnation; left out: none yet. */
+  /**
+   * The sequence number of the node's latest observation in this incarnation. Omitted until the
+   * first one.
+   */
   readonly lastSequence?: number;
-  /** Observations that were lost on the way to us (holes in the sequence and reported gaps). */
+  /**
+   * The number of this node's observations that were lost, from skipped sequence numbers and
+   * reported gaps.
+   */
   readonly lostCount: number;
-  /** Who watches something here; left out: nobody, or it does not report it. */
+  /**
+   * The clients that have watches on this node. Omitted if there are none or the node does not
+   * report them.
+   */
   readonly watching?: Omit<BodyOf<"watchers-changed">, "kind">;
 }
 
-/** All leases, as the last leader to report them did. */
+/** All leases, as most recently reported by a leader. */
 export interface LeasesView extends Pick<BodyOf<"leases-changed">, "leases" | "otherCount"> {
   readonly nodeId: NodeId;
   readonly atUs: number;
 }
 
-/** A client was sent changes that it watches. */
+/** A batch of watch events that was sent to a client. */
 export interface NotifiedView extends Omit<BodyOf<"watcher-notified">, "kind"> {
-  /** By whom. */
+  /** The node that sent the events. */
   readonly nodeId: NodeId;
   readonly atUs: number;
 }
 
-/** How a message ended. `lost`: with the process of its receiver. */
+/**
+ * The way in which a message's flight ended. `lost` means that the receiver's process exited before
+ * delivery.
+ */
 export type FlightEnd = "received" | "dropped" | "lost";
 
-/** A message between its sending and a short while after its end. */
+/** A message, tracked from when it is sent until shortly after it is delivered or dropped. */
 export interface MessageFlight extends Omit<BodyOf<"message-received">, "kind"> {
-  /** `source.incarnation.sequence` */
+  /** The message id in the form `source.incarnation.sequence`. */
   readonly key: string;
   readonly source: NodeId;
-  /** When the receiver's gate will let it go; null: the gate has not reported it, or holds it. */
+  /**
+   * The time at which the receiver's gate will deliver the message, or null if the gate holds it or
+   * has not reported it.
+   */
   readonly dueAtUs: number | null;
-  /** The gate has it, and keeps it until somebody steps or thaws. */
+  /** True if the receiver's gate holds the message until a step or a thaw. */
   readonly held: boolean;
-  /** Of a message held by frozen time: the cluster time left until it is due, microseconds. */
+  /**
+   * If the message is held because time is frozen, the microseconds of cluster time until its
+   * delivery.
+   */
   readonly leftUs?: number;
   readonly endedAtUs: number | null;
   readonly end: FlightEnd | null;
   readonly dropReason: DropReason | null;
 }
 
-/** What a serializable read was answered, and what was committed by then; null: no such key. */
+/**
+ * The value that a serializable read returned, and the value committed at that time. Null means
+ * that the key did not exist.
+ */
 export interface StaleRead {
   readonly read: string | null;
   readonly committed: string | null;
@@ -129,25 +172,28 @@ export interface StaleRead {
 
 /** A client's request, as the nodes report it. */
 export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
-  /** The node that was asked. */
+  /** The node that received the request from the client. */
   readonly nodeId: NodeId;
   readonly startedAtUs: number;
   readonly forwardedTo: NodeId | null;
-  /** Where in the log it was proposed; null: not (yet). */
+  /** The log index at which the request was proposed, or null if it has not been proposed. */
   readonly index: LogIndex | null;
   readonly term: Term | null;
-  /** null: still open. */
+  /** The outcome, or null while the request is in flight. */
   readonly outcome: RequestOutcome | null;
   readonly detail: string;
   readonly durationUs: number;
   readonly finishedAtUs: number | null;
-  /** It was answered with an old value, as a serializable read may be. */
+  /** Set if the request was a serializable read that returned a stale value. */
   readonly stale?: StaleRead;
-  /** The process that was asked has ended: nobody will answer. */
+  /** True if the process that received the request exited without responding. */
   readonly abandoned?: true;
-  /** Of a write without an answer: what the log has said since. */
+  /**
+   * For a write with an unknown outcome, whether its entry was later committed (`done`) or replaced
+   * (`overruled`).
+   */
   readonly settled?: "done" | "overruled";
-  /** The same request before, as the client sent it; oldest first. */
+  /** The client's earlier attempts at the same request, oldest first. */
   readonly earlier?: readonly Attempt[];
 }
 
@@ -156,52 +202,54 @@ export type Attempt = Pick<RequestView, "nodeId" | "forwardedTo" | "outcome" | "
 export type ViolationView = Omit<BodyOf<"invariant-violated">, "kind"> & { readonly atUs: number };
 
 export interface ClusterView {
-  /** How many observations have been folded in. */
+  /** The number of observations that have been folded into this view. */
   readonly version: number;
-  /** The latest stamp seen, microseconds. */
+  /** The latest observation timestamp, in microseconds. */
   readonly timeUs: number;
-  /** In ascending order of id. */
+  /** The nodes, sorted by id. */
   readonly nodes: readonly ClusterNode[];
   readonly messages: ReadonlyMap<string, MessageFlight>;
-  /** Only links with a fault, or that once had one; by `linkKey`. */
+  /** The links that have or once had a fault, keyed by `linkKey`. */
   readonly links: ReadonlyMap<string, LinkView>;
-  /** Cluster seconds per second of wall time. */
+  /** Seconds of cluster time per second of wall-clock time. */
   readonly speed: number;
   readonly frozen: boolean;
-  /** Left out: as the nodes are configured. */
+  /** The timing override. Omitted if the nodes use their configured timing. */
   readonly timing?: RaftTiming;
-  /** Left out: there was none yet. */
+  /** The background load. Omitted if no load has been reported. */
   readonly load?: LoadView;
-  /** The newest only (`REQUESTS_IN_VIEW_MAX`), oldest first. */
+  /** The newest `REQUESTS_IN_VIEW_MAX` requests, oldest first. */
   readonly requests: ReadonlyMap<string, RequestView>;
-  /** Left out: there was none yet, or nobody reports it. */
+  /** The leases. Omitted if no node has reported any. */
   readonly leases?: LeasesView;
-  /** The newest few, oldest first. Left out: there was none yet. */
+  /** The newest few watch notifications, oldest first. Omitted if there have been none. */
   readonly notified?: readonly NotifiedView[];
   readonly violations: readonly ViolationView[];
-  /** Messages seen to arrive, to be dropped, and too many to be listed, since the view began. */
+  /**
+   * The numbers of messages that were received, dropped and omitted since the start of the fold.
+   */
   readonly receivedCount: number;
   readonly droppedCount: number;
   readonly omittedCount: number;
-  /** Client requests too many to be listed one by one. */
+  /** The number of client requests that were counted but not reported individually. */
   readonly omittedRequestCount: number;
-  /** Observations lost before they reached us. */
+  /** The number of observations that were lost before they reached the fold. */
   readonly lostCount: number;
 }
 
 /**
- * Whoever merges the nodes' streams found a message that arrived and was not seen to leave. It is
- * shown all the same: nobody misses anything.
+ * Returns true for the gap that the stream merger emits when a message arrives without an observed
+ * send. The message is still displayed, so this gap does not count as a loss.
  */
 export function isUnseenSend({ nodeId, sequence, body }: Observation): boolean {
   return body.kind === "gap" && nodeId !== 0 && sequence === 0;
 }
 
 export const REQUESTS_IN_VIEW_MAX = 200;
-/** More than this at once are not kept one by one; the oldest go first. */
+/** The maximum number of messages in a view. The oldest are dropped first. */
 export const MESSAGES_IN_VIEW_MAX = 4000;
 export const VIOLATIONS_IN_VIEW_MAX = 20;
-/** How long a message that has ended stays in the view, so that its end can be drawn. */
+/** The time for which an ended message stays in the view, so that its end can be animated. */
 export const MESSAGE_AFTERLIFE_US = 700_000;
 
 export function linkKey(source: NodeId, target: NodeId): string {
@@ -220,22 +268,31 @@ export function nodeById(view: ClusterView, nodeId: NodeId): ClusterNode | undef
   return view.nodes.find((node) => node.nodeId === nodeId);
 }
 
-/** Whether it has a process, or will soon; a paused one still has. */
+/**
+ * Returns true unless the node has crashed or stopped. Starting and paused nodes count as having a
+ * process.
+ */
 export function hasProcess({ health }: Pick<ClusterNode, "health">): boolean {
   return health !== "crashed" && health !== "stopped";
 }
 
-/** It has a process, and the others don't count it. */
+/**
+ * Returns true if the node has a process but is excluded from the cluster or runs at an unexpected
+ * address.
+ */
 export function isExcluded(node: ClusterNode): boolean {
   return hasProcess(node) && (node.exclusion !== undefined || node.expectedAt !== undefined);
 }
 
-/** For votes, or whether it would get them. */
+/** Returns true if the node is a candidate or a pre-candidate. */
 export function isAsking({ role }: Pick<ClusterNode, "role">): boolean {
   return role === "candidate" || role === "pre-candidate";
 }
 
-/** The role it has now; `role` of a node without a process is the last that it had. */
+/**
+ * Returns the role to display. The `role` field of a node that is down holds its last role, which
+ * no longer applies.
+ */
 export function roleNow({
   health,
   role,
@@ -244,8 +301,8 @@ export function roleNow({
 }
 
 /**
- * The node that leads now: of the running ones that say so, the one of the highest term. A stale
- * leader that was paused or cut off may say so too; it isn't this one.
+ * Returns the current leader: the running node with the highest term among those that claim
+ * leadership. A stale leader that was partitioned or paused may claim leadership too.
  */
 export function leaderOf<Node extends Pick<ClusterNode, "role" | "health" | "term">>({
   nodes,
@@ -261,8 +318,8 @@ export function leaderOf<Node extends Pick<ClusterNode, "role" | "health" | "ter
 }
 
 /**
- * The last term that had a leader, if no process leads it any more, nor another term: then no leader
- * can hold a lease. null: somebody may.
+ * Returns the last term that had a leader if no live process is a leader any more, in which case no
+ * leader lease can be held. Returns null if some node may still be a leader.
  */
 export function endedTermOf(
   nodes: readonly Pick<ClusterNode, "nodeId" | "health" | "role" | "term" | "leaderId">[],
@@ -274,7 +331,7 @@ export function endedTermOf(
     if (leaderId !== null && term > lastTerm) [lastTerm, lastId] = [term, leaderId];
   }
   const last = alive.find(({ nodeId }) => nodeId === lastId);
-  // It may lead already, and nobody has heard so yet.
+  // The node may already be the leader even though it has not reported that yet.
   const mayLead = last !== undefined && (last.term < lastTerm || last.role === "candidate");
   return mayLead ? null : lastTerm;
 }
@@ -286,13 +343,16 @@ export function committedIndex(view: ClusterView): LogIndex {
   return index;
 }
 
-/** Undefined: there is none in view. */
+/** Returns the node's entry at `index`, or undefined if that entry is not in the view. */
 export function entryAt({ entries }: ClusterNode, index: LogIndex): EntryView | undefined {
   const entry = entries[index - (entries[0]?.index ?? 0)];
   return entry?.index === index ? entry : undefined;
 }
 
-/** A state that is sent again has the same violations again. */
+/**
+ * Returns true if the view already has this violation. Violations are repeated when a state is
+ * resent.
+ */
 export function isKnownViolation(view: ClusterView, explanation: string, atUs: number): boolean {
   return view.violations.some((known) => known.atUs === atUs && known.explanation === explanation);
 }

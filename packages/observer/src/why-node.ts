@@ -1,4 +1,6 @@
-/** Why nothing happens at a node: from its processes, links, disks and logs as they are in view. */
+/**
+ * Diagnoses why a node is not making progress, from the processes, links, disks and logs in a view.
+ */
 import type { NodeId } from "@raftarium/raft";
 import { holdersOf } from "./copies.ts";
 import { electoratesOf, isAnswered, lackOf, passes, takesPart, type Backing } from "./reach.ts";
@@ -12,7 +14,7 @@ import {
 } from "./view.ts";
 import type { Count, Why } from "./why.ts";
 
-/** null: nothing is in its way, and nothing is under way either. */
+/** Returns the reason why a node is blocked or waiting, or null if it is healthy and idle. */
 export function whyOfNode(view: ClusterView, nodeId: NodeId): Why | null {
   const node = nodeById(view, nodeId);
   if (node === undefined) return null;
@@ -44,7 +46,7 @@ function whyOfLeader(view: ClusterView, node: ClusterNode): Why | null {
   return commitIndex < lastIndex ? whyOfEntry(view, node, commitIndex + 1) : null;
 }
 
-/** Why an entry that the leader has is not committed yet. */
+/** Returns the reason why an entry in the leader's log is not committed yet. */
 export function whyOfEntry(view: ClusterView, leader: ClusterNode, index: number): Why {
   const term = entryAt(leader, index)?.term ?? leader.term;
   const holders = holdersOf(view, index, term);
@@ -66,7 +68,7 @@ export function whyOfEntry(view: ClusterView, leader: ClusterNode, index: number
   return { kind: "few-copies", index, count, slow: slow.map(({ nodeId }) => nodeId) };
 }
 
-/** It hears the leader. */
+/** Diagnoses a follower or learner that receives the leader's heartbeats. */
 function whyOfFollower(view: ClusterView, node: ClusterNode, leader: ClusterNode): Why | null {
   const { nodeId, lastIndex } = node;
   const sourceId = leader.nodeId;
@@ -80,7 +82,7 @@ function whyOfFollower(view: ClusterView, node: ClusterNode, leader: ClusterNode
   return node.role === "learner" ? { kind: "learns", nodeId } : null;
 }
 
-/** It hears no leader, whether there is one or not. */
+/** Diagnoses a node that has no contact with a leader, whether or not one exists. */
 function whyLeaderless(
   view: ClusterView,
   node: ClusterNode,
@@ -114,7 +116,10 @@ function whyLeaderless(
   return { kind: "votes-awaited", nodeId, preVote: role === "pre-candidate", count };
 }
 
-/** What keeps the whole cluster from having a leader; null: the next election may be won. */
+/**
+ * Returns the reason why the cluster cannot elect a leader, or null if the next election can
+ * succeed.
+ */
 export function whyNobodyLeads(view: ClusterView, node: ClusterNode): Why | null {
   for (const { voters, needed } of electoratesOf(view, node.configuration)) {
     const running = voters.filter((voter) => takesPart(nodeById(view, voter)));
@@ -128,7 +133,10 @@ export function whyNobodyLeads(view: ClusterView, node: ClusterNode): Why | null
   return null;
 }
 
-/** Two or more stand in one term, and the votes that are left make none of them win. */
+/**
+ * Detects a split vote: several candidates share a term, and none can win with the remaining votes.
+ * Returns null otherwise.
+ */
 export function splitVote(view: ClusterView, node: ClusterNode): Why | null {
   const { term } = node;
   const standing = view.nodes.filter(

@@ -1,4 +1,4 @@
-/** Why a request is not answered yet: what is in the way of whoever has it now. */
+/** Diagnoses why a client request has not received a response yet. */
 import { passes } from "./reach.ts";
 import {
   entryAt,
@@ -11,7 +11,9 @@ import {
 import { weightOf, type Why } from "./why.ts";
 import { whyOfEntry, whyOfNode } from "./why-node.ts";
 
-/** null: it is answered. */
+/**
+ * Returns the reason why a request is still waiting, or null if it has finished or was abandoned.
+ */
 export function whyOfRequest(view: ClusterView, request: RequestView): Why | null {
   if (request.outcome !== null || request.abandoned === true) return null;
   const found = whyNot(view, request);
@@ -27,7 +29,8 @@ function whyNot(view: ClusterView, request: RequestView): Why {
   if (index !== null && term !== null) return whyOfProposed(view, request, index, term);
   const leaderId = forwardedTo ?? asked.leaderId ?? nodeId;
   const leader = nodeById(view, leaderId);
-  // A leader that was killed says nothing more: what comes next is up to those who miss it.
+  // If the known leader is dead and the request was not forwarded, the request waits for this node
+  // to find a new leader.
   const isMissed = forwardedTo === null && leader !== undefined && !hasProcess(leader);
   if (leaderId === nodeId || isMissed) return blocked(view, nodeId);
   const kind = request.write ? "append" : "read-index";
@@ -57,14 +60,17 @@ function whyOfProposed(
   return whyOfEntry(view, leader, index);
 }
 
-/** It is committed. */
+/**
+ * Diagnoses a request whose entry is committed but not yet applied on the node that received the
+ * request.
+ */
 function whyNotApplied(view: ClusterView, nodeId: number, index: number): Why {
   const why = whyOfNode(view, nodeId);
   if (why !== null && weightOf(why) === "trouble") return why;
   return { kind: "not-applied", index, nodeId };
 }
 
-/** What is in the way of the node that has it. */
+/** Diagnoses the node at which a request is currently waiting. */
 function blocked(view: ClusterView, nodeId: number): Why {
   return whyOfNode(view, nodeId) ?? { kind: "at-node", nodeId };
 }

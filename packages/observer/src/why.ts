@@ -1,11 +1,11 @@
 /**
- * Why is nothing happening? The answers as data, for every node and every request under way; what
- * they say in English: `whyWords`.
+ * Defines diagnoses, which explain as data why a node or an in-flight request is not making
+ * progress. `formatDiagnosis` turns a diagnosis into English text.
  */
 import type { Exclusion, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { Health, RefusedVote } from "./observation.ts";
 
-/** How many of those who must agree do so. */
+/** Progress towards a quorum: `has` out of `of` voters agree, and `needed` are required. */
 export interface Count {
   readonly has: number;
   readonly of: number;
@@ -23,11 +23,11 @@ interface FewReached {
   readonly kind: "few-reached";
   readonly purpose: "write" | "read" | "election";
   readonly count: Count;
-  /** In joint consensus: whose majority is missing. */
+  /** In joint consensus, the voter set that lacks a majority. Null otherwise. */
   readonly half: readonly NodeId[] | null;
 }
 
-/** What there is to say of one node. */
+/** A diagnosis that concerns one node. */
 type AtNode = { readonly nodeId: NodeId } & (
   | { readonly kind: "not-running"; readonly health: Health }
   | { readonly kind: "paused" | "disk-full" | "learns" | "at-node" }
@@ -56,29 +56,32 @@ interface FewCopies {
   readonly kind: "few-copies";
   readonly index: LogIndex;
   readonly count: Count;
-  /** Of those who lack it: whose disks take long. */
+  /** The nodes that do not have the entry on disk and have a slow disk write pending. */
   readonly slow: readonly NodeId[];
 }
 
 export type Why =
   | AtNode
-  // -- nobody can decide
+  // The cluster cannot elect a leader.
   | { readonly kind: "few-running"; readonly count: Count }
-  /** Enough run, and no group of those who hear each other is a majority. */
+  /** Enough nodes are running, but no partition contains a majority. */
   | { readonly kind: "no-side"; readonly needed: number; readonly of: number }
   | VotesSplit
-  // -- entries
+  // An entry is not committed.
   | FewCopies
-  /** Section 5.4.2: it is on enough disks, and that alone commits nothing of an older term. */
+  /** An entry from an earlier term cannot be committed by counting replicas (section 5.4.2). */
   | { readonly kind: "older-term-waits"; readonly index: LogIndex; readonly term: Term }
-  /** `ownIndex`: the first entry of the leader's own term. */
+  /**
+   * The entry will be committed together with `ownIndex`, the first entry of the leader's current
+   * term.
+   */
   | { readonly kind: "own-term-commits"; readonly index: LogIndex; readonly ownIndex: LogIndex }
   | { readonly kind: "overruled"; readonly index: LogIndex; readonly leaderId: NodeId }
   | { readonly kind: "frozen" };
 
 /**
- * `trouble`: something is in the way. `plain`: whoever sees the node sees it already. `usual`: things
- * take their course.
+ * The severity of a diagnosis: progress is blocked (`trouble`), the cause is already visible in the
+ * node's state (`plain`), or the wait is part of normal operation (`usual`).
  */
 export type Weight = "trouble" | "plain" | "usual";
 

@@ -1,4 +1,7 @@
-/** A chunk of a recording, packed, and a summary to read without unpacking it. */
+/**
+ * Compresses and decompresses the chunks of a recording, and builds summaries that can be read
+ * without decompressing.
+ */
 import { linesOf } from "@raftarium/bytes";
 import {
   beginningOf,
@@ -14,16 +17,19 @@ import { recordedJson } from "./recorded-json.ts";
 import { viewFromJson, viewToJson, type ViewJson } from "./view-json.ts";
 
 export interface ChunkSummary {
-  /** How many observations there were before it. */
+  /** The number of observations before this chunk. */
   readonly fromCount: number;
   readonly count: number;
-  /** The latest stamp before it, and at its end, microseconds. */
+  /** The timestamps at the start and the end of the chunk, in microseconds. */
   readonly fromUs: number;
   readonly toUs: number;
   readonly tape: TapeModel;
-  /** Newest first. */
+  /** The chunk's event feed lines, newest first. */
   readonly lines: readonly FeedLine[];
-  /** Left out: it has all that was observed. */
+  /**
+   * The number of times that the chunk was downsampled. Omitted if it still has all its
+   * observations.
+   */
   readonly thinnedTimes?: number;
 }
 
@@ -32,10 +38,10 @@ export interface PackedChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
-/** So many observations are looked at before others have their turn. */
+/** The number of observations to process before yielding to the event loop. */
 const SLICE = 100;
 
-/** Work that stops again and again, for those who let others have their turn meanwhile. */
+/** A cooperative task: a generator that yields regularly so that the caller can run other work. */
 type Steps<Result> = Generator<void, Result, void>;
 
 function* summaryOf(chunk: Chunk): Steps<ChunkSummary> {
@@ -69,7 +75,10 @@ function* textOf(chunk: Chunk): Steps<string> {
   return `${lines.join("\n")}\n`;
 }
 
-/** @param pause called again and again, so that nothing else has to wait for all of it. */
+/**
+ * Runs a cooperative task to completion, awaiting `pause` at each yield so that other work is not
+ * blocked.
+ */
 async function paced<Result>(
   steps: Steps<Result>,
   pause: () => Promise<void> | null,
@@ -102,7 +111,7 @@ export async function packedBytes(
   return packText(await paced(textOf(chunk), pause));
 }
 
-/** For callers that can't wait: a simulation goes on only when this is done. */
+/** Compresses a chunk synchronously, for callers such as the simulator that cannot await. */
 export function packChunkAtOnce(
   chunk: Chunk,
   pack: (text: string) => Uint8Array<ArrayBuffer>,

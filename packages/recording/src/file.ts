@@ -1,8 +1,8 @@
 /**
- * The file of a recording, `.jsonl.gz`: a line that says what it is, the chunks, and an index with
- * the summaries of all chunks. Each of these is a gzip member of its own (`gzip.ts`), so a recording of
- * hours opens at once, and `zcat` gives JSON lines: `view`, how the cluster was, then what was
- * observed from there on.
+ * Reads and writes recording files (`.jsonl.gz`). A file consists of a header line, the chunks, and
+ * an index with all chunk summaries. Each part is a separate gzip member (see `gzip.ts`), so even a
+ * recording of several hours opens quickly. `zcat` yields JSON lines: each chunk is a `view` line
+ * followed by its observations.
  */
 import { crc32c } from "@raftarium/bytes";
 import { EMPTY_VIEW, type Chunk, type ClusterView, type Observation } from "@raftarium/observer";
@@ -27,7 +27,7 @@ export const RECORDING_NAME = "raftarium.jsonl.gz";
 interface Header {
   readonly raftarium: "recording";
   readonly version: number;
-  /** The moment from which times are counted, microseconds. */
+  /** The origin of displayed times, in microseconds. */
   readonly begunUs: number;
 }
 
@@ -37,18 +37,21 @@ interface Index {
   readonly chunks: readonly ListedChunk[];
 }
 
-/** What was recorded, as a file brings it. */
+/** A recording that was loaded from a file. */
 export interface SavedRecording {
-  /** null: not recorded; that of what comes first. */
+  /**
+   * The origin of displayed times, or null if the file has none, in which case the first
+   * observation's time applies.
+   */
   readonly begunUs: number | null;
-  /** Up to `start`. */
+  /** The compressed chunks before `start`. */
   readonly chunks: readonly PackedChunk[];
   readonly start: ClusterView;
-  /** From `start` on. */
+  /** The observations after `start`. */
   readonly observations: readonly Observation[];
 }
 
-/** The parts of the file, in order. */
+/** Returns the parts of a recording file, in order. */
 export async function recordingFile(
   chunks: readonly PackedChunk[],
   begunUs: number,
@@ -61,8 +64,9 @@ export async function recordingFile(
 }
 
 /**
- * Gives `write` the same parts, each as soon as it is known, and keeps none.
- * @param gzip makes a gzip file of a text.
+ * Creates a streaming writer that passes each part of a recording file to `write` without retaining
+ * it.
+ * @param gzip compresses text into a gzip file.
  */
 export function createFileWriter(
   begunUs: number,
@@ -73,7 +77,7 @@ export function createFileWriter(
   const chunks: ListedChunk[] = [];
   write(pack(headerText(begunUs)));
   return {
-    /** Takes a chunk to which nothing is added any more. */
+    /** Writes a complete chunk. */
     take: (chunk: Chunk): void => {
       const packed = packChunkAtOnce(chunk, pack);
       chunks.push(listed(packed));
@@ -98,8 +102,10 @@ function listed({ summary, bytes }: PackedChunk): ListedChunk {
 }
 
 /**
- * @param unpacked how many of the last chunks come as observations, of so many.
- * @throws RecordingError: in its sentence is what to do.
+ * Opens a recording in compressed or plain-text form.
+ * @param decompressCount given the number of chunks, returns how many of the last ones to
+ *   decompress into observations.
+ * @throws RecordingError if the file is invalid. The message says what to do.
  */
 export async function openRecording(
   bytes: Uint8Array<ArrayBuffer>,
@@ -123,7 +129,7 @@ function fromLines(observations: readonly Observation[]): SavedRecording {
   return { begunUs: null, chunks: [], start: EMPTY_VIEW, observations };
 }
 
-/** Packed by another program. */
+/** Decompresses a gzip file that another program created. */
 async function plainOf(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
   try {
     return await unpackBytes(bytes);
@@ -164,7 +170,7 @@ async function chunksOf({ members, rest }: Members): Promise<{
   };
 }
 
-/** Empty if it is damaged. */
+/** Parses a gzip member as JSON. Returns an empty object if the member is missing or corrupt. */
 async function jsonOf(member: Uint8Array<ArrayBuffer> | undefined): Promise<object> {
   if (member === undefined) return {};
   try {

@@ -1,7 +1,8 @@
+/** Tests the size limit on decompression. */
 import { expect, test } from "vitest";
 import { packText, piped, unpackText } from "./gzip.ts";
 
-test("what unpacks to more than it may is refused before it is all there", async () => {
+test("decompression stops early when the output exceeds the size limit", async () => {
   const packed = await packText(" ".repeat(10_000_000));
   expect(packed.length).toBeLessThan(20_000);
   let passedCount = 0;

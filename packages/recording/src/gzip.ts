@@ -1,21 +1,27 @@
 /**
- * Text packed by gzip, in members that say how long they are, in an extra field as RFC 1952
- * (2.3.1.1) provides. So a reader finds each member without unpacking those before it, and to every
- * other program a row of them is one gzip file.
+ * Compresses text into gzip members that store their own length in an extra field (RFC 1952,
+ * section 2.3.1.1). A reader can find each member without decompressing the earlier ones, while
+ * other programs see the concatenated members as one ordinary gzip file.
  */
 import { TEXT_BYTES_MAX, TOO_LARGE } from "@raftarium/protocol/file-text";
 
 const HEADER_BYTES = 10;
 const FLAGS_AT = 3;
 const HAS_EXTRA = 4;
-/** Two letters that name the field, its length, and the length of the whole member. */
+/**
+ * The two-byte subfield id. It is followed by the subfield's length and the length of the whole
+ * member.
+ */
 const MARK = [0x52, 0x66] as const;
 const FIELD_BYTES = 8;
 const EXTRA_BYTES = 2 + FIELD_BYTES;
 const LENGTH_AT = HEADER_BYTES + 6;
 const BODY_AT = HEADER_BYTES + EXTRA_BYTES;
 
-/** @throws RangeError as soon as there is more than `bytesMax`. */
+/**
+ * Pipes bytes through a transform stream and collects the output.
+ * @throws RangeError as soon as the output exceeds `bytesMax`.
+ */
 export async function piped(
   bytes: Uint8Array<ArrayBuffer>,
   through: ReadableWritablePair<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>,
@@ -48,7 +54,10 @@ export async function packText(text: string): Promise<Uint8Array<ArrayBuffer>> {
   return memberOf(await piped(new TextEncoder().encode(text), new CompressionStream("gzip")));
 }
 
-/** @param plain as gzip makes it of a text, with a header that names nothing. */
+/**
+ * Adds the length field to a gzip member.
+ * @param plain gzip output whose header has no optional fields.
+ */
 export function memberOf(plain: Uint8Array): Uint8Array<ArrayBuffer> {
   const member = new Uint8Array(plain.length + EXTRA_BYTES);
   const view = new DataView(member.buffer);
@@ -62,7 +71,9 @@ export function memberOf(plain: Uint8Array): Uint8Array<ArrayBuffer> {
   return member;
 }
 
-/** Of one member, or of a gzip file that somebody else made. Rejects if it is damaged or too large. */
+/**
+ * Decompresses one member or any ordinary gzip file. Rejects if the data is corrupt or too large.
+ */
 export async function unpackText(packed: Uint8Array<ArrayBuffer>): Promise<string> {
   return new TextDecoder().decode(await unpackBytes(packed));
 }
@@ -75,13 +86,16 @@ export function isGzip([first, second]: Uint8Array): boolean {
   return first === 0x1f && second === 0x8b;
 }
 
-/** What a file holds, packed or not. */
+/** Returns a file's contents as a stream, decompressing them if the file is gzipped. */
 export async function unpacked(file: Blob): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   const isPacked = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
   return isPacked ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file.stream();
 }
 
-/** How long the member is that begins at `at`, as it says; null: there is none of ours. */
+/**
+ * Returns the stored length of the member at offset `at`, or null if no member with a length field
+ * starts there.
+ */
 function lengthAt(bytes: Uint8Array, at: number): number | null {
   const header = bytes.subarray(at, at + BODY_AT);
   const isOurs =
@@ -96,11 +110,14 @@ function lengthAt(bytes: Uint8Array, at: number): number | null {
 
 export interface Members {
   readonly members: readonly Uint8Array<ArrayBuffer>[];
-  /** What follows them is the beginning of one more, or none. */
+  /** The bytes after the last complete member. */
   readonly rest: Uint8Array;
 }
 
-/** The members that a file begins with; null: it does not begin with any of ours. */
+/**
+ * Splits a file into its members. Returns null if the file does not start with a member that has a
+ * length field.
+ */
 export function membersOf(bytes: Uint8Array<ArrayBuffer>): Members | null {
   const members: Uint8Array<ArrayBuffer>[] = [];
   let at = 0;

@@ -1,4 +1,7 @@
-/** What a long run needs in memory. Files are apart (`@raftarium/recording/file`): few need them at once. */
+/**
+ * In-memory recordings of long runs. File support is a separate entry point,
+ * `@raftarium/recording/file`, because few callers need it at startup.
+ */
 export { packChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
 export type { Playback } from "./playback.ts";
 export { createRecording, type Recording } from "./recording.ts";

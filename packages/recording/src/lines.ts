@@ -1,6 +1,6 @@
 /**
- * Recordings as text: JSON lines, one observation each, as `/recording.jsonl` serves them. What
- * was unpacked by another program is such a text, too.
+ * Parses plain-text recordings: JSON lines with one observation each, as served by
+ * `/recording.jsonl` or produced by decompressing a recording file.
  */
 import { linesOf } from "@raftarium/bytes";
 import type { Observation } from "@raftarium/observer";
@@ -20,7 +20,7 @@ function isObservation(value: Record<string, unknown>): boolean {
   return isStamped && isObject(body) && typeof body["kind"] === "string";
 }
 
-/** What our own files have beside observations. */
+/** Returns true for the header, keyframe and index lines of a recording file. */
 function isOfFile(value: Record<string, unknown>): boolean {
   return "raftarium" in value || "view" in value || "chunks" in value;
 }
@@ -46,7 +46,7 @@ function parsed(line: string): Record<string, unknown> | null {
   }
 }
 
-/** In a few words, for whoever picked the wrong file. */
+/** Describes what a file that is not a recording appears to be, for the error message. */
 function foreignWords(text: string): string {
   if (/^\s*</.test(text)) return "HTML or XML: perhaps a failed download";
   const [line = ""] = text.trimStart().split("\n", 1);
@@ -57,7 +57,10 @@ function foreignWords(text: string): string {
   return first === null ? "other text" : "other JSON";
 }
 
-/** @throws RecordingError */
+/**
+ * Parses the observations of a plain-text recording.
+ * @throws RecordingError if the text is not a valid recording.
+ */
 export function observationsOf(bytes: Uint8Array): readonly Observation[] {
   const text = textOf(bytes);
   if (!/\S/.test(text)) throw new RecordingError(`${EXPECTED} an empty file`);

@@ -1,24 +1,27 @@
 /**
- * Gives the view at any moment of a run. Going on to a later moment folds only what happened in
+ * Reconstructs the view at any time in a recording. Seeking forward folds only the observations in
  * between.
  */
 import { createFold, type Chunk, type ClusterView, type Fold } from "@raftarium/observer";
 import type { OpenChunk, StoredChunk } from "./stored-chunk.ts";
 
 export interface Playback {
-  /** The view at a moment; null: that is being unpacked, ask again soon. */
+  /**
+   * Returns the view at the given time, or null if its chunk is still being decompressed and the
+   * caller should retry.
+   */
   at(timeUs: number): ClusterView | null;
 }
 
 interface Position {
   readonly folding: Fold;
   readonly chunk: Chunk;
-  /** The next of its observations. */
+  /** The index of the next observation to apply in the chunk. */
   readonly next: number;
   readonly timeUs: number;
 }
 
-/** Up to the first observation that is stamped later. */
+/** Applies the chunk's observations up to the first one that is later than `timeUs`. */
 function goOn({ folding, chunk, next }: Position, timeUs: number): Position {
   const { observations } = chunk;
   let at = next;
@@ -30,14 +33,20 @@ function goOn({ folding, chunk, next }: Position, timeUs: number): Position {
   return { folding, chunk, next: at, timeUs };
 }
 
-/** @param chunks all chunks of the run, in order; there may be more each time */
+/**
+ * Creates a playback.
+ * @param chunks returns all chunks of the run in order. The list may grow between calls.
+ */
 export function createPlayback(chunks: () => readonly StoredChunk[], open: OpenChunk): Playback {
   let position: Position | null = null;
 
   const after = ({ keyframe }: Chunk): StoredChunk | undefined =>
     chunks().find(({ fromCount }) => fromCount > keyframe.version);
 
-  /** Where to go on from; null: that is being unpacked. */
+  /**
+   * Returns the position from which to fold towards `timeUs`, or null if its chunk is still being
+   * decompressed.
+   */
   function positionFor(timeUs: number): Position | null {
     const place = chunks().findLast(({ fromUs }) => fromUs <= timeUs) ?? chunks()[0]!;
     if (position !== null && position.timeUs <= timeUs) {

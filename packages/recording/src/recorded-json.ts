@@ -1,13 +1,13 @@
 /**
- * A recording is a file that anybody may have written or changed: its texts are made safe to show as
- * they are read.
+ * Parses JSON from a recording. Recordings are untrusted input, so strings are made safe to display
+ * as they are read.
  */
 import { shown } from "@raftarium/bytes";
 
 const KEPT = "\n\t";
 
 export function recordedJson(text: string): unknown {
-  // JSON escapes control characters: without an escape, what is seen is all there is.
+  // Fast path: without a \u escape or a raw unsafe character, no string needs sanitizing.
   const isSafe = !text.includes("\\u") && shown(text, KEPT) === text;
   if (isSafe) return JSON.parse(text);
   return JSON.parse(text, (_key, value: unknown) =>

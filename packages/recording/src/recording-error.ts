@@ -1,4 +1,9 @@
-/** Why a file can't be opened: what was expected, what was found, what to do. */
+/** The error for invalid recording files, and the format version check. */
+
+/**
+ * Thrown if a recording cannot be opened. The message says what was expected, what was found and
+ * what to do.
+ */
 export class RecordingError extends Error {
   override readonly name = "RecordingError";
 
@@ -9,10 +14,10 @@ export class RecordingError extends Error {
 
 export const AGAIN = "copy or download it again";
 
-/** What this program writes. */
+/** The format version that this release writes. */
 export const RECORDING_VERSION = 1;
 
-/** @throws RecordingError if it is a higher one. */
+/** Throws RecordingError if the format version is newer than this release supports. */
 export function checkVersion(version: unknown): void {
   if (typeof version !== "number" || version <= RECORDING_VERSION) return;
   throw new RecordingError(

@@ -1,6 +1,7 @@
 /**
- * All that was observed since a run began: the newest chunks as they are, the rest packed, and once that
- * is too much, the oldest thinned. Any moment can be shown again.
+ * Keeps a whole run in memory so that any point in time can be replayed. The newest chunks stay
+ * uncompressed, older ones are compressed, and the oldest are downsampled once a size limit is
+ * exceeded.
  */
 import {
   beginningOf,
@@ -15,26 +16,37 @@ import { createPlayback, type Playback } from "./playback.ts";
 import { thinOnce } from "./thin.ts";
 
 export interface RecordingOptions extends Pick<ChunkerOptions, "start" | "chunkSize"> {
-  /** What was before `start`. */
+  /** The chunks that precede `start`. */
   readonly before?: readonly PackedChunk[];
-  /** So many chunks before the current one stay as they are, too: at hand at once. */
+  /**
+   * The number of chunks before the current one that also stay uncompressed, for immediate access.
+   */
   readonly openMax?: number;
-  /** Once all packed chunks together are larger, the oldest are thinned. */
+  /** The limit on the total size of compressed chunks, above which the oldest are downsampled. */
   readonly bytesMax?: number;
   readonly pack?: (chunk: Chunk) => Promise<PackedChunk>;
 }
 
 export interface Recording extends Chunker {
-  /** The chunks that are still as they were, oldest first. */
+  /** Returns the uncompressed chunks, oldest first. */
   newest(): readonly Chunk[];
-  /** Of all chunks that are packed, oldest first; the same array until there are others. */
+  /**
+   * Returns the summaries of all compressed chunks, oldest first. The array is the same object
+   * until they change.
+   */
   summaries(): readonly ChunkSummary[];
   playback(): Playback;
-  /** Where to find what was observed from one moment to another, and the chunk after that; in order. */
+  /** Returns the chunks that cover a time range, plus the following chunk, in order. */
   between(fromUs: number, toUs: number): readonly StoredChunk[];
-  /** All of it, packed; or only the first so many observations that there ever were. */
+  /**
+   * Returns the recording as compressed chunks, optionally limited to the first `untilCount`
+   * observations of the run.
+   */
   packed(untilCount?: number): Promise<readonly PackedChunk[]>;
-  /** The earliest moment that can be shown, microseconds; 0: there is none. */
+  /**
+   * Returns the earliest time that can be replayed, in microseconds, or 0 if the recording is
+   * empty.
+   */
   firstUs(): number;
 }
 
@@ -44,10 +56,10 @@ export function createRecording(options: RecordingOptions = {}): Recording {
   const { before = [], openMax = 0, bytesMax = BYTES_MAX, pack = packChunk } = options;
   const chunker = createChunker({ ...options, onChunk: take });
   const { current } = chunker;
-  /** Oldest first; all but the current one. */
+  /** All chunks except the current one, oldest first. */
   let stored: StoredChunk[] = before.map(fromPacked);
   let summaries: readonly ChunkSummary[] | null = null;
-  /** One after the other: nobody is in a hurry. */
+  /** The queue of compression jobs. They are not urgent, so they run one at a time. */
   let packing: Promise<void> = Promise.resolve();
 
   const all = (): readonly StoredChunk[] => [...stored, fromChunk(current())];
@@ -56,7 +68,7 @@ export function createRecording(options: RecordingOptions = {}): Recording {
   function take(chunk: Chunk): void {
     const one = fromChunk(chunk);
     stored.push(one);
-    // What can't be packed stays as it is.
+    // If compression fails, the chunk stays uncompressed.
     packing = packing.then(() => packNext(one, chunk)).catch(() => {});
   }
 
@@ -121,6 +133,7 @@ async function packedUntil(one: StoredChunk, untilCount: number): Promise<Packed
   const { chunk, packed, fromCount } = one;
   if (packed !== null && fromCount + packed.summary.count <= untilCount) return packed;
   const whole = chunk ?? (packed === null ? null : await unpackChunk(packed));
-  if (whole === null) throw new Error("expected a chunk, at hand or packed");
+  if (whole === null)
+    throw new Error("expected a stored chunk to have compressed or uncompressed data, got neither");
   return packChunk(cut(whole, untilCount));
 }

@@ -1,14 +1,17 @@
-/** A chunk of a recording: its observations are at hand, packed, or both. */
+/**
+ * A chunk held in memory in compressed form, uncompressed form or both, and a cache of decompressed
+ * chunks.
+ */
 import { beginningOf, dropOldest, type Chunk } from "@raftarium/observer";
 import { unpackChunk, type PackedChunk } from "./chunk.ts";
 
 export interface StoredChunk {
-  /** How many observations there were before it, and their latest stamp. */
+  /** The number of observations before this chunk. `fromUs` is the chunk's start time. */
   readonly fromCount: number;
   readonly fromUs: number;
-  /** null: it is packed only. */
+  /** The uncompressed chunk, or null if only the compressed form is kept. */
   chunk: Chunk | null;
-  /** null: not yet. */
+  /** The compressed chunk, or null if it has not been compressed yet. */
   packed: PackedChunk | null;
 }
 
@@ -21,10 +24,13 @@ export function fromPacked(packed: PackedChunk): StoredChunk {
   return { fromCount, fromUs, chunk: null, packed };
 }
 
-/** What was unpacked to be looked at stays at hand, the last few. */
+/** The number of decompressed chunks to cache. */
 const UNPACKED_MAX = 6;
 
-/** null: it is being unpacked, ask again soon. */
+/**
+ * Returns the uncompressed chunk, or null if it is still being decompressed and the caller should
+ * retry.
+ */
 export type OpenChunk = (stored: StoredChunk) => Chunk | null;
 
 export function createOpener(): OpenChunk {
@@ -36,7 +42,8 @@ export function createOpener(): OpenChunk {
     if (found !== undefined) return found;
     opened.set(stored, null);
     dropOldest(opened, UNPACKED_MAX);
-    // What can't be unpacked is asked for once, and never comes: files are checked when opened.
+    // A chunk that fails to decompress stays unavailable and is not retried. Files are verified
+    // when they are opened.
     unpackChunk(packed).then(
       (unpacked) => opened.has(stored) && opened.set(stored, unpacked),
       () => {},

@@ -1,6 +1,6 @@
 /**
- * What is kept of long ago, once there is too much: of two chunks the first one's keyframe, and from
- * then on only what matters: who led, what ran, what was cut.
+ * Downsamples the old part of a recording. Two chunks are merged into one that keeps the first
+ * keyframe and only the important observations, such as changes of leader, health and links.
  */
 import {
   joinTapes,
@@ -12,7 +12,7 @@ import {
 import type { FeedLine } from "@raftarium/words";
 import { packedBytes, unpackChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
 
-/** The most frequent kinds, which are left out. */
+/** The high-volume observation kinds, which downsampling drops. */
 const DETAILS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "message-sent",
   "message-arriving",
@@ -42,8 +42,8 @@ const DETAILS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
 const LINES_MAX = 100;
 
 /**
- * The view without messages and timers: what would move them is left out, so they would stand
- * still.
+ * Removes messages and timers from a view. The observations that update them are dropped, so they
+ * would appear stuck.
  */
 function calm(view: ClusterView): ClusterView {
   const nodes = view.nodes.map((node) => {
@@ -56,7 +56,7 @@ function calm(view: ClusterView): ClusterView {
 function mergedChunk(first: Chunk, second: Chunk): Chunk {
   const observations = [...first.observations, ...second.observations]
     .filter(({ body }) => !DETAILS.has(body.kind))
-    // What is left out was not lost: no hole may be counted.
+    // Reset sequence numbers, so that the fold does not count the dropped observations as lost.
     .map((observation): Observation => ({ ...observation, sequence: 0 }));
   return { keyframe: calm(first.keyframe), observations };
 }
@@ -82,13 +82,16 @@ function timesOf({ thinnedTimes = 0 }: ChunkSummary): number {
 }
 
 export interface Thinned {
-  /** It takes the place of these two, which follow each other. */
+  /** The chunk that replaces the adjacent chunks `first` and `second`. */
   readonly merged: PackedChunk;
   readonly first: PackedChunk;
   readonly second: PackedChunk;
 }
 
-/** Makes one of two chunks of the older half, of those that have most left; null: there are none. */
+/**
+ * Merges the least downsampled pair of adjacent chunks in the older half. Returns null if there is
+ * no such pair.
+ */
 export async function thinOnce(chunks: readonly PackedChunk[]): Promise<Thinned | null> {
   const older = chunks.slice(0, Math.ceil(chunks.length / 2));
   const times = older.map(({ summary }, at) =>

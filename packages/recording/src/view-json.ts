@@ -1,4 +1,4 @@
-/** Views as JSON: what is a map in them is a list there, in the same order. */
+/** Converts cluster views to and from JSON. Maps are stored as arrays in the same order. */
 import {
   linksByKey,
   type ClusterNode,

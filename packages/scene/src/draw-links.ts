@@ -1,4 +1,4 @@
-/** How links are drawn, what is written on them, and the walls of dots where messages stop. */
+/** Draws links, their labels, and the dotted walls that mark partitions. */
 import type { Font, Pen } from "./pen.ts";
 import type { Palette } from "./palette.ts";
 import type { LinkMark, Point, WallMark } from "./types.ts";
@@ -29,7 +29,7 @@ function drawLabel(
   pen.text(part, label, label.text, font, { fill: muted });
 }
 
-/** Above all lines, so that none crosses the words. */
+/** Draws a link's labels. Call this after drawing all links, so that no line crosses the text. */
 export function drawLinkLabels(pen: Pen, mark: LinkMark, palette: Palette): void {
   for (const label of mark.labels) drawLabel(pen, "link-label", label, palette);
 }

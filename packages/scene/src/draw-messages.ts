@@ -1,4 +1,7 @@
-/** How messages are drawn: where they are, or, without motion, as their lane and their age. */
+/**
+ * Draws messages at their current position or, in reduced-motion mode, as a highlighted lane with
+ * an age label.
+ */
 import type { MessageFlight } from "@raftarium/observer";
 import { drawCross } from "./draw-nodes.ts";
 import { moved, wayOf, within } from "./geometry.ts";
@@ -13,7 +16,10 @@ const SIGN: Font = { family: "sans", size: 13, weight: 600 };
 const SMALL: Font = { family: "mono", size: 10, weight: 500 };
 const OUTLINE_DASH = [2.5, 2];
 const SCALE_MIN = 0.72;
-/** An age in steps that can be read. */
+/**
+ * A message's age is rounded down to a multiple of this, so that the label changes slowly enough to
+ * read.
+ */
 const AGE_US = 50_000;
 
 export function drawShape(
@@ -26,7 +32,7 @@ export function drawShape(
 ): void {
   const { outline, inner, filled, dashed } = shape;
   if (!filled || dashed) {
-    // Whatever lies below must not shine through.
+    // Fill with the background colour first, to hide whatever is drawn underneath.
     pen.path("message", outline, { fill: ground, opacity }, placement);
     pen.path(
       "message",
@@ -54,7 +60,7 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawShape(pen, mark.shape, colour, palette.ground, { x, y, angle, scale }, opacity);
   if (mark.sign !== "") {
-    // To the left of its travel, away from the other lane.
+    // Put the sign to the left of the direction of travel, away from the opposite lane.
     const at = { x: x + Math.sin(angle) * 13, y: y - Math.cos(angle) * 13 + 4.5 };
     pen.text("sign", at, mark.sign, SIGN, { fill: colour, opacity });
   }
@@ -62,7 +68,10 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
   drawCross(pen, mark, 5, { stroke: palette.text, strokeWidth: 1.6, round: true, opacity });
 }
 
-/** Without motion a message is its lane, lit, with its shape at the middle and its age. */
+/**
+ * Draws a message in reduced-motion mode: a highlighted lane, with the message's shape and age at
+ * its midpoint.
+ */
 export function drawStillMessage(
   pen: Pen,
   mark: MessageMark,
@@ -83,13 +92,16 @@ export function drawStillMessage(
   const angle = Math.atan2(along.y, along.x);
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawShape(pen, mark.shape, colour, palette.ground, { ...middle, angle, scale });
-  // One that is younger than the first step has no word yet.
+  // The label is empty for a message that is younger than AGE_STEP_US.
   const words = latencyWords(Math.floor((timeUs - mark.flight.sentAtUs) / AGE_US) * AGE_US);
   const label = { x: middle.x + aside.x * 22, y: middle.y + aside.y * 16 + 3 };
   if (words !== "") pen.text("age", label, words, SMALL, { fill: palette.muted });
 }
 
-/** The message that a person points at: its lane, and itself if it is there now. */
+/**
+ * Highlights the lane of the message that the user points at, and the message itself if it is
+ * visible.
+ */
 export function drawMarkedMessage(
   pen: Pen,
   { source, target, key }: MessageFlight,

@@ -1,4 +1,4 @@
-/** How a node is drawn: role by form and word, the term in the serif. */
+/** Draws nodes. A node's shape and caption show its role, and the number inside it is its term. */
 import { hasProcess, isAsking } from "@raftarium/observer";
 import type { Font, Look, Pen } from "./pen.ts";
 import { termColour, type Palette } from "./palette.ts";
@@ -6,13 +6,18 @@ import { raysPath } from "./shapes.ts";
 import type { NodeMark, Point, StripCell, TimerMark, VoteDot } from "./types.ts";
 
 const HIDDEN = 0;
-/** The word 'term' must be read, and have room above the number. */
+/**
+ * The smallest legible font size of the "term" label, and the smallest node radius at which the
+ * label fits.
+ */
 const WORD_SIZE_MIN = 9;
 const WORD_RADIUS_MIN = 26;
-/** A commit flashes once. */
+/** The duration of the flash when an entry is committed. */
 const FLASH_US = 450_000;
 
-/** An outline of dots: it has no process, or takes no part. */
+/**
+ * Returns true if the node is drawn as a dotted outline, because it has no process or is excluded.
+ */
 export function isHollow(mark: NodeMark): boolean {
   return mark.excluded || !hasProcess(mark);
 }
@@ -27,13 +32,16 @@ function ringLook(mark: NodeMark, colour: string, palette: Palette): Look {
   return { stroke: colour, strokeWidth, ...dash };
 }
 
-/** Those that are paused or not yet up are dimmed. */
+/** Returns a node's opacity. Paused, starting and unresponsive nodes are dimmed. */
 function dimness({ health }: NodeMark): number {
   if (health === "paused") return 0.55;
   return health === "starting" || health === "silent" ? 0.5 : 1;
 }
 
-/** Always the same parts in the same order, so that a page can let one look become another. */
+/**
+ * Draws a node's disc. It always emits the same elements in the same order, so that the web UI can
+ * animate transitions.
+ */
 function drawDisc(pen: Pen, mark: NodeMark, colour: string, palette: Palette): void {
   const { radius, timerRadius } = mark;
   const hollow = isHollow(mark);
@@ -59,7 +67,7 @@ function drawVote(pen: Pen, dot: VoteDot, radius: number, colour: string, palett
   });
 }
 
-/** Below the term: two bars, a cross, or the votes. */
+/** Draws the indicator below the term: pause bars, a cross if the node is down, or the votes. */
 function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): void {
   const y = mark.y + mark.radius * 0.5;
   if (mark.health === "paused") {
@@ -91,7 +99,9 @@ function termInk(mark: NodeMark, colour: string, palette: Palette): string {
   return mark.role === "leader" ? palette.ground : colour;
 }
 
-/** The number without the word would be taken for the node's own. */
+/**
+ * Draws the term number with the label "term", without which it could be mistaken for the node id.
+ */
 function drawTerm(pen: Pen, mark: NodeMark, look: Look): void {
   const { x, y, radius, health, term } = mark;
   const slotted = mark.votes.length > 0 || health === "paused" || !hasProcess(mark);
@@ -122,7 +132,10 @@ export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
   pen.text("word", mark.wordAt, mark.word, wordFont, { fill: palette.muted });
 }
 
-/** @param still without motion the arc still shows it, in eighths. */
+/**
+ * Draws an election timer as an arc.
+ * @param still true in reduced-motion mode, in which the arc shrinks in eighths.
+ */
 export function drawTimer(pen: Pen, timer: TimerMark, palette: Palette, still: boolean): void {
   const left = still ? Math.ceil(timer.remaining * 8) / 8 : timer.remaining;
   pen.arc("timer", timer, timer.radius, left, {

@@ -1,4 +1,4 @@
-/** A whole picture with one pen, from what lies below to what lies above. */
+/** Draws a whole scene with one pen, from the bottom layer to the top. */
 import { linkKey } from "@raftarium/observer";
 import { drawLink, drawLinkLabels, drawWall } from "./draw-links.ts";
 import { drawMessage, drawPulse, drawStillMessage } from "./draw-messages.ts";
@@ -8,7 +8,7 @@ import type { Pen } from "./pen.ts";
 import type { Scene } from "./scene.ts";
 import type { Stage } from "./types.ts";
 
-/** What stands still. */
+/** Draws the static layer: links, walls and nodes. */
 export function drawStage(pen: Pen, stage: Stage, palette: Palette): void {
   for (const mark of stage.links) drawLink(pen, mark, palette);
   for (const mark of stage.walls) drawWall(pen, mark, palette);
@@ -17,9 +17,9 @@ export function drawStage(pen: Pen, stage: Stage, palette: Palette): void {
 }
 
 /**
- * What changes from frame to frame.
+ * Draws the animated layer: log strips, timers, pulses and messages.
  *
- * @param still for those who want no motion: messages are lines with their age.
+ * @param still true in reduced-motion mode, in which messages are drawn as lines with their age.
  */
 export function drawMotion(
   pen: Pen,
@@ -30,7 +30,7 @@ export function drawMotion(
   const { stage, motion, timeUs } = scene;
   for (const cell of stage.strips) drawStripCell(pen, cell, palette, timeUs, still);
   for (const timer of motion.timers) drawTimer(pen, timer, palette, still);
-  // Without motion a lane has one age, and not also what the last message took.
+  // In reduced-motion mode, skip the pulse on a lane that already shows a message's age.
   const taken = new Set(
     still ? motion.messages.map(({ flight }) => linkKey(flight.source, flight.target)) : [],
   );

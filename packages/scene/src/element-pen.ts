@@ -1,8 +1,11 @@
-/** A pen that writes elements of SVG, whoever makes them: React, or a string. */
+/**
+ * A pen that emits SVG elements through a callback, which can create React elements or serialize
+ * them to text.
+ */
 import { path as createPath } from "d3-path";
 import { FAMILIES, type Look, type Pen, type Placement } from "./pen.ts";
 
-/** Names as React has them: strokeWidth for stroke-width. */
+/** SVG attributes with React's names, such as strokeWidth for stroke-width. */
 export type Attributes = Readonly<Record<string, string | number | undefined>>;
 
 export type AddElement = (name: string, attributes: Attributes, text?: string) => void;
@@ -19,7 +22,7 @@ function lookOf({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }
   };
 }
 
-/** At most three decimals: a picture doesn't depend on the last bits of a sine. */
+/** Rounds to three decimals, so that the output does not depend on floating-point noise. */
 export function fixed(value: number): number {
   return Math.round(value * 1000) / 1000 + 0;
 }

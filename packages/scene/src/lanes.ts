@@ -1,13 +1,14 @@
 /**
- * Lanes: each direction of a link has its own, to the left of its travel, so that a request and
- * its reply do not meet. A slow lane bends outwards and is longer.
+ * Geometry of lanes. Each direction of a link has its own lane, offset to the left of the direction
+ * of travel, so that a request and its reply do not overlap. A delayed lane bends outwards and is
+ * longer.
  */
 import { moved, wayOf, within } from "./geometry.ts";
 import type { Lane, Layout, NodeId, Point } from "./types.ts";
 
-/** Half the distance between the two lanes of a link, pixels, at scale 1. */
+/** Half the distance between the two lanes of a link, in pixels at scale 1. */
 const LANE_OFFSET = 7;
-/** Between a node's timer and the end of a lane, pixels. */
+/** The gap between a node's timer arc and the end of a lane, in pixels. */
 const RIM = 13;
 
 export function laneOf(layout: Layout, source: NodeId, target: NodeId, bend = 0): Lane | null {
@@ -22,7 +23,7 @@ export function laneOf(layout: Layout, source: NodeId, target: NodeId, bend = 0)
   return { from, to, bend: bend === 0 ? null : moved(within(from, to, 0.5), aside, bend * 2) };
 }
 
-/** The point at a fraction (0 to 1) of a lane. */
+/** Returns the point at a fraction (0 to 1) of a lane. */
 export function pointAt(lane: Lane, fraction: number): Point {
   const { from, to, bend } = lane;
   const rest = 1 - fraction;
@@ -36,7 +37,7 @@ export function pointAt(lane: Lane, fraction: number): Point {
   };
 }
 
-/** The direction of travel at a fraction of a lane, radians. */
+/** Returns the direction of travel at a fraction of a lane, in radians. */
 export function angleAt(lane: Lane, fraction: number): number {
   const { from, to, bend } = lane;
   if (bend === null) return Math.atan2(to.y - from.y, to.x - from.x);
@@ -51,11 +52,14 @@ export function laneLength(lane: Lane): number {
   if (bend === null) return chord;
   const legs =
     Math.hypot(bend.x - from.x, bend.y - from.y) + Math.hypot(to.x - bend.x, to.y - bend.y);
-  // Gravesen's estimate for a quadratic curve.
+  // Gravesen's approximation of the length of a quadratic Bézier curve.
   return (2 * chord + legs) / 3;
 }
 
-/** Where (fraction of the lane) it first comes within `radius` of a point; null: nowhere. */
+/**
+ * Returns the fraction at which a lane first comes within `radius` of a point, or null if it never
+ * does.
+ */
 export function approach(lane: Lane, centre: Point, radius: number): number | null {
   for (let step = 0; step <= 60; step += 1) {
     const at = pointAt(lane, step / 60);
@@ -64,7 +68,10 @@ export function approach(lane: Lane, centre: Point, radius: number): number | nu
   return null;
 }
 
-/** Where (fraction of the lane) it crosses the segment from `a` to `b`; null: nowhere. */
+/**
+ * Returns the fraction at which a lane crosses the line through `a` and `b`, or null if it does
+ * not.
+ */
 export function crossing(lane: Lane, a: Point, b: Point): number | null {
   const side = (point: Point) => (b.x - a.x) * (point.y - a.y) - (b.y - a.y) * (point.x - a.x);
   let before = side(pointAt(lane, 0));

@@ -1,6 +1,6 @@
 /**
- * What moves with time: messages at their true place, timers, and the lights of messages too
- * quick to be seen one by one. Called for every frame, so it allocates little.
+ * Computes the animated part of a scene: message positions, timers, and pulses for messages that
+ * are too fast to show individually. It runs on every frame, so it allocates little.
  */
 import {
   MESSAGE_AFTERLIFE_US,
@@ -16,33 +16,44 @@ import { shapeOf } from "./shapes.ts";
 import type { Lane, MessageMark, Motion, NodeId, PulseMark, Stage, TimerMark } from "./types.ts";
 
 export interface MotionOptions {
-  /**
-   * The expected flight time of a message whose receiver has not yet reported when it is due,
-   * microseconds.
-   */
+  /** The flight time to assume until the receiver reports a message's due time, in microseconds. */
   readonly expectedFlightUs: number;
-  /** More messages than this at once are drawn as lights. */
+  /**
+   * The maximum number of messages that are drawn individually. Further messages are drawn as
+   * pulses.
+   */
   readonly marksMax: number;
 }
 
-/** A shorter flight is over before an eye could follow it: it is drawn as a light. */
+/** A shorter flight is too fast for the eye to follow, so it is drawn as a pulse. */
 const SEEN_US_MIN = 60_000;
 const PULSE_US = 320_000;
-/** How long a received message fades at the rim of its receiver. */
+/** The time that a delivered message takes to fade out at its receiver. */
 const ARRIVAL_US = 140_000;
 const TAIL = 26;
-/** Beside a shorter lane, pixels, its latency would stand on a node's name. */
+/**
+ * The minimum lane length for a latency label, in pixels. On shorter lanes the label would overlap
+ * a node's name.
+ */
 const WORDS_MIN = 100;
-/** A message that took longer, and twice as long as others do, is worth words: the same at all lanes say nothing. */
+/**
+ * A latency is labelled only if it exceeds both this and twice the expected latency, so that labels
+ * mark outliers.
+ */
 const SLOW_US_MIN = 5000;
-/** Makes one number of two node ids: cheaper to look up than a string, for every message. */
+/**
+ * The multiplier that packs two node ids into one number, which is a cheaper map key than a string.
+ */
 const PAIR = 2 ** 26;
 
-/** How much of a node's timer is left, 0 to 1; null: it has none. */
+/**
+ * Returns the remaining fraction of a node's election timer, from 0 to 1, or null if it has no
+ * timer.
+ */
 export function timerRemaining(node: ClusterNode, timeUs: number): number | null {
   const { timer } = node;
   if (timer === null || timer.timeoutTicks <= 0) return null;
-  // A stopped process counts no ticks.
+  // A paused process does not tick.
   const nowUs = node.health === "paused" ? Math.min(timeUs, node.healthAtUs) : timeUs;
   const ticks = timer.tickUs > 0 ? Math.max(0, nowUs - timer.atUs) / timer.tickUs : 0;
   return 1 - Math.min(1, (timer.elapsedTicks + ticks) / timer.timeoutTicks);
@@ -68,7 +79,9 @@ function timersOf(view: ClusterView, timeUs: number, stage: Stage): readonly Tim
   return timers;
 }
 
-/** How far along its lane a message is, 0 to 1, and how visible. */
+/**
+ * Returns a message's position on its lane (0 to 1) and its opacity, or null if it is not visible.
+ */
 function progressOf(
   flight: MessageFlight,
   timeUs: number,
@@ -82,12 +95,12 @@ function progressOf(
   const end = received && flight.endedAtUs !== null ? flight.endedAtUs : flight.dueAtUs;
   const due = end ?? flight.sentAtUs + expectedFlightUs;
   const at = ended && !received ? (flight.endedAtUs ?? timeUs) : timeUs;
-  // Held in the gate: it waits a little before its receiver.
+  // A message that is held in the gate stops just short of its receiver.
   const limit = flight.held ? 0.86 : 1;
   const travelled = (at - flight.sentAtUs) / Math.max(due - flight.sentAtUs, 1);
   const fraction = Math.max(0, Math.min(limit, travelled));
   if (!ended) {
-    // Its receiver has no process, or has not reported it.
+    // An overdue message fades out if its receiver has no process.
     const overdueUs = gone && stop === 1 ? timeUs - due : 0;
     const opacity = overdueUs > 0 ? 1 - overdueUs / MESSAGE_AFTERLIFE_US : 1;
     if (opacity <= 0) return null;
@@ -114,12 +127,15 @@ interface LaneState {
   readonly lane: Lane;
   readonly length: number;
   readonly stop: number;
-  /** Of the messages that are drawn as one light: how many, and the last to end. */
+  /**
+   * The number of messages that are merged into the lane's pulse. `newest` is the one that ended
+   * last.
+   */
   count: number;
   newest: MessageFlight | null;
 }
 
-/** What is still under way counts from its sending. */
+/** Returns the time at which a message ended, or its send time if it is still in flight. */
 function lastUs({ endedAtUs, sentAtUs }: MessageFlight): number {
   return endedAtUs ?? sentAtUs;
 }
@@ -148,7 +164,10 @@ function pulseOf(state: LaneState, timeUs: number, expectedFlightUs: number): Pu
   };
 }
 
-/** "1.2 s", "230 ms", "0.4 ms"; empty for 0, which stands for an unknown latency. */
+/**
+ * Formats a latency, such as "1.2 s", "230 ms" or "0.4 ms". Returns an empty string for 0, which
+ * means unknown.
+ */
 export function latencyWords(latencyUs: number): string {
   if (latencyUs <= 0) return "";
   if (latencyUs < 100) return "under 0.1 ms";
@@ -157,7 +176,7 @@ export function latencyWords(latencyUs: number): string {
   return `${ms >= 100 ? Math.round(ms) : ms >= 10 ? ms.toFixed(0) : ms.toFixed(1)} ms`;
 }
 
-/** The moving part of the scene, at a moment. */
+/** Returns the animated part of the scene at the given time. */
 export function motionOf(
   view: ClusterView,
   timeUs: number,
@@ -171,7 +190,7 @@ export function motionOf(
     if (!hasProcess(node)) gone.add(node.nodeId);
   }
   for (const flight of view.messages.values()) {
-    // What ended long ago is most of a busy cluster's messages.
+    // Skip messages that ended long ago, which are the majority in a busy cluster.
     if (flight.endedAtUs !== null && timeUs - flight.endedAtUs > MESSAGE_AFTERLIFE_US) continue;
     const pair = flight.source * PAIR + flight.target;
     let state = lanes.get(pair);

@@ -1,9 +1,10 @@
 /**
- * The colours of the drawing. The interface has none of its own: ink, paper, hairlines. A hue
- * means one thing, the term; red means one thing, a broken promise.
+ * The colour palettes. The UI itself is neutral: a hue always identifies a term, and red always
+ * means an invariant violation.
  *
- * The terms' hues come from Okabe and Ito's set for colour-blind readers ("Color Universal Design"), and
- * differ in lightness, too: a test of the page computes how far apart any two of them stay for whom.
+ * The term hues come from Okabe and Ito's palette for colour-blind readers ("Color Universal
+ * Design") and also differ in lightness. A web UI test checks that they stay distinguishable under
+ * colour blindness.
  */
 import type { Term } from "./types.ts";
 
@@ -11,12 +12,12 @@ export interface Palette {
   readonly ground: string;
   readonly raised: string;
   readonly hairline: string;
-  /** Of lanes that bend or lose messages; muted if absent. */
+  /** The colour of delayed or lossy lanes. Defaults to `muted`. */
   readonly lane?: string;
   readonly text: string;
   readonly muted: string;
   readonly broken: string;
-  /** Hues of terms 1, 2, 3...; after the last the first comes again. */
+  /** The colours of terms 1, 2, 3 and so on. They repeat cyclically. */
   readonly terms: readonly string[];
 }
 
@@ -42,7 +43,7 @@ export const LIGHT: Palette = {
   terms: ["#0091dd", "#b47702", "#8a2984", "#3c8372", "#696100", "#4d49bc", "#741e00"],
 };
 
-/** Which of the hues a term has: 0 up; -1 for term 0, which is before any election. */
+/** Returns the index of a term's colour, or -1 for term 0, which precedes the first election. */
 export function termHue(term: Term): number {
   return term <= 0 ? -1 : (term - 1) % DARK.terms.length;
 }

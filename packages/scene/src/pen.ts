@@ -1,18 +1,18 @@
 /**
- * What marks are drawn with. Each mark has one function that draws it, here in this package, and
- * whoever shows it brings a pen: a canvas, elements of the page, or the text of an SVG document.
+ * Defines `Pen`, the drawing interface. Each mark has one drawing function in this package, and the
+ * caller supplies a pen that targets a canvas, DOM elements or SVG text.
  */
 import type { Point } from "./types.ts";
 
 export interface Look {
-  /** Colours; absent: not filled, no outline. */
+  /** The fill and stroke colours. If one is omitted, the shape has no fill or no outline. */
   readonly fill?: string;
   readonly stroke?: string;
   readonly fillOpacity?: number;
-  /** 1 if absent. */
+  /** The stroke width in pixels. Defaults to 1. */
   readonly strokeWidth?: number;
   readonly dash?: readonly number[];
-  /** Round ends of lines and dashes. */
+  /** If true, lines and dashes have round caps. */
   readonly round?: boolean;
   readonly opacity?: number;
 }
@@ -21,9 +21,9 @@ export interface Font {
   readonly family: keyof typeof FAMILIES;
   readonly size: number;
   readonly weight: number;
-  /** Where in the text its point is; the middle if absent. */
+  /** The horizontal alignment of the text relative to its position. Defaults to "middle". */
   readonly anchor?: "start" | "middle" | "end";
-  /** The colour of a rim that keeps it readable over lines. */
+  /** The colour of a halo that keeps the text readable on top of lines. */
   readonly rim?: string;
 }
 
@@ -33,23 +33,26 @@ export const FAMILIES = {
   mono: '"JetBrains Mono", ui-monospace, monospace',
 } as const;
 
-/** Where a path that was made around (0, 0) goes. */
+/** The position, rotation and scale of a path that is defined around (0, 0). */
 export interface Placement extends Point {
-  /** Radians, clockwise; 0 if absent. */
+  /** The clockwise rotation in radians. Defaults to 0. */
   readonly angle?: number;
   readonly scale?: number;
 }
 
-/** `part` says what is drawn: "ring". Elements of a document have it as their class. */
+/**
+ * A drawing backend. The `part` argument names what is drawn, such as "ring", and becomes the class
+ * of an SVG element.
+ */
 export interface Pen {
   line(part: string, from: Point, to: Point, look: Look): void;
-  /** Many lines of one look: x and y of each one's ends, one after the other. */
+  /** Draws many lines in one style. `ends` holds x1, y1, x2 and y2 for each line. */
   lines(part: string, ends: readonly number[], look: Look): void;
   circle(part: string, centre: Point, radius: number, look: Look): void;
-  /** A part of a circle, from its top clockwise: all of it for 1. */
+  /** Draws a fraction (0 to 1) of a circle, clockwise from the top. */
   arc(part: string, centre: Point, radius: number, fraction: number, look: Look): void;
   rect(part: string, corner: Point, width: number, height: number, look: Look): void;
-  /** `path`: as in SVG. */
+  /** Draws a path that is given as SVG path data. */
   path(part: string, path: string, look: Look, placement?: Placement): void;
   text(part: string, at: Point, words: string, font: Font, look: Look): void;
 }

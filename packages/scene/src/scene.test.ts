@@ -1,3 +1,4 @@
+/** Tests scene layout, lanes, message animation, partition walls, timers and SVG output. */
 import { describe, expect, test } from "vitest";
 import { BLANK_SUMMARY, linkKey, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, cut, health, killed, links, message } from "@raftarium/observer/testing";
@@ -33,7 +34,7 @@ interface Box {
   readonly bottom: number;
 }
 
-/** About where a node's name, word and strip are, and the node. */
+/** Returns the approximate bounding boxes of a node's label and of its disc. */
 function nameBox({ nodeId, x, y, labelSide }: Place, { timerRadius }: Layout) {
   const disc = { left: x - timerRadius, right: x + timerRadius, top: y - timerRadius };
   const box: Record<Place["labelSide"], Box> = {
@@ -49,10 +50,10 @@ function meet(a: Box, b: Box): boolean {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
 
-describe("the ring", () => {
+describe("ring layout", () => {
   for (let count = 1; count <= 9; count += 1) {
     for (const size of [SIZE, { width: 390, height: 430 }, { width: 1400, height: 760 }]) {
-      test(`${count} nodes stand apart and inside ${size.width}x${size.height}`, () => {
+      test(`${count} nodes do not overlap and fit on a stage of ${size.width}x${size.height}`, () => {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
         const { places, timerRadius } = layoutOf(ids, size);
         expect(places.size).toBe(count);
@@ -70,12 +71,13 @@ describe("the ring", () => {
     }
   }
 
-  // Of a page in a frame, or on a projector: as low as they get.
+  // The lowest stages, as in an iframe or on a projector.
   const low = [
     { width: 984, height: 314 },
     { width: 640, height: FRAME_HEIGHT },
   ];
-  // The page gives so many nodes more height on a phone; frames with more than six are as high as this.
+  // On a phone, the web UI makes the stage taller for more than five nodes. Iframes with more than
+  // six nodes are at least 314 pixels high.
   for (const size of [
     { width: 947, height: 434 },
     SIZE,
@@ -83,7 +85,7 @@ describe("the ring", () => {
     PHONE,
     ...low,
   ]) {
-    test(`names stand clear of other nodes and names on ${size.width}x${size.height}`, () => {
+    test(`node labels overlap no other node or label on a stage of ${size.width}x${size.height}`, () => {
       const most = size.height === FRAME_HEIGHT ? 8 : 9;
       for (let count = 1; count <= most; count += 1) {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
@@ -103,19 +105,20 @@ describe("the ring", () => {
     });
   }
 
-  test("on a low stage the ring uses the width", () => {
+  test("the ring spans more than half the width of a low stage", () => {
     const { places } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
     const along = [...places.values()].map(({ x }) => x);
     expect(Math.max(...along) - Math.min(...along)).toBeGreaterThan(984 / 2);
   });
 
-  test("the longest word of a node, 'asking for pre-votes', ends before the stage does", () => {
+  test("the longest node status, 'asking for pre-votes', fits within the stage", () => {
     for (const width of [640, 768, 947]) {
       for (const count of [5, 9]) {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
         const { places, timerRadius } = layoutOf(ids, { width, height: 440 });
         for (const { x, labelSide } of places.values()) {
-          // At its size, 12 pixels, it is 115 wide, and begins 14 from the node if it is beside it.
+          // At a font size of 12 pixels, the label is 115 pixels wide. Beside a node, it starts 14
+          // pixels from the timer arc.
           const ends = { right: x + timerRadius + 14 + 115, left: 0, above: x + 58, below: x + 58 };
           expect(ends[labelSide]).toBeLessThan(width);
         }
@@ -123,7 +126,7 @@ describe("the ring", () => {
     }
   });
 
-  test("the first stands at the top, the others clockwise", () => {
+  test("the first node is placed at the top and the others follow clockwise", () => {
     const { places, centre } = layoutOf([1, 2, 3, 4, 5], SIZE);
     const at = (id: number) => places.get(id) ?? { x: 0, y: 0 };
     expect(at(1).x).toBeCloseTo(centre.x);
@@ -136,7 +139,7 @@ describe("the ring", () => {
 describe("lanes", () => {
   const layout = layoutOf([1, 2, 3], SIZE);
 
-  test("each direction has its own, apart from the other", () => {
+  test("the two directions of a link have separate lanes", () => {
     const forth = laneOf(layout, 1, 2);
     const back = laneOf(layout, 2, 1);
     if (forth === null || back === null) throw new Error("expected both lanes");
@@ -145,7 +148,7 @@ describe("lanes", () => {
     expect(Math.cos(angleAt(forth, 0) - angleAt(back, 0))).toBeCloseTo(-1);
   });
 
-  test("one that bends still begins and ends where the straight one does", () => {
+  test("a bent lane has the same endpoints as a straight one", () => {
     const straight = laneOf(layout, 1, 2);
     const bent = laneOf(layout, 1, 2, 30);
     expect(bent?.from).toEqual(straight?.from);
@@ -153,7 +156,7 @@ describe("lanes", () => {
   });
 });
 
-describe("a message", () => {
+describe("message animation", () => {
   const heartbeat = message(1, 2);
   const flying = { ...heartbeat, sentAtUs: 0 };
   const sent = [1, { kind: "message-sent", ...heartbeat }, 0] as const;
@@ -168,28 +171,28 @@ describe("a message", () => {
     return Math.hypot(mark.x - lane.from.x, mark.y - lane.from.y) / whole;
   }
 
-  test("is where its time is, between sending and due", () => {
+  test("a message's position is interpolated between its send time and its due time", () => {
     const view = clusterOf(3, [sent, arriving]);
     expect(fractionAt(view, 50_000)).toBeCloseTo(0.25);
     expect(fractionAt(view, 150_000)).toBeCloseTo(0.75);
   });
 
-  test("goes by the expected delay until its due time is reported", () => {
+  test("a message uses the expected flight time until its due time is reported", () => {
     expect(fractionAt(clusterOf(3, [sent]), 50_000)).toBeCloseTo(0.5);
   });
 
-  test("never passes its receiver, and is not there before it was sent", () => {
+  test("a message never overshoots its receiver and is not shown before it is sent", () => {
     const view = clusterOf(3, [sent, arriving]);
     expect(fractionAt(view, 5_000_000)).toBeCloseTo(1);
     expect(fractionAt(view, -1)).toBeNull();
   });
 
-  test("stops at a cut", () => {
+  test("a message on a cut link stops at the wall", () => {
     const view = clusterOf(3, [sent, arriving, [0, links(cut(1, 2), cut(2, 1)), 20]]);
     expect(fractionAt(view, 190_000)).toBeCloseTo(0.5);
   });
 
-  test("fades at a receiver that is gone", () => {
+  test("a message to a crashed receiver is crossed out and fades", () => {
     const view = clusterOf(3, [sent, [2, killed, 1]]);
     const stage = stageOf(view, SIZE);
     expect(motionOf(view, 90_000, stage, OPTIONS).messages[0]?.crossed).toBe(false);
@@ -197,7 +200,7 @@ describe("a message", () => {
     expect(motionOf(view, 2_000_000, stage, OPTIONS).messages).toEqual([]);
   });
 
-  test("too quick to be seen is a light; one slower than others has its latency", () => {
+  test("a very fast message is drawn as a pulse, with a latency label only if it is slower than expected", () => {
     const view = clusterOf(3, [sent, [2, { kind: "message-received", ...flying }, 12_000]]);
     const motionWith = (expectedFlightUs: number) =>
       motionOf(view, 50_000, stageOf(view, SIZE), { ...OPTIONS, expectedFlightUs });
@@ -206,7 +209,7 @@ describe("a message", () => {
     expect(motionWith(9000).pulses).toMatchObject([{ key: "1>2", label: { text: "" } }]);
   });
 
-  test("beyond what can be told apart becomes a light too", () => {
+  test("messages beyond marksMax are merged into a pulse", () => {
     const many = Array.from({ length: 300 }, (_, at) => {
       return [1, { kind: "message-sent", ...message(1, 2, at + 1) }, at] as const;
     });
@@ -214,16 +217,16 @@ describe("a message", () => {
     const motion = motionOf(view, 60_000, stageOf(view, SIZE), OPTIONS);
     expect(motion.messages.length).toBe(OPTIONS.marksMax);
     expect(motion.pulses[0]?.count).toBe(200);
-    // They are under way: nobody knows how long they take.
+    // The messages are still in flight, so their latency is unknown.
     expect(motion.pulses[0]?.label.text).toBe("");
   });
 
-  test("no time is said to be 0.0 ms", () => {
+  test("a latency is never formatted as 0.0 ms", () => {
     const words = [0, 40, 400, 50_000, 1_250_000].map(latencyWords);
     expect(words).toEqual(["", "under 0.1 ms", "0.4 ms", "50 ms", "1.3 s"]);
   });
 
-  test("has a notch for each entry, and another form for each kind", () => {
+  test("each message kind has its own shape, and an append has one notch per entry", () => {
     const append = { ...HEARTBEAT, kind: "append" } as const;
     const notches = (count: number) => shapeOf({ ...append, entryCount: count }).inner;
     expect(notches(3).split("M").length - 1).toBe(3);
@@ -239,19 +242,19 @@ describe("walls", () => {
   const fiveWith = (...faults: readonly LinkView[]) => clusterOf(5, [[0, links(...faults)]]);
   const both = (a: number, b: number) => [cut(a, b), cut(b, a)];
 
-  test("one direction cut: a short wall, and nothing stops the other way", () => {
+  test("a one-way cut draws a short wall and does not stop messages in the other direction", () => {
     const stage = stageOf(fiveWith(cut(1, 2)), SIZE);
     expect(stage.walls.map((wall) => wall.key)).toEqual(["cut-1-2"]);
     expect(stage.stops.has(linkKey(1, 2))).toBe(true);
     expect(stage.stops.has(linkKey(2, 1))).toBe(false);
   });
 
-  test("a node cut off from all has one arc before it", () => {
+  test("an isolated node has a single arc-shaped wall", () => {
     const view = fiveWith(...[1, 2, 3, 5].flatMap((other) => both(4, other)));
     expect(stageOf(view, SIZE).walls.map((wall) => wall.key)).toEqual(["alone-4"]);
   });
 
-  test("two groups have one wall between them, which every lane between them meets", () => {
+  test("a partition into two groups has one wall, which stops every lane between them", () => {
     const view = fiveWith(...[1, 2].flatMap((a) => [3, 4, 5].flatMap((b) => both(a, b))));
     const stage = stageOf(view, SIZE);
     expect(stage.walls.map((wall) => wall.key)).toEqual(["groups"]);
@@ -262,7 +265,7 @@ describe("walls", () => {
     }
   });
 
-  test("the word of a wall lies on none of its dots, whoever is cut off", () => {
+  test("a wall's label overlaps none of its dots, whichever nodes are partitioned", () => {
     const groups = [[1], [2], [3], [4], [5], [1, 2], [2, 3], [3, 4], [4, 5], [5, 1]];
     for (const size of [SIZE, { width: 390, height: 470 }]) {
       for (const group of groups) {
@@ -279,7 +282,7 @@ describe("walls", () => {
     }
   });
 
-  test("on a low stage the word of a wall keeps away from the nodes' notes", () => {
+  test("on a low stage, a wall's label does not overlap the nodes' notes", () => {
     const view = fiveWith(...[2, 3].flatMap((a) => [1, 4, 5].flatMap((b) => both(a, b))));
     const { walls, nodes } = stageOf(view, { width: 930, height: 400 });
     const label = walls[0]!.label!;
@@ -290,7 +293,7 @@ describe("walls", () => {
     expect(noted).toEqual([]);
   });
 
-  test("a cluster that is cut in two has its wall across no name, on a phone, too", () => {
+  test("a partition's wall crosses no node label, even on a phone", () => {
     for (const half of [1, 2, 3, 4, 5].map((first) => [first, (first % 5) + 1])) {
       const others = [1, 2, 3, 4, 5].filter((id) => !half.includes(id));
       const view = fiveWith(...half.flatMap((a) => others.flatMap((b) => both(a, b))));
@@ -307,7 +310,7 @@ describe("walls", () => {
     }
   });
 
-  test("on a low stage the word of a wall lies on no name, either", () => {
+  test("on a low stage, a wall's label does not overlap a node label", () => {
     const view = fiveWith(...[1, 2, 4, 5].flatMap((other) => both(3, other)));
     const { walls, layout } = stageOf(view, { width: 888, height: 322 });
     const { x, y, labelSide } = layout.places.get(3)!;
@@ -317,7 +320,7 @@ describe("walls", () => {
     expect(isBeside && Math.abs(wordY - y) < 25).toBe(false);
   });
 
-  test("no cut, no wall", () => {
+  test("a delayed link is bent and labelled but has no wall", () => {
     const slow = { ...cut(1, 2), cut: false, delayMs: 120 };
     const stage = stageOf(fiveWith(slow), SIZE);
     expect(stage.walls).toEqual([]);
@@ -326,19 +329,19 @@ describe("walls", () => {
   });
 });
 
-describe("the timer", () => {
+describe("election timer", () => {
   const timer = { atUs: 0, elapsedTicks: 10, timeoutTicks: 40, tickUs: 1000 };
   const observed = [2, { kind: "timer-changed", timer }, 0] as const;
   const secondOf = (view: ClusterView) => view.nodes[1]!;
 
-  test("runs down with the ticks, and not below nothing", () => {
+  test("the election timer counts down with the ticks and stops at zero", () => {
     const node = secondOf(clusterOf(3, [observed]));
     expect(timerRemaining(node, 0)).toBeCloseTo(0.75);
     expect(timerRemaining(node, 10_000)).toBeCloseTo(0.5);
     expect(timerRemaining(node, 900_000)).toBe(0);
   });
 
-  test("is not there for a node that takes no part, which is drawn as one that is gone", () => {
+  test("an excluded node has no timer and is drawn with a dotted outline", () => {
     const excluded = { kind: "excluded", exclusion: "forgotten" } as const;
     const scene = sceneOf(clusterOf(3, [observed, [2, excluded, 1]]), 1, SIZE, OPTIONS);
     expect(scene.motion.timers).toEqual([]);
@@ -349,17 +352,17 @@ describe("the timer", () => {
     );
   });
 
-  test("stands still in a process that is stopped", () => {
+  test("the election timer of a paused node does not advance", () => {
     const node = secondOf(clusterOf(3, [observed, [2, health("paused"), 10_000]]));
     expect(timerRemaining(node, 500_000)).toBeCloseTo(0.5);
   });
 });
 
-test("terms take their hues in turn; before any election there is none", () => {
+test("terms cycle through the hues, and term 0 has none", () => {
   expect([0, 1, 7, 8, 15].map(termHue)).toEqual([-1, 0, 6, 0, 0]);
 });
 
-test("the SVG has at most three decimals, and escapes what others wrote", () => {
+test("SVG output has at most three decimals and escapes untrusted text", () => {
   const svg = toSvg(sceneOf(clusterOf(5), 0, SIZE, OPTIONS), DARK);
   expect(svg).not.toMatch(/\d\.\d{4}/);
   const hostile = clusterOf(2, [[1, health("crashed", { cause: '<b>&"' }), 1]]);
@@ -367,7 +370,7 @@ test("the SVG has at most three decimals, and escapes what others wrote", () => 
   expect(written).toContain("&lt;b>&amp;&quot;");
 });
 
-test("text that XML forbids, or that turns the direction, is written so that it can be read", () => {
+test("SVG output escapes characters that XML forbids and isolates right-to-left text", () => {
   const font = { size: 10, family: "sans", weight: 400 } as const;
   const svg = svgOf(SIZE, DARK, (pen) =>
     pen.text("words", { x: 1, y: 1 }, "a\u001b[2J\uffff\ud800 < שלום = 1", font, { fill: "red" }),

@@ -1,4 +1,7 @@
-/** What stands still: nodes, links, walls. It changes only when an observation changes it. */
+/**
+ * Computes the stage, the static part of a scene: nodes, links and walls. It does not depend on the
+ * current time.
+ */
 import { path } from "d3-path";
 import {
   hasProcess,
@@ -26,16 +29,22 @@ import type {
   VoteDot,
 } from "./types.ts";
 
-/** How many of the newest entries the strip under a node shows. */
+/** The number of newest entries in the log strip next to a node. */
 export const STRIP_CELLS = 9;
 
-/** A link's delay (cluster time) bends its lane by so much: 10 ms little, a second a lot. */
+/**
+ * Returns how far a link's delay bends its lane, in pixels. The bend grows logarithmically with the
+ * delay.
+ */
 function bendOf(delayMs: number, scale: number): number {
   if (delayMs <= 0) return 0;
   return Math.min(56, 10 + Math.log10(1 + delayMs) * 12) * Math.max(scale, 0.6);
 }
 
-/** The peers inside a candidate, laid out like the cluster itself, below its term. */
+/**
+ * Returns the vote dots inside a candidate, arranged below its term like a miniature of the
+ * cluster.
+ */
 function votesOf(node: ClusterNode, layout: Layout, place: Place): readonly VoteDot[] {
   const { places, centre, ringX, ringY, nodeRadius } = layout;
   if (!isAsking(node) || ringY === 0) return [];
@@ -51,10 +60,10 @@ function votesOf(node: ClusterNode, layout: Layout, place: Place): readonly Vote
   });
 }
 
-/** How much of a strip lies to the left of where the text is anchored. */
+/** The fraction of a log strip that lies to the left of the text anchor, for each alignment. */
 const STRIP_LEFT = { start: 0, middle: 0.5, end: 1 };
 
-/** Where the name, the word and the strip are anchored. */
+/** Returns the anchor points of a node's name, status and log strip. */
 function labelsOf(layout: Layout, { x, y, labelSide }: Place) {
   const edge = layout.timerRadius;
   const side = labelSide === "left" ? -1 : labelSide === "right" ? 1 : 0;
@@ -113,7 +122,10 @@ function seconds(ms: number): string {
   return ms >= 1000 ? `${Math.round(ms / 100) / 10} s` : `${Math.round(ms)} ms`;
 }
 
-/** The faults of one direction in words, for its lane: "+120 ms, 30 % lost". Empty: none. */
+/**
+ * Formats the faults of one link direction, such as "+120 ms, 30 % lost". Returns an empty string
+ * if there are none.
+ */
 function faultWords(view: ClusterView, source: NodeId, target: NodeId): string {
   const link = view.links.get(linkKey(source, target));
   if (link === undefined) return "";
@@ -129,7 +141,7 @@ function faultWords(view: ClusterView, source: NodeId, target: NodeId): string {
   return words.join(", ");
 }
 
-/** What is wrong with each link of the network, if it is the same with all; empty: it is not. */
+/** Returns the fault label that all links share, or an empty string if the links differ. */
 export function faultOfAll(view: ClusterView): string {
   const nodeIds = view.nodes.map((node) => node.nodeId);
   const count = nodeIds.length * (nodeIds.length - 1);
@@ -203,7 +215,8 @@ function networkOf(view: ClusterView, size: Size): Network {
     view.nodes.map((node) => node.nodeId),
     size,
   );
-  // Twenty times the same would hide the rest; whoever shows the stage says it once.
+  // If all links have the same fault, omit the individual labels. The caller shows the fault once
+  // instead.
   const isLabelled = faultOfAll(view) !== "";
   const links = view.nodes.flatMap((node, at) =>
     view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, isLabelled)),
@@ -218,7 +231,9 @@ function networkOf(view: ClusterView, size: Size): Network {
 
 let last: { readonly key: readonly unknown[]; readonly network: Network } | null = null;
 
-/** The same object while nothing of it changes: in a busy cluster the nodes do in every frame. */
+/**
+ * Memoizes `networkOf`. In a busy cluster, nodes change on every frame but the network rarely does.
+ */
 function sameNetworkOf(view: ClusterView, size: Size): Network {
   const standing = view.nodes.map((node) => `${node.nodeId}${hasProcess(node) ? "" : " gone"}`);
   const key = [view.links, size.width, size.height, ...standing];
@@ -227,7 +242,7 @@ function sameNetworkOf(view: ClusterView, size: Size): Network {
   return last.network;
 }
 
-/** The standing part of the scene. */
+/** Returns the static part of the scene. */
 export function stageOf(view: ClusterView, size: Size): Stage {
   const network = sameNetworkOf(view, size);
   const { layout } = network;

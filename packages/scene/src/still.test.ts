@@ -1,4 +1,4 @@
-/** For those who want no motion, a message is its lane with its age. */
+/** Tests reduced-motion mode, in which a message is drawn as a highlighted lane with its age. */
 import { createFold } from "@raftarium/observer";
 import { health, message, observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { DARK, sceneOf } from "./index.ts";
 const folding = createFold();
 const emit = observer();
 
-/** What stands on the lanes at a moment. */
+/** Returns the lane labels that are drawn at the given time. */
 function labelsAt(timeUs: number): readonly string[] {
   const labels: string[] = [];
   const pen = createElementPen((_name, _attributes, text) => {
@@ -21,7 +21,7 @@ function labelsAt(timeUs: number): readonly string[] {
   return labels;
 }
 
-test("its age is written in steps that can be read, once a lane, and never as nothing", () => {
+test("in reduced-motion mode, a lane shows at most one age, in steps of 50 ms and never zero", () => {
   const [first, second] = [message(1, 2, 1), message(1, 2, 2)];
   for (const nodeId of [1, 2]) folding.apply(emit(nodeId, health("running"), 1, 0));
   folding.apply(emit(1, { kind: "message-sent", ...first }, 1, 0));

@@ -1,11 +1,14 @@
-/** What a scene is made of. Lengths are pixels, angles radians, y grows downwards. */
+/**
+ * Types of the marks in a scene. Lengths are in pixels, angles are in radians, and the y axis
+ * points down.
+ */
 import type { ClusterNode, MessageFlight } from "@raftarium/observer";
 
-/** From one node to another, or from a client to a node. */
+/** The path from one node to another, or from a client to a node. */
 export interface Lane {
   readonly from: Point;
   readonly to: Point;
-  /** Of a quadratic curve; null: straight. */
+  /** The control point of a quadratic curve, or null for a straight lane. */
   readonly bend: Point | null;
 }
 
@@ -26,7 +29,7 @@ export interface Size {
 
 export type LabelSide = "above" | "below" | "left" | "right";
 
-/** Where one node stands, and on which side of it its name is written. */
+/** A node's position, and the side on which its label is drawn. */
 export interface Place extends Point {
   readonly nodeId: NodeId;
   readonly labelSide: LabelSide;
@@ -35,17 +38,20 @@ export interface Place extends Point {
 export interface Layout {
   readonly size: Size;
   readonly centre: Point;
-  /** Half axes of the ring that the nodes stand on. */
+  /** The semi-axes of the ellipse on which the nodes are placed. */
   readonly ringX: number;
   readonly ringY: number;
-  /** The radius of a node's disc; the timer's arc runs outside of it, at `timerRadius`. */
+  /** The radius of a node's disc. The timer arc is drawn outside it, at `timerRadius`. */
   readonly nodeRadius: number;
   readonly timerRadius: number;
-  /** Marks of messages are drawn at this multiple of their natural size. */
+  /** The scale factor for message marks. */
   readonly scale: number;
-  /** Where the clients' column begins, whose right edge it is; or where all clients stand together. */
+  /**
+   * The top right corner of the client column or, without a column, the common origin of all client
+   * requests.
+   */
   readonly clients: Point;
-  /** Each client has a row, with words; else there is no room for any. */
+  /** True if the stage is large enough for a column with one row per client. */
   readonly hasColumn: boolean;
   readonly places: ReadonlyMap<NodeId, Place>;
 }
@@ -56,13 +62,16 @@ export interface VoteDot extends Point {
   readonly state: VoteState;
 }
 
-/** One cell of the strip of newest log entries beside a node's name. */
+/** One cell of the strip that shows a node's newest log entries. */
 export interface StripCell extends Point {
   readonly term: Term;
   readonly committed: boolean;
-  /** Since when it is known here to be committed, microseconds; 0: long since, or not yet. */
+  /**
+   * The time at which the node learned of the commit, in microseconds. It is 0 unless the entry is
+   * at the commit index.
+   */
   readonly committedAtUs: number;
-  /** Its node has no process. */
+  /** True if the node has no process or is excluded. */
   readonly faint: boolean;
   readonly width: number;
   readonly height: number;
@@ -75,38 +84,38 @@ export interface NodeMark extends Point {
   readonly term: Term;
   readonly radius: number;
   readonly timerRadius: number;
-  /** True: no process, or one that has not spoken yet. What is drawn is what was last known. */
+  /** True if the node is down or still starting, in which case its last known state is drawn. */
   readonly faint: boolean;
-  /** It runs, but takes no part in its cluster. */
+  /** True if the node is running but excluded from its cluster. */
   readonly excluded: boolean;
   readonly votes: readonly VoteDot[];
   readonly name: string;
-  /** What it does, in the words of a person: "asking for votes". */
+  /** The node's status label, such as "asking for votes". */
   readonly word: string;
   readonly nameAt: Point;
   readonly wordAt: Point;
-  /** Where both lines of text begin, end or have their middle. */
+  /** The alignment of the name and the status label. */
   readonly textAnchor: "start" | "middle" | "end";
 }
 
-/** The line between two nodes; its two lanes carry one direction each. */
+/** The line between two nodes. It has one lane for each direction. */
 export interface LinkMark {
-  /** The lower id. */
+  /** The lower of the two node ids. */
   readonly a: NodeId;
   readonly b: NodeId;
   readonly from: Point;
   readonly to: Point;
-  /** SVG paths of the lanes that are slow (they bend) or lose messages (they are dashed). */
+  /** The SVG paths of the lanes that are delayed (drawn bent) or lossy (drawn dashed). */
   readonly lanes: readonly { readonly path: string; readonly lossy: boolean }[];
   readonly cutAb: boolean;
   readonly cutBa: boolean;
-  /** An end has no running process: nothing can pass. */
+  /** True if either node has no process, so that no message can be delivered. */
   readonly dead: boolean;
-  /** In words, at most one line for each direction: "120 ms", "30 % lost". */
+  /** At most one fault label per direction, such as "+120 ms" or "30 % lost". */
   readonly labels: readonly (Point & { readonly text: string })[];
 }
 
-/** A row of dots at which messages stop. */
+/** A row of dots that marks where a cut stops messages. */
 export interface WallMark {
   readonly key: string;
   readonly dots: readonly Point[];
@@ -117,66 +126,69 @@ export interface TimerMark extends Point {
   readonly nodeId: NodeId;
   readonly term: Term;
   readonly radius: number;
-  /** What is left of it, 0 to 1. */
+  /** The remaining fraction of the timeout, from 0 to 1. */
   readonly remaining: number;
   readonly faint: boolean;
 }
 
-/** A message at its true place. */
+/** A message at its current position. */
 export interface MessageMark extends Point {
   readonly key: string;
   readonly flight: MessageFlight;
   readonly term: Term;
   readonly angle: number;
-  /** Where its tail begins. */
+  /** The far end of the trail that is drawn behind the message. */
   readonly tail: Point;
-  /** SVG path of its outline around (0, 0), pointing along x; see `shapes.ts`. */
+  /** The message's shape, centred on (0, 0) and pointing along the x axis. See `shapes.ts`. */
   readonly shape: MessageShape;
-  /** 0 to 1; below 1 once it has ended. */
+  /** The opacity from 0 to 1. It drops below 1 once the message has ended. */
   readonly opacity: number;
-  /** "+" or "-" beside a reply, else empty. */
+  /** The "+" or "-" that is drawn beside a reply. Empty for other messages. */
   readonly sign: string;
-  /** Ended before its receiver: draw a cross over it. */
+  /** True if the message did not reach its receiver and is drawn crossed out. */
   readonly crossed: boolean;
 }
 
 export interface MessageShape {
   readonly outline: string;
-  /** Strokes inside the outline: a notch for each entry, the progress of a snapshot. */
+  /** The strokes inside the outline: one notch per entry, or the lines on a snapshot. */
   readonly inner: string;
   readonly filled: boolean;
   readonly dashed: boolean;
 }
 
 /**
- * Messages of one direction that were too quick, or too many, to be seen one by one: one short
- * light on their lane, with the measured latency if others are much quicker.
+ * A brief flash of a lane that represents messages that were too fast or too many to draw
+ * individually. It is labelled with the measured latency if that is unusually high.
  */
 export interface PulseMark {
   readonly key: string;
   readonly from: Point;
   readonly to: Point;
   readonly term: Term;
-  /** 0 to 1. */
+  /** The opacity, from 0 to 1. */
   readonly opacity: number;
   readonly count: number;
   readonly label: Point & { readonly text: string };
 }
 
-/** What stands still until an observation changes it. */
+/** The static part of a scene, which changes only when the view or the size changes. */
 export interface Stage {
   readonly layout: Layout;
   readonly nodes: readonly NodeMark[];
   readonly strips: readonly StripCell[];
   readonly links: readonly LinkMark[];
   readonly walls: readonly WallMark[];
-  /** How far a message may get on a lane, by `linkKey`: 0 to 1. Absent: to its receiver. */
+  /**
+   * The fraction of each cut lane at which messages stop, keyed by `linkKey`. Other lanes have no
+   * entry.
+   */
   readonly stops: ReadonlyMap<string, number>;
-  /** How much a lane bends, pixels, by `linkKey`. */
+  /** The bend of each delayed lane in pixels, keyed by `linkKey`. */
   readonly bends: ReadonlyMap<string, number>;
 }
 
-/** What moves with time. */
+/** The animated part of a scene. */
 export interface Motion {
   readonly timers: readonly TimerMark[];
   readonly messages: readonly MessageMark[];

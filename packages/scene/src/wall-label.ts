@@ -1,4 +1,4 @@
-/** Where a wall's word stands: at one of its ends, on no dot, no node, no name and no note. */
+/** Positions a wall's label near one of its ends, avoiding dots, nodes, node labels and notes. */
 import { wayOf } from "./geometry.ts";
 import { LABEL_HEIGHT, WIDE } from "./layout.ts";
 import type { Layout, Place, Point } from "./types.ts";
@@ -10,28 +10,28 @@ interface Box {
   readonly halfHeight: number;
 }
 
-/** Of "cut off", with some air. */
+/** The half size of the label "cut off", including padding. */
 const WORD = { halfWidth: 25, halfHeight: 9 };
 const NAME_HALF_WIDTH = 50;
 const NOTE_HALF_HEIGHT = 9;
 const NOTE_BESIDE = { halfWidth: 68, halfHeight: 23 };
-/** Most nodes have no note: a place for one counts so much less than what is there for certain. */
+/** The weight of an overlap with a note's area. It is low because most nodes have no note. */
 const NOTE_WEIGHT = 0.01;
-/** From the end of the wall to the middle of the word, beside the word's own half. */
+/** The gap between the end of the wall and the edge of the label. */
 const AWAY = 5;
 const DIRECTIONS: readonly Point[] = [0, -1, 1, -2, 2, -3, 3, 4].map((eighth) => ({
   x: Math.cos((eighth * Math.PI) / 4),
   y: Math.sin((eighth * Math.PI) / 4),
 }));
 
-/** How much of them lies on each other. */
+/** Returns the area of the intersection of two boxes. */
 function overlap(a: Box, b: Box): number {
   const width = a.halfWidth + b.halfWidth - Math.abs(a.x - b.x);
   const height = a.halfHeight + b.halfHeight - Math.abs(a.y - b.y);
   return Math.max(0, width) * Math.max(0, height);
 }
 
-/** A node, and its name beside it. */
+/** Returns the bounding boxes of a node and its label. */
 function boxesOf(layout: Layout, { x, y, labelSide }: Place): readonly Box[] {
   const { timerRadius } = layout;
   const node = { x, y, halfWidth: timerRadius, halfHeight: timerRadius };
@@ -46,12 +46,15 @@ function boxesOf(layout: Layout, { x, y, labelSide }: Place): readonly Box[] {
   return [node, name];
 }
 
-/** Half of the longest note above or below a name, pixels. On a narrow stage it is shorter. */
+/**
+ * Returns the half width of the longest note above or below a node's name, in pixels. Notes are
+ * shorter on a narrow stage.
+ */
 export function noteHalfWidth({ width }: Layout["size"]): number {
   return width < WIDE ? 50 : 106;
 }
 
-/** Where the page says what keeps a node from getting on: beyond its name, or under it. */
+/** Returns the area next to a node's label in which the web UI explains why the node is blocked. */
 function noteOf({ timerRadius, size }: Layout, { x, y, labelSide }: Place): Box {
   const side = labelSide === "left" || labelSide === "above" ? -1 : 1;
   if (labelSide === "left" || labelSide === "right") {
@@ -62,7 +65,7 @@ function noteOf({ timerRadius, size }: Layout, { x, y, labelSide }: Place): Box 
   return { x, y: middle, halfWidth: noteHalfWidth(size), halfHeight: NOTE_HALF_HEIGHT };
 }
 
-/** @returns the middle of the word's baseline. */
+/** Returns the label position with the least overlap, as the midpoint of the text's baseline. */
 export function labelPlace(layout: Layout, dots: readonly Point[]): Point {
   const { width, height } = layout.size;
   const taken = [

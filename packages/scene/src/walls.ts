@@ -1,7 +1,6 @@
 /**
- * A cut is a wall of dots where messages stop. A node cut off from everybody has an arc of them
- * before it; two or more groups have a straight wall between them; any other cut has a short wall
- * across its lane, or across both.
+ * Computes the dotted walls that show cut links. An isolated node gets an arc, a partition into two
+ * groups gets a straight wall, and any other cut gets a short wall across one or both lanes.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
 import { moved, wayOf, within } from "./geometry.ts";
@@ -10,7 +9,7 @@ import { LABEL_HEIGHT } from "./layout.ts";
 import type { Layout, NodeId, Place, Point, Stage, WallMark } from "./types.ts";
 import { labelPlace } from "./wall-label.ts";
 
-/** Between dots, pixels. */
+/** The distance between a wall's dots, in pixels. */
 const DOT_GAP = 6.5;
 
 function dotsAlong(from: Point, to: Point): readonly Point[] {
@@ -18,14 +17,17 @@ function dotsAlong(from: Point, to: Point): readonly Point[] {
   return Array.from({ length: count }, (_, at) => within(from, to, at / (count - 1)));
 }
 
-/** Whether a point lies where a node's name is written. */
+/** Returns true if a point lies on a node's label. */
 function onLabel(layout: Layout, place: Place, point: Point): boolean {
   if (place.labelSide === "left" || place.labelSide === "right") return false;
   const beyond = (point.y - place.y) * (place.labelSide === "above" ? -1 : 1) - layout.timerRadius;
   return beyond > 4 && beyond < LABEL_HEIGHT + 4 && Math.abs(point.x - place.x) < 50;
 }
 
-/** The arc of dots before a node that is alone, over the directions of all the others. */
+/**
+ * Returns the arc-shaped wall in front of an isolated node, spanning the directions to all other
+ * nodes.
+ */
 function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark | null {
   const place = layout.places.get(nodeId);
   if (place === undefined) return null;
@@ -46,7 +48,10 @@ function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark
   return { key: `alone-${nodeId}`, dots, label };
 }
 
-/** Gaps on the ring between neighbours of different groups; a group in one piece has two. */
+/**
+ * Returns the midpoints between adjacent nodes that are in different groups. A contiguous group has
+ * two such gaps.
+ */
 function gapsOf(layout: Layout, groups: readonly (readonly NodeId[])[]): readonly Point[] {
   const places = [...layout.places.values()];
   const groupOf = (nodeId: NodeId) => groups.findIndex((group) => group.includes(nodeId));
@@ -59,7 +64,7 @@ function gapsOf(layout: Layout, groups: readonly (readonly NodeId[])[]): readonl
   return gaps;
 }
 
-/** A short wall across one lane, or across both of a link. */
+/** Returns a short wall across one lane, or across both lanes of a link. */
 function laneWall(layout: Layout, source: NodeId, target: NodeId, both: boolean): WallMark | null {
   const lane = laneOf(layout, source, target);
   if (lane === null) return null;
@@ -116,7 +121,7 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       }
       const lonely = apart ? isolated.find((id) => id === target || id === source) : undefined;
       if (lonely !== undefined) {
-        // On its way out a message stops where one on its way in would.
+        // An outgoing message stops at the same distance from the isolated node as an incoming one.
         const inwards = lonely === target ? lane : laneOf(layout, target, source);
         const near = inwards && approach(inwards, layout.places.get(lonely)!, radius);
         stops.set(key, near === null ? 0.5 : lonely === target ? near : 1 - near);

@@ -1,4 +1,4 @@
-/** Processes, disks, clocks, links and time in words. */
+/** Describes observations about processes, disks, clocks, links and cluster time. */
 import { isKnownViolation, linksByKey, listWords, type BodyOf } from "@raftarium/observer";
 import { describeLinkChanges } from "./feed-links.ts";
 import { event, shared, type FeedEvent } from "./feed-words.ts";
@@ -87,7 +87,7 @@ export const clusterDescribers: Describers = {
   "links-changed"({ body: { links }, view }) {
     const ids = view.nodes.map((node) => node.nodeId);
     const changes = describeLinkChanges(ids, view.links, linksByKey(links));
-    // Both directions of one link, changed one after the other, are one line.
+    // The shared key merges consecutive changes to the two directions of a link into one line.
     return changes === null
       ? null
       : event(null, [strong(changes.words)], { key: `links ${changes.key}` });
@@ -109,7 +109,10 @@ export const clusterDescribers: Describers = {
     const one = entriesPerAppendMax === 1 ? ", one entry a message" : "";
     return event(null, say`${strong("Raft's times are now ")}${times}${asks}${one}`);
   },
-  /** Only when it is set: what was reached is observed each second. */
+  /**
+   * Describes only changes of the target rate. The achieved rate is observed every second and would
+   * flood the feed.
+   */
   "load-changed"({ body: { load }, view }) {
     const { requestsPerSecond } = load;
     if (requestsPerSecond === (view.load?.requestsPerSecond ?? 0)) return null;

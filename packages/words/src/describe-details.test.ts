@@ -1,3 +1,4 @@
+/** Tests the descriptions of messages and low-level steps in traces. */
 import {
   BLANK_SUMMARY,
   EMPTY_VIEW,
@@ -40,11 +41,11 @@ test.each<[Partial<MessageSummary>, string]>([
     { kind: "heartbeat", reply: true, success: true, matchIndex: 9 },
     "heartbeat reply, term 3: has index 9",
   ],
-])("the message %j", (message, words) => {
+])("messageText describes the message %j", (message, words) => {
   expect(messageText({ ...APPEND, ...message })).toBe(words);
 });
 
-/** Of node 1, in a cluster of which nothing else is known. */
+/** Describes an observation from node 1 of an otherwise unknown cluster. */
 const textOf = (body: ObservationBody): string | undefined => {
   const event = describeObservation(observer()(1, body), EMPTY_VIEW);
   return event === null ? undefined : wordsText(event.words({ many: false, count: event.count }));
@@ -70,11 +71,11 @@ test.each<[ObservationBody, string]>([
   [committed(1), "knows that index 1 is committed"],
   [committed(7), "knows that indexes 1 to 7 are committed"],
   [{ kind: "applied", appliedIndex: 7, rows: [] }, "applied all through index 7"],
-])("a trace describes %j", (body, words) => {
+])("a trace describes the observation %j", (body, words) => {
   expect(textOf(body)).toBe(words);
 });
 
-test("what is of no weight is left out", () => {
+test("timer and connection changes have no description", () => {
   expect(textOf({ kind: "timer-changed", timer: null })).toBe(undefined);
   expect(textOf({ kind: "connection-changed", peerId: 2, state: "ready" })).toBe(undefined);
 });

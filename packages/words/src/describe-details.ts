@@ -1,4 +1,4 @@
-/** Steps that only a trace has: the feed has a sentence for what comes of them. */
+/** Describes low-level steps that appear only in traces. The feed reports their results instead. */
 import { listWords } from "@raftarium/observer";
 import { detail, type Describers } from "./feed-words.ts";
 import { say, strongTerm } from "./pieces.ts";
@@ -10,7 +10,7 @@ export const detailDescribers: Describers = {
     const from = granted.length === 0 ? `no ${votes}` : `the ${votes} of ${listWords(granted)}`;
     return detail(nodeId, say`has ${from} for ${strongTerm(term)}${refused}`);
   },
-  /** 7:3 is the entry at index 7 of term 3. */
+  /** Lists entries as index:term, so 7:3 is the entry at index 7 of term 3. */
   "log-appended"({ nodeId, body: { entries } }) {
     const list = entries.map(({ index, term, description }) => `${index}:${term} ${description}`);
     return detail(nodeId, say`appended ${list.join(", ")}`);

@@ -1,4 +1,4 @@
-/** Entries, snapshots, reads and members in words. */
+/** Describes observations about log entries, snapshots, reads and membership. */
 import {
   committedIndex,
   electorates,
@@ -14,8 +14,8 @@ import { say, strong, strongTerm, type Words } from "./pieces.ts";
 import { copiesWords, membersWords, nodesWords } from "./words.ts";
 
 /**
- * " of term 3", where another leader's entry stands, or stood, at one of these indexes: else nobody
- * would know which entries are meant.
+ * Returns a suffix such as " of term 3" if the indexes alone are ambiguous, because another
+ * leader's entry is or was at one of them.
  */
 function whichWords(
   view: ClusterView,
@@ -31,7 +31,10 @@ function whichWords(
   return say`${entryAt(node, from)?.term === term ? " of" : ", the last of"} ${strongTerm(term)}`;
 }
 
-/** Equal terms at one index: the logs are the same up to there (Log Matching, section 5.3). */
+/**
+ * Returns true if two logs conflict in the range. Comparing the last common index suffices (Log
+ * Matching, section 5.3).
+ */
 function differs(node: ClusterNode, other: ClusterNode, from: LogIndex, to: LogIndex): boolean {
   const index = Math.min(to, other.lastIndex);
   const [ours, theirs] = [entryAt(node, index)?.term, entryAt(other, index)?.term];
@@ -42,7 +45,10 @@ function tookBack({ takenBack }: ClusterNode, from: LogIndex, to: LogIndex): boo
   return takenBack !== undefined && takenBack.fromIndex <= to && takenBack.throughIndex >= from;
 }
 
-/** "nodes 1 and 3 to index 228, node 2 to index 227": those that are furthest first. */
+/**
+ * Formats durable indexes, highest first, such as "nodes 1 and 3 to index 228, node 2 to index
+ * 227".
+ */
 function reachWords(reached: readonly (readonly [NodeId, LogIndex])[]): string {
   return [...new Set(reached.map(([, index]) => index))]
     .toSorted((a, b) => b - a)
@@ -58,9 +64,10 @@ export const logDescribers: Describers = {
     const from = (node?.durableIndex ?? 0) + 1;
     if (node === undefined || from > durableIndex) return null;
     const term = entryAt(node, durableIndex)?.term;
-    // Nodes that store it after a majority already has it get a line of their own.
+    // Nodes that store the entry after it was committed get a separate line.
     const since = durableIndex <= committedIndex(view) ? "late" : "";
-    // Equal terms at one index: the logs are the same up to there (Log Matching, section 5.3).
+    // Equal terms at an index imply identical logs up to it (Log Matching, section 5.3), so such
+    // nodes share a line.
     const key = `stored ${from}-${durableIndex} ${term ?? `of ${nodeId}`} ${since}`;
     const which = whichWords(view, node, from, durableIndex);
     const words = say`stored ${indexWords(from, durableIndex)}${which}`;
@@ -71,7 +78,10 @@ export const logDescribers: Describers = {
     const underLoad = counted(null, "stored", all, { tone: "quiet", count: 0 });
     return shared(nodeId, words, { key, tone: "quiet", underLoad });
   },
-  /** Only the leader decides; that the others hear of it later is a detail. */
+  /**
+   * Only the leader's commit appears in the feed. A follower that learns of it appears only in
+   * traces.
+   */
   "commit-advanced"({ nodeId, body: { commitIndex }, node, view }) {
     const from = (node?.commitIndex ?? 0) + 1;
     if (from > commitIndex) return null;
@@ -85,7 +95,7 @@ export const logDescribers: Describers = {
     const words = (count: number) =>
       say`committed ${strong(indexWords(commitIndex - count + 1, commitIndex))}${which}`;
     const count = commitIndex - node.commitIndex;
-    // Busy nodes report their disks later.
+    // Under load, omit the replica count, because busy nodes report their durable index late.
     const underLoad = counted(nodeId, `committed by ${nodeId}`, words, { count });
     return event(nodeId, say`${words(count)}: on ${copies} disks`, { underLoad });
   },

@@ -1,4 +1,7 @@
-/** Messages in words: heartbeats and losses for the feed, the rest for traces. */
+/**
+ * Describes Raft messages. Heartbeats and lost messages appear in the feed, and all others only in
+ * traces.
+ */
 import { linkKey, type MessageSummary } from "@raftarium/observer";
 import { counted, detail, type Describers } from "./feed-words.ts";
 import { say } from "./pieces.ts";
@@ -10,13 +13,15 @@ const heartbeatWords = (count: number) =>
 export const messageDescribers: Describers = {
   "message-sent"({ nodeId, body: { message, target } }) {
     if (message.kind !== "heartbeat" || message.reply) {
-      // The arrow in a string: a node's program is ASCII, and nothing can stand for it in the text of a tag.
+      // The arrow is in a string because the node's bundle must be ASCII, and the raw text of a
+      // tagged template cannot be escaped.
       return detail(nodeId, say`${"→"} ${target}  ${messageText(message)}`);
     }
     return counted(nodeId, `heartbeats of ${nodeId}`, heartbeatWords, { tone: "heartbeat" });
   },
   "message-dropped"({ body: { id, target, reason }, view }) {
-    // What is sent to a process that ended is lost too; that it ended has been said.
+    // Report only losses on lossy links. Messages to an exited process are lost too, but the exit
+    // was already reported.
     const rate = view.links.get(linkKey(id.source, target))?.dropRate ?? 0;
     if (reason !== "loss" || rate === 0) return null;
     const where = `lost on the way from ${id.source} to ${target}`;
@@ -26,7 +31,7 @@ export const messageDescribers: Describers = {
   },
 };
 
-/** For traces: "append, term 3: 2 entries after 7:2, commit 6". */
+/** Formats a message for traces, such as "append, term 3: 2 entries after 7:2, commit 6". */
 export function messageText(message: MessageSummary): string {
   const { kind, reply, term } = message;
   return reply

@@ -1,4 +1,4 @@
-/** What programs have that stays, in words: watches, leases, and the locks that rest on those. */
+/** Describes observations about clients' watches, leases and lease-based locks. */
 import { locksOf, type LeaseView, type LockPlace, type LockView } from "@raftarium/observer";
 import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-words.ts";
 import { say, strong, type Words } from "./pieces.ts";
@@ -13,14 +13,14 @@ function lockWords({ name, places }: LockView): Words {
   return strong(places[0]?.key.value === "" ? `the lock ${name}` : name);
 }
 
-/** Who had it has it no more. */
+/** Describes how a holder lost a lock: by releasing it or by lease expiry. */
 function lossWords(lock: LockView, holder: LockPlace, expired: readonly string[]) {
   const who = whoWords(holder);
   if (!expired.includes(holder.lease.leaseId)) return say`${who} gave back ${lockWords(lock)}`;
   return say`The lease of ${who} ended, as nobody renewed it, and took ${lockWords(lock)} with it`;
 }
 
-/** What became of one lock. */
+/** Describes the change to one lock between two lease reports. */
 function newsOfLock(
   before: LockView | undefined,
   now: LockView | undefined,

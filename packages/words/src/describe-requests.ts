@@ -1,4 +1,4 @@
-/** What clients ask for, and what they are answered, in words. */
+/** Describes client requests and their responses. */
 import { shown } from "@raftarium/bytes";
 import { staleReadOf, type RequestView } from "@raftarium/observer";
 import { counted, event, secondsWords } from "./feed-words.ts";
@@ -9,7 +9,10 @@ import { withoutServer } from "./words.ts";
 
 type Asked = Pick<RequestView, "description" | "intent">;
 
-/** "put fruit = pear", "delete fruit"; what is no plain write, in the words of whoever serves it. */
+/**
+ * Formats a request, such as "put fruit = pear" or "delete fruit". Anything but a simple write uses
+ * the server's description.
+ */
 export function requestText(asked: Asked): string {
   return shown(textOf(asked));
 }
@@ -23,13 +26,16 @@ function textOf({ description, intent }: Asked): string {
   return value === null ? `put ${key}` : `put ${key} = ${value}`;
 }
 
-/** " to put fruit = pear". Without data there are only words, which may not follow a "to". */
+/**
+ * Formats a suffix such as " to put fruit = pear". A write without an intent gets a colon, because
+ * its description may not start with a verb.
+ */
 function askedWords(asked: Asked & { readonly write: boolean }): readonly Words[] {
   const isVerb = !asked.write || asked.intent !== undefined;
   return say`${isVerb ? " to" : ":"} ${strong(requestText(asked))}`;
 }
 
-/** Why a client sends a request once more. */
+/** Explains why a client is retrying a request, based on the previous attempt. */
 function unansweredWords({ nodeId, outcome, detail }: RequestView): string {
   const why = detail === "" ? "" : ` (${withoutServer(detail)})`;
   switch (outcome) {
@@ -44,7 +50,7 @@ function unansweredWords({ nodeId, outcome, detail }: RequestView): string {
   }
 }
 
-/** It is in a log already, and the node that was asked still works on it. */
+/** Returns true if the request was already proposed and is still waiting for a response. */
 function isAgain({ index, outcome }: RequestView): boolean {
   return index !== null && outcome === null;
 }
@@ -87,7 +93,10 @@ function describeAnswer({
   return event(nodeId, say`answered ${what} ${after}: ${read}, stale: ${now}`, { turn: false });
 }
 
-/** What keeps a lease or a place in line is described with those. The page asks for nothing of the kind. */
+/**
+ * Returns true for a program's lease or lock maintenance, which is described with the lease. The
+ * web UI sends no such requests.
+ */
 function isKept(request: Pick<RequestView, "intent" | "client">): boolean {
   return request.client !== undefined && isUpkeep(request);
 }
@@ -112,7 +121,7 @@ export const requestDescribers: Describers = {
   },
   "request-forwarded"({ body: { requestId, leaderId }, view }) {
     const request = view.requests.get(requestId);
-    // The node that proposes it again reports that.
+    // A repeated proposal is reported by the node that makes it, so skip the forwarding.
     if (request === undefined || isAgain(request) || isKept(request)) return null;
     const { nodeId } = request;
     const key = `request ${requestId}`;
@@ -121,8 +130,8 @@ export const requestDescribers: Describers = {
     return event(nodeId, words, { key, turn: false, more, underLoad: null });
   },
   /**
-   * Nothing to say, but where another leader's entry took the place of the first: the node that was
-   * asked proposes the request again, as its client still waits.
+   * Describes only repeated proposals, which happen when another leader overwrote the first entry
+   * while the client was still waiting.
    */
   "request-proposed"({ nodeId, body: { requestId, index }, view }) {
     const request = view.requests.get(requestId);

@@ -1,4 +1,4 @@
-/** Elections in words: who stands, who votes for whom, who leads, and why. */
+/** Describes role changes: campaigns, votes, election results and their reasons. */
 import { isAsking, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
 import { detail, event, secondsWords, shared } from "./feed-words.ts";
@@ -20,14 +20,17 @@ export function describeRole(change: Change): FeedEvent | null {
   }
 }
 
-/** The core counts in ticks; people count in seconds. A leader has no timer that says how long a tick is. */
+/**
+ * Formats a tick count in seconds. A leader has no timer, so the tick duration may be taken from
+ * another node.
+ */
 function ticksWords({ view, node }: Change, ticks: number): string {
   const timed = [node, ...view.nodes].find((other) => (other?.timer?.tickUs ?? 0) > 0);
   const tickUs = timed?.timer?.tickUs ?? 0;
   return tickUs > 0 ? secondsWords(ticks * tickUs) : `${ticks} ticks`;
 }
 
-/** What a node itself did or heard: these need a subject. */
+/** The reasons whose text has the node itself as its implied subject. */
 const ITS_OWN: ReadonlySet<RoleReason["kind"]> = new Set([
   "heard-no-leader",
   "heard-no-majority",
@@ -46,7 +49,10 @@ function reasonWords(change: Change, why: RoleReason): string {
   return reasonText(why, nodeId, body.term, (ticks) => ticksWords(change, ticks));
 }
 
-/** ": it heard no majority for 12.0 s". Early versions have only words for it: then those. */
+/**
+ * Formats a reason suffix such as ": it heard no majority for 12.0 s", falling back to the plain
+ * text that older versions send.
+ */
 function becauseWords(change: Change): string {
   const { why, reason } = change.body;
   if (why === undefined) return reason === "" ? "" : `: ${reason}`;
@@ -102,7 +108,10 @@ function describeFollower(change: Change): FeedEvent | null {
   return shared(nodeId, say`voted for node ${votedFor} in ${strongTerm(term)}`);
 }
 
-/** A later term, a vote more or less: what comes of it is said when it does. */
+/**
+ * Describes a minor follower change, such as a new term or voting status, for traces only. The feed
+ * reports its consequences.
+ */
 function describeStep(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { role, term, why } = body;

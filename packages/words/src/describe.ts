@@ -1,6 +1,6 @@
 /**
- * What an observation has to say to a person who did not see it happen: one short sentence in
- * plain words, or nothing. Pure: the observation and the view just before it are all it needs.
+ * Describes an observation in at most one short English sentence. The description is a pure
+ * function of the observation and the view just before it.
  */
 import {
   isUnseenSend,
@@ -27,13 +27,19 @@ const NEWS: Describers = {
 };
 const ALL: Describers = { ...NEWS, ...detailDescribers, ...messageDescribers };
 
-/** Kinds that say nothing, or only a detail, whatever they hold: a feed need not ask. */
+/**
+ * Returns true if the observation can never produce a feed line, so that the feed can skip
+ * describing it.
+ */
 export function isSilent({ body }: Observation): boolean {
   if (body.kind === "message-sent") return body.message.kind !== "heartbeat" || body.message.reply;
   return body.kind === "message-dropped" ? body.reason !== "loss" : NEWS[body.kind] === undefined;
 }
 
-/** @param before the view as it was just before this observation. @returns null: nothing. */
+/**
+ * Describes an observation. Returns null if there is nothing to report.
+ * @param before the view just before the observation.
+ */
 export function describeObservation(
   observation: Observation,
   before: ClusterView,

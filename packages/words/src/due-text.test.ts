@@ -1,3 +1,4 @@
+/** Tests the descriptions of pending messages. */
 import { BLANK_SUMMARY, newFlight, type MessageSummary } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { dueText } from "./due-text.ts";
@@ -12,7 +13,7 @@ const SAID: readonly (readonly [Partial<MessageSummary>, string])[] = [
   [{ kind: "heartbeat" }, "Node 2's heartbeat reaches node 3"],
 ];
 
-test.each(SAID)("what is due, in words: %o", (message, text) => {
+test.each(SAID)("dueText describes the pending message %o", (message, text) => {
   const flight = newFlight({
     id: { source: 2, incarnation: 1, sequence: 1 },
     target: 3,

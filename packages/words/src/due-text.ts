@@ -1,8 +1,8 @@
-/** What waits while time is frozen, in words. */
+/** Describes the messages and timers that are pending while time is frozen. */
 import type { Due, MessageSummary } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 
-/** "Node 4's vote reaches node 3", "Node 5's timer ends". */
+/** Formats a pending event, such as "Node 4's vote reaches node 3" or "Node 5's timer ends". */
 export function dueText(due: Due): string {
   if (due.kind === "timer") {
     const { nodeId, role } = due.node;

@@ -1,10 +1,11 @@
+/** Tests the feed lines for links, timing, snapshots, reads and membership. */
 import type { ObservationBody } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createFeed } from "./index.ts";
 import { configured, cut, health, link, links, message, role } from "@raftarium/observer/testing";
 import { stage } from "./testing/feed.ts";
 
-test("Raft's times and a load are reported when they are set, not each second", () => {
+test("the feed reports timing and load when they are set, and not on every load update", () => {
   const { emit, texts } = stage();
   const timing = { heartbeatMs: 50, electionTimeoutMinMs: 100, electionTimeoutMaxMs: 400 };
   emit(0, { kind: "timing-changed", timing });
@@ -20,7 +21,7 @@ test("Raft's times and a load are reported when they are set, not each second", 
 });
 
 describe("links", () => {
-  test("one way, both ways, slower, lossy, healed", () => {
+  test("the feed describes one-way cuts, two-way cuts, delays, loss and healing", () => {
     const { emit, texts } = stage();
     emit(0, links(cut(1, 2)));
     emit(0, links(cut(1, 2), cut(2, 1)));
@@ -37,13 +38,13 @@ describe("links", () => {
     ]);
   });
 
-  test("both ways at once is one link", () => {
+  test("cutting both directions of a link at once produces one line", () => {
     const { emit, texts } = stage();
     emit(0, links(cut(1, 2), cut(2, 1)));
     expect(texts()).toEqual(["The link between 1 and 2 was cut"]);
   });
 
-  test("the same of all links is one sentence", () => {
+  test("the same fault on all links produces one sentence", () => {
     const { emit, texts } = stage();
     const ids = [1, 2, 3, 4, 5];
     const ways = ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => [a, b] as const));
@@ -51,7 +52,7 @@ describe("links", () => {
     expect(texts()).toEqual(["Each link loses 20 % of its messages"]);
   });
 
-  test("a partition is described by its groups, a lonely node by its name", () => {
+  test("the feed describes a partition by its groups and an isolated node by its id", () => {
     const { emit, texts } = stage();
     const apart = (...groups: readonly number[][]) =>
       links(
@@ -77,7 +78,7 @@ describe("links", () => {
     ]);
   });
 
-  test("who is cut off is named, whatever else was cut before", () => {
+  test("the feed reports an isolated node even if other links were already cut", () => {
     const { emit, texts } = stage();
     const bothWays = (a: number, b: number) => [
       link(a, b, { cut: true }),
@@ -89,7 +90,7 @@ describe("links", () => {
     expect(texts()[0]).toBe("Node 4 was cut off from all others");
   });
 
-  test("what a lossy link loses is counted; what a dead node misses is not", () => {
+  test("the feed counts lost messages only on links that have a drop rate", () => {
     const { emit, texts } = stage();
     const lost = { kind: "message-dropped", reason: "loss", sentAtUs: 1 } as const;
     const dropped = { ...lost, ...message(1, 2) };
@@ -102,8 +103,8 @@ describe("links", () => {
   });
 });
 
-describe("the rest", () => {
-  test("speed, freezing, a gap, snapshots, members, reads", () => {
+describe("other cluster events", () => {
+  test("the feed describes speed changes, freezing, gaps, snapshots and reads", () => {
     const { emit, texts } = stage({ role: "leader", leaderId: 1 });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: false });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: true });
@@ -129,7 +130,7 @@ describe("the rest", () => {
     ]);
   });
 
-  test("a lease read is not taken for one that was confirmed, and from that of a leader alone", () => {
+  test("the feed describes lease reads and single-voter reads differently from quorum-confirmed reads", () => {
     const { emit, texts } = stage({ role: "leader", leaderId: 1 });
     emit(1, { kind: "read-confirmed", index: 9, readCount: 1, acknowledgedBy: [] });
     expect(texts()[0]).toBe("Node 1 may answer a read by its lease; stale if clocks run wrong");
@@ -138,13 +139,13 @@ describe("the rest", () => {
     expect(texts()[0]).toBe("Node 1 may answer a read: it votes alone");
   });
 
-  test("a leader that removed itself steps down, and a person can read why", () => {
+  test("the feed gives the reason when a leader steps down after removing itself", () => {
     const { emit, texts } = stage({ role: "leader", leaderId: 1 });
     emit(1, role("learner", 1, { reason: "the configuration without it is committed" }));
     expect(texts()).toEqual(["Node 1 stepped down: the configuration without it is committed"]);
   });
 
-  test("who takes part, also while two configurations count", () => {
+  test("the feed lists voters, learners and both halves of a joint configuration", () => {
     const { emit, texts } = stage({ role: "leader", leaderId: 1 });
     emit(1, configured([1, 2, 3], { learners: [4] }, 2));
     emit(1, configured([1, 4, 5], { votersOutgoing: [1, 2, 3] }, 3));
@@ -154,7 +155,7 @@ describe("the rest", () => {
     ]);
   });
 
-  test("a configuration that only names data directories is no change of the members", () => {
+  test("a configuration that only adds data directory ids is not reported as a membership change", () => {
     const { emit, texts } = stage({ role: "leader", leaderId: 1 });
     const change = (voters: number[], index: number, committed: boolean) => {
       const directories = Object.fromEntries(voters.map((nodeId) => [nodeId, 100 + nodeId]));
@@ -173,13 +174,13 @@ describe("the rest", () => {
     ]);
   });
 
-  test("a node that takes no part says why, once", () => {
+  test("the feed reports an excluded node once, with the reason", () => {
     const { emit, texts } = stage();
     emit(2, { kind: "excluded", exclusion: "forgotten" });
     expect(texts()).toEqual(["Node 2 takes no part: its data directory was lost"]);
   });
 
-  test("who takes the place of a lost node, and what kept it from that", () => {
+  test("the feed reports the progress and problems of replacing a lost node", () => {
     const { emit, texts } = stage();
     const change = (successorId: number | null, problem: string) =>
       emit(0, { kind: "replacement-changed", lostId: 2, successorId, problem });
@@ -194,7 +195,7 @@ describe("the rest", () => {
     ]);
   });
 
-  test("a broken promise is marked as such, with the sentence why", () => {
+  test("an invariant violation has the tone 'broken' and includes its explanation", () => {
     const { emit, lines, texts } = stage();
     const explanation = "Nodes 1 and 2 both led term 3.";
     emit(0, { kind: "invariant-violated", invariant: "Election safety", explanation });
@@ -202,7 +203,7 @@ describe("the rest", () => {
     expect(lines()[0]?.tone).toBe("broken");
   });
 
-  test("heartbeats are lines of their own tone, and counted", () => {
+  test("heartbeats are counted in one line with the tone 'heartbeat'", () => {
     const { emit, lines, texts } = stage();
     for (let target = 2; target <= 5; target += 1) {
       emit(1, { kind: "message-sent", ...message(1, target, target) });
@@ -211,7 +212,7 @@ describe("the rest", () => {
     expect(lines()[0]?.tone).toBe("heartbeat");
   });
 
-  test("the oldest lines are let go; a line keeps its id while it grows", () => {
+  test("the feed drops its oldest lines, and a line keeps its id when events are merged into it", () => {
     const feed = createFeed(20);
     const take = (nodeId: number, at: number, body: ObservationBody) =>
       feed.take({ nodeId, incarnation: at, sequence: at, timeUs: at * 1_000_000, body });

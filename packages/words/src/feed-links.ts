@@ -1,18 +1,21 @@
-/** What changed between two tables of link faults, in one sentence. */
+/** Describes the difference between two tables of link faults in one sentence. */
 import { isCut, linkKey, listWords, partitionGroups, type LinkView } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, nodesWords } from "./words.ts";
 
 type Links = ReadonlyMap<string, LinkView>;
 
-/** More than this many links are not listed one by one. */
+/** The maximum number of changed links that are listed individually. */
 const LINKS_LISTED_MAX = 3;
 
 function percent(rate: number): string {
   return `${Math.round(rate * 1000) / 10} %`;
 }
 
-/** "is cut", "takes 120 ms longer and loses 30 % of its messages"; empty: nothing is wrong. */
+/**
+ * Formats a link's fault, such as "was cut" or "takes 120 ms longer". Returns an empty string for a
+ * healthy link.
+ */
 function stateWords(link: LinkView | undefined): string {
   if (link === undefined) return "";
   const kinds = link.messageKinds.length === 0 ? "" : ` (${listWords(link.messageKinds)} only)`;
@@ -27,7 +30,7 @@ function stateWords(link: LinkView | undefined): string {
   return states.length === 0 ? "" : `${listWords(states)}${kinds}`;
 }
 
-/** A sentence if the new cuts are those between groups, and nothing else; empty otherwise. */
+/** Describes a partition if all new cuts are between groups. Otherwise returns an empty string. */
 function partitionWords(nodeIds: readonly NodeId[], before: Links, after: Links): string {
   const apart = partitionGroups(nodeIds, after);
   if (apart.length < 2) return "";
@@ -45,14 +48,16 @@ function partitionWords(nodeIds: readonly NodeId[], before: Links, after: Links)
   return `The network was split: ${apart.map((group) => listWords(group)).join(" | ")}`;
 }
 
-/** What is said of links: a sentence without a full stop, and what it is about. */
+/** A description of link changes, as a sentence without a full stop. */
 export interface LinkChanges {
-  /** Both directions of one link have the same, if the same happened to both. */
+  /**
+   * The merge key. It is the same for both directions of a link if they changed in the same way.
+   */
   readonly key: string;
   readonly words: string;
 }
 
-/** @returns null: nothing changed. */
+/** Describes the changes between two link tables. Returns null if nothing changed. */
 export function describeLinkChanges(
   nodeIds: readonly NodeId[],
   before: Links,
@@ -75,7 +80,10 @@ export function describeLinkChanges(
   return { key, words: `The link between ${low} and ${high} ${now}` };
 }
 
-/** What all changes come to, in one sentence; empty: there is none. */
+/**
+ * Summarizes a uniform fault, a partition or a full heal in one sentence. Returns an empty string
+ * for other changes.
+ */
 function wholeWords(
   nodeIds: readonly NodeId[],
   changed: readonly string[],
@@ -93,14 +101,17 @@ function wholeWords(
   return changed.length > 1 ? "All links were healed" : "";
 }
 
-/** Link by link: "The link from 1 to 2 was cut; the link between 3 and 4 was healed". */
+/**
+ * Lists changes link by link, such as "The link from 1 to 2 was cut; the link between 3 and 4 was
+ * healed".
+ */
 function listChanges(changed: readonly string[], before: Links, after: Links): string {
   const stateOf = (key: string): string => stateWords(after.get(key)) || "was healed";
   const sentences = changed.flatMap((key, at) => {
     const { source, target } = (after.get(key) ?? before.get(key))!;
     const back = linkKey(target, source);
     const both = changed.includes(back) && stateOf(back) === stateOf(key);
-    // It is said with the other direction.
+    // This change was already listed together with the opposite direction.
     if (both && changed.indexOf(back) < at) return [];
     const name = both ? `between ${source} and ${target}` : `from ${source} to ${target}`;
     return [`the link ${name} ${stateOf(key)}`];

@@ -1,4 +1,7 @@
-/** Each line says what was so at its own time, of one entry, and in good English. */
+/**
+ * Tests that each feed line is accurate at its own timestamp and identifies log entries
+ * unambiguously.
+ */
 import { createFold, type ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { copiesWords } from "./index.ts";
@@ -25,7 +28,7 @@ const proposed = (requestId: string, index: number, term: number): ObservationBo
   term,
 });
 
-test("who stores an entry after it was committed is told apart", () => {
+test("a node that stores an entry after its commit gets a separate feed line", () => {
   const { emit, texts, lines } = stage({ role: "leader", leaderId: 1 });
   for (const nodeId of [1, 2, 3]) {
     emit(nodeId, write(1, 1));
@@ -43,7 +46,7 @@ test("who stores an entry after it was committed is told apart", () => {
   expect(lines()[2]).toBe(then);
 });
 
-test("two entries at one index are two lines, and the second names its term", () => {
+test("two different entries at one index get two feed lines, and the second names its term", () => {
   const { emit, texts } = stage({ lastIndex: 6, durableIndex: 6 });
   emit(1, write(7, 1));
   emit(1, durable(7));
@@ -54,7 +57,7 @@ test("two entries at one index are two lines, and the second names its term", ()
   expect(texts()).toEqual(["Nodes 3 and 4 stored index 7 of term 2", "Node 1 stored index 7"]);
 });
 
-test("what was taken back is told apart from what took its place, also once it is gone", () => {
+test("feed lines distinguish a truncated entry from its replacement, even after the truncation", () => {
   const { emit, texts } = stage({ lastIndex: 3, durableIndex: 3 });
   emit(1, write(4, 1));
   emit(1, durable(4));
@@ -81,7 +84,7 @@ test("what was taken back is told apart from what took its place, also once it i
   ]);
 });
 
-test("a term is named for those entries alone that are of it", () => {
+test("a feed line for entries of several terms attributes the term only to the last entry", () => {
   const { emit, texts } = stage({ lastIndex: 3, durableIndex: 3 });
   emit(1, write(4, 1));
   emit(1, write(5, 1));
@@ -91,7 +94,7 @@ test("a term is named for those entries alone that are of it", () => {
   expect(texts()).toEqual(["Node 2 stored indexes 4 to 5, the last of term 2"]);
 });
 
-test("a write that was taken back is proposed again, as the same request, with the reason", () => {
+test("the feed explains why a request is proposed again after its entry was overwritten", () => {
   const { emit, texts } = stage({ role: "leader", leaderId: 1 });
   emit(1, writing("a", "x", "1"));
   emit(1, proposed("a", 7, 1));
@@ -106,7 +109,7 @@ test("a write that was taken back is proposed again, as the same request, with t
   ]);
 });
 
-test("a client that sends the same request once more is no other client", () => {
+test("the feed attributes a retried request to the same client", () => {
   const { emit, texts } = stage();
   const detail = "etcdserver: request timed out";
   emit(1, writing("a", "x", "1"));
@@ -119,7 +122,7 @@ test("a client that sends the same request once more is no other client", () => 
   );
 });
 
-test("a stale answer is called so, and what is committed is named", () => {
+test("the feed marks a stale read and shows the committed value", () => {
   const { emit, texts } = stage();
   const applied = (nodeId: number, appliedIndex: number, value: string | null) =>
     emit(nodeId, { kind: "applied", appliedIndex, rows: [{ key: "x", value }] });
@@ -142,7 +145,7 @@ test("a stale answer is called so, and what is committed is named", () => {
   );
 });
 
-test("nodes that come up together are up, and only after their restart", () => {
+test("nodes share an 'is up' line only if no restart is reported between them", () => {
   const { emit, texts } = stage();
   for (const nodeId of [3, 4]) emit(nodeId, killed);
   emit(3, health("starting", { pid: 903 }));
@@ -160,7 +163,7 @@ test("nodes that come up together are up, and only after their restart", () => {
   expect(texts()[0]).toBe("Nodes 3 and 4 are up");
 });
 
-test("a message that was not seen to leave is no news, and nothing is missing", () => {
+test("a message whose send was not observed adds no feed line and does not count as lost", () => {
   const { feed } = stage();
   const before = feed.lines();
   const gap: ObservationBody = { kind: "gap", droppedCount: 1 };
@@ -172,7 +175,7 @@ test("a message that was not seen to leave is no news, and nothing is missing", 
   expect(folding.snapshot().lostCount).toBe(0);
 });
 
-test("majorities are counted among those who vote at that index", () => {
+test("replicas of an entry are counted among the voters of the configuration at its index", () => {
   const folding = createFold();
   const emit = observer();
   const apply = (nodeId: number, body: ObservationBody) => folding.apply(emit(nodeId, body));
@@ -194,7 +197,7 @@ test("majorities are counted among those who vote at that index", () => {
   change(3, [1, 2, 4, 5]);
   apply(1, committed(4));
   expect([1, 2, 3, 4].map(copies)).toEqual(["3 of 3", "3 of 4, and 3 of 3", "3 of 4", "3 of 4"]);
-  // The last change is taken back: what was before it counts again.
+  // The last configuration change is rolled back, so the previous configuration applies again.
   change(2, [1, 2, 4, 5], { votersOutgoing: [1, 2, 3] });
   expect(copies(4)).toBe("3 of 4, and 3 of 3");
 });

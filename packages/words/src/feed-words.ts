@@ -1,39 +1,51 @@
-/** The pieces that the lines of the feed are made of. */
+/** Defines feed events, from which feed lines are built, and helpers for creating them. */
 import type { BodyOf, ClusterNode, ClusterView, ObservationKind } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { wordsText, type Words } from "./pieces.ts";
 
 /**
- * `quiet`: less important. `heartbeat`: hidden unless asked for. `broken`: a promise of Raft does
- * not hold. `detail`: only traces have it, the feed does not.
+ * The display style of a feed line: normal (`plain`), less important (`quiet`), hidden by default
+ * (`heartbeat`), an invariant violation (`broken`), or shown only in traces (`detail`).
  */
 export type FeedTone = "plain" | "quiet" | "heartbeat" | "broken" | "detail";
 
-/** Whether a sentence is about several nodes, and how often it has happened. */
+/**
+ * The inputs that select a sentence's wording: whether it is about several nodes, and the
+ * accumulated count.
+ */
 export interface Said {
   readonly many: boolean;
   readonly count: number;
 }
 
-/** What one observation has to say. */
+/** The description of one observation, with the rules for merging it into feed lines. */
 export interface FeedEvent {
-  /** With whom the sentence begins; empty: `words` are all of it. */
+  /** The nodes that form the sentence's subject. If empty, `words` returns the whole sentence. */
   readonly nodeIds: readonly NodeId[];
   readonly words: (said: Said) => readonly Words[];
   readonly tone: FeedTone;
-  /** Events of one key become one line, as long as nothing that matters to them came between. */
+  /**
+   * Events with the same key are merged into one line, unless a relevant event occurred between
+   * them.
+   */
   readonly key: string;
-  /** It matters to all that is said: no earlier line is added to after it. */
+  /** If true, the event is a barrier: later events are not merged into lines that precede it. */
   readonly turn: boolean;
-  /** What it adds to a number in the sentence; 0: there is none, and the same again is counted. */
+  /**
+   * The amount that the event adds to the number in the sentence. If 0, repetitions are counted on
+   * the line instead.
+   */
   readonly count: number;
-  /** Said at the end of the line that it joins, if there is one. */
+  /** Text to append if the event is merged into an existing line. */
   readonly more?: readonly Words[];
-  /** What is said in its place while very much happens; null: nothing. Left out: the same. */
+  /**
+   * The event to use instead under heavy load, or null to omit it. If undefined, load makes no
+   * difference.
+   */
   readonly underLoad?: FeedEvent | null;
 }
 
-/** An observation, and what it is about, as it was just before. */
+/** An observation together with the node and the view just before it. */
 export interface DescribedEvent<Kind extends ObservationKind> {
   readonly nodeId: NodeId;
   readonly timeUs: number;
@@ -42,25 +54,28 @@ export interface DescribedEvent<Kind extends ObservationKind> {
   readonly view: ClusterView;
 }
 
-/** What there is to say of each kind; null: nothing, this time. */
+/**
+ * A describing function for each observation kind. A function returns null if there is nothing to
+ * report.
+ */
 export type Describers = {
   readonly [Kind in ObservationKind]?: (observation: DescribedEvent<Kind>) => FeedEvent | null;
 };
 
-/** "5.2 s" */
+/** Formats a duration, such as "5.2 s" or "40 ms". */
 export function secondsWords(us: number): string {
   const seconds = us / 1_000_000;
   return seconds < 0.1 ? `${Math.max(1, Math.round(us / 1000))} ms` : `${seconds.toFixed(1)} s`;
 }
 
-/** "index 15", "indexes 3 to 9" */
+/** Formats an index range, such as "index 15" or "indexes 3 to 9". */
 export function indexWords(from: number, to: number): string {
   return from === to ? `index ${to}` : `indexes ${from} to ${to}`;
 }
 
 /**
- * One node did something, or (null) something happened. The same again of the same node is one
- * line.
+ * Creates an event about one node, or about the cluster if `nodeId` is null. Repetitions by the
+ * same node share a line.
  */
 export function event(
   nodeId: NodeId | null,
@@ -72,7 +87,7 @@ export function event(
   return { nodeIds, words: () => words, tone: "plain", key, turn: true, count: 0, ...more };
 }
 
-/** What several nodes may do together: then they share the line. */
+/** Creates an event whose line is shared by all nodes that do the same thing. */
 export function shared(
   nodeId: NodeId,
   one: readonly Words[],
@@ -81,7 +96,7 @@ export function shared(
   return event(nodeId, one, { key: wordsText(one), turn: false, ...more });
 }
 
-/** What happens again and again: one line, with a number in it. */
+/** Creates a recurring event whose occurrences are summed into a number in one line. */
 export function counted(
   nodeId: NodeId | null,
   key: string,
@@ -92,8 +107,8 @@ export function counted(
   return event(nodeId, [], { key, turn: false, count: 1, ...more, words: said });
 }
 
-/** A step that only a trace has: the feed has a sentence for what comes of it. */
+/** Creates a low-level event that appears only in traces. */
 export function detail(nodeId: NodeId, words: readonly Words[]): FeedEvent {
-  // No feed joins it to others, so it needs no key.
+  // Trace-only events are never merged, so they need no key.
   return event(nodeId, words, { key: "", tone: "detail", turn: false });
 }

@@ -1,3 +1,4 @@
+/** Tests the feed lines for elections, writes and process changes. */
 import type { ObservationBody } from "@raftarium/observer";
 import type { RoleReason } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
@@ -6,7 +7,7 @@ import { appended, committed, durable, entry, health, killed } from "@raftarium/
 import { became, stage, started, textOf, writing } from "./testing/feed.ts";
 
 describe("elections", () => {
-  test("one who heard no leader asks; seconds, not ticks", () => {
+  test("the feed reports an election timeout in seconds instead of ticks", () => {
     const { emit, texts } = stage();
     emit(5, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 41 }));
     emit(5, became("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
@@ -16,7 +17,7 @@ describe("elections", () => {
     ]);
   });
 
-  test("one who asks again and again is counted, and so is another in between", () => {
+  test("repeated pre-votes are counted per node, even when two nodes alternate", () => {
     const { emit, texts } = stage();
     for (const nodeId of [4, 5]) {
       emit(nodeId, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 30 }));
@@ -31,7 +32,7 @@ describe("elections", () => {
     expect(texts()).toHaveLength(4);
   });
 
-  test("votes of several are one line; the winner names its voters", () => {
+  test("votes from several nodes share a line, and the winner's line lists its voters", () => {
     const { emit, texts, lines } = stage();
     emit(3, became("candidate", 4, { kind: "would-win" }, { votedFor: 3 }));
     emit(2, became("follower", 4, { kind: "heard-term", from: 3 }));
@@ -52,7 +53,7 @@ describe("elections", () => {
     expect(lines()[1]?.words.find((words) => words.text === "term 4")?.term).toBe(4);
   });
 
-  test("who was dead or cut off then has not accepted anybody then", () => {
+  test("a node that accepts a leader after restarting is not merged into the earlier line", () => {
     const { emit, texts, lines } = stage();
     const accept = (nodeId: number) =>
       emit(nodeId, became("follower", 4, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
@@ -72,7 +73,7 @@ describe("elections", () => {
     expect(lines()[3]).toBe(then);
   });
 
-  test("a lost election, and one given up", () => {
+  test("the feed distinguishes a lost election, a lost pre-vote and an abandoned election", () => {
     const { emit, texts } = stage();
     const again: RoleReason = { kind: "told-to-campaign" };
     emit(3, became("candidate", 2, again, { votedFor: 3 }));
@@ -91,7 +92,7 @@ describe("elections", () => {
     ]);
   });
 
-  test("a leader steps down: for a later term, or because it hears no majority", () => {
+  test("the feed says whether a leader stepped down for a higher term or for lack of a quorum", () => {
     const { emit, texts } = stage({ role: "leader", leaderId: 1 });
     emit(1, became("follower", 3, { kind: "heard-term", from: 2 }));
     emit(2, became("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
@@ -101,7 +102,7 @@ describe("elections", () => {
     ]);
   });
 
-  test("what only has words for it, as old recordings do, is described in those", () => {
+  test("the feed uses the plain-text reason of old recordings that have no structured reason", () => {
     const { emit, texts } = stage();
     emit(3, became("pre-candidate", 1, "heard no leader for 41 ticks"));
     emit(3, became("candidate", 2, "a majority would vote for it", { votedFor: 3 }));
@@ -119,7 +120,7 @@ describe("elections", () => {
     ]);
   });
 
-  test("handing over", () => {
+  test("the feed reports the start and the abort of a leadership transfer", () => {
     const { emit, texts } = stage();
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "started" });
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "sent" });
@@ -134,7 +135,7 @@ describe("elections", () => {
 });
 
 describe("writes", () => {
-  test("a request, its forwarding, the disks it reaches, its commit", () => {
+  test("the feed follows a write through forwarding, replication, commit and response", () => {
     const { emit, texts, lines } = stage({ durableIndex: 14, lastIndex: 14, commitIndex: 14 });
     emit(3, became("leader", 1, "", { leaderId: 3 }));
     emit(2, writing("a", "fruit", "pear"));
@@ -156,7 +157,7 @@ describe("writes", () => {
     expect(lines().map((line) => line.tone)).toEqual(["quiet", "plain", "quiet", "plain", "plain"]);
   });
 
-  test("who are all are called so", () => {
+  test("the feed says 'All nodes' once every node shares a line", () => {
     const { emit, texts } = stage();
     const store = (nodeId: number) => {
       emit(nodeId, appended(entry(1, 1)));
@@ -168,7 +169,7 @@ describe("writes", () => {
     expect(texts()).toEqual(["All nodes stored index 1"]);
   });
 
-  test("an entry of another term on a disk is not counted as a copy", () => {
+  test("an entry of another term at the same index is not counted as a replica", () => {
     const { emit, texts } = stage();
     emit(3, became("leader", 2, "", { leaderId: 3 }));
     for (const [nodeId, term] of [
@@ -183,7 +184,7 @@ describe("writes", () => {
     expect(texts()[0]).toBe("Node 3 committed index 1 of term 2: on 2 of 5 disks");
   });
 
-  test("gets and deletes, by the words of the state machine", () => {
+  test("the feed describes gets and deletes, and uses the state machine's text for other requests", () => {
     const { emit, texts } = stage();
     emit(1, started("a", "get fruit", false));
     emit(1, writing("b", "fruit"));
@@ -197,7 +198,7 @@ describe("writes", () => {
     ]);
   });
 
-  test("refused is told apart from unknown", () => {
+  test("the feed distinguishes a rejected request from one with an unknown outcome", () => {
     const { emit, texts } = stage();
     const finished = (requestId: string, outcome: "failed" | "unknown", detail: string) =>
       emit(1, { kind: "request-finished", requestId, outcome, detail, durationUs: 1 });
@@ -211,7 +212,7 @@ describe("writes", () => {
     ]);
   });
 
-  test("what is taken back is named, with the reason", () => {
+  test("the feed reports truncated entries with the reason", () => {
     const { emit, texts } = stage({ lastIndex: 9, leaderId: 4 });
     emit(1, { kind: "log-truncated", fromIndex: 7 });
     emit(2, { kind: "log-truncated", fromIndex: 9 });
@@ -221,7 +222,7 @@ describe("writes", () => {
     ]);
   });
 
-  test("under load requests and writes are reported in sum", () => {
+  test("the feed aggregates requests and commits under load", () => {
     const { emit, texts, feed } = stage({ role: "leader", leaderId: 1 });
     for (let at = 1; at <= 300; at += 1) {
       emit(1, writing(`r${at}`, "k", `${at}`), 1, 1000);
@@ -241,7 +242,7 @@ describe("writes", () => {
 });
 
 describe("processes", () => {
-  test("signals are told apart", () => {
+  test("the feed distinguishes signals and exit codes", () => {
     const { emit, texts } = stage();
     emit(5, health("crashed", { cause: "SIGKILL", lastWords: "listening" }));
     emit(4, health("paused", { pid: 104 }));
@@ -259,7 +260,7 @@ describe("processes", () => {
     ]);
   });
 
-  test("a restart", () => {
+  test("the feed reports a crash, a restart and the node coming up once each", () => {
     const { emit, texts } = stage();
     emit(2, killed);
     emit(2, health("starting", { pid: 900 }));
@@ -272,11 +273,11 @@ describe("processes", () => {
     ]);
   });
 
-  test("what was so when the page came is one line", () => {
+  test("nodes that were already running when observation began share one line", () => {
     const feed = createFeed();
     const take = (nodeId: number, body: ObservationBody) =>
       feed.take({ nodeId, incarnation: 1, sequence: 0, timeUs: 5, body });
-    // A stream's first words are what each node knows of itself.
+    // Each node's stream starts with its `attached` observation.
     for (const nodeId of [1, 2, 3]) take(nodeId, { kind: "attached", clockErrorUs: 800 });
     for (const nodeId of [1, 2, 3]) take(nodeId, health("running"));
     take(4, killed);

@@ -1,10 +1,11 @@
 /**
- * What happened, in plain words: observations in, lines out. Pure: no clock, no chance.
+ * The event feed, which turns observations into lines of English text. It uses no clock and no
+ * randomness.
  *
- * Lines are joined where a reader would: the same again is counted, several nodes that do the
- * same share a line, and under load many events become one sum. A line that is added to moves to the
- * moment of that, so what it says is always true at its own time; and once something has happened
- * that matters to it, it is left as it is.
+ * Related events are merged: repetitions are counted, nodes that do the same thing share a line,
+ * and routine events are aggregated under load. A line takes the timestamp of the latest event
+ * merged into it, so that it is accurate at that time. After an event that would invalidate it, a
+ * line accepts no more merges.
  */
 import {
   createFold,
@@ -20,29 +21,35 @@ import { say, strong, wordsText, type Words } from "./pieces.ts";
 import { capitalised, nodesWords } from "./words.ts";
 
 export interface FeedLine {
-  /** Stays the same while the line grows. */
+  /** The line's id, which stays the same when events are merged into the line. */
   readonly id: number;
-  /** When it was so; of what happened several times, the last. Microseconds. */
+  /** The time of the line's latest event, in microseconds. */
   readonly atUs: number;
-  /** Whom it is about, if it is about nodes. */
+  /** The nodes that the line is about, if any. */
   readonly nodeIds: readonly NodeId[];
   readonly words: readonly Words[];
   readonly tone: FeedTone;
-  /** How often; 1: once. */
+  /** The number of times that the same event occurred. */
   readonly count: number;
-  /** What goes on all the time: requests, writes, commits. Left out: something else. */
+  /** True for routine events such as requests, writes and commits. Omitted otherwise. */
   readonly routine?: true;
 }
 
 export const FEED_LINES_MAX = 500;
-/** How far back a line may be for another event to join it. */
+/** The number of recent lines that a new event can be merged into. */
 const JOIN_WITHIN_LINES = 10;
-/** More routine events (requests, writes, commits) than this in a second are summed up. */
+/**
+ * The rate of routine events (requests, writes, commits) per second at which the feed starts to
+ * aggregate them.
+ */
 const ROUTINE_PER_SECOND = 12;
-/** A sum goes on for so long after its last event, and no longer than this in all. */
+/**
+ * An aggregate line accepts events for SUM_WITHIN_US after its last one, and for at most SUM_US_MAX
+ * in total.
+ */
 const SUM_WITHIN_US = 2_000_000;
 const SUM_US_MAX = 5_000_000;
-/** "All nodes", from so many on. */
+/** The minimum cluster size at which the subject "All nodes" is used. */
 const ALL_MIN = 3;
 
 interface Line {
@@ -51,10 +58,13 @@ interface Line {
   event: FeedEvent;
   atUs: number;
   count: number;
-  /** How many nodes there were then. */
+  /** The size of the cluster at the time of the line's latest event. */
   nodeCount: number;
   readonly routine: boolean;
-  /** It would not be so any more: it is left as it is. */
+  /**
+   * True if the line accepts no more merges, because it would no longer be accurate at a later
+   * time.
+   */
   closed: boolean;
   shown: FeedLine | null;
 }
@@ -74,7 +84,7 @@ function textOf({ words }: FeedEvent): string {
   return wordsText(words({ many: false, count: 0 }));
 }
 
-/** One event from two of the same key. */
+/** Merges two events that have the same key. */
 function joined(first: FeedEvent, second: FeedEvent): FeedEvent {
   const { more } = second;
   const words: FeedEvent["words"] =
@@ -90,45 +100,50 @@ function joined(first: FeedEvent, second: FeedEvent): FeedEvent {
 export class Feed {
   readonly #linesMax: number;
   readonly #folding = createFold();
-  /** Newest last. */
+  /** The lines, oldest first. */
   #lines: Line[] = [];
   #nextId = 1;
   #shown: readonly FeedLine[] | null = [];
-  /** Stamps of the newest routine events. */
+  /** The timestamps of the newest routine events. */
   #routine: number[] = [];
-  /** Requests in a log, not answered yet. */
+  /** The ids of requests that were proposed but have not finished. */
   readonly #proposed = new Set<string>();
 
   constructor(linesMax: number) {
     this.#linesMax = linesMax;
   }
 
-  /** @param before the view before it, of whoever folds anyway; absent: the feed does it itself. */
+  /**
+   * Adds an observation to the feed.
+   * @param viewBefore returns the view before the observation. If omitted, the feed maintains its
+   *   own fold.
+   */
   take(observation: Observation, viewBefore?: () => ClusterView): void {
     const { nodeId, body } = observation;
     const view = viewBefore ?? (() => this.#folding.snapshot());
-    // A node's first word of itself changes nothing that was said: that is of its process.
+    // A node's first full view closes no lines, because earlier lines are only about its process.
     if (body.kind === "node-view" && nodeById(view(), nodeId)?.known === true) {
       this.#close(nodeId, undefined);
     }
     if (this.#isNews(observation)) {
       const before = view();
       const event = describeObservation(observation, before);
-      // What a fresh view shows may have begun long ago; only what was broken has its moment.
+      // A resent view may carry old timestamps, so never go back in time. Only violations keep
+      // their original time.
       const isPast = body.kind === "invariant-violated";
       const atUs = isPast ? observation.timeUs : Math.max(observation.timeUs, before.timeUs);
       if (body.kind === "role-changed") this.#close(nodeId, event?.key);
-      // While processes are first heard of, nobody knows who else there is.
+      // While processes are reported for the first time, the size of the cluster is not known yet.
       const isFirst = body.kind === "health-changed" && nodeById(before, nodeId)?.healthAtUs === 0;
       const nodeCount = isFirst ? 0 : before.nodes.length;
       if (event !== null && event.tone !== "detail") this.#write(event, atUs, nodeCount);
     }
-    // Messages in flight say nothing here, and are many.
+    // The feed's own fold skips message observations, which are numerous and not needed here.
     const isItsOwn = viewBefore === undefined && !body.kind.startsWith("message-");
     if (isItsOwn) this.#folding.apply(observation);
   }
 
-  /** Newest first. The same array as long as nothing was added. */
+  /** Returns the lines, newest first. The array is the same object until the feed changes. */
   lines(): readonly FeedLine[] {
     this.#shown ??= this.#lines
       .slice(-this.#linesMax)
@@ -137,19 +152,24 @@ export class Feed {
     return this.#shown;
   }
 
-  /** Nearly all are proposed once, and that is no news: no view need be made for it. */
+  /**
+   * Returns true if the observation may produce a line. A request's first proposal never does,
+   * which avoids building a view for it.
+   */
   #isNews(observation: Observation): boolean {
     const { body } = observation;
     if (body.kind === "request-finished") this.#proposed.delete(body.requestId);
     if (body.kind !== "request-proposed") return !isSilent(observation);
     if (this.#proposed.has(body.requestId)) return true;
     this.#proposed.add(body.requestId);
-    // What became of some is never reported.
+    // Bound the set, because the outcome of some requests is never reported.
     if (this.#proposed.size > REQUESTS_IN_VIEW_MAX) this.#proposed.clear();
     return false;
   }
 
-  /** Whether so much happens now that it is summed up. */
+  /**
+   * Records a routine event, and returns true if the rate is high enough to aggregate such events.
+   */
   #isBusy(atUs: number): boolean {
     this.#routine.push(atUs);
     if (this.#routine.length > ROUTINE_PER_SECOND)
@@ -159,7 +179,7 @@ export class Feed {
     );
   }
 
-  /** The line that an event of this key joins. */
+  /** Returns the recent line that an event with this key can be merged into, if any. */
   #find(key: string): Line | undefined {
     const oldest = Math.max(0, this.#lines.length - JOIN_WITHIN_LINES);
     for (let at = this.#lines.length - 1; at >= oldest; at -= 1) {
@@ -170,7 +190,10 @@ export class Feed {
     return undefined;
   }
 
-  /** A node has another role, term, leader or vote than lines say that are about something else. */
+  /**
+   * Closes the recent lines about a node, except those with `key`, after its role, term, leader or
+   * vote has changed.
+   */
   #close(nodeId: NodeId, key: string | undefined): void {
     for (const line of this.#lines.slice(-JOIN_WITHIN_LINES)) {
       if (line.event.key !== key && line.event.nodeIds.includes(nodeId)) line.closed = true;
@@ -181,7 +204,7 @@ export class Feed {
     const line = { id: this.#nextId, begunAtUs: atUs, event, atUs, count: 1, nodeCount, routine };
     this.#lines.push({ ...line, closed: false, shown: null });
     this.#nextId += 1;
-    // A slice for every line would be dear under load.
+    // Trim in batches, because copying the array for every line would be expensive under load.
     if (this.#lines.length > this.#linesMax + 64) this.#lines = this.#lines.slice(-this.#linesMax);
   }
 
@@ -232,7 +255,10 @@ export class Feed {
   }
 }
 
-/** @param linesMax the oldest are let go. */
+/**
+ * Creates an event feed.
+ * @param linesMax the maximum number of lines. The oldest lines are dropped first.
+ */
 export function createFeed(linesMax: number = FEED_LINES_MAX): Feed {
   return new Feed(linesMax);
 }

@@ -1,3 +1,5 @@
+/** Turns observations and cluster views into English text for the web UI and for traces. */
+
 export { createFeed, type FeedLine } from "./feed.ts";
 export { describeObservation } from "./describe.ts";
 export { requestText } from "./describe-requests.ts";

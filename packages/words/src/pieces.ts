@@ -1,10 +1,13 @@
-/** Sentences in pieces: plain text, what a reader's eye looks for, and terms in their colour. */
+/**
+ * Represents sentences as lists of text spans: plain text, emphasized text, and term numbers in
+ * their colour.
+ */
 import { shown } from "@raftarium/bytes";
 import type { Term } from "@raftarium/raft";
 
 export interface Words {
   readonly text: string;
-  /** Whose colour it wears; null: none. */
+  /** The term whose colour the span has, or null for the default colour. */
   readonly term: Term | null;
   readonly strong?: boolean;
 }
@@ -23,7 +26,10 @@ export function strongTerm(term: Term): Words {
 
 type Part = string | number | Words | readonly Words[];
 
-/** A sentence as it is read: say`${strong("Node 2")} leads ${strongTerm(3)}`. */
+/**
+ * A template tag that builds a sentence from text and spans: say`${strong("Node 2")} leads
+ * ${strongTerm(3)}`.
+ */
 export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): readonly Words[] {
   const words: Words[] = [];
   let plain = "";

@@ -1,4 +1,7 @@
-/** Programs are known by what they call themselves, and by what they hold. */
+/**
+ * Tests how client programs are identified by user agent, and how their locks and watches are
+ * described.
+ */
 import { createFold, type ObservationBody } from "@raftarium/observer";
 import { observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
@@ -14,7 +17,7 @@ function lease(leaseId: string, key: string, revision: number, client = GO) {
   return { leaseId, ttlMs: 10_000, leftMs: 9000, client, keys, keyCount: 1 };
 }
 
-/** What the feed says of each. */
+/** Folds the observations and returns their descriptions together with the final view. */
 function shown(bodies: readonly ObservationBody[]) {
   const folding = createFold();
   const emit = observer();
@@ -27,7 +30,7 @@ function shown(bodies: readonly ObservationBody[]) {
   return { lines, view: folding.snapshot() };
 }
 
-test("a user agent begins with the program's own name, or names only its library", () => {
+test("programName uses the name at the start of a user agent, or else the library's language", () => {
   const names = ["orders grpc-go/1.79.1", "grpc-node-js/1.14.0", "Patroni/4.1 Python/3.13", ""];
   expect(names.map((agent) => programName({ address: "", agent }))).toEqual([
     { name: "orders", language: "Go", isNamed: true },
@@ -37,7 +40,7 @@ test("a user agent begins with the program's own name, or names only its library
   ]);
 });
 
-test("a lock goes from hand to hand, and what a lease took with it is named", () => {
+test("the feed describes a lock being acquired, awaited, lost by lease expiry and released", () => {
   const leases = (expired: readonly string[], ...all: readonly ReturnType<typeof lease>[]) =>
     ({ kind: "leases-changed", leases: all, otherCount: 0, expired }) as const;
   const [first, second] = [lease("aa11", "db", 3, ORDERS), lease("bb22", "db", 5)];
@@ -57,7 +60,7 @@ test("a lock goes from hand to hand, and what a lease took with it is named", ()
   ]);
 });
 
-test("a program is what it asks and watches; to keep a lease or to wait in line is neither", () => {
+test("a program's requests and watches exclude lease renewals and watches on lock keys", () => {
   const asked = (requestId: string, description: string, client = ORDERS) =>
     ({ kind: "request-started", requestId, description, write: true, client }) as const;
   const watcher = (client: typeof GO, range: string) => ({ client, ranges: [range], count: 1 });

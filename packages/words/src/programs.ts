@@ -1,6 +1,6 @@
 /**
- * Programs that use the cluster, as far as its nodes can tell them apart: by what they call themselves,
- * and by the machine that they ask from. One program has a connection to each node.
+ * Groups client connections into programs by user agent and host. One program may have a connection
+ * to each node.
  */
 import type {
   ClientView,
@@ -12,13 +12,19 @@ import type {
 
 export interface ProgramName {
   readonly name: string;
-  /** What it is written in; empty: its name says so, or nobody knows. */
+  /** The program's language. Empty if it is unknown or already part of the name. */
   readonly language: string;
-  /** False: others may have the same name. */
+  /**
+   * True if the program named itself. Otherwise the name is generic and may be shared by other
+   * programs.
+   */
   readonly isNamed: boolean;
 }
 
-/** How libraries name themselves, in a user agent that a program may begin with its own name. */
+/**
+ * The user agent prefixes of client libraries, with their languages. A program may put its own name
+ * before them.
+ */
 const LIBRARIES: readonly (readonly [string, string])[] = [
   ["grpc-go", "Go"],
   ["grpc-node-js", "Node.js"],
@@ -35,7 +41,10 @@ function languageOf(word: string): string | undefined {
   return LIBRARIES.find(([library]) => word.toLowerCase().startsWith(library))?.[1];
 }
 
-/** `orders grpc-go/1.79.1` is "orders", in Go. */
+/**
+ * Derives a program's name and language from its user agent. For example, `orders grpc-go/1.79.1`
+ * is "orders" in Go.
+ */
 export function programName({ agent }: ClientView): ProgramName {
   const words = agent.split(" ").filter((word) => word !== "");
   const language = words.map(languageOf).find((known) => known !== undefined && known !== "") ?? "";
@@ -49,16 +58,16 @@ export function programName({ agent }: ClientView): ProgramName {
 
 export interface Program extends ProgramName {
   readonly key: string;
-  /** At least so many run at once. */
+  /** A lower bound on the number of running instances. */
   readonly count: number;
-  /** Of the newest, oldest first. */
+  /** The program's recent requests, oldest first. */
   readonly requests: readonly RequestView[];
   readonly watches: readonly ProgramWatch[];
-  /** What its watches heard last; null: nothing lately. */
+  /** The program's latest watch notification, or null if there was none recently. */
   readonly heard: NotifiedView | null;
 }
 
-/** What it watches at one node. */
+/** The watches that a program has on one node. */
 export interface ProgramWatch {
   readonly nodeId: number;
   readonly ranges: readonly string[];
@@ -68,7 +77,7 @@ export interface ProgramWatch {
 interface Draft extends ProgramName {
   readonly key: string;
   readonly hosts: Set<string>;
-  /** Connections at each node that have something under way. */
+  /** For each node, the addresses of the connections that have a watch or a request in flight. */
   readonly addresses: Map<number, Set<string>>;
   readonly requests: RequestView[];
   readonly watches: ProgramWatch[];
@@ -79,29 +88,38 @@ function hostOf({ address }: ClientView): string {
   return address.slice(0, address.lastIndexOf(":"));
 }
 
-/** The page names its requests. */
+/** Returns true if the web UI sent the request, which it marks with a prefix in the request id. */
 export function isOfPage({ requestId }: Pick<RequestView, "requestId">): boolean {
   return requestId.startsWith("page-");
 }
 
-/** To keep a lease is no work, and who asks for a lock has a place in line. */
+/** Returns true if the request only maintains a lease or writes that lease's lock key. */
 export function isUpkeep({ intent }: Pick<RequestView, "intent">): boolean {
   const { leaseId, writes = [] } = intent ?? {};
   return leaseId !== undefined && writes.every(({ key }) => key.endsWith(leaseId));
 }
 
-/** A client that wants a lock reads its own key, and watches that of the one before it. */
+/**
+ * Returns true for a lock key, which ends in a lease id. A contender reads its own key and watches
+ * its predecessor's.
+ */
 export function isOfLine(range: string, view: ClusterView): boolean {
   return view.leases?.leases.some(({ leaseId }) => range.endsWith(leaseId)) === true;
 }
 
-/** One program asks and watches; of the nameless it is not known whether those are one. */
+/**
+ * Returns the key that groups clients into programs. Unnamed watchers are kept separate from
+ * unnamed requesters, which may be different programs.
+ */
 export function programKey(client: ClientView, watches: boolean): string {
   const named = programName(client);
   return `${named.name} ${named.language}${watches && !named.isNamed ? " watches" : ""}`;
 }
 
-/** Those that are known by what they ask for or watch. In the order in which they were first seen. */
+/**
+ * Returns the programs that have sent requests or have watches, in the order in which they were
+ * first seen.
+ */
 export function programsOf(view: ClusterView): readonly Program[] {
   const drafts = new Map<string, Draft>();
   const draftOf = (client: ClientView, nodeId: number, watches: boolean): Draft => {
@@ -133,7 +151,8 @@ export function programsOf(view: ClusterView): readonly Program[] {
   }
   for (const request of view.requests.values()) {
     if (request.client === undefined || isOfPage(request) || isUpkeep(request)) continue;
-    // It looks whether it has the lock: its place says so.
+    // Skip a contender's reads of its own lock key. Its row in the lock's wait queue already
+    // represents it.
     if (isOfLine(request.description, view)) continue;
     const draft = draftOf(request.client, request.nodeId, false);
     draft.requests.push(request);
@@ -145,10 +164,16 @@ export function programsOf(view: ClusterView): readonly Program[] {
   }));
 }
 
-/** Names that people give are shorter than ids. */
+/**
+ * The maximum length of a value that is treated as a name. Longer values are assumed to be
+ * generated ids.
+ */
 const NAME_LENGTH_MAX = 24;
 
-/** Who has a place in line: candidates say their names; locks have none, but a lease. */
+/**
+ * Names a lock contender: by its election value, else by its program name, else by a generic name
+ * and its lease id.
+ */
 export function placeName({ lease, key }: LockPlace): ProgramName {
   const { value } = key;
   if (value !== "" && value.length <= NAME_LENGTH_MAX)

@@ -1,4 +1,4 @@
-/** How the cluster is, in one sentence or two. */
+/** Summarizes the state of the cluster in one or two sentences. */
 import {
   bestInformed,
   committedIndex,
@@ -18,7 +18,10 @@ import { say, strongTerm, type Words } from "./pieces.ts";
 import { aboutCluster } from "./why-words.ts";
 import { capitalised, entriesWords, nodesWords } from "./words.ts";
 
-/** In joint consensus (section 6) the voters of before, of whom a majority must agree, too. */
+/**
+ * Returns the outgoing voters during joint consensus (section 6), of whom a majority must also
+ * agree.
+ */
 function outgoingOf(view: ClusterView): readonly NodeId[] {
   return leaderOf(view)?.configuration.votersOutgoing ?? [];
 }
@@ -41,7 +44,10 @@ function countsSentence(view: ClusterView): string {
   return `. ${all} running${others.join("")}, ${entriesWords(committedIndex(view))} committed.`;
 }
 
-/** Another that believes it leads: it was paused, or cut off. */
+/**
+ * Returns another running node that still considers itself leader, for example after a pause or a
+ * partition.
+ */
 function staleLeader(view: ClusterView, leader: ClusterNode): ClusterNode | undefined {
   return view.nodes.find(
     (node) => node.role === "leader" && node.health === "running" && node !== leader,
@@ -92,7 +98,10 @@ function electionSentence(view: ClusterView): readonly Words[] {
   return say`No leader. ${subject} for votes in ${strongTerm(term)}.`;
 }
 
-/** One sentence (or two) that say how the cluster is. */
+/**
+ * Returns the cluster summary: the headline, followed by node and commit counts if the cluster has
+ * a healthy leader.
+ */
 export function sentenceOf(view: ClusterView): readonly Words[] {
   const headline = headlineOf(view);
   const leader = leaderOf(view);
@@ -102,7 +111,9 @@ export function sentenceOf(view: ClusterView): readonly Words[] {
   return say`${headline.slice(0, -1)}${countsSentence(view)}`;
 }
 
-/** The same without what changes with every write: for those who have it read out to them. */
+/**
+ * Returns the summary without the counts that change on every write, which suits screen readers.
+ */
 export function headlineOf(view: ClusterView): readonly Words[] {
   if (view.nodes.length === 0) return say`Nothing is known of the cluster yet.`;
   const violation = view.violations.at(-1);

@@ -1,13 +1,14 @@
-/** What `Why` says to people: one sentence, without its full stop. */
+/** Formats a `Diagnosis` as one English sentence without a full stop. */
 import { listWords, type Count, type RefusedVote, type Why } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { secondsWords } from "./feed-words.ts";
 import { capitalised, EXCLUSION_WORDS, misplacedWords, nodesWords } from "./words.ts";
 
 /**
- * "Node 1 reaches 1 of 5 nodes; a write needs 3"
+ * Formats a diagnosis, such as "Node 1 reaches 1 of 5 nodes; a write needs 3".
  *
- * @param timeUs now, for what has lasted since a moment; null: how long is not to be said
+ * @param timeUs the current time, used to show how long a wait has lasted. Pass null to omit the
+ *   duration.
  */
 export function whyText(why: Why, timeUs: number | null): string {
   const does = aboutNode(why, timeUs);
@@ -15,12 +16,12 @@ export function whyText(why: Why, timeUs: number | null): string {
   return `Node ${why.nodeId} ${does}`;
 }
 
-/** A few words, and what may follow them where there is room. */
+/** A short note, and a continuation that is shown if there is space. */
 export type WhyNote = readonly [words: string, more: string];
 
 /**
- * The same in the words that fit beside a node: "reaches 1 of 5", "; a write needs 3". Empty: it is
- * said elsewhere, or concerns the whole cluster.
+ * Formats a diagnosis as a note that fits beside a node, such as "reaches 1 of 5" and "; a write
+ * needs 3". The note is empty if the cause is shown elsewhere or concerns the whole cluster.
  */
 export function whyNote(why: Why, timeUs: number): WhyNote {
   switch (why.kind) {
@@ -52,7 +53,10 @@ export function whyNote(why: Why, timeUs: number): WhyNote {
   }
 }
 
-/** null: it is not about one node. */
+/**
+ * Formats the predicate of a sentence about one node. Returns null if the diagnosis needs a
+ * different subject.
+ */
 function aboutNode(why: Why, timeUs: number | null): string | null {
   switch (why.kind) {
     case "not-running":
@@ -100,7 +104,10 @@ function aboutNode(why: Why, timeUs: number | null): string | null {
   }
 }
 
-/** Empty: it is about one node. */
+/**
+ * Formats a diagnosis about the cluster or a log entry. Returns an empty string for other
+ * diagnoses.
+ */
 export function aboutCluster(why: Why): string {
   switch (why.kind) {
     case "few-running":
@@ -153,7 +160,7 @@ function needsWords(purpose: "write" | "read" | "election"): string {
   return `${purpose === "election" ? "an" : "a"} ${purpose} needs`;
 }
 
-/** "refused by 3 nodes", ": they hear node 1" */
+/** Formats a note about rejected votes, such as "refused by 3 nodes" and ": they hear node 1". */
 function refusedNote({ rejected, refusals }: Extract<Why, { kind: "votes-refused" }>): WhyNote {
   const count = rejected.length;
   const [first, ...more] = refusals;
@@ -169,7 +176,7 @@ function waitWords(slow: readonly NodeId[]): string {
   return `${nodesWords(slow)} ${slow.length === 1 ? "waits for its disk" : "wait for theirs"}`;
 }
 
-/** "2 refused, because they hear node 1" */
+/** Formats rejected votes grouped by reason, such as "2 refused, because they hear node 1". */
 function refusalWords({ rejected, refusals }: Extract<Why, { kind: "votes-refused" }>): string {
   const byReason = new Map<string, number>();
   for (const nodeId of rejected) {

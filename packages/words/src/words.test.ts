@@ -1,3 +1,4 @@
+/** Tests the cluster summary and the node status labels. */
 import {
   EMPTY_VIEW,
   listWords,
@@ -12,7 +13,9 @@ import { headlineOf, nodeLabel, nodeWord, sentenceOf, speedText } from "./index.
 
 type Given = Partial<NodeView & Pick<ClusterNode, "health" | "cause">>;
 
-/** A cluster of these nodes, from 1 up, with these pairs cut both ways. */
+/**
+ * Returns a view of the given nodes, with ids from 1 and the given links cut in both directions.
+ */
 function cluster(nodes: readonly Given[], cuts: readonly (readonly [NodeId, NodeId])[] = []) {
   const views = nodes.map(({ health: _, cause: __, ...view }) => view);
   return clusterOf(views, [
@@ -31,23 +34,23 @@ function sentence(view: ClusterView): string {
 
 const F: Given = {};
 
-describe("one sentence says how the cluster is", () => {
-  test("nothing known yet", () => {
+describe("cluster summary", () => {
+  test("the summary of an empty view says that nothing is known", () => {
     expect(sentence(EMPTY_VIEW)).toBe("Nothing is known of the cluster yet.");
   });
 
-  test("all is well; the term is a piece of its own, to wear its colour", () => {
+  test("the summary of a healthy cluster names the leader and has a separate span for the term", () => {
     const view = cluster([F, F, { role: "leader", commitIndex: 15 }, F, F]);
     expect(sentence(view)).toBe("Node 3 leads term 1. All 5 running, 15 entries committed.");
     expect(sentenceOf(view).map((piece) => piece.term)).toEqual([null, 1, null]);
   });
 
-  test("one dead, one entry", () => {
+  test("the summary counts running nodes and uses the singular for one entry", () => {
     const view = cluster([{ role: "leader", commitIndex: 1 }, F, { health: "crashed" }]);
     expect(sentence(view)).toBe("Node 1 leads term 1. 2 of 3 running, 1 entry committed.");
   });
 
-  test("somebody is cut off", () => {
+  test("the summary names a partitioned node", () => {
     const view = cluster(
       [{ role: "leader" }, F, F],
       [
@@ -58,14 +61,14 @@ describe("one sentence says how the cluster is", () => {
     expect(sentence(view)).toContain("All 3 running, node 3 cut off, 0 entries committed.");
   });
 
-  test("a leader that reaches no majority", () => {
+  test("the summary says when the leader cannot reach a majority", () => {
     const view = cluster([{ role: "leader" }, { health: "crashed" }, { health: "paused" }]);
     expect(sentence(view)).toBe(
       "Node 1 still leads term 1, but reaches no majority: nothing can be committed.",
     );
   });
 
-  test("somebody learns", () => {
+  test("the summary names a learner", () => {
     const leader: Given = {
       role: "leader",
       configuration: configured([1, 2], { learners: [3] }).configuration,
@@ -75,7 +78,7 @@ describe("one sentence says how the cluster is", () => {
     );
   });
 
-  test("who takes no part is named, and counts for no majority", () => {
+  test("the summary names an excluded node and does not count it towards a majority", () => {
     const leader: Given = { role: "leader", term: 2, commitIndex: 3 };
     const lost: Given = { exclusion: "forgotten" };
     expect(sentence(cluster([leader, lost, F]))).toBe(
@@ -96,7 +99,7 @@ describe("one sentence says how the cluster is", () => {
     expect(ended && nodeWord(ended)).toBe("killed (9)");
   });
 
-  test("while the members change jointly, two majorities are named and counted", () => {
+  test("during joint consensus, the summary names both voter sets and requires a majority of each", () => {
     const leader: Given = {
       role: "leader",
       configuration: configured([1, 4, 5], { votersOutgoing: [1, 2, 3] }).configuration,
@@ -105,12 +108,12 @@ describe("one sentence says how the cluster is", () => {
       "Node 1 leads term 1. Joint consensus: a majority of 1, 2, 3 and one of 1, 4, 5.",
     );
     const dead: Given = { health: "crashed" };
-    // Three of five, and still no majority of the old ones.
+    // Three of five nodes are running, but they are not a majority of the outgoing voters.
     expect(sentence(cluster([leader, dead, dead, F, F]))).toContain("reaches no majority");
     expect(sentence(cluster([leader, F, F, dead, dead]))).toContain("reaches no majority");
   });
 
-  test("two that believe they lead", () => {
+  test("the summary names a stale leader as well as the current one", () => {
     const view = cluster(
       [{ role: "leader", term: 1 }, { role: "leader", term: 2 }, { term: 2 }],
       [
@@ -121,7 +124,7 @@ describe("one sentence says how the cluster is", () => {
     expect(sentence(view)).toBe("Node 2 leads term 2. Node 1 still believes that it leads term 1.");
   });
 
-  test("nobody leads: who asks, or who is missing", () => {
+  test("without a leader, the summary names the candidates or says that too few nodes are running", () => {
     const asking: Given = { role: "candidate", term: 2 };
     expect(sentence(cluster([asking, F, asking]))).toBe(
       "No leader. Nodes 1 and 3 ask for votes in term 2.",
@@ -137,28 +140,28 @@ describe("one sentence says how the cluster is", () => {
     );
   });
 
-  test("what is read out leaves out what every write changes", () => {
+  test("the headline omits the counts that change on every write", () => {
     const view = cluster([{ role: "leader", commitIndex: 15 }, F, F]);
     const headline = headlineOf(view).map((piece) => piece.text);
     expect(headline.join("")).toBe("Node 1 leads term 1.");
   });
 });
 
-describe("a node in words", () => {
+describe("node labels", () => {
   const node = (given: Given) => {
     const found = cluster([given]).nodes[0];
     if (found === undefined) throw new Error("expected a node");
     return found;
   };
 
-  test("what it does, or what became of it", () => {
+  test("a node's status label shows its role or how its process ended", () => {
     expect(nodeWord(node({ role: "pre-candidate" }))).toBe("asking for pre-votes");
     expect(nodeWord(node({ health: "crashed", cause: "SIGKILL" }))).toBe("killed (9)");
     expect(nodeWord(node({ health: "crashed", cause: "exit 1" }))).toBe("crashed (exit 1)");
     expect(nodeWord(node({ role: "leader", health: "paused" }))).toBe("leader, paused");
   });
 
-  test("what was done to its disk and its clock", () => {
+  test("a node's labels include its disk and clock faults", () => {
     const leader = { ...node({ role: "leader", term: 3 }), clockRate: 1.2 };
     const disk = { delayMs: 20, fail: false, full: false };
     expect(nodeWord({ ...leader, disk })).toBe("leader, slow disk, fast clock");
@@ -167,13 +170,13 @@ describe("a node in words", () => {
     expect(nodeLabel(full)).toBe("Node 1, leader, term 3, running, disk full");
   });
 
-  test("its accessible name", () => {
+  test("a node's accessible name includes its role, term and health", () => {
     expect(nodeLabel(node({ role: "leader", term: 3 }))).toBe("Node 1, leader, term 3, running");
     const dead = node({ role: "leader", term: 3, health: "crashed" });
     expect(nodeLabel(dead)).toBe("Node 1, follower, term 3, crashed");
   });
 
-  test("lists", () => {
+  test("a list is formatted with commas and a final 'and'", () => {
     expect([[], [1], [1, 2], [1, 2, 3]].map(listWords)).toEqual(["", "1", "1 and 2", "1, 2 and 3"]);
   });
 });
@@ -185,6 +188,6 @@ test.each([
   [0.001, "1/1000"],
   [0.3, "0.3"],
   [0.7, "0.7"],
-])("speed %d is called %s", (speed, text) => {
+])("speed %d is formatted as %s", (speed, text) => {
   expect(speedText(speed)).toBe(text);
 });

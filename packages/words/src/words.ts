@@ -1,4 +1,4 @@
-/** How a node is, and what else is said in many places, in words that a person would use. */
+/** Formats node status labels and other phrases that several views share. */
 import {
   electorates,
   hasProcess,
@@ -27,7 +27,7 @@ const SIGNALS: Record<string, string> = {
   SIGSEGV: "broke down (11)",
 };
 
-/** What became of a node that takes no part, and why. */
+/** The description of an excluded node, for each reason. */
 export const EXCLUSION_WORDS: Record<Exclusion, string> = {
   forgotten: "takes no part: its data directory was lost",
   elsewhere: "takes no part: it founded a cluster of its own",
@@ -35,12 +35,12 @@ export const EXCLUSION_WORDS: Record<Exclusion, string> = {
   superseded: "takes no part: the cluster was recovered without it",
 };
 
-/** The same of one that the others look for elsewhere. */
+/** Describes a node that is excluded because its peers expect it at another address. */
 export function misplacedWords(expectedAt: string): string {
   return `takes no part: the others expect it at ${expectedAt}`;
 }
 
-/** null: it takes part, or has no process. */
+/** Describes why a node is excluded. Returns null if the node is not excluded or has no process. */
 export function exclusionWords(node: ClusterNode): string | null {
   const { exclusion, expectedAt } = node;
   if (!hasProcess(node)) return null;
@@ -48,7 +48,7 @@ export function exclusionWords(node: ClusterNode): string | null {
   return expectedAt === undefined ? null : misplacedWords(expectedAt);
 }
 
-/** One or a few words for what a node is doing: "follower", "asking for votes", "killed (9)". */
+/** Returns a node's short status label, such as "follower", "asking for votes" or "killed (9)". */
 export function nodeWord(node: ClusterNode): string {
   return node.bug === undefined ? wordOf(node) : `${wordOf(node)}, has a bug`;
 }
@@ -75,7 +75,7 @@ function wordOf(node: ClusterNode): string {
   }
 }
 
-/** What was done to its disk and its clock, each in two words. */
+/** Returns short labels for the disk and clock faults that are injected into a node. */
 function machineTroubles({ disk, clockRate }: ClusterNode): readonly string[] {
   const troubles: string[] = [];
   if (disk.full) troubles.push("disk full");
@@ -85,7 +85,9 @@ function machineTroubles({ disk, clockRate }: ClusterNode): readonly string[] {
   return troubles;
 }
 
-/** How a screen reader names a node: "Node 1, leader, term 3, running". */
+/**
+ * Returns a node's accessible name for screen readers, such as "Node 1, leader, term 3, running".
+ */
 export function nodeLabel(node: ClusterNode): string {
   const { nodeId, term, health } = node;
   const does = exclusionWords(node) ?? roleNow(node);
@@ -94,14 +96,14 @@ export function nodeLabel(node: ClusterNode): string {
   return [`Node ${nodeId}`, does, `term ${term}`, health, ...troubles].join(", ");
 }
 
-/** Error texts begin with the name of the server that etcd's clients expect; people need not. */
+/** The prefix that etcd clients expect on error messages. It is removed for display. */
 const SERVER = "etcdserver: ";
 
 export function withoutServer(text: string): string {
   return text.startsWith(SERVER) ? text.slice(SERVER.length) : text;
 }
 
-/** "real time", "1/20", "0.3": how fast the cluster lives. */
+/** Formats the speed of cluster time, such as "real time", "1/20" or "0.3". */
 export function speedText(speed: number): string {
   if (speed >= 0.995) return "real time";
   const divisor = Math.round(1 / speed);
@@ -112,7 +114,7 @@ export function capitalised(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-/** "node 3", "nodes 1, 2 and 3" */
+/** Formats a list of nodes, such as "node 3" or "nodes 1, 2 and 3". */
 export function nodesWords(nodeIds: readonly NodeId[]): string {
   return `${nodeIds.length === 1 ? "node" : "nodes"} ${listWords(nodeIds)}`;
 }
@@ -121,14 +123,20 @@ export function entriesWords(count: number): string {
   return count === 1 ? "1 entry" : `${count} entries`;
 }
 
-/** "1, 2, 3, learning 4"; in joint consensus "1, 4, 5, jointly with 1, 2, 3". */
+/**
+ * Formats a configuration, such as "1, 2, 3, learning 4" or, in joint consensus, "1, 4, 5, jointly
+ * with 1, 2, 3".
+ */
 export function membersWords({ voters, votersOutgoing, learners }: Configuration): string {
   const jointly = votersOutgoing.length === 0 ? "" : `, jointly with ${votersOutgoing.join(", ")}`;
   const learning = learners.length === 0 ? "" : `, learning ${learners.join(", ")}`;
   return `${voters.join(", ")}${jointly}${learning}`;
 }
 
-/** "3 of 5"; in joint consensus "2 of 3, and 3 of 5". */
+/**
+ * Formats how many voters have an entry on disk, such as "3 of 5" or, in joint consensus, "2 of 3,
+ * and 3 of 5".
+ */
 export function copiesWords(view: ClusterView, index: LogIndex, term: Term): string {
   const holders = new Set(holdersOf(view, index, term));
   return electorates(view, index)

@@ -1,4 +1,6 @@
-/** The diagram of time is pure, too: see scenes.test.ts. */
+/**
+ * Golden tests of the space-time diagram's SVG output. See scenes.test.ts for how to update them.
+ */
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { DARK, LIGHT, svgOf, type Palette } from "@raftarium/scene";
 import { FAMILIES, createStretch, diagramOf, drawDiagram } from "@raftarium/scene/time";
@@ -33,7 +35,7 @@ const stories = {
 };
 
 for (const [name, draw] of Object.entries(stories)) {
-  test(`the diagram of ${name}`, async () => {
+  test(`the space-time diagram of ${name} matches its golden file`, async () => {
     await expect(draw()).toMatchFileSnapshot(`diagrams/${name}.svg`);
   });
 }

@@ -1,6 +1,6 @@
 /**
- * The scene is pure, so its pictures are goldens: `vitest -u` rewrites them, and whoever commits
- * the difference can explain it.
+ * Golden tests of the scene's SVG output. `vitest -u` rewrites the golden files; review any
+ * difference before committing it.
  */
 import { createFold, type Observation } from "@raftarium/observer";
 import { DARK, LIGHT, sceneOf, toSvg, type Palette } from "@raftarium/scene";
@@ -37,13 +37,13 @@ const stories = {
 };
 
 for (const [name, story] of Object.entries(stories)) {
-  test(`the picture of ${name}`, async () => {
+  test(`the scene ${name} matches its golden file`, async () => {
     const { observations } = story();
     await expect(picture(observations, DARK)).toMatchFileSnapshot(`scenes/${name}-dark.svg`);
   });
 }
 
-test("light: the same drawing in other colours", async () => {
+test("the light theme draws the same scene as the dark theme, in different colours", async () => {
   const { observations } = healthy();
   const light = picture(observations, LIGHT);
   await expect(light).toMatchFileSnapshot("scenes/healthy-light.svg");

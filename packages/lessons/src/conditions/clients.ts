@@ -1,9 +1,12 @@
-/** Conditions on clients that stay: they watch keys, or take turns with a lock. */
+/** Conditions on long-lived clients that watch keys or compete for a lock. */
 import { locksOf } from "@raftarium/observer";
 import { holds, named, type Condition, type Look } from "../condition.ts";
 import { idOf, type Who } from "../names.ts";
 
-/** It watches something at a node: at this one, or at none of these. `as` names the node. */
+/**
+ * Holds if the client has a watch on a running node: on `at` if given, and on none of `not`. Binds
+ * the node to `as`.
+ */
 export function watching(
   client: string,
   {
@@ -24,7 +27,10 @@ export function watching(
   };
 }
 
-/** It has heard of this change, from whichever node: `as` names that. */
+/**
+ * Holds if the client has received a watch event for this key and value. Binds the sending node to
+ * `as`.
+ */
 export function heard(client: string, key: string, value: string, as?: string): Condition {
   return ({ view: { notified = [] } }) => {
     const found = notified.findLast(
@@ -34,7 +40,10 @@ export function heard(client: string, key: string, value: string, as?: string): 
   };
 }
 
-/** Its place in line, from 0 up; -1: it has none. */
+/**
+ * Returns the client's position in the lock's wait queue: 0 for the holder, or -1 if the client is
+ * not queued.
+ */
 function placeOf(client: string, lock: string, { view }: Look): number {
   const found = locksOf(view.leases?.leases ?? []).find(({ name }) => name === lock);
   return found?.places.findIndex(({ lease }) => lease.client?.agent === client) ?? -1;

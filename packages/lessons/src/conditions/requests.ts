@@ -1,27 +1,30 @@
-/** Conditions on what clients have asked since the step began. */
+/** Conditions on the client requests that were sent during the current step. */
 import { hasProcess, nodeById, type RequestOutcome, type RequestView } from "@raftarium/observer";
 import { any, holds, named, type Condition, type Look } from "../condition.ts";
 import { idOf, thingOf, type Who } from "../names.ts";
 
-/** What is left out may be anything. */
+/** Selects requests. An omitted field matches any value. */
 interface Like {
-  /** Of a put. */
+  /** The value of a put. */
   readonly value?: string;
-  /** The node that was asked. */
+  /** The node that received the request. */
   readonly to?: Who;
   readonly as?: string;
 }
 
 interface AnsweredLike extends Like {
-  /** Left out: ok. */
+  /** The expected outcome. Defaults to "ok". */
   readonly outcome?: RequestOutcome;
-  /** What it read was old, or was not. */
+  /** Whether the read must have returned a stale value. */
   readonly stale?: boolean;
 }
 
 type Operation = "put" | "get";
 
-/** A node that has ended answers nobody any more: whoever asked it to write never knows. */
+/**
+ * Returns a request's outcome. If its node exited without responding, a write is "unknown" and a
+ * read is "failed".
+ */
 function outcomeOf({ outcome, nodeId, write }: RequestView, { view }: Look): RequestOutcome | null {
   const node = nodeById(view, nodeId);
   if (outcome !== null || node === undefined || hasProcess(node)) return outcome;
@@ -53,7 +56,7 @@ function newest(
   };
 }
 
-/** It is under way, without an answer. */
+/** Holds if a matching request is in flight. */
 export function asked(operation: Operation, key: string, like: Like = {}): Condition {
   return newest(operation, key, like, (_, outcome) => outcome === null);
 }
@@ -65,7 +68,7 @@ export function answered(operation: Operation, key: string, like: AnsweredLike =
   });
 }
 
-/** The request of this name was answered, or never will be. */
+/** Holds if the named request has finished or can no longer receive a response. */
 export function settled(name: string): Condition {
   return holds((look) => {
     const request = look.view.requests.get(thingOf(name, "request", look.names).requestId);
@@ -74,8 +77,8 @@ export function settled(name: string): Condition {
 }
 
 /**
- * Somebody has asked the same since then (`asked`), and it was not refused. A read counts only until it is
- * answered: the next may read something else.
+ * Holds if the same request was sent during the step and has not failed, and binds it to `asked`. A
+ * read counts only while it is in flight, because a later read may return a different value.
  */
 export function askedSince(operation: Operation, key: string, value: string): Condition {
   const like = { as: "asked", ...(operation === "put" && { value }) };
@@ -85,7 +88,10 @@ export function askedSince(operation: Operation, key: string, value: string): Co
   return operation === "put" ? any(same, openingSession) : same;
 }
 
-/** A write that is to be done once waits for it. */
+/**
+ * Holds while a request to open a session is in flight. An exactly-once write waits for that
+ * request.
+ */
 const openingSession: Condition = ({ view, start }) => {
   const opening = [...view.requests.values()].findLast(
     ({ requestId, write, intent, outcome }) =>

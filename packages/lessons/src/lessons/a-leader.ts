@@ -1,3 +1,4 @@
+/** A lesson on how the leader puts all writes into a single order. */
 import { all, known } from "../condition.ts";
 import { calm, leader, noLeader } from "../conditions/nodes.ts";
 import { answered, asked } from "../conditions/requests.ts";
@@ -20,7 +21,7 @@ export const aLeader: Lesson = {
       until: all(answered("put", "colour", { as: "first" }), calm),
       seen:
         "All five have it. But only one decided where it goes: node {leader}, the one with the rays. " +
-        "It leads, in {leader.term}: each time somebody takes the lead a new term begins, and they are " +
+        "It leads, in {leader.term}: each time a node takes the lead a new term begins, and they are " +
         "counted. It wrote the change into its list, the log, at place {first.index}, and the others " +
         "copied that.",
       doIt: [put("colour", "red", { to: "a" })],
@@ -43,16 +44,16 @@ export const aLeader: Lesson = {
     },
   ],
   question: {
-    title: "What if nobody leads?",
+    title: "What if there is no leader?",
     text:
-      "Press 'Freeze': time stands still, and nobody notices anything before you are ready. Crash node " +
+      "Press 'Freeze': time stops, and no node notices anything before you are ready. Crash node " +
       "{leader}, put `colour = black` at node {a}, and press 'Thaw'. What becomes of it?",
     until: all(leader({ not: ["leader"], as: "heir" }), answered("put", "colour", { as: "late" })),
     meanwhile: all(noLeader, asked("put", "colour", { as: "waiting" })),
     seen: [
       when(
         known("waiting"),
-        "It waited. Four nodes were there, but nobody who could give it a place. Then they made node " +
+        "It waited. Four nodes were there, but no leader to append it to the log. Then they made node " +
           "{heir} their leader, and the write got index {late.index}. With a new leader begins a new " +
           "term: the circles say {heir.term} now.",
       ),

@@ -1,3 +1,4 @@
+/** A lesson on lease expiry, and on why a lock needs a fencing token. */
 import { all } from "../condition.ts";
 import { hasLock, waitsForLock } from "../conditions/clients.ts";
 import { health } from "../conditions/nodes.ts";
@@ -21,14 +22,14 @@ export const aLockThatExpired: Lesson = {
   ],
   steps: [
     {
-      title: "Somebody falls asleep",
+      title: "A client falls asleep",
       text:
         "A client called first has the lock `job`, and second waits behind it. A lock rests on a lease: its " +
         "holder renews it all the time, or it ends after two seconds. First has just stopped, as a program " +
         "does whose computer is too busy. Let time run; 'real time' is beside Freeze.",
       until: hasLock("second", "job"),
       seen:
-        "Nobody renewed the lease, so the leader ended it, and the lock went with it. Second has it now. " +
+        "The lease was not renewed, so the leader ended it, and the lock went with it. Second has it now. " +
         "First knows nothing of this: it sleeps.",
     },
     {
@@ -40,7 +41,7 @@ export const aLockThatExpired: Lesson = {
       seen:
         "It was written, though second has the lock. A put does not ask who has which lock. So a lock alone " +
         "does not keep two apart. What helps is a number that grows with each holder, the fencing token: " +
-        "both send it with what they write, and whoever keeps the report refuses a lower one than the last.",
+        "both send it with what they write, and the service that stores the report rejects a lower one than the last.",
       doIt: [put("report", "old")],
     },
   ],

@@ -1,3 +1,4 @@
+/** A lesson on log compaction, and on how a lagging follower catches up from a snapshot. */
 import { all } from "../condition.ts";
 import { caughtUp, compacted, gotSnapshot } from "../conditions/logs.ts";
 import { health, leader } from "../conditions/nodes.ts";
@@ -48,7 +49,7 @@ export const aSnapshot: Lesson = {
       when(
         answered("get", "load-1", { to: "a", stale: false }),
         "It has the latest value, like everybody. How a value came about matters only as long as " +
-          "somebody is on the way there.",
+          "a node is still catching up.",
       ),
       when(leader(), "An old value: it is still on its way. Ask again in a moment."),
     ],

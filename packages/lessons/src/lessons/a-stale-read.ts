@@ -1,3 +1,4 @@
+/** A lesson on stale reads, and on how ReadIndex makes reads linearizable. */
 import { all } from "../condition.ts";
 import { stores } from "../conditions/logs.ts";
 import { calm, cutOff, leader } from "../conditions/nodes.ts";
@@ -18,7 +19,7 @@ export const aStaleRead: Lesson = {
       title: "One node misses something",
       text: "Fruit is pear, everywhere. Isolate node {a}, and put `fruit = plum`.",
       until: all(cutOff("a"), answered("put", "fruit", { as: "plum" })),
-      seen: "The client has its answer: done. Four nodes have the plum, and node {a} has not heard of it.",
+      seen: "The client has its answer: done. Four nodes have the plum, and node {a} has not received it.",
       doIt: [partition(["a"]), put("fruit", "plum")],
     },
     {
@@ -28,7 +29,7 @@ export const aStaleRead: Lesson = {
         "questions asked.",
       until: answered("get", "fruit", { to: "a", stale: true, as: "old" }),
       seen:
-        "{old.read}. Nobody lied: that is what node {a} has. But {old.committed} had been confirmed " +
+        "{old.read}. That is no lie: it is what node {a} has. But {old.committed} had been confirmed " +
         "before you asked. This is a stale read, and nothing in the answer shows it.",
       doIt: [get("fruit", { to: "a", serializable: true })],
     },
@@ -50,7 +51,7 @@ export const aStaleRead: Lesson = {
     title: "What if you always ask the leader?",
     text:
       "Isolate node {leader}, the leader itself, and put `fruit = plum` at node {b} as soon as " +
-      "somebody else leads. Then get `fruit` from node {leader}, 'local'.",
+      "another node leads. Then get `fruit` from node {leader}, 'local'.",
     until: answered("get", "fruit", { to: "leader", stale: true, as: "old" }),
     seen:
       "{old.read}, though it was {old.committed} by then. A leader that was replaced is the last to " +

@@ -1,3 +1,4 @@
+/** A lesson on how a write is replicated and committed. */
 import { all } from "../condition.ts";
 import { appended, committed, has, onMajority, stores } from "../conditions/logs.ts";
 import { leader } from "../conditions/nodes.ts";
@@ -16,7 +17,7 @@ export const aWrite: Lesson = {
   steps: [
     {
       title: "Say something to the leader",
-      text: "Time stands still. Node {leader} leads: it alone takes writes. Put `fruit = pear`.",
+      text: "Time is frozen. Node {leader} leads: it alone takes writes. Put `fruit = pear`.",
       until: all(appended("leader", "fruit", "entry"), has("leader", "entry")),
       seen:
         "Node {leader} wrote it into its log at index {entry}, and has not answered yet. " +
@@ -25,7 +26,7 @@ export const aWrite: Lesson = {
     },
     {
       title: "It must not be the only one who knows",
-      text: "A slab is on its way to each of the others. Press 'Step', or N, until two of them have arrived.",
+      text: "An AppendEntries message is on its way to each of the others. Press 'Step', or N, until two of them have arrived.",
       until: onMajority("entry"),
       seen:
         "Nodes {entry.holders} have it on disk. That is {majority} of {nodes}, a majority: any " +
@@ -33,7 +34,7 @@ export const aWrite: Lesson = {
     },
     {
       title: "Now it is true",
-      text: "Node {leader} hasn't heard of that. Step on until the first answers are back.",
+      text: "Node {leader} doesn't know that yet. Step on until the first answers are back.",
       until: all(committed("entry", "leader"), stores("leader", "fruit", "pear")),
       seen:
         "The border turned solid: index {entry} is committed. From here on no crash can undo it, " +
@@ -41,7 +42,7 @@ export const aWrite: Lesson = {
     },
     {
       title: "Try to make it untrue",
-      text: "Crash node {leader}. Press 'Thaw': time runs. When somebody else leads, get `fruit` from any node.",
+      text: "Crash node {leader}. Press 'Thaw': time runs. When another node leads, get `fruit` from any node.",
       until: all(
         leader({ not: ["leader"], as: "newLeader" }),
         answered("get", "fruit"),
@@ -60,18 +61,18 @@ export const aWrite: Lesson = {
     title: "What if it had died right after step 1?",
     text:
       "Only node {leader} had the pear on disk then, and the client had heard nothing. You are back at that " +
-      "moment: crash it, thaw, and when somebody else leads, get `fruit`.",
+      "moment: crash it, thaw, and when another node leads, get `fruit`.",
     until: all(leader({ not: ["leader"], as: "heir" }), answered("get", "fruit")),
     seen: [
       when(
         stores("heir", "fruit", "pear"),
-        "Fruit is pear. The slabs were on their way, and outlived the node that sent them; so " +
+        "Fruit is pear. The messages were on their way, and outlived the node that sent them; so " +
           "node {heir} has index {entry}, and leads with it. Had they been lost, the pear would " +
           "be lost, too. To a client, no answer means neither yes nor no.",
       ),
       when(
         stores("heir", "fruit", null),
-        "There is no fruit: node {heir} never heard of it. No client got the answer 'done', so no promise " +
+        "There is no fruit: node {heir} never received it. No client got the answer 'done', so no guarantee " +
           "is broken. To a client, no answer means neither yes nor no.",
       ),
     ],

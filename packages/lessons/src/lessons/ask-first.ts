@@ -1,3 +1,4 @@
+/** A lesson on how pre-vote keeps a rejoining node from disrupting the leader. */
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all } from "../condition.ts";
 import { ahead, calm, cutOff, healed, leader, role } from "../conditions/nodes.ts";
@@ -31,7 +32,7 @@ export const askFirst: Lesson = {
       until: all(healed, ahead("leader", "a", 0), calm, leader({ as: "heir" })),
       seen:
         "No. Node {a} came with a later term, and a later term always wins: node {leader} had to step down, " +
-        "though nothing was wrong with it. Nobody could write until a new election. Now node {heir} leads " +
+        "though nothing was wrong with it. No client could write until a new election. Now node {heir} leads " +
         "{heir.term}.",
       doIt: [heal],
     },
@@ -42,7 +43,7 @@ export const askFirst: Lesson = {
         "once more.",
       until: all(cutOff("a"), role("pre-candidate", { node: "a" })),
       seen:
-        "It asks: would you vote for me? Only with a majority of 'yes' would it stand. Nobody answers, so " +
+        "It asks: would you vote for me? Only with a majority of 'yes' would it stand. No node answers, so " +
         "it begins no term, and stays in {a.term}. This is called PreVote.",
       doIt: [setTiming(DEFAULT_TIMING), partition(["a"])],
     },
@@ -55,7 +56,7 @@ export const askFirst: Lesson = {
       when(
         leader({ node: "heir" }),
         "Node {heir}, still in {heir.term}. Node {a} has nothing to shout. And had it asked the others " +
-          "now, they would have refused: whoever hears a leader wants no other.",
+          "now, they would have refused: a node that hears a leader wants no other.",
       ),
       when(leader({ as: "other" }), "Node {other}, in {other.term}."),
     ],

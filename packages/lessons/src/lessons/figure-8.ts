@@ -1,3 +1,4 @@
+/** A lesson on why a leader must not commit entries from earlier terms by counting replicas. */
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all } from "../condition.ts";
 import { appended, committed, has, onMajority } from "../conditions/logs.ts";
@@ -5,7 +6,10 @@ import { calm, cutOff, health, isolated, leader } from "../conditions/nodes.ts";
 import { crash, heal, partition, put, restart, run, setTiming, thaw } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
-/** Figure 8 of the paper (section 5.4.2). One entry a message, as it is drawn there. */
+/**
+ * Follows Figure 8 of the Raft paper (section 5.4.2). As in the figure, each message carries one
+ * entry.
+ */
 export const figure8: Lesson = {
   name: "figure-8",
   title: "On a majority, and lost",
@@ -20,7 +24,7 @@ export const figure8: Lesson = {
     {
       title: "A pear on two disks",
       text:
-        "Time stands still. Drag a line right across the stage, so that nodes {leader} and {a} are apart from " +
+        "Time is frozen. Drag a line right across the stage, so that nodes {leader} and {a} are apart from " +
         "the other three. Ask node {leader} to put `fruit = pear`, and step until node {a} has it.",
       until: all(cutOff("leader", "a"), appended("leader", "fruit", "pear"), has("a", "pear")),
       seen:
@@ -31,7 +35,7 @@ export const figure8: Lesson = {
     },
     {
       title: "Another leader",
-      text: "The other three hear nobody. Hold N, which steps on and on, until one of them leads.",
+      text: "The other three hear no leader. Hold N, which steps on and on, until one of them leads.",
       until: leader({ not: ["leader", "a"], as: "rival" }),
       seen: "Three are a majority: node {rival} leads {rival.term}. It has sent nothing yet, so don't step on.",
     },
@@ -89,7 +93,7 @@ export const figure8: Lesson = {
     from: 4,
     title: "When is the pear safe, then?",
     text:
-      "Back to the moment with a majority. Crash nobody yet: step until the pear's border is solid. Only " +
+      "Back to the moment with a majority. Crash no node yet: step until the pear's border is solid. Only " +
       "then crash nodes {leader} and {a}, restart node {rival}, heal the links, and thaw.",
     until: all(
       health("leader", "crashed"),

@@ -1,10 +1,11 @@
+/** A lesson on quorum sizes. */
 import { all, any } from "../condition.ts";
 import { health, noLeader, voters } from "../conditions/nodes.ts";
 import { answered, asked } from "../conditions/requests.ts";
 import { crash, put, removeNode, run } from "../actions.ts";
 import type { Lesson } from "../lesson.ts";
 
-/** Four nodes: the number that looks safer than three. */
+/** Uses four nodes, which seem safer than three but tolerate no more failures. */
 export const howMany: Lesson = {
   name: "how-many",
   title: "How many must agree",
@@ -31,7 +32,7 @@ export const howMany: Lesson = {
         noLeader,
       ),
       seen:
-        "No 'done', and nobody leads any more. Nodes {leader} and {c} can't know that the other two " +
+        "No 'done', and there is no leader any more. Nodes {leader} and {c} can't know that the other two " +
         "are dead. They may be alive behind a broken cable; and if half were enough, both halves " +
         "would decide, each for itself.",
       doIt: [crash("b"), put("fruit", "plum")],

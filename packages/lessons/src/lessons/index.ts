@@ -1,4 +1,4 @@
-/** In the order in which they are offered. */
+/** Lists all lessons in the order in which the web UI offers them. */
 import type { Lesson } from "../lesson.ts";
 import { aCrashedLeader } from "./a-crashed-leader.ts";
 import { aLeader } from "./a-leader.ts";

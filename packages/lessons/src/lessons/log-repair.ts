@@ -1,3 +1,4 @@
+/** A lesson on how a leader repairs follower logs that diverge from its own. */
 import { all } from "../condition.ts";
 import { appended, committed, has, stores, tookBack } from "../conditions/logs.ts";
 import { cutOff, healed, health, leader, silence } from "../conditions/nodes.ts";
@@ -10,11 +11,13 @@ const REPAIRED =
   "and sent what comes after it: node {d} got what it lacked, and on node {leader} it took the place of " +
   "the fig.";
 
-/** Figure 7 of the paper: followers that lack entries, and one that has too many. */
+/**
+ * Follows Figure 7 of the Raft paper: one follower is missing entries, and another has extra ones.
+ */
 export const logRepair: Lesson = {
   name: "log-repair",
   title: "Logs that differ",
-  idea: "One node missed something, another one wrote what nobody else has. Who is right?",
+  idea: "One node missed something, another one wrote what no other node has. Who is right?",
   minutes: 4,
   nodes: 5,
   seed: 42,
@@ -23,14 +26,14 @@ export const logRepair: Lesson = {
     {
       title: "A line too many",
       text:
-        "Time stands still. Isolate node {leader}, by its menu. It has not noticed yet: ask it, and no " +
+        "Time is frozen. Isolate node {leader}, by its menu. It has not noticed yet: ask it, and no " +
         "other, to put `fruit = fig`. Look at the log below.",
       until: all(
         cutOff("leader"),
         appended("leader", "fruit", "fig"),
         asked("put", "fruit", { as: "order" }),
       ),
-      seen: "Node {leader} has the fig at index {fig}, and can give it to nobody. The client waits.",
+      seen: "Node {leader} has the fig at index {fig}, and can send it to no other node. The client waits.",
       doIt: [partition(["leader"]), put("fruit", "fig", { to: "leader" })],
     },
     {
@@ -68,7 +71,7 @@ export const logRepair: Lesson = {
       seen: [
         when(
           stores("heir", "fruit", "fig"),
-          `${REPAIRED} The client of the fig was still waiting: so it was written anew, behind all the ` +
+          `${REPAIRED} The client of the fig was still waiting: so it was written again, behind all the ` +
             "others, at index {order.index}.",
         ),
         when(healed, `${REPAIRED} No client had got the answer that the fig was done.`),
@@ -88,8 +91,8 @@ export const logRepair: Lesson = {
       has("third", "tea"),
     ),
     seen:
-      "Node {third} leads, and has the tea. Node {d} can't win: nobody votes for a candidate whose log " +
-      "ends before their own. What is committed is on a majority, every winner needs a majority, and " +
+      "Node {third} leads, and has the tea. Node {d} can't win: no node votes for a candidate whose log " +
+      "ends before its own. What is committed is on a majority, every winner needs a majority, and " +
       "the two always share a node.",
     doIt: [crash("heir"), restart("d"), run(silence), campaign("d")],
   },

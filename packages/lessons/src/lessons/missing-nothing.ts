@@ -1,3 +1,4 @@
+/** A lesson on how a watch resumes from a revision after its node crashes. */
 import { all } from "../condition.ts";
 import { heard, watching } from "../conditions/clients.ts";
 import { health } from "../conditions/nodes.ts";
@@ -7,20 +8,20 @@ import type { Lesson } from "../lesson.ts";
 export const missingNothing: Lesson = {
   name: "missing-nothing",
   title: "Missing nothing",
-  idea: "A program wants to hear of every change. Then the node that reports them dies.",
+  idea: "A program wants to be notified of every change. Then the node that reports them dies.",
   minutes: 3,
   nodes: 5,
   seed: 42,
   setUp: [watch("reader", "fruit", "a"), run(watching("reader", { at: "a" }))],
   steps: [
     {
-      title: "Somebody listens",
+      title: "A client watches",
       text:
         "A client called reader watches `fruit` at node {a}. It does not ask again and again: the node sends " +
         "it each change. Put `fruit = pear`, at any node.",
       until: heard("reader", "fruit", "pear", "sender"),
       seen:
-        "Node {sender} sent it the pear as soon as it had carried out the write itself. With each change comes " +
+        "Node {sender} sent it the pear as soon as it had applied the write itself. With each change comes " +
         "its revision, a number that is the same on all nodes. The reader remembers the last one.",
       doIt: [put("fruit", "pear")],
     },

@@ -1,3 +1,4 @@
+/** A lesson on membership changes by joint consensus. */
 import { all } from "../condition.ts";
 import { health, joint, leader, voters } from "../conditions/nodes.ts";
 import { answered } from "../conditions/requests.ts";

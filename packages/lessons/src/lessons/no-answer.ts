@@ -1,3 +1,4 @@
+/** A lesson on writes with an unknown outcome, and on how sessions make retries safe. */
 import { all } from "../condition.ts";
 import { appended, onMajority, stores } from "../conditions/logs.ts";
 import { health, leader } from "../conditions/nodes.ts";
@@ -17,14 +18,14 @@ export const noAnswer: Lesson = {
     {
       title: "Done, but not said",
       text:
-        "Time stands still. Ask node {leader} to put `fruit = pear`, and hold N, which steps on and on, " +
+        "Time is frozen. Ask node {leader} to put `fruit = pear`, and hold N, which steps on and on, " +
         "until three disks have it.",
       until: all(
         asked("put", "fruit", { as: "pear" }),
         appended("leader", "fruit", "entry"),
         onMajority("entry"),
       ),
-      seen: "Nodes {entry.holders} have it. That is a majority, but the client has not heard of it. Don't step on.",
+      seen: "Nodes {entry.holders} have it. That is a majority, but the client does not know it. Don't step on.",
       doIt: [put("fruit", "pear", { to: "leader" })],
     },
     {
@@ -38,13 +39,13 @@ export const noAnswer: Lesson = {
     },
     {
       title: "Did it fail?",
-      text: "Thaw, wait until somebody leads, and get `fruit`.",
+      text: "Thaw, wait until there is a leader, and get `fruit`.",
       until: all(leader({ not: ["leader"], as: "heir" }), answered("get", "fruit")),
       seen: [
         when(
           stores("heir", "fruit", "pear"),
           "Pear. It had not failed: the others had it in their logs, and the next leader brought it to " +
-            "its end. Whoever takes silence for a 'no' is wrong here.",
+            "its end. A client that takes silence for a 'no' is wrong here.",
         ),
         when(
           leader(),
@@ -57,7 +58,7 @@ export const noAnswer: Lesson = {
     {
       title: "Then send it again?",
       text:
-        "Somebody else puts `fruit = plum`. Only then does your client, which still believes that it " +
+        "Another client puts `fruit = plum`. Only then does your client, which still believes that it " +
         "failed, send `fruit = pear` again. Put both, in this order.",
       until: all(
         answered("put", "fruit", { value: "plum" }),
@@ -65,8 +66,8 @@ export const noAnswer: Lesson = {
         stores("heir", "fruit", "pear"),
       ),
       seen:
-        "The plum is lost. It was overwritten by an order that had been carried out before it, and was " +
-        "carried out once more. So sending again is not safe, either.",
+        "The plum is lost. It was overwritten by an order that had been applied before it, and was " +
+        "applied once more. So sending again is not safe, either.",
       doIt: [put("fruit", "plum"), run(stores("heir", "fruit", "plum")), put("fruit", "pear")],
     },
     {
@@ -86,14 +87,14 @@ export const noAnswer: Lesson = {
       until: all(health("heir", "crashed"), leader({ not: ["leader", "heir"] }), settled("fig")),
       seen:
         "The client sent it again by itself, to node {fig.node}, and got its answer. Each write of a " +
-        "session has a number, and every node remembers which it has carried out: whoever sees a number " +
+        "session has a number, and every node remembers which it has applied: a node that sees a number " +
         "again repeats the answer, not the write.",
       doIt: [crash("heir"), thaw],
     },
   ],
   question: {
     from: 0,
-    title: "What if the pear had reached nobody?",
+    title: "What if the pear had reached no follower?",
     text:
       "Back to the beginning. Isolate node {leader}, ask it to put `fruit = pear`, and crash it. " +
       "To the client this looks the same as before. Wait for a leader, and get `fruit`.",

@@ -1,3 +1,4 @@
+/** A lesson on split votes and randomized election timeouts. */
 import { any } from "../condition.ts";
 import {
   leader,
@@ -10,7 +11,10 @@ import {
 import { crash, fireTimer, setTiming } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
-/** Four nodes: three are left, and two who stand against each other can't both have a majority. */
+/**
+ * Uses four nodes: after the leader crashes, a majority needs all three remaining votes, so two
+ * candidates block each other.
+ */
 export const splitVote: Lesson = {
   name: "split-vote",
   title: "Two candidates, no leader",
@@ -24,7 +28,7 @@ export const splitVote: Lesson = {
       title: "Take the leader away",
       text:
         "Crash node {leader}. The others only notice that it is quiet. The arc around each is what " +
-        "is left of its patience, and no two are the same. Hold N, which steps on and on, until one has run out.",
+        "is left of its election timeout, and no two are the same. Hold N, which steps on and on, until one has run out.",
       until: role("pre-candidate", { as: "first" }),
       seen:
         "Node {first} has heard no leader for too long. Before it makes a fuss, it asks the others " +
@@ -49,7 +53,7 @@ export const splitVote: Lesson = {
         "A majority of {nodes} is {majority}. So {one.term} has no leader, and never will.",
     },
     {
-      title: "Nobody repairs this",
+      title: "No repair is needed",
       text: "Both wait again, each for a new time of its own, and who wakes first asks alone. Thaw.",
       until: leader({ as: "newLeader" }),
       seen: "Node {newLeader} leads {newLeader.term}.",
@@ -65,13 +69,13 @@ export const splitVote: Lesson = {
     seen: [
       when(
         noLeader,
-        "It is {term}, and still nobody leads: they all wake together, and each votes for itself. " +
-          "Chance in the waiting is not a flaw: it is what ends the quarrel.",
+        "It is {term}, and there is still no leader: they all wake together, and each votes for itself. " +
+          "Randomness in the timeout is not a flaw: it is what ends the quarrel.",
       ),
       when(
         leader({ as: "heir" }),
         "Node {heir} leads {heir.term}. This time small delays of the network were enough to " +
-          "part them; try again, and it may take ten terms. That is why each node draws its time anew.",
+          "part them; try again, and it may take ten terms. That is why each node picks a new random timeout each time.",
       ),
     ],
     doIt: [

@@ -1,3 +1,4 @@
+/** A lesson on why a stale leader from an earlier term cannot commit writes. */
 import { all } from "../condition.ts";
 import { appended, has, stores } from "../conditions/logs.ts";
 import { calm, cutOff, follows, health, leader } from "../conditions/nodes.ts";
@@ -17,7 +18,7 @@ export const twoLeaders: Lesson = {
     {
       title: "It stops in the middle of a thought",
       text:
-        "Time stands still. Isolate node {leader}, and pause it, by its menu. It isn't dead: a virtual " +
+        "Time is frozen. Isolate node {leader}, and pause it, by its menu. It isn't dead: a virtual " +
         "machine that is moved elsewhere may stop like this, for seconds. Thaw, and see what the others do.",
       until: all(
         health("leader", "paused"),
@@ -45,7 +46,7 @@ export const twoLeaders: Lesson = {
       doIt: [freeze, resume("leader"), put("fruit", "fig", { to: "leader" })],
     },
     {
-      title: "Nobody listens",
+      title: "No node listens",
       text:
         "Heal the links, and hold N, which steps on and on. Watch the colours: node {leader} speaks in " +
         "{leader.term}, the others live in {heir.term}.",
@@ -69,7 +70,7 @@ export const twoLeaders: Lesson = {
       ),
       when(
         leader(),
-        "It was not done, and nobody said that it was. Node {leader}'s line at index {fig} had never " +
+        "It was not done, and no node said that it was. Node {leader}'s line at index {fig} had never " +
           "counted.",
       ),
     ],

@@ -1,3 +1,4 @@
+/** A lesson on network partitions, in which only the majority side makes progress. */
 import { all, any, not } from "../condition.ts";
 import { stores } from "../conditions/logs.ts";
 import { calm, cutOff, healed, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
@@ -17,10 +18,10 @@ export const twoSides: Lesson = {
       title: "Cut the cluster in two",
       text:
         "Drag a line right across the stage, so that nodes {leader} and {a} are on one side, and {b}, {c} " +
-        "and {d} on the other. Wait until somebody leads the three.",
+        "and {d} on the other. Wait until the three have a leader.",
       until: all(cutOff("leader", "a"), leader({ not: ["leader", "a"], as: "heir" })),
       seen:
-        "Nobody crashed. The three heard no leader, and three are a majority of five: node {heir} " +
+        "No node crashed. The three heard no leader, and three are a majority of five: node {heir} " +
         "leads {heir.term}.",
       doIt: [partition(["leader", "a"])],
     },
@@ -70,7 +71,7 @@ export const twoSides: Lesson = {
       "Who leads after a while?",
     until: all(cutOff("leader", "a"), cutOff("b", "c"), noLeader),
     seen:
-      "Nobody, until two sides find each other again. All five nodes run, and the cluster says " +
+      "No node, until two sides find each other again. All five nodes run, and the cluster says " +
       "nothing: Raft would rather give no answer than two.",
     doIt: [partition(["leader", "a"], ["b", "c"])],
   },

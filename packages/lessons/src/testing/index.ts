@@ -1,2 +1,2 @@
-/** Plays lessons in the simulator, by 'Do it for me'. */
+/** Test helpers that run lessons in the simulator with 'Do it for me'. */
 export { playLesson, type Played } from "./play.ts";

@@ -1,19 +1,19 @@
 /**
- * Plays a lesson from its first step to the answer of its question, by 'Next' alone, on a cluster of any
- * seed. What does not happen is a mistake of the lesson, and said with its place.
+ * Runs a lesson from its first step through its question by clicking only 'Next', on a simulated
+ * cluster with any seed. A step that does not complete is reported as a bug in the lesson.
  */
 import type { Lesson } from "../lesson.ts";
 import { stepsOf } from "../progress.ts";
 import { Student } from "./student.ts";
 
-/** Of a step or the question: what it says, and what was seen. */
+/** The instructions and the result text of one completed step or question. */
 export interface Played {
   readonly title: string;
   readonly text: string;
   readonly seen: string;
 }
 
-/** Throws with seed, step and reason if something that the lesson promises does not happen. */
+/** Runs a lesson. If a step fails, throws an error that names the seed, the step and the reason. */
 export function playLesson(lesson: Lesson, seed: number): readonly Played[] {
   let place = "the set-up";
   try {
@@ -21,11 +21,12 @@ export function playLesson(lesson: Lesson, seed: number): readonly Played[] {
     return stepsOf(lesson).map(({ title }, at) => {
       place = title;
       if (at > 0) student.next();
-      if (student.isDone) throw new Error("expected something to do, but it has happened already");
+      if (student.isDone)
+        throw new Error("expected the step to need an action, but the step is already complete");
       const { text } = student;
       student.next();
       const [broken] = student.view.violations;
-      if (broken !== undefined) throw new Error(`a promise is broken: ${broken.explanation}`);
+      if (broken !== undefined) throw new Error(`an invariant was violated: ${broken.explanation}`);
       return { title, text, seen: student.seen };
     });
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Whoever takes a lesson by hand, in tests: with the page's form, menus, Step, Freeze and tape, which all
- * lead into the same session as here; and with 'Next', which does what has not happened yet.
+ * A simulated user who takes a lesson in tests. It drives the same session as the web UI's form,
+ * menus, Step, Freeze and tape, and it can click 'Next' to complete a step automatically.
  */
 import { DEFAULT_TIMING, type ClientRequest, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
@@ -21,10 +21,10 @@ import {
 import type { Names } from "../names.ts";
 import { plainText } from "../words.ts";
 
-/** Slow enough that what passes is seen. */
+/** The simulation speed, which is low enough for transient states to be observed. */
 const SPEED = 1 / 5;
 const FRAME_S = 0.02;
-/** In the cluster's time. */
+/** The maximum time to wait for a condition, in cluster time. */
 const PATIENCE_S = 15;
 const STEPS_MAX = 1500;
 
@@ -42,14 +42,14 @@ interface Answer {
 
 export class Student {
   readonly #person = new Person();
-  /** null: the lesson is being set up. */
+  /** The progress through the lesson, or null during setup. */
   #taken: Progress | null = null;
-  /** Whom they have found themselves, in this step. */
+  /** The names that the student's own `run` actions bound during this step. */
   #found: Names = {};
   #calls = 0;
-  /** Put in this step, by hand or by 'Next', and not refused. */
-  #writes: (readonly [id: number, what: string])[] = [];
-  /** The moment of the past that is looked at; null: now. */
+  /** The puts that were sent during this step, manually or by 'Next'. */
+  #writes: (readonly [id: number, description: string])[] = [];
+  /** The past view that is being shown, or null if the present is shown. */
   #past: ClusterView | null = null;
 
   constructor(lesson: Lesson, seed = lesson.seed) {
@@ -74,7 +74,7 @@ export class Student {
     return hasHappened(this.#progress);
   }
 
-  /** What the page says that it saw; empty: nothing yet. */
+  /** The result text of the current step, or an empty string if the step is incomplete. */
   get seen(): string {
     const { seen, at } = this.#progress;
     return plainText(seen[at]?.pieces ?? []);
@@ -90,7 +90,7 @@ export class Student {
     return (this.#person.answer(id) as { readonly answer: Answer } | undefined)?.answer;
   }
 
-  /** What the step says to do. */
+  /** The instructions of the current step. */
   get text(): string {
     return plainText(textOf(this.#progress));
   }
@@ -111,7 +111,10 @@ export class Student {
     this.#see();
   }
 
-  /** What is done in the past begins another future there. */
+  /**
+   * Branches the simulation at the past view that is being shown, as acting in the past does in the
+   * web UI.
+   */
   #leavePast(): void {
     if (this.#past === null) return;
     const { timeUs, speed, frozen } = this.#past;
@@ -120,11 +123,11 @@ export class Student {
   }
 
   #act(action: ClusterAction): void {
-    // Its menu offers none of these then.
+    // The node menu does not offer these actions while time is frozen.
     if (this.view.frozen && NEEDS_TIME.includes(action.kind)) return;
     if (action.kind === "heal") this.#undoTiming();
     this.#leavePast();
-    // Nobody does two things at the same moment.
+    // A real user cannot perform two actions in the same frame.
     this.#person.waits(FRAME_S);
     this.#calls += 1;
     const id = this.#calls;
@@ -137,18 +140,18 @@ export class Student {
     this.#see();
   }
 
-  /** As the button 'Heal all' does. */
+  /** Restores the default timing, as the 'Heal all' button does. */
   #undoTiming(): void {
     if (this.view.timing !== undefined) this.#act({ kind: "timing", timing: DEFAULT_TIMING });
   }
 
-  /** A frame of the page; while time stands still, a step. */
+  /** Advances by one UI frame, or by one step if time is frozen. */
   #goOn(): void {
     if (this.view.frozen) this.#act({ kind: "step", step: { what: "next" } });
     else this.waits(FRAME_S);
   }
 
-  /** People's own seconds. */
+  /** Waits for the given number of wall-clock seconds. */
   waits(seconds: number): void {
     for (let frame = 0; frame < seconds / FRAME_S; frame += 1) {
       this.#person.waits(FRAME_S);
@@ -156,7 +159,9 @@ export class Student {
     }
   }
 
-  /** One thing after the other; `run`: they step, or wait, until that is so. */
+  /**
+   * Performs the actions in order. For a `run` action, steps or waits until its condition holds.
+   */
   does(actions: readonly LessonAction[]): void {
     const { start } = this.#progress;
     for (const next of actions) {
@@ -180,12 +185,15 @@ export class Student {
     return isSo();
   }
 
-  /** They step, or wait, for as long as the page has seen nothing. */
+  /** Steps or waits until the current step is complete. Returns false on timeout. */
   waitsForIt(): boolean {
     return this.#goOnUntil(() => this.isDone);
   }
 
-  /** The button: does what has not happened, else leads on. */
+  /**
+   * Clicks 'Next', which completes the current step if necessary and otherwise moves to the next
+   * step.
+   */
   next(): void {
     if (!this.isDone) {
       this.#carryOut(doItForMe(this.#progress, this.view));
@@ -205,7 +213,7 @@ export class Student {
   #carryOut<Result>(moves: Generator<Move, Result, ClusterView>): Result {
     let move = moves.next();
     for (let count = 0; move.done !== true; count += 1) {
-      if (count > 2 * STEPS_MAX) throw new Error("expected it to happen, but it does not");
+      if (count > 2 * STEPS_MAX) throw new Error("expected the step to complete, but it did not");
       const { value } = move;
       if (value.kind === "act") this.#act(value.action);
       else if (value.kind === "back") {
@@ -218,7 +226,7 @@ export class Student {
     return move.value;
   }
 
-  /** What the cluster answers now, however it is: time runs until somebody can. */
+  /** Reads a key with a linearizable get, letting time run until the cluster responds. */
   finds(key: string): string | null {
     this.#pass(false);
     this.#calls += 1;
@@ -238,7 +246,7 @@ export class Student {
       this.#person.waits(FRAME_S);
     }
     const answer = this.#answer(id);
-    if (answer?.outcome !== "ok") throw new Error(`expected an answer to 'get ${key}'`);
+    if (answer?.outcome !== "ok") throw new Error(`expected a response to 'get ${key}'`);
     return answer.value;
   }
 }

@@ -1,4 +1,4 @@
-/** Observations as tests write them by hand: of each what matters, and of whom it is said. */
+/** Fixtures for writing observations and cluster views in tests. */
 import type { NodeId } from "@raftarium/raft";
 import {
   BLANK_NODE,
@@ -15,10 +15,16 @@ import {
   type ObservationBody,
 } from "../index.ts";
 
-/** By default the next thing happens a while later. */
+/**
+ * An observation without its stamp. If `atUs` is omitted, it occurs one time step after the
+ * previous observation.
+ */
 export type Said = readonly [nodeId: NodeId, body: ObservationBody, atUs?: number | undefined];
 
-/** Stamps each node's observations with the next sequence; time moves by `stepUs`. */
+/**
+ * Returns a function that stamps observations with per-node sequence numbers, advancing time by
+ * `stepUs` for each.
+ */
 export function observer(stepUs = 1000) {
   const sequences = new Map<string, number>();
   let timeUs = 0;
@@ -42,10 +48,13 @@ export function viewOf(observations: readonly Observation[]): ClusterView {
   return folding.snapshot();
 }
 
-/** These nodes, or so many: from 1 up. */
+/** The nodes of a test cluster, given as partial views or as a count. Ids start at 1. */
 export type Nodes = readonly Partial<NodeView>[] | number;
 
-/** At first all nodes run, and each says how it is. */
+/**
+ * Returns the initial observations of a cluster, in which every node is running and reports a full
+ * view.
+ */
 export function running(nodes: Nodes): readonly Said[] {
   const views = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
   return views.flatMap((view, at): readonly Said[] => [
@@ -54,7 +63,10 @@ export function running(nodes: Nodes): readonly Said[] {
   ]);
 }
 
-/** A cluster of such nodes, after what else is said: by default at each second. */
+/**
+ * Returns the view of a running cluster after further observations, which are one second apart by
+ * default.
+ */
 export function clusterOf(nodes: Nodes, more: readonly Said[] = []): ClusterView {
   return viewOf(observed([...running(nodes), ...more], 1_000_000));
 }
@@ -102,7 +114,7 @@ export function entries(from: number, to: number, term = 1): readonly EntryView[
   return Array.from({ length: Math.max(0, to - from + 1) }, (_, at) => entry(from + at, term));
 }
 
-/** Of a put, or (null) a delete. */
+/** Returns the intent of a put, or of a delete if `value` is null. */
 export function intentTo(key: string, value: string | null): CommandIntent {
   return { writes: [{ key, scope: "one", deletes: value === null, value }], conditional: false };
 }
@@ -119,7 +131,10 @@ export function committed(commitIndex: number): BodyOf<"commit-advanced"> {
   return { kind: "commit-advanced", commitIndex };
 }
 
-/** Left out: a heartbeat. For the bodies of all that a message goes through. */
+/**
+ * Returns the fields that all observations of a message share. The message is a heartbeat by
+ * default.
+ */
 export function message(
   source: NodeId,
   target: NodeId,

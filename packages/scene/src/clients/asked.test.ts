@@ -1,4 +1,4 @@
-/** Where a client's request is seen. */
+/** Tests the client rows and the animation of client requests. */
 import type { ClusterView } from "@raftarium/observer";
 import { clusterOf, cut, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
@@ -10,7 +10,7 @@ const SIZE = { width: 900, height: 560 };
 const OPTIONS = { expectedFlightUs: 100_000, marksMax: 100 };
 const ASKED = { kind: "request-started", requestId: "page-1", write: true } as const;
 
-test("a request that was forwarded stops where the link is cut, unless the leader has it", () => {
+test("a forwarded request stops at a cut link unless the leader has already proposed it", () => {
   const asked = [1, { ...ASKED, description: "put" }, 1] as const;
   const requestId = "page-1";
   const forwarded = [1, { kind: "request-forwarded", requestId, leaderId: 2 }, 2] as const;
@@ -23,7 +23,7 @@ test("a request that was forwarded stops where the link is cut, unless the leade
   expect(onwardOf(clusterOf(3, [asked, forwarded, isCut, proposed]))).toBe(1);
 });
 
-test("what became of a request follows its text, also where that is from right to left and cut", () => {
+test("a request's status follows its text even if the text is right-to-left and truncated", () => {
   const description = `put \u2068${"שלום ".repeat(8)}שלום\u2069 = 1`;
   const view = clusterOf(3, [[1, { ...ASKED, description }]]);
   const { layout } = sceneOf(view, view.timeUs, SIZE, OPTIONS).stage;
@@ -31,7 +31,7 @@ test("what became of a request follows its text, also where that is from right t
   expect(row?.state).toMatch(/^put \u2068[\u0590-\u05ff ]+\u2069…: node 1 has it$/);
 });
 
-test("a client's request reaches each node without crossing another one", () => {
+test("the route of a client request to any node does not cross another node", () => {
   for (const size of [
     SIZE,
     { width: 390, height: 440 },
@@ -54,7 +54,7 @@ test("a client's request reaches each node without crossing another one", () => 
   }
 });
 
-test("leases that are too many to be shown are counted", () => {
+test("leases that are too many to list are shown as a count", () => {
   const many = { kind: "leases-changed", leases: [], otherCount: 8, expired: [] } as const;
   const view = clusterOf(3, [[1, many]]);
   const { stage } = sceneOf(view, view.timeUs, SIZE, OPTIONS);
@@ -62,7 +62,7 @@ test("leases that are too many to be shown are counted", () => {
   expect(names).toEqual(["This page", "8 more leases"]);
 });
 
-test("a program that has a lock is not counted once more among the quiet ones", () => {
+test("a lock holder is not listed again among the idle clients", () => {
   const client = { agent: "backup grpc-go/1.79.1", address: "127.0.0.1:50001" };
   const key = { key: "db/leader/1a", value: "", revision: 2 };
   const lease = { leaseId: "1a", ttlMs: 60_000, leftMs: 60_000, client, keys: [key], keyCount: 1 };
@@ -79,7 +79,7 @@ test("a program that has a lock is not counted once more among the quiet ones", 
   expect(names).toEqual(["This page", "backup has the lock"]);
 });
 
-test("who looks whether it has a lock asks from its place in line, not from a second row", () => {
+test("a client that reads its own lock key sends from its lock row and gets no second row", () => {
   const client = { agent: "backup grpc-go/1.79.1", address: "127.0.0.1:50001" };
   const key = { key: "db/1a", value: "", revision: 2 };
   const lease = { leaseId: "1a", ttlMs: 60_000, leftMs: 60_000, client, keys: [key], keyCount: 1 };
@@ -95,7 +95,7 @@ test("who looks whether it has a lock asks from its place in line, not from a se
   expect(clientMotion.asked[0]?.way.from.y).toBe(rows[1]?.y);
 });
 
-test("what others asked for is forgotten once it was answered, as it is of programs", () => {
+test("the row for unidentified clients disappears a few seconds after their last response", () => {
   const asked = { kind: "request-started", requestId: "1", write: true } as const;
   const answered = { requestId: "1", outcome: "ok", detail: "", durationUs: 1 } as const;
   const view = clusterOf(3, [

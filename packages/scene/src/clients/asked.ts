@@ -1,6 +1,7 @@
 /**
- * What goes between clients and nodes. A request reaches its node in no time that an eye could follow, so
- * each stretch of its way is drawn as if it took a moment; what waits stays where it waits.
+ * Animates requests, responses and watch events between clients and nodes. Real requests arrive too
+ * fast to see, so each leg is drawn with a fixed duration. A pending request stays at the node
+ * where it is waiting.
  */
 import { linkKey, type ClusterView, type RequestView } from "@raftarium/observer";
 import { isOfPage, isUpkeep, programKey } from "@raftarium/words";
@@ -18,15 +19,21 @@ import type {
 } from "./types.ts";
 import { wayFrom } from "./ways.ts";
 
-/** One stretch: from the client to a node, from there to the leader, or back. */
+/**
+ * The animated duration of one leg: from the client to a node, from that node to the leader, or
+ * back.
+ */
 const STRETCH_US = 340_000;
 const FADE_US = 500_000;
-/** More at once are not distinguished. */
+/**
+ * The maximum number of requests that are animated at once, counted separately for lease
+ * maintenance.
+ */
 const ASKED_MAX = 8;
 
 type Standing = Pick<Stage, "layout" | "stops">;
 
-/** What is asked lately, or still under way; the same list for the same requests. */
+/** Caches the newest requests for each immutable request map. */
 const recent = new WeakMap<ClusterView["requests"], readonly RequestView[]>();
 
 function recentOf({ requests }: ClusterView): readonly RequestView[] {
@@ -35,7 +42,8 @@ function recentOf({ requests }: ClusterView): readonly RequestView[] {
   const all = [...requests.values()];
   const newestOf = (upkeep: boolean) =>
     all.filter((request) => isUpkeep(request) === upkeep).slice(-ASKED_MAX);
-  // What keeps leases comes all the time, and must not hide a write that waits.
+  // Limit lease maintenance requests separately. They are frequent and must not displace a pending
+  // write.
   const newest = [...newestOf(true), ...newestOf(false)];
   recent.set(requests, newest);
   return newest;
@@ -45,7 +53,10 @@ function fraction(timeUs: number, fromUs: number): number {
   return Math.max(0, Math.min(1, (timeUs - fromUs) / STRETCH_US));
 }
 
-/** The row that it comes from: who has a lease names it when they renew it, or in the key of a lock. */
+/**
+ * Returns the key of the client row that sent a request. Lease holders are identified by the lease
+ * id in the request.
+ */
 function keyOf(request: RequestView, rows: readonly ClientMark[]): string {
   if (isOfPage(request)) return PAGE;
   if (request.client === undefined) return OTHERS;
@@ -71,7 +82,7 @@ function askedOf(
     const arrivedUs = startedAtUs + STRETCH_US * (onward === null ? 1 : 2);
     const backUs = finishedAtUs === null ? Infinity : Math.max(finishedAtUs, arrivedUs);
     const goneUs = timeUs - backUs - STRETCH_US;
-    // What the leader proposed has come through, whatever was cut since.
+    // A request that the leader has proposed was delivered, even if the link was cut afterwards.
     const isThrough = forwardedTo === null || index !== null;
     const stop = isThrough ? 1 : (stops.get(linkKey(nodeId, forwardedTo)) ?? 1);
     if (goneUs > FADE_US || request.abandoned === true) continue;
@@ -90,7 +101,7 @@ function askedOf(
   return marks;
 }
 
-/** News to a client that has no row is not drawn: its line is not there either. */
+/** Returns the watch events in transit. Events for a client without a row are not drawn. */
 function newsOf(
   { notified = [] }: ClusterView,
   timeUs: number,
@@ -106,7 +117,10 @@ function newsOf(
   });
 }
 
-/** What moves between clients and nodes at a moment. */
+/**
+ * Returns the requests and watch events that are moving between clients and nodes at the given
+ * time.
+ */
 export function clientMotionOf(
   view: ClusterView,
   timeUs: number,
@@ -120,7 +134,7 @@ export function clientMotionOf(
   };
 }
 
-/** Whether anything is elsewhere, or paler. */
+/** Returns true if two frames have the same positions and opacities. */
 export function isSameMotion(one: ClientMotion, other: ClientMotion): boolean {
   const isSame = one.asked.length === other.asked.length && one.news.length === other.news.length;
   return (

@@ -1,4 +1,6 @@
-/** How clients are drawn: in ink, since what they ask for has no term. */
+/**
+ * Draws clients and their requests. They use the text colour, because a client request has no term.
+ */
 import { drawCross } from "../draw-nodes.ts";
 import { angleAt, pointAt } from "../lanes.ts";
 import type { Palette } from "../palette.ts";
@@ -19,12 +21,18 @@ const STATE: Font = { family: "sans", size: 12, weight: 400, anchor: "start" };
 const NOTE: Font = { ...STATE, anchor: "end" };
 const OUTLINE = "M8,0L3,5.5L-7,5.5L-7,-5.5L3,-5.5Z";
 const TICK = 10;
-/** Where the words begin, as on the line above the stage; behind the sign of a place in line. */
+/**
+ * The left margin of the text, aligned with the status line above the stage. In lock rows, the text
+ * follows an icon.
+ */
 const LEFT = 22;
 const SIGN_WIDTH = 26;
 const SIGN = 8;
 
-/** The arc is the lease; the filled square has the lock, a hollow one waits. */
+/**
+ * Draws a lock icon: a filled square for the holder, with an arc for its remaining lease, or a
+ * hollow square for a waiter.
+ */
 function drawPlace(pen: Pen, at: Point, place: PlaceMark, palette: Palette): void {
   const { hasLock, remaining, isBehind } = place;
   const { text, hairline, muted, ground } = palette;
@@ -81,7 +89,7 @@ export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void
     pen.text("client-state", { x: left, y: nameY + 16 }, state, STATE, { fill: palette.muted });
 }
 
-/** Of a way that bends, as many straight pieces as make it look round. */
+/** The number of straight segments that approximate a curved route. */
 const PIECES = 18;
 
 function endsOf(way: Lane, done: number): readonly number[] {
@@ -90,7 +98,7 @@ function endsOf(way: Lane, done: number): readonly number[] {
   return points.slice(1).flatMap(({ x, y }, at) => [points[at]!.x, points[at]!.y, x, y]);
 }
 
-/** Solid where it has been, faint ahead. */
+/** Draws a route, solid along the part that was travelled and faint along the rest. */
 function drawWay(pen: Pen, way: Lane, done: number, { text }: Palette, opacity: number): void {
   pen.lines("asked", endsOf(way, 1), { stroke: text, opacity: 0.16 * opacity });
   if (done === 0) return;
@@ -98,7 +106,7 @@ function drawWay(pen: Pen, way: Lane, done: number, { text }: Palette, opacity: 
   pen.lines("asked", endsOf(way, done), look);
 }
 
-/** On its way back to the client: hollow, as answers are. */
+/** Draws a response or watch event on its way to the client. Like all replies, it is hollow. */
 function drawBack(pen: Pen, part: string, way: Lane, back: number, palette: Palette) {
   const placement = { ...pointAt(way, 1 - back), angle: angleAt(way, 1 - back) + Math.PI };
   const look = { fill: palette.ground, stroke: palette.text, strokeWidth: 1.6 };
@@ -106,7 +114,7 @@ function drawBack(pen: Pen, part: string, way: Lane, back: number, palette: Pale
   return placement;
 }
 
-/** As heartbeats are: a dot, and hollow on its way back. */
+/** Draws a lease maintenance request like a heartbeat: as a dot that is hollow on the way back. */
 function drawUpkeep(pen: Pen, mark: AskedMark, { text, ground }: Palette): void {
   const { way, onward, out, on, back } = mark;
   if (back === 1) return;
@@ -126,7 +134,7 @@ function drawAsked(pen: Pen, mark: AskedMark, palette: Palette): void {
   const isOnward = onward !== null && out === 1;
   if (isOnward) drawWay(pen, onward, on, palette, opacity);
   if (back === null) {
-    // What waits is seen to wait, before whoever has it.
+    // A pending request stays visible in front of the node at which it is waiting.
     const [where, done] = isOnward ? [onward, on] : [way, out];
     const placement = { ...pointAt(where, done), angle: angleAt(where, done) };
     pen.path("request", OUTLINE, { fill: palette.text }, placement);

@@ -1,4 +1,4 @@
-/** Clients beside the ring: a column of rows, and what goes between them and the nodes. */
+/** The client column beside the ring, and the animation of traffic between clients and nodes. */
 export type { ClientMark, ClientMotion, ClientsMark } from "./types.ts";
 export { clientsOf } from "./column.ts";
 export { clientMotionOf, isSameMotion } from "./asked.ts";

@@ -1,63 +1,68 @@
-/** What clients on the stage are made of. */
+/** Types of the marks that represent clients on the stage. */
 import type { Lane, Point } from "../types.ts";
 
-/** A client's row: its middle is at the height of `y`, where its lines begin at `x`. */
+/** A client's row. `y` is its vertical centre, and its routes start at `x`. */
 export interface ClientMark extends Point {
   readonly key: string;
-  /** Above it: "Lock db/leader"; empty: nothing. */
+  /** The heading above the row, such as "Lock db/leader". May be empty. */
   readonly title: string;
   readonly name: string;
-  /** At the end of that line, less important: what it is written in. */
+  /** Secondary text after the name, such as the client's programming language. */
   readonly note: string;
-  /** Below it; empty: nothing. */
+  /** The status text below the name. May be empty. */
   readonly state: string;
-  /** Something of it is under way. */
+  /** True if the client has a request in flight or holds a lock. */
   readonly isActive: boolean;
-  /** Its place in line for a lock; null: none. */
+  /** The client's position in a lock's wait queue, or null if the row is not for a lock. */
   readonly place: PlaceMark | null;
-  /** To the nodes at which it watches something. */
+  /** The routes to the nodes on which the client has watches. */
   readonly watches: readonly Lane[];
 }
 
 export interface PlaceMark {
   readonly leaseId: string;
   readonly hasLock: boolean;
-  /** What is left of its lease, 0 to 1. */
+  /** The remaining fraction of the lease's TTL, from 0 to 1. */
   readonly remaining: number;
-  /** Somebody is before it. */
+  /** True if another client is ahead in the wait queue. */
   readonly isBehind: boolean;
 }
 
-/** All of them. */
+/** The marks of all clients. */
 export interface ClientsMark {
-  /** How many there are, above their rows or in place of them. null: nobody but the page. */
+  /** The client count, shown above the rows or instead of them. Null if it is not shown. */
   readonly title: (Point & { readonly text: string; readonly count: string }) | null;
   readonly rows: readonly ClientMark[];
 }
 
-/** A client's request on its way to a node, from there to the leader, and the answer. */
+/** A client request on its way to a node and on to the leader, or its response on the way back. */
 export interface AskedMark {
   readonly key: string;
-  /** To the node that was asked. */
+  /** The route from the client to the node that received the request. */
   readonly way: Lane;
-  /** From there to the leader; null: it is not handed on. */
+  /** The lane from that node to the leader, or null if the request was not forwarded. */
   readonly onward: Lane | null;
-  /** How much of each stretch is behind it, 0 to 1. */
+  /**
+   * The progress from 0 to 1 towards the node (`out`), and from there towards the leader (`on`).
+   */
   readonly out: number;
   readonly on: number;
-  /** null: there is no answer yet. */
+  /** The progress of the response from 0 to 1, or null if there is no response yet. */
   readonly back: number | null;
   readonly opacity: number;
   readonly succeeded: boolean;
-  /** It only keeps a lease, or a place in line: a client's heartbeat. */
+  /**
+   * True if the request only maintains a lease or a lock key, which makes it the client's
+   * equivalent of a heartbeat.
+   */
   readonly isUpkeep: boolean;
 }
 
-/** What a client watches has changed: the news on its way from the node. */
+/** A watch event on its way from a node to a client. */
 export interface NewsMark {
   readonly key: string;
   readonly way: Lane;
-  /** 0 to 1 */
+  /** The event's progress towards the client, from 0 to 1. */
   readonly back: number;
 }
 

@@ -1,14 +1,17 @@
-/** From a client's row to a node, around the others. */
+/** Finds a route from a client's row to a node that avoids the other nodes. */
 import { moved, wayOf, within } from "../geometry.ts";
 import { approach, pointAt } from "../lanes.ts";
 import type { Lane, Layout, NodeId, Point } from "../types.ts";
 
-/** How far a way may bend to go around a node, pixels; the first that does is taken. */
+/** The bends to try, in pixels. The first route that avoids all obstacles is used. */
 const BENDS = [0, 45, -45, 90, -90, 150, -150, 220, -220];
-/** Where on its way it bends: near the client, if a node stands close to the column. */
+/**
+ * The fractions of the route at which it may bend. Bending near the client avoids a node that is
+ * close to the column.
+ */
 const BENT_AT = [0.5, 0.2];
 const CLEARANCE = 10;
-/** A node's name and strip, above or below it. */
+/** The offset and radius of the circle that approximates a node's label. */
 const NAME_AWAY = 28;
 const NAME_RADIUS = 30;
 
@@ -41,10 +44,10 @@ function wayTo(layout: Layout, nodeId: NodeId, from: Point): Lane | null {
   return free.find(isClear) ?? free[0] ?? ways[0]!;
 }
 
-/** The nodes stand still while the layout is the same. */
+/** Caches routes for each layout, since nodes do not move while the layout is unchanged. */
 const known = new WeakMap<Layout, Map<string, Lane | null>>();
 
-/** null: there is no such node. */
+/** Returns the route from a client's row to a node, or null if the node does not exist. */
 export function wayFrom({ x, y }: Point, layout: Layout, nodeId: NodeId): Lane | null {
   const ways = known.get(layout) ?? new Map<string, Lane | null>();
   known.set(layout, ways);

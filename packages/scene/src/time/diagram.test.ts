@@ -1,3 +1,4 @@
+/** Tests the layout of the space-time diagram. */
 import {
   EMPTY_VIEW,
   createChunker,
@@ -13,7 +14,7 @@ import type { DiagramInput } from "./types.ts";
 
 const SIZE = { width: 1000, height: 200 };
 
-/** Says what happens, one thing after the other. */
+/** Creates helpers that append observations to a list. */
 function createEmitter() {
   const observations: Observation[] = [];
   const stamped = observer();
@@ -51,7 +52,10 @@ function diagram(stretches: readonly Stretch[], more: Partial<DiagramInput> = {}
   });
 }
 
-/** Three nodes: one leads and writes, one is killed, the third leads after that. */
+/**
+ * Returns a three-node scenario: node 1 leads, replicates entries and crashes, and then node 3
+ * becomes leader.
+ */
 function story(): readonly Observation[] {
   const { observations, emit, send } = createEmitter();
   const lead = (nodeId: number, atUs: number, term: number) =>
@@ -71,7 +75,7 @@ function story(): readonly Observation[] {
   return observations;
 }
 
-test("wherever the chunks of a recording end, the diagram is the same", () => {
+test("the diagram does not depend on the chunk boundaries of a recording", () => {
   const observations = story();
   const whole = diagram(stretchesOf([{ keyframe: EMPTY_VIEW, observations }]));
   expect(whole.arrows.length).toBe(42);
@@ -84,7 +88,7 @@ test("wherever the chunks of a recording end, the diagram is the same", () => {
   }
 });
 
-test("what waited at a node that was killed ends there; what flies has no end yet", () => {
+test("a message waiting at a crashed node is drawn as lost, and an undelivered message as in flight", () => {
   const { arrows, bars } = diagram(stretchesOf([{ keyframe: EMPTY_VIEW, observations: story() }]));
   const fates = arrows.filter(({ fate }) => fate !== "arrived");
   expect(fates.map(({ fate, flight }) => [fate, flight.source, flight.target])).toEqual([
@@ -95,7 +99,7 @@ test("what waited at a node that was killed ends there; what flies has no end ye
   expect(lives).toEqual(["running", "running", "crashed"]);
 });
 
-test("a point on an arrow finds its message, and no other node's if one is chosen", () => {
+test("arrowAt finds the message under a point, and selecting a node hides other nodes' messages", () => {
   const stretches = stretchesOf([{ keyframe: EMPTY_VIEW, observations: story() }]);
   const all = diagram(stretches);
   const [first] = all.arrows;
@@ -107,7 +111,7 @@ test("a point on an arrow finds its message, and no other node's if one is chose
   expect(third.arrows.every(({ flight }) => [flight.source, flight.target].includes(3))).toBe(true);
 });
 
-test("more than can be told apart is counted where it arrived, and comes back nearer by", () => {
+test("too many messages are aggregated into ticks, and become arrows again when zoomed in", () => {
   const { observations, emit, send } = createEmitter();
   for (const id of [1, 2]) emit(id, 1, health("running"));
   for (let atUs = 1000; atUs <= 20_000_000; atUs += 1000) {
@@ -124,7 +128,7 @@ test("more than can be told apart is counted where it arrived, and comes back ne
   expect(near.arrows.length).toBeLessThan(103);
 });
 
-test("of what is not collected it shows who led", () => {
+test("the diagram shows only leader terms for the time before the first segment", () => {
   const stretches = stretchesOf([{ keyframe: EMPTY_VIEW, observations: story() }]);
   const bands = [
     { fromUs: -900_000, toUs: -500_000, term: 1, leaderId: 2 },

@@ -1,6 +1,6 @@
 /**
- * Where everything of a diagram of time is. Pure, and called for every frame: what is in sight is
- * found by its time, and what is too much to be seen one by one is counted, not drawn.
+ * Lays out the space-time diagram. This pure function runs on every frame, so it finds visible
+ * items by binary search on time and aggregates messages that are too many to draw individually.
  */
 import type { MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point } from "../types.ts";
@@ -17,27 +17,27 @@ import type {
   TimeWindow,
 } from "./types.ts";
 
-/** More arrows than this at once are a thicket. */
+/** The maximum number of arrows. More would be unreadable. */
 const ARROWS_MAX = 1200;
 const REQUESTS_MAX = 80;
-/** Ticks stand so far apart, pixels. */
+/** The distance between tick marks, in pixels. */
 const TICK_GAP = 4;
-/** Between the middle of a lane and the ends of arrows. */
+/** The gap between the centre line of a lane and the ends of arrows. */
 const RIM = 5;
-/** A message is lost this far on its way. */
+/** The fraction of its path at which a lost message's arrow ends. */
 const LOST_AT = 0.84;
-/** A message whose receiver has not reported when it is due is drawn up to here at most. */
+/** The maximum fraction of its path that is drawn for a message that is still in flight. */
 const FLYING_AT_MAX = 0.9;
-/** Until its receiver has reported it: what it may take. */
+/** The flight time to assume until the receiver reports a message's due time. */
 const FLIGHT_US = 300_000;
-/** What begins left of the sight is drawn from here. */
+/** The x coordinate at which bars that start to the left of the viewport are clipped. */
 const OUTSIDE = -40;
 
 export function xOf({ fromUs, toUs }: TimeWindow, width: number, us: number): number {
   return ((us - fromUs) / (toUs - fromUs)) * width;
 }
 
-/** Nodes from above, the clients (0) below them. */
+/** Returns the horizontal lanes: the nodes from top to bottom, followed by the clients (id 0). */
 export function lanesOf(
   nodeIds: readonly NodeId[],
   height: number,
@@ -48,7 +48,10 @@ export function lanesOf(
   return ids.map((nodeId, at) => ({ nodeId, y: Math.round((at + 0.5) * gap) }));
 }
 
-/** The spans of a node over all stretches; one that goes on over a seam is one. */
+/**
+ * Returns a node's spans across all segments, merging a span that continues across a segment
+ * boundary.
+ */
 function spansOf({ stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const joined: NodeSpan[] = [];
   let seamUs = -Infinity;
@@ -70,7 +73,10 @@ function spansOf({ stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan
   return joined;
 }
 
-/** Who led before the first stretch: the rest of that time is packed, or too much to be collected. */
+/**
+ * Returns a node's leadership spans before the first segment. No other details of that time are
+ * loaded.
+ */
 function ledBefore({ stretches, bands, nowUs }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const untilUs = stretches[0]?.fromUs ?? nowUs;
   return bands
@@ -81,7 +87,7 @@ function ledBefore({ stretches, bands, nowUs }: DiagramInput, nodeId: NodeId): r
     });
 }
 
-/** An input, and where its moments and nodes are. */
+/** The diagram's input, together with the mappings from times and nodes to coordinates. */
 interface Frame extends DiagramInput {
   readonly lanes: readonly Lane[];
   readonly x: (us: number) => number;
@@ -107,13 +113,15 @@ function barsOf(frame: Frame): readonly BarMark[] {
 
 const endOf = ({ endedAtUs }: MessageFlight): number => endedAtUs ?? 0;
 
-/** From where to where in a list those are that ended in sight, or so much later. */
+/**
+ * Returns the index range of the flights that ended within the window or up to `laterUs` after it.
+ */
 function rangeOf({ flights }: Flown, { fromUs, toUs }: TimeWindow, laterUs = 0) {
   const first = lowerBound(flights, fromUs, endOf);
   return [first, lowerBound(flights, toUs + laterUs, endOf, first)] as const;
 }
 
-/** null: it is not in sight. */
+/** Returns a message's arrow, or null if the message is outside the window or filtered out. */
 function arrowOf(flight: MessageFlight, family: Family, frame: Frame): ArrowMark | null {
   const { window, x, ys, nowUs, nodeId, isFound } = frame;
   const { source, target, sentAtUs, endedAtUs, end, dueAtUs } = flight;
@@ -131,7 +139,10 @@ function arrowOf(flight: MessageFlight, family: Family, frame: Frame): ArrowMark
   return { flight, family, from, to, fate, faint: isFound !== null && !isFound(flight) };
 }
 
-/** Counts what lies at each few pixels, jumping from one to the next. */
+/**
+ * Counts items in buckets of TICK_GAP pixels, using binary search to skip from one bucket to the
+ * next.
+ */
 function ticksOf<Item>(
   lists: readonly (readonly Item[])[],
   atUs: (item: Item) => number,
@@ -139,7 +150,7 @@ function ticksOf<Item>(
   { window, size, x }: Frame,
 ): readonly TickMark[] {
   const gapUs = ((window.toUs - window.fromUs) / size.width) * TICK_GAP;
-  // Counted from a fixed moment, so that ticks don't dance while time goes on.
+  // Align buckets to absolute time, so that the ticks do not jitter as the window scrolls.
   const firstUs = Math.floor(window.fromUs / gapUs) * gapUs;
   const counts = new Map<number, number>();
   for (const items of lists) {
@@ -159,14 +170,17 @@ function ticksOf<Item>(
 const itself = (us: number): number => us;
 const answeredUs = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 0;
 
-/** Those that are answered in sight, and those under way; null: too many to be distinguished. */
+/**
+ * Returns the requests that finished in the window or are in flight, or null if there are too many
+ * to draw individually.
+ */
 function requestsInSight({ stretches, window }: Frame): readonly RequestView[] | null {
   const found: RequestView[] = [];
   for (const { requests } of stretches) {
     const first = lowerBound(requests, window.fromUs, answeredUs);
     const after = lowerBound(requests, window.toUs, answeredUs, first);
     if (found.length + after - first > REQUESTS_MAX) return null;
-    // Some that were asked in sight were answered a little later.
+    // Include some later requests, because they may have started within the window.
     found.push(...requests.slice(first, after + REQUESTS_MAX));
   }
   const flying = stretches.at(-1)?.underWay().requests.values() ?? [];
@@ -205,7 +219,7 @@ export function diagramOf(input: DiagramInput): Diagram {
     if (families.has(family) && count <= room) {
       room -= count;
       drawn.add(family);
-      // Those that were sent in sight may have ended later.
+      // Include messages that were sent within the window but ended after it.
       for (const each of flown) {
         each.flights.slice(...rangeOf(each, window, each.longestUs)).forEach(add(family));
       }
@@ -216,7 +230,7 @@ export function diagramOf(input: DiagramInput): Diagram {
       ticks.push(...ticksOf(arrivals, itself, { family, y }, frame));
     }
   }
-  // What is under way where the last stretch in sight ends.
+  // Add the messages that are in flight at the end of the last visible segment.
   for (const flight of stretches.at(-1)?.underWay().messages.values() ?? []) {
     const family = familyOf(flight);
     if (flight.end === null && drawn.has(family)) add(family)(flight);
@@ -232,10 +246,10 @@ export function diagramOf(input: DiagramInput): Diagram {
   return { size, lanes, gap, bars: barsOf(frame), arrows, ticks, requests };
 }
 
-/** How near to a point an arrow must be, pixels. */
+/** The maximum distance in pixels at which a point hits an arrow. */
 const HIT = 7;
 
-/** The arrow nearest to a point; null: none is near. */
+/** Returns the arrow nearest to a point, or null if none is close enough. */
 export function arrowAt({ arrows }: Diagram, { x, y }: Point): ArrowMark | null {
   let nearest: ArrowMark | null = null;
   let distance = HIT;

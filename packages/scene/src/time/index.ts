@@ -1,4 +1,4 @@
-/** The diagram of time. Apart: few need it at once. */
+/** The space-time diagram. It is a separate entry point because few callers need it at startup. */
 export * from "./stretch.ts";
 export { arrowAt, diagramOf, xOf } from "./diagram.ts";
 export { drawChosen, drawDiagram, drawLettered } from "./draw-diagram.ts";

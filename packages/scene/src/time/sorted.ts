@@ -1,6 +1,6 @@
-/** Lists in ascending order, and what lies between two moments in them. */
+/** Search and insertion for arrays that are sorted in ascending order. */
 
-/** How many come before `value`: the place of the first that does not. */
+/** Returns the index of the first item whose key is not less than `value`, using binary search. */
 export function lowerBound<Item>(
   items: readonly Item[],
   value: number,
@@ -16,7 +16,10 @@ export function lowerBound<Item>(
   return low;
 }
 
-/** Stamps cross by a little only: the place is near the end. */
+/**
+ * Inserts an item in sorted order, searching from the end because timestamps are only slightly out
+ * of order.
+ */
 export function insertByEnd<Item>(items: Item[], item: Item, keyOf: (item: Item) => number): void {
   const key = keyOf(item);
   let at = items.length;

@@ -1,6 +1,7 @@
 /**
- * What a diagram of time needs of a stretch of a run: who was what when, and each message from its
- * sending to its end. Collected once; then it can be drawn at any scale.
+ * Collects the data that the space-time diagram needs for one segment of a run: each node's states
+ * over time, and each message's flight. A segment is collected once and can then be drawn at any
+ * scale.
  */
 import {
   createFold,
@@ -16,18 +17,21 @@ import {
 import type { Health, NodeId, Role, Term } from "../types.ts";
 import { insertByEnd } from "./sorted.ts";
 
-/** What is shown or hidden together, the most important first. */
+/** The families of messages that are shown or hidden together, most important first. */
 export const FAMILIES = ["votes", "entries", "heartbeats"] as const;
 export type Family = (typeof FAMILIES)[number];
 
-/** How far a node is cut off: `apart`: from a majority of the nodes. */
+/**
+ * A node's connectivity: fully connected (`all`), with some links cut (`some`), or partitioned from
+ * the majority (`apart`).
+ */
 export type Reach = "all" | "some" | "apart";
 
-/** A time in which nothing changed for a node. */
+/** A time range during which a node's state did not change. */
 export interface NodeSpan {
   readonly nodeId: NodeId;
   readonly fromUs: number;
-  /** null: it goes on. */
+  /** The end of the span, or null if it is ongoing. */
   readonly toUs: number | null;
   readonly role: Role;
   readonly term: Term;
@@ -37,14 +41,16 @@ export interface NodeSpan {
 
 export interface Stretch {
   readonly fromUs: number;
-  /** The latest moment that was heard of. */
+  /** The latest observation timestamp in the segment. */
   readonly toUs: number;
-  /** Of each node, one after the other. */
+  /** Each node's spans, in chronological order. */
   readonly spans: ReadonlyMap<NodeId, readonly NodeSpan[]>;
   readonly flown: Readonly<Record<Family, Flown>>;
-  /** Those that were answered, by the moment of that. */
+  /** The finished requests, sorted by finish time. */
   readonly requests: readonly RequestView[];
-  /** What is under way at its end: messages, and requests. */
+  /**
+   * Returns the messages and requests at the end of the segment, including those still in flight.
+   */
   underWay(): Pick<ClusterView, "messages" | "requests">;
 }
 
@@ -67,12 +73,12 @@ export function familyOf({ message }: Pick<MessageFlight, "message">): Family {
   }
 }
 
-/** Messages of a family, by the moment of their end. */
+/** The ended messages of one family, sorted by end time. */
 export class Flown {
   readonly flights: MessageFlight[] = [];
-  /** When they reached whom, ascending. */
+  /** The arrival times of messages at each node, in ascending order. */
   readonly arrivals = new Map<NodeId, number[]>();
-  /** The longest flight: a message that was sent before a moment ended at most so much later. */
+  /** The longest flight time, which bounds how long after being sent a message can end. */
   longestUs = 0;
 
   add(flight: MessageFlight, atUs: number): void {
@@ -85,7 +91,7 @@ export class Flown {
   }
 }
 
-/** How far each node is cut off, by the cuts alone. */
+/** Returns a function that gives each node's connectivity, considering only cut links. */
 function reachesOf({ nodes, links }: ClusterView): (nodeId: NodeId) => Reach {
   const cuts = [...links.values()].filter(isCut);
   if (cuts.length === 0) return () => "all";
@@ -105,12 +111,12 @@ function reachesOf({ nodes, links }: ClusterView): (nodeId: NodeId) => Reach {
 
 type State = Pick<ClusterNode, "role" | "term" | "health">;
 
-/** Whether two states are the same, apart from their reach. */
+/** Returns true if two states have the same role, term and health. Connectivity is ignored. */
 export function isAlike(a: State, b: State): boolean {
   return a.role === b.role && a.term === b.term && a.health === b.health;
 }
 
-/** Who was what when. */
+/** Records each node's state over time as a list of spans. */
 class Spans {
   readonly byNode = new Map<NodeId, NodeSpan[]>();
 
@@ -130,7 +136,7 @@ class Spans {
       const last = spans.at(-1);
       const reach = reachOf(nodeId);
       if (last?.toUs === null && isAlike(last, node) && last.reach === reach) continue;
-      // Nodes' stamps may cross by a little.
+      // Timestamps from different nodes may be slightly out of order.
       const fromUs = Math.max(atUs, last?.fromUs ?? 0);
       if (last?.fromUs === fromUs) spans.pop();
       this.#end(spans, fromUs);
@@ -140,7 +146,7 @@ class Spans {
   }
 }
 
-/** The flight that an observation ends; null: it ends none. */
+/** Returns the flight that an observation ends, or null if the observation does not end one. */
 function endedBy({ body, timeUs }: Observation): MessageFlight | null {
   if (body.kind !== "message-received" && body.kind !== "message-dropped") return null;
   const flight = { ...newFlight(body), endedAtUs: timeUs };
@@ -148,7 +154,7 @@ function endedBy({ body, timeUs }: Observation): MessageFlight | null {
   return { ...flight, end: "dropped", dropReason: body.reason };
 }
 
-/** Observations after which a node's state may differ. */
+/** The observation kinds that can change a node's role, term, health or connectivity. */
 const TURNS: ReadonlySet<string> = new Set([
   "role-changed",
   "node-view",
@@ -157,7 +163,10 @@ const TURNS: ReadonlySet<string> = new Set([
   "links-changed",
 ]);
 
-/** @param start how the cluster was at its beginning. */
+/**
+ * Creates a builder for one segment of a run.
+ * @param start the view of the cluster at the start of the segment.
+ */
 export function createStretch(start: ClusterView): StretchBuilder {
   const folding = createFold(start);
   const flown = { votes: new Flown(), entries: new Flown(), heartbeats: new Flown() };
@@ -196,7 +205,7 @@ export function createStretch(start: ClusterView): StretchBuilder {
       if (!TURNS.has(body.kind)) return undefined;
       spans.look(folding.glance(), timeUs);
       if (body.kind !== "health-changed" || body.health === "paused") return undefined;
-      // What waited at a process that ended has ended with it.
+      // Messages that were waiting at an exited process are lost at the time of the exit.
       for (const flight of folding.snapshot().messages.values()) {
         const isLost = flight.end === "lost" && flight.target === nodeId;
         if (isLost && flight.endedAtUs === timeUs) add(flight);

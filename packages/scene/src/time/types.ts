@@ -1,4 +1,7 @@
-/** What a diagram of time is made of. Lengths are pixels, y grows downwards, times microseconds. */
+/**
+ * Types of the marks in the space-time diagram. Lengths are in pixels, times are in microseconds,
+ * and the y axis points down.
+ */
 import type { Band, MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point, Size } from "../types.ts";
 import type { Family, NodeSpan, Stretch } from "./stretch.ts";
@@ -9,26 +12,29 @@ export interface TimeWindow {
 }
 
 export interface DiagramInput {
-  /** Those in sight, in order. */
+  /** The visible segments of the run, in order. */
   readonly stretches: readonly Stretch[];
-  /** Who led when: all that is drawn of the time before the first stretch. */
+  /** The leader terms, which are all that is drawn for the time before the first segment. */
   readonly bands: readonly Band[];
   readonly window: TimeWindow;
-  /** What goes on is drawn up to here. */
+  /** The current time, up to which ongoing spans and messages are drawn. */
   readonly nowUs: number;
   readonly size: Size;
   readonly nodeIds: readonly NodeId[];
-  /** Whose messages are arrows, as far as there is room; the others' are ticks where they arrive. */
+  /**
+   * The message families to draw as arrows if they are few enough. Other messages are drawn as
+   * ticks at their receiver.
+   */
   readonly families: ReadonlySet<Family>;
-  /** Only messages from and to this node; null: all. */
+  /** If not null, only messages to and from this node are shown. */
   readonly nodeId: NodeId | null;
-  /** What is looked for; the rest is faint. null: nothing. */
+  /** The search filter, or null if there is none. Messages that do not match are dimmed. */
   readonly isFound: ((flight: MessageFlight) => boolean) | null;
-  /** Left out: clients have a line of their own, below the nodes'. */
+  /** Whether clients get their own lane below the nodes. Defaults to true. */
   readonly hasClients?: boolean;
 }
 
-/** Where the line of a node, or of the clients (id 0), runs. */
+/** The vertical position of a node's lane, or of the clients' lane (id 0). */
 export interface Lane {
   readonly nodeId: NodeId;
   readonly y: number;
@@ -39,9 +45,12 @@ export interface BarMark {
   readonly x: number;
   readonly y: number;
   readonly width: number;
-  /** Its beginning is in sight. */
+  /** True if the start of the span is within the viewport. */
   readonly begins: boolean;
-  /** It is something else than before, and not only others that reach it or don't. */
+  /**
+   * True if the role, term or health differs from the previous span, and false if only connectivity
+   * changed.
+   */
   readonly isNew: boolean;
 }
 
@@ -50,21 +59,30 @@ export interface ArrowMark {
   readonly family: Family;
   readonly from: Point;
   readonly to: Point;
-  /** `lost`: it never reached its receiver. `flying`: not yet. */
+  /**
+   * Whether the message reached its receiver (`arrived`), never will (`lost`), or is still in
+   * flight (`flying`).
+   */
   readonly fate: "arrived" | "lost" | "flying";
   readonly faint: boolean;
 }
 
 export interface RequestMark {
   readonly request: RequestView;
-  /** On the line of the clients; `to` is where it was answered, or is now. */
+  /**
+   * The start of the request on the clients' lane. `to` is at the time of the response, or at the
+   * current time.
+   */
   readonly from: Point;
   readonly to: Point;
-  /** The line of the node that was asked. */
+  /** The y coordinate of the lane of the node that received the request. */
   readonly nodeY: number;
 }
 
-/** Messages too many, or too dull, to be arrows: how many reached a node, a few pixels at a time. */
+/**
+ * The number of messages that reached a node within a few pixels of the time axis, for messages not
+ * drawn as arrows.
+ */
 export interface TickMark extends Point {
   readonly family: Family | "requests";
   readonly count: number;
@@ -73,7 +91,7 @@ export interface TickMark extends Point {
 export interface Diagram {
   readonly size: Size;
   readonly lanes: readonly Lane[];
-  /** Between two lanes. */
+  /** The vertical distance between two lanes. */
   readonly gap: number;
   readonly bars: readonly BarMark[];
   readonly arrows: readonly ArrowMark[];

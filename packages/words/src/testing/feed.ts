@@ -1,10 +1,13 @@
-/** The observations of a cluster of five, for tests of what the feed says. */
+/** Fixtures for feed tests, based on a five-node cluster. */
 import type { BodyOf, NodeView, ObservationBody } from "@raftarium/observer";
 import { configured, health, intentTo, nodeView, role } from "@raftarium/observer/testing";
 import type { RoleReason } from "@raftarium/raft";
 import { createFeed, type FeedLine } from "../index.ts";
 
-/** A feed over five running nodes, and how to give it observations; time moves by 200 ms each. */
+/**
+ * Creates a feed for five running nodes. Each call of `emit` adds an observation and advances time
+ * by 200 ms.
+ */
 export function stage(node: Partial<NodeView> = {}) {
   const feed = createFeed();
   let timeUs = 1_000_000;
@@ -22,7 +25,7 @@ export function stage(node: Partial<NodeView> = {}) {
     emit(nodeId, nodeView(nodeId, { timer, configuration, ...node }));
   }
   const before = feed.lines().length;
-  /** Newest first, without what was there before. */
+  /** Returns the lines that were added after setup, newest first. */
   const lines = () => feed.lines().slice(0, feed.lines().length - before);
   return { emit, lines, texts: () => lines().map(textOf), feed };
 }
@@ -32,7 +35,10 @@ export function textOf(line: FeedLine): string {
   return line.words.map((words) => words.text).join("") + times;
 }
 
-/** @param why a text: as sent by nodes that had nothing but words for it. */
+/**
+ * Creates a `role-changed` observation. A string for `why` imitates older versions, which send only
+ * a text reason.
+ */
 export function became(
   to: BodyOf<"role-changed">["role"],
   term: number,
@@ -49,7 +55,7 @@ export const started = (requestId: string, description: string, write = true): O
   description,
   write,
 });
-/** A put, or (null) a delete. */
+/** Creates a `request-started` observation for a put, or for a delete if `value` is null. */
 export const writing = (
   requestId: string,
   key: string,
