@@ -11,7 +11,7 @@ function endWords({ health, cause, lastWords }: BodyOf<"health-changed">): strin
     return cause === "" ? "left in good order" : `left in good order (${cause})`;
   if (cause === "SIGKILL") return "was killed (SIGKILL)";
   if (cause.startsWith("SIG")) return `was ended by ${cause}`;
-  const last = lastWords === "" ? "" : `. Its last words: ${lastWords}`;
+  const last = lastWords === "" ? "" : `. Last stderr line: ${lastWords}`;
   return `ended by itself${cause === "" ? "" : ` (${cause})`}${last}`;
 }
 
@@ -121,7 +121,7 @@ export const clusterDescribers: Describers = {
   },
   "invariant-violated"({ body: { invariant, explanation }, timeUs, view }) {
     if (isKnownViolation(view, explanation, timeUs)) return null;
-    const words = say`${strong(`A promise is broken: ${invariant}. `)}${explanation}`;
+    const words = say`${strong(`Invariant violated: ${invariant}. `)}${explanation}`;
     return event(null, words, { tone: "broken" });
   },
   gap() {

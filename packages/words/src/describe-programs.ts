@@ -17,7 +17,7 @@ function lockWords({ name, places }: LockView): Words {
 function lossWords(lock: LockView, holder: LockPlace, expired: readonly string[]) {
   const who = whoWords(holder);
   if (!expired.includes(holder.lease.leaseId)) return say`${who} gave back ${lockWords(lock)}`;
-  return say`The lease of ${who} ended, as nobody renewed it, and took ${lockWords(lock)} with it`;
+  return say`The lease of ${who} ended, as it was not renewed, and took ${lockWords(lock)} with it`;
 }
 
 /** Describes the change to one lock between two lease reports. */
@@ -71,7 +71,7 @@ export const programDescribers: Describers = {
     if (isOfLine(description.split("=")[0] ?? "", view)) return null;
     const { name } = programName(client);
     const more = count > 1 ? ` and ${count - 1} more` : "";
-    const words = say`${name} heard of ${description}${more}`;
+    const words = say`${name} received ${description}${more}`;
     return event(null, words, { tone: "quiet", turn: false, underLoad: null });
   },
 };

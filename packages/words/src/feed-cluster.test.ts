@@ -177,7 +177,7 @@ describe("other cluster events", () => {
   test("the feed reports an excluded node once, with the reason", () => {
     const { emit, texts } = stage();
     emit(2, { kind: "excluded", exclusion: "forgotten" });
-    expect(texts()).toEqual(["Node 2 takes no part: its data directory was lost"]);
+    expect(texts()).toEqual(["Node 2 is excluded: its data directory was lost"]);
   });
 
   test("the feed reports the progress and problems of replacing a lost node", () => {
@@ -199,7 +199,7 @@ describe("other cluster events", () => {
     const { emit, lines, texts } = stage();
     const explanation = "Nodes 1 and 2 both led term 3.";
     emit(0, { kind: "invariant-violated", invariant: "Election safety", explanation });
-    expect(texts()).toEqual([`A promise is broken: Election safety. ${explanation}`]);
+    expect(texts()).toEqual([`Invariant violated: Election safety. ${explanation}`]);
     expect(lines()[0]?.tone).toBe("broken");
   });
 

@@ -253,7 +253,7 @@ describe("processes", () => {
     expect(texts()).toEqual([
       "Node 1 was ended by SIGSEGV",
       "Node 2 left in good order (exit 0)",
-      "Node 3 ended by itself (exit 1). Its last words: the disk failed",
+      "Node 3 ended by itself (exit 1). Last stderr line: the disk failed",
       "Node 4 was resumed (SIGCONT)",
       "Node 4 was paused (SIGSTOP)",
       "Node 5 was killed (SIGKILL)",

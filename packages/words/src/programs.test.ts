@@ -54,7 +54,7 @@ test("the feed describes a lock being acquired, awaited, lost by lease expiry an
   expect(lines).toEqual([
     "orders got the lock db",
     "A Go program (lease …bb22) waits for the lock db, behind orders",
-    "The lease of orders ended, as nobody renewed it, and took the lock db with it: " +
+    "The lease of orders ended, as it was not renewed, and took the lock db with it: " +
       "A Go program (lease …bb22) has it now",
     "A Go program (lease …bb22) gave back the lock db",
   ]);
@@ -81,7 +81,7 @@ test("a program's requests and watches exclude lease renewals and watches on loc
   expect(lines.slice(1)).toEqual([
     "orders asked node 1: order/1=new",
     "orders watches bill/*, at node 1",
-    "orders heard of bill/7=paid and 1 more",
+    "orders received bill/7=paid and 1 more",
   ]);
   expect(programsOf(view)).toMatchObject([
     { name: "orders", count: 1, requests: [{ requestId: "1" }], heard: { count: 2 } },

@@ -181,5 +181,5 @@ export function placeName({ lease, key }: LockPlace): ProgramName {
   const named = lease.client && programName(lease.client);
   if (named?.isNamed === true) return named;
   const language = `…${lease.leaseId.slice(-4)}`;
-  return { name: named?.name ?? "Somebody", language, isNamed: false };
+  return { name: named?.name ?? "A client", language, isNamed: false };
 }

@@ -36,7 +36,7 @@ function countsSentence(view: ClusterView): string {
       : `${alive.length} of ${nodes.length}`;
   const others = [
     { nodeIds: apart.map(({ nodeId }) => nodeId), are: "cut off" },
-    { nodeIds: nodes.filter(isExcluded).map(({ nodeId }) => nodeId), are: "taking no part" },
+    { nodeIds: nodes.filter(isExcluded).map(({ nodeId }) => nodeId), are: "excluded" },
     { nodeIds: leaderOf(view)?.configuration.learners ?? [], are: "learning" },
   ]
     .filter(({ nodeIds }) => nodeIds.length > 0)
@@ -79,7 +79,7 @@ function electionSentence(view: ClusterView): readonly Words[] {
   if (nobody?.kind === "few-running") {
     const { has, of, needed } = nobody.count;
     const [one, more] = view.nodes.some(isExcluded)
-      ? ["takes part", "take part"]
+      ? ["is available", "are available"]
       : ["is running", "are running"];
     return say`No leader: ${has} of ${of} ${has === 1 ? one : more}, and ${needed} must agree.`;
   }
@@ -119,7 +119,7 @@ export function headlineOf(view: ClusterView): readonly Words[] {
   const violation = view.violations.at(-1);
   if (violation !== undefined) {
     const { invariant, explanation } = violation;
-    return say`A promise is broken: ${invariant}. ${capitalised(explanation)}`;
+    return say`Invariant violated: ${invariant}. ${capitalised(explanation)}`;
   }
   const leader = leaderOf(view);
   const words = leader === undefined ? electionSentence(view) : leaderSentence(view, leader);

@@ -63,7 +63,7 @@ function aboutNode(why: Why, timeUs: number | null): string | null {
       if (why.health === "silent") return "gives this page no answer";
       return why.health === "starting" ? "is starting" : "does not run";
     case "paused":
-      return "is paused: it hears nothing and answers nobody";
+      return "is paused: it neither receives nor sends messages";
     case "excluded":
       return EXCLUSION_WORDS[why.exclusion];
     case "misplaced":

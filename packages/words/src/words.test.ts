@@ -82,18 +82,18 @@ describe("cluster summary", () => {
     const leader: Given = { role: "leader", term: 2, commitIndex: 3 };
     const lost: Given = { exclusion: "forgotten" };
     expect(sentence(cluster([leader, lost, F]))).toBe(
-      "Node 1 leads term 2. All 3 running, node 2 taking no part, 3 entries committed.",
+      "Node 1 leads term 2. All 3 running, node 2 excluded, 3 entries committed.",
     );
     expect(sentence(cluster([leader, lost, { health: "crashed" }]))).toBe(
       "Node 1 still leads term 2, but reaches no majority: nothing can be committed.",
     );
     expect(sentence(cluster([F, lost, { health: "crashed" }]))).toBe(
-      "No leader: 1 of 3 takes part, and 2 must agree.",
+      "No leader: 1 of 3 is available, and 2 must agree.",
     );
     const [, node] = cluster([leader, lost, F]).nodes;
-    expect(node && nodeWord(node)).toBe("takes no part: data lost");
+    expect(node && nodeWord(node)).toBe("excluded: data lost");
     expect(node && nodeLabel(node)).toBe(
-      "Node 2, takes no part: its data directory was lost, term 1, running",
+      "Node 2, is excluded: its data directory was lost, term 1, running",
     );
     const [, ended] = cluster([leader, { ...lost, health: "crashed", cause: "SIGKILL" }, F]).nodes;
     expect(ended && nodeWord(ended)).toBe("killed (9)");

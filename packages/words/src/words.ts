@@ -29,15 +29,15 @@ const SIGNALS: Record<string, string> = {
 
 /** The description of an excluded node, for each reason. */
 export const EXCLUSION_WORDS: Record<Exclusion, string> = {
-  forgotten: "takes no part: its data directory was lost",
-  elsewhere: "takes no part: it founded a cluster of its own",
-  removed: "takes no part: it was removed while it was away",
-  superseded: "takes no part: the cluster was recovered without it",
+  forgotten: "is excluded: its data directory was lost",
+  elsewhere: "is excluded: it founded a cluster of its own",
+  removed: "is excluded: it was removed while it was away",
+  superseded: "is excluded: the cluster was recovered without it",
 };
 
 /** Describes a node that is excluded because its peers expect it at another address. */
 export function misplacedWords(expectedAt: string): string {
-  return `takes no part: the others expect it at ${expectedAt}`;
+  return `is excluded: the others expect it at ${expectedAt}`;
 }
 
 /** Describes why a node is excluded. Returns null if the node is not excluded or has no process. */
@@ -65,10 +65,10 @@ function wordOf(node: ClusterNode): string {
     case "silent":
       return "no answer";
     case "paused":
-      return `${isExcluded(node) ? "takes no part" : ROLE_WORDS[node.role]}, paused`;
+      return `${isExcluded(node) ? "excluded" : ROLE_WORDS[node.role]}, paused`;
     case "running":
       if (isExcluded(node)) {
-        return node.exclusion === "forgotten" ? "takes no part: data lost" : "takes no part";
+        return node.exclusion === "forgotten" ? "excluded: data lost" : "excluded";
       }
       if (!node.known && node.term === 0) return "starting";
       return [ROLE_WORDS[node.role], ...machineTroubles(node)].join(", ");
