@@ -1,7 +1,7 @@
 /** Reads and writes action files: versioned JSON lists of timed actions, validated on read. */
 import { parseJson } from "@raftarium/bytes";
 import type { TimedAction } from "./action.ts";
-import { FaultError, refuse } from "./fault-error.ts";
+import { FaultError, throwFaultError } from "./fault-error.ts";
 import { readActions } from "./read-actions.ts";
 
 const VERSION = 1;
@@ -14,17 +14,22 @@ export function actionFileText(actions: readonly TimedAction[]): string {
 
 /** Parses an action file. Throws FaultError if the text is not a valid list of actions. */
 export function readActionFile(text: string): readonly TimedAction[] {
-  const what = "read this list of actions";
-  let found: { readonly raftariumActions?: unknown; readonly actions?: unknown } | null;
+  const operation = "read this list of actions";
+  let parsed: { readonly raftariumActions?: unknown; readonly actions?: unknown } | null;
   try {
-    found = parseJson(text) as typeof found;
+    parsed = parseJson(text) as typeof parsed;
   } catch (error) {
-    throw new FaultError(`cannot ${what}: ${(error as Error).message}`);
+    throw new FaultError(`cannot ${operation}: ${(error as Error).message}`);
   }
-  const version = found?.raftariumActions;
+  const version = parsed?.raftariumActions;
   if (typeof version !== "number") {
-    return refuse(what, "a file that the page saved, with raftariumActions", typeof version);
+    return throwFaultError(
+      operation,
+      "a file that the page saved, with raftariumActions",
+      typeof version,
+    );
   }
-  if (version > VERSION) refuse(what, `version ${VERSION}, or a newer Raftarium`, version);
-  return readActions(found?.actions);
+  if (version > VERSION)
+    throwFaultError(operation, `version ${VERSION}, or a newer Raftarium`, version);
+  return readActions(parsed?.actions);
 }

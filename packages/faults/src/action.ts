@@ -9,11 +9,11 @@ import type { action } from "./action-shape.ts";
 
 export type { DiskFault, RaftTiming } from "@raftarium/observer";
 
-type Constant<Value> = Value extends object
-  ? { readonly [Name in keyof Value]: Constant<Value[Name]> }
+type DeepReadonly<Value> = Value extends object
+  ? { readonly [Name in keyof Value]: DeepReadonly<Value[Name]> }
   : Value;
 
-export type ClusterAction = Constant<z.infer<typeof action>>;
+export type ClusterAction = DeepReadonly<z.infer<typeof action>>;
 export type ActionKind = ClusterAction["kind"];
 export type ActionOf<Kind extends ActionKind> = ClusterAction & { readonly kind: Kind };
 

@@ -21,7 +21,7 @@ const PUT: ClientRequest = {
 };
 
 describe("invalid actions", () => {
-  const refused: readonly (readonly [ClusterAction, string])[] = [
+  const invalidActions: readonly (readonly [ClusterAction, string])[] = [
     [
       { kind: "link", link: link(1, 7, CUT) },
       "cannot set the link from 1 to 7: expected a node out of 1, 2, got 7",
@@ -94,7 +94,7 @@ describe("invalid actions", () => {
       "cannot fire the timer of node 0: expected a node out of 1, 2, got 0",
     ],
   ];
-  test.each(refused)("validateAction rejects %j and explains why", (action, message) => {
+  test.each(invalidActions)("validateAction rejects %j and explains why", (action, message) => {
     expect(() => validateAction(action, NODES)).toThrow(new FaultError(message));
   });
 });
@@ -144,6 +144,6 @@ test.each<readonly [ClusterAction, string]>([
     },
     "drop a message of node 4",
   ],
-])("the action %j is described as: %s", (action, words) => {
-  expect(actionWords(action)).toBe(words);
+])("the action %j is described as: %s", (action, description) => {
+  expect(actionWords(action)).toBe(description);
 });

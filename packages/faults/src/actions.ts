@@ -12,7 +12,7 @@ import type {
   StayingClient,
   Step,
 } from "./action.ts";
-import { refuse } from "./fault-error.ts";
+import { throwFaultError } from "./fault-error.ts";
 import {
   isFaulty,
   validateAmount,
@@ -23,7 +23,7 @@ import {
 import { NODE_ACTIONS, isNodeAction, type NodeActionKind } from "./node-actions.ts";
 import { validateTiming } from "./timing.ts";
 
-interface Definition<Action> {
+interface ActionDefinition<Action> {
   /**
    * The PlaygroundService RPC that applies the action to a live cluster. Its request has the
    * action's fields.
@@ -46,9 +46,9 @@ export const CLOCK_RATE_MAX = 100;
 export const REQUESTS_PER_SECOND_MAX = 100_000;
 const REQUEST_ID = /^[\w.-]{1,100}$/u;
 
-const always = (): void => undefined;
+const noValidation = (): void => undefined;
 
-function onNode(kind: NodeActionKind): Definition<{ readonly nodeId: NodeId }> {
+function nodeActionDefinition(kind: NodeActionKind): ActionDefinition<{ readonly nodeId: NodeId }> {
   const { verb, call } = NODE_ACTIONS[kind];
   const describe = ({ nodeId }: { readonly nodeId: NodeId }) => `${verb} node ${nodeId}`;
   return {
@@ -59,8 +59,8 @@ function onNode(kind: NodeActionKind): Definition<{ readonly nodeId: NodeId }> {
 }
 
 const ACTIONS = {
-  "add-node": { call: "addNode", describe: () => "add a node", check: always },
-  heal: { call: "heal", describe: () => "heal all links", check: always },
+  "add-node": { call: "addNode", describe: () => "add a node", check: noValidation },
+  heal: { call: "heal", describe: () => "heal all links", check: noValidation },
   link: {
     call: "setLink",
     describe({ link }) {
@@ -109,7 +109,7 @@ const ACTIONS = {
       const what = `set the clock of node ${nodeId}`;
       validateNodeId(what, nodeId, nodeIds);
       if (rate >= CLOCK_RATE_MIN && rate <= CLOCK_RATE_MAX) return;
-      refuse(what, `rate to be from ${CLOCK_RATE_MIN} to ${CLOCK_RATE_MAX}`, rate);
+      throwFaultError(what, `rate to be from ${CLOCK_RATE_MIN} to ${CLOCK_RATE_MAX}`, rate);
     },
   },
   "set-voters": {
@@ -117,9 +117,10 @@ const ACTIONS = {
     describe: ({ nodeIds }) => `let ${nodeIds.join(", ")} vote`,
     check({ nodeIds: voters }, nodeIds) {
       const what = "change who votes";
-      if (voters.length === 0) refuse(what, "at least one voter", "none");
+      if (voters.length === 0) throwFaultError(what, "at least one voter", "none");
       for (const nodeId of voters) validateNodeId(what, nodeId, nodeIds);
-      if (new Set(voters).size < voters.length) refuse(what, "each node once", voters.join(", "));
+      if (new Set(voters).size < voters.length)
+        throwFaultError(what, "each node once", voters.join(", "));
     },
   },
   timing: {
@@ -133,7 +134,7 @@ const ACTIONS = {
     check({ requestsPerSecond }) {
       if (requestsPerSecond >= 0 && requestsPerSecond <= REQUESTS_PER_SECOND_MAX) return;
       const expected = `from 0 to ${REQUESTS_PER_SECOND_MAX} requests a second`;
-      refuse("set the load", expected, requestsPerSecond);
+      throwFaultError("set the load", expected, requestsPerSecond);
     },
   },
   request: {
@@ -160,16 +161,16 @@ const ACTIONS = {
     check: ({ step }, nodeIds) => validateStep(step, nodeIds),
   },
 } as const satisfies {
-  readonly [Kind in Exclude<ActionKind, NodeActionKind>]: Definition<ActionOf<Kind>>;
+  readonly [Kind in Exclude<ActionKind, NodeActionKind>]: ActionDefinition<ActionOf<Kind>>;
 };
 
 /**
  * Returns the definition for an action's kind. The cast is safe because the kind selects the
  * definition.
  */
-function definitionOf({ kind }: ClusterAction): Definition<ClusterAction> {
-  const found = isNodeAction(kind) ? onNode(kind) : ACTIONS[kind];
-  return found as Definition<ClusterAction>;
+function definitionOf({ kind }: ClusterAction): ActionDefinition<ClusterAction> {
+  const found = isNodeAction(kind) ? nodeActionDefinition(kind) : ACTIONS[kind];
+  return found as ActionDefinition<ClusterAction>;
 }
 
 export function callNameOf(kind: CalledAction["kind"]) {
@@ -194,11 +195,11 @@ export function validateAction(action: ClusterAction, nodeIds: Iterable<NodeId>)
 function validateRequest(request: ClientRequest, nodeIds: readonly NodeId[]): void {
   const { operation, key, nodeId, requestId, timeoutMs } = request;
   const what = `${operation} ${key}`;
-  if (key === "") refuse(operation, "a key", "none");
+  if (key === "") throwFaultError(operation, "a key", "none");
   if (nodeId !== null) validateNodeId(what, nodeId, nodeIds);
   validateAmount(what, "timeout_ms", timeoutMs, Number.MAX_VALUE);
   if (!REQUEST_ID.test(requestId)) {
-    refuse(what, "request_id of 1 to 100 letters, digits, dots and dashes", requestId);
+    throwFaultError(what, "request_id of 1 to 100 letters, digits, dots and dashes", requestId);
   }
 }
 
@@ -208,8 +209,8 @@ function validateClient(
 ): void {
   const what = `${does} as ${name}`;
   if (!REQUEST_ID.test(name))
-    refuse(what, "a name of 1 to 100 letters, digits, dots and dashes", name);
-  if ((does === "watch" || does === "lock") && key === "") refuse(what, "a key", "none");
+    throwFaultError(what, "a name of 1 to 100 letters, digits, dots and dashes", name);
+  if ((does === "watch" || does === "lock") && key === "") throwFaultError(what, "a key", "none");
   if (nodeId !== null) validateNodeId(what, nodeId, nodeIds);
 }
 
@@ -221,5 +222,5 @@ function validateStep(step: Step, nodeIds: readonly NodeId[]): void {
   }
   const { source, incarnation, sequence } = step.messageId;
   if ([source, incarnation, sequence].every(Number.isSafeInteger)) return;
-  refuse(`${step.what} a message`, "its id", `${source}.${incarnation}.${sequence}`);
+  throwFaultError(`${step.what} a message`, "its id", `${source}.${incarnation}.${sequence}`);
 }

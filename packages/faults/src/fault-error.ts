@@ -6,6 +6,6 @@ export class FaultError extends Error {
 }
 
 /** Throws a FaultError with the message `cannot <operation>: expected <expected>, got <found>`. */
-export function refuse(what: string, expected: string, found: unknown): never {
-  throw new FaultError(`cannot ${what}: expected ${expected}, got ${String(found)}`);
+export function throwFaultError(operation: string, expected: string, found: unknown): never {
+  throw new FaultError(`cannot ${operation}: expected ${expected}, got ${String(found)}`);
 }

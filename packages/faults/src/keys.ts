@@ -8,7 +8,7 @@ export interface KeysWanted {
   readonly after: Uint8Array | null;
 }
 
-export interface FoundKey {
+export interface KeyRow {
   readonly bytes: Uint8Array;
   /** The key as display text. */
   readonly key: string;
@@ -17,7 +17,7 @@ export interface FoundKey {
 
 export interface KeysFound {
   /** At most KEYS_MAX keys, in byte order. */
-  readonly rows: readonly FoundKey[];
+  readonly rows: readonly KeyRow[];
   /** The number of matching keys, including those on later pages. */
   readonly count: number;
   /** The store's revision at the time of the read. */
@@ -36,9 +36,9 @@ export function keyRangeOf({ prefix, after }: KeysWanted) {
 }
 
 /** Converts a key-value pair from an etcd Range response to a row for display. */
-export function foundKey(found: {
+export function foundKey(keyValue: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-}): FoundKey {
-  return { bytes: found.key, key: textOf(found.key), value: textOf(found.value) };
+}): KeyRow {
+  return { bytes: keyValue.key, key: textOf(keyValue.key), value: textOf(keyValue.value) };
 }

@@ -4,7 +4,7 @@
  */
 import type { LinkFault, LinkView, MessageKind } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { refuse } from "./fault-error.ts";
+import { throwFaultError } from "./fault-error.ts";
 
 export type { LinkFault, LinkView, MessageKind } from "@raftarium/observer";
 
@@ -44,18 +44,19 @@ export function affects(fault: LinkFault, kind: MessageKind): boolean {
 
 /** Throws FaultError if the link's node ids or fault settings are invalid. */
 export function validateLink(link: LinkView, nodeIds: Iterable<NodeId>): void {
-  const what = `set the link from ${link.source} to ${link.target}`;
+  const operation = `set the link from ${link.source} to ${link.target}`;
   const ids = [...nodeIds];
-  validateNodeId(what, link.source, ids);
-  validateNodeId(what, link.target, ids);
-  if (link.source === link.target) refuse(what, "two different nodes", `${link.source} twice`);
-  validateAmount(what, "delay_ms", link.delayMs, Number.MAX_VALUE);
-  validateAmount(what, "jitter_ms", link.jitterMs, Number.MAX_VALUE);
-  validateAmount(what, "drop_rate", link.dropRate, 1);
-  validateAmount(what, "duplicate_rate", link.duplicateRate, 1);
+  validateNodeId(operation, link.source, ids);
+  validateNodeId(operation, link.target, ids);
+  if (link.source === link.target)
+    throwFaultError(operation, "two different nodes", `${link.source} twice`);
+  validateAmount(operation, "delay_ms", link.delayMs, Number.MAX_VALUE);
+  validateAmount(operation, "jitter_ms", link.jitterMs, Number.MAX_VALUE);
+  validateAmount(operation, "drop_rate", link.dropRate, 1);
+  validateAmount(operation, "duplicate_rate", link.duplicateRate, 1);
   for (const kind of link.messageKinds) {
     if (!MESSAGE_KINDS.includes(kind)) {
-      refuse(what, `message_kinds out of ${MESSAGE_KINDS.join(", ")}`, kind);
+      throwFaultError(operation, `message_kinds out of ${MESSAGE_KINDS.join(", ")}`, kind);
     }
   }
 }
@@ -65,24 +66,25 @@ export function validatePartition(
   groups: readonly (readonly NodeId[])[],
   nodeIds: Iterable<NodeId>,
 ): void {
-  const what = "partition";
+  const operation = "partition";
   const ids = [...nodeIds];
   const seen = new Set<NodeId>();
   for (const nodeId of groups.flat()) {
-    validateNodeId(what, nodeId, ids);
-    if (seen.has(nodeId)) refuse(what, "each node in one group", `node ${nodeId} in two places`);
+    validateNodeId(operation, nodeId, ids);
+    if (seen.has(nodeId))
+      throwFaultError(operation, "each node in one group", `node ${nodeId} in two places`);
     seen.add(nodeId);
   }
 }
 
-export function validateNodeId(what: string, nodeId: NodeId, nodeIds: Iterable<NodeId>): void {
+export function validateNodeId(operation: string, nodeId: NodeId, nodeIds: Iterable<NodeId>): void {
   const ids = [...nodeIds];
   if (ids.includes(nodeId)) return;
-  refuse(what, `a node out of ${ids.join(", ") || "(there is none)"}`, nodeId);
+  throwFaultError(operation, `a node out of ${ids.join(", ") || "(there is none)"}`, nodeId);
 }
 
-export function validateAmount(what: string, name: string, value: number, max: number): void {
+export function validateAmount(operation: string, name: string, value: number, max: number): void {
   if (Number.isFinite(value) && value >= 0 && value <= max) return;
   const range = max === Number.MAX_VALUE ? "of 0 or more" : `from 0 to ${max}`;
-  refuse(what, `${name} to be a number ${range}`, value);
+  throwFaultError(operation, `${name} to be a number ${range}`, value);
 }

@@ -10,7 +10,7 @@
  * @param command the name, help text and success message of the `raft-client` command. Omitted if
  *   `raft-client` defines the command itself.
  */
-function toNode<const Call extends string>(
+function defineNodeAction<const Call extends string>(
   verb: string,
   call: Call,
   command?: readonly [name: string, help: string, done: string],
@@ -20,31 +20,31 @@ function toNode<const Call extends string>(
 
 /** The node actions, in the order in which `raft-client --help` lists them. */
 export const NODE_ACTIONS = {
-  crash: toNode("crash", "crashNode", ["crash", "SIGKILL", "crashed"]),
-  restart: toNode("restart", "restartNode", ["restart", "restart a node", "restarted"]),
-  pause: toNode("pause", "pauseNode", ["pause", "SIGSTOP", "paused"]),
-  resume: toNode("resume", "resumeNode", ["resume", "SIGCONT", "resumed"]),
-  stop: toNode("stop", "stopNode", [
+  crash: defineNodeAction("crash", "crashNode", ["crash", "SIGKILL", "crashed"]),
+  restart: defineNodeAction("restart", "restartNode", ["restart", "restart a node", "restarted"]),
+  pause: defineNodeAction("pause", "pauseNode", ["pause", "SIGSTOP", "paused"]),
+  resume: defineNodeAction("resume", "resumeNode", ["resume", "SIGCONT", "resumed"]),
+  stop: defineNodeAction("stop", "stopNode", [
     "stop",
     "SIGTERM: transfer leadership and shut down",
     "stopped",
   ]),
-  "remove-node": toNode("remove", "removeNode", [
+  "remove-node": defineNodeAction("remove", "removeNode", [
     "remove",
     "remove a node from the cluster, then stop it",
     "removed",
   ]),
-  "transfer-leadership": toNode("hand leadership to", "transferLeadership", [
+  "transfer-leadership": defineNodeAction("hand leadership to", "transferLeadership", [
     "transfer",
     "transfer leadership to a node",
     "asked to lead",
   ]),
-  campaign: toNode("time out", "campaign", [
+  campaign: defineNodeAction("time out", "campaign", [
     "campaign",
     "fire a node's election timer now",
     "timed out: campaigning",
   ]),
-  wipe: toNode("wipe", "wipeNode"),
+  wipe: defineNodeAction("wipe", "wipeNode"),
 };
 
 export type NodeActionKind = keyof typeof NODE_ACTIONS;

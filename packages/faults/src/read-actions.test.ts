@@ -18,7 +18,7 @@ const request = {
 } as const;
 
 /** Sample fields for each action kind that is not in NODE_ACTIONS. */
-const OTHERS = {
+const OTHER_ACTION_FIELDS = {
   "add-node": {},
   heal: {},
   link: { link: { source: 1, target: 2, ...CUT } },
@@ -37,7 +37,7 @@ const OTHERS = {
 test("readActions accepts every kind of action unchanged after a JSON round trip", () => {
   const all = [
     ...Object.keys(NODE_ACTIONS).map((kind) => ({ kind, nodeId: 1 })),
-    ...Object.entries(OTHERS).map(([kind, rest]) => ({ kind, ...rest })),
+    ...Object.entries(OTHER_ACTION_FIELDS).map(([kind, rest]) => ({ kind, ...rest })),
   ];
   const actions = all.map((action, at) => ({ atUs: at * 1000, action }));
   expect(readActions(JSON.parse(JSON.stringify(actions)))).toEqual(actions);
@@ -62,6 +62,6 @@ test.each([
     ],
     "cannot read action 1: expected at_us of 5 or more, got 4",
   ],
-])("readActions rejects the invalid list %j and reports where the error is", (found, message) => {
-  expect(() => readActions(found)).toThrow(message);
+])("readActions rejects the invalid list %j and reports where the error is", (input, message) => {
+  expect(() => readActions(input)).toThrow(message);
 });

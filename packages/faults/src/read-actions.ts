@@ -2,11 +2,11 @@
 import type * as z from "zod/mini";
 import type { TimedAction } from "./action.ts";
 import { actions } from "./action-shape.ts";
-import { refuse } from "./fault-error.ts";
+import { throwFaultError } from "./fault-error.ts";
 
 type Json = Readonly<Record<PropertyKey, unknown>>;
 
-function wantedBy(issue: z.core.$ZodIssue): string {
+function describeExpected(issue: z.core.$ZodIssue): string {
   switch (issue.code) {
     case "invalid_type":
       return issue.expected;
@@ -31,23 +31,24 @@ function oneOf(values: readonly unknown[]): string {
  * Validates a list of actions. Throws FaultError with the position of the first invalid or
  * out-of-order action.
  */
-export function readActions(found: unknown): readonly TimedAction[] {
-  const read = actions.safeParse(found);
-  if (!read.success) {
-    const [issue] = read.error.issues;
+export function readActions(input: unknown): readonly TimedAction[] {
+  const result = actions.safeParse(input);
+  if (!result.success) {
+    const [issue] = result.error.issues;
     const path = issue?.path ?? [];
-    const value = path.reduce<unknown>((inner, name) => (inner as Json | null)?.[name], found);
-    const place = path.length === 0 ? "it" : path.join(".");
-    const wanted = issue === undefined ? "another value" : wantedBy(issue);
-    refuse(
+    const value = path.reduce<unknown>((inner, name) => (inner as Json | null)?.[name], input);
+    const location = path.length === 0 ? "it" : path.join(".");
+    const expected = issue === undefined ? "another value" : describeExpected(issue);
+    throwFaultError(
       "read a list of actions",
-      `${place} to be ${wanted}`,
+      `${location} to be ${expected}`,
       JSON.stringify(value) ?? "nothing",
     );
   }
-  for (const [at, { atUs }] of read.data.entries()) {
-    const before = read.data[at - 1]?.atUs ?? 0;
-    if (atUs < before) refuse(`read action ${at}`, `at_us of ${before} or more`, atUs);
+  for (const [index, { atUs }] of result.data.entries()) {
+    const previousUs = result.data[index - 1]?.atUs ?? 0;
+    if (atUs < previousUs)
+      throwFaultError(`read action ${index}`, `at_us of ${previousUs} or more`, atUs);
   }
-  return read.data;
+  return result.data;
 }

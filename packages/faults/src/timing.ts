@@ -1,6 +1,6 @@
 /** Defaults and validation for the Raft timing settings that users can change. */
 import type { RaftTiming } from "@raftarium/observer";
-import { refuse } from "./fault-error.ts";
+import { throwFaultError } from "./fault-error.ts";
 import { validateAmount } from "./link.ts";
 
 export const DEFAULT_TIMING: RaftTiming = {
@@ -13,25 +13,25 @@ export const TIMING_MS_MAX = 60_000;
 
 /** Throws FaultError if a timing setting is out of range or inconsistent with another. */
 export function validateTiming(timing: RaftTiming): void {
-  const what = "set Raft's times";
+  const operation = "set Raft's times";
   const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;
-  validateAmount(what, "heartbeat_ms", heartbeatMs, TIMING_MS_MAX);
-  validateAmount(what, "election_timeout_min_ms", electionTimeoutMinMs, TIMING_MS_MAX);
-  validateAmount(what, "election_timeout_max_ms", electionTimeoutMaxMs, TIMING_MS_MAX);
-  if (heartbeatMs <= 0) refuse(what, "heartbeat_ms above 0", heartbeatMs);
+  validateAmount(operation, "heartbeat_ms", heartbeatMs, TIMING_MS_MAX);
+  validateAmount(operation, "election_timeout_min_ms", electionTimeoutMinMs, TIMING_MS_MAX);
+  validateAmount(operation, "election_timeout_max_ms", electionTimeoutMaxMs, TIMING_MS_MAX);
+  if (heartbeatMs <= 0) throwFaultError(operation, "heartbeat_ms above 0", heartbeatMs);
   if (electionTimeoutMinMs <= heartbeatMs) {
-    refuse(
-      what,
+    throwFaultError(
+      operation,
       `election_timeout_min_ms above heartbeat_ms (${heartbeatMs})`,
       electionTimeoutMinMs,
     );
   }
   const { entriesPerAppendMax: entries = 1 } = timing;
   if (!Number.isSafeInteger(entries) || entries < 1) {
-    refuse(what, "entries_per_append_max of 1 or more", entries);
+    throwFaultError(operation, "entries_per_append_max of 1 or more", entries);
   }
   if (electionTimeoutMaxMs < electionTimeoutMinMs) {
     const expected = `election_timeout_max_ms of election_timeout_min_ms (${electionTimeoutMinMs}) or more`;
-    refuse(what, expected, electionTimeoutMaxMs);
+    throwFaultError(operation, expected, electionTimeoutMaxMs);
   }
 }

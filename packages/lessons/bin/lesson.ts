@@ -32,8 +32,8 @@ function main(): number {
   const lessons = LESSONS.filter(({ name }) => positionals.length === 0 || positionals[0] === name);
   const seeds = Number(values.seeds ?? 1);
   const seed = values.seed === undefined ? null : Number(values.seed);
-  const isSound = Number.isSafeInteger(seeds) && Number.isSafeInteger(seed ?? 0);
-  if (values.help === true || !isSound || lessons.length === 0) {
+  const isValid = Number.isSafeInteger(seeds) && Number.isSafeInteger(seed ?? 0);
+  if (values.help === true || !isValid || lessons.length === 0) {
     const names = LESSONS.map(({ name }) => name).join(", ");
     process.stdout.write(`${USAGE}\nLessons: ${names}\n`);
     return values.help === true ? 0 : 64;

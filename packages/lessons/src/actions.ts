@@ -6,18 +6,18 @@ import type { ClientRequest, ClusterAction, RaftTiming } from "@raftarium/faults
 import { hasProcess, type ClusterNode } from "@raftarium/observer";
 import { holds, type Condition } from "./condition.ts";
 import { watching } from "./conditions/clients.ts";
-import { askedSince } from "./conditions/requests.ts";
-import { idOf, nodeOf, type Now, type Who } from "./names.ts";
+import { alreadySent } from "./conditions/requests.ts";
+import { idOf, nodeOf, type LessonContext, type NodeRef } from "./names.ts";
 
 export type LessonAction =
   | { readonly kind: "freeze" | "thaw" }
   | { readonly kind: "run"; readonly until: Condition }
-  | { readonly kind: "act"; readonly action: ActionNow; readonly isDone?: Condition }
+  | { readonly kind: "act"; readonly action: ActionBuilder; readonly isDone?: Condition }
   /** A client request. */
   | {
       readonly kind: "put" | "get";
       readonly key: string;
-      readonly action: ActionNow;
+      readonly action: ActionBuilder;
       /**
        * Holds if the user has already sent this request during the step, in which case the action
        * is skipped.
@@ -26,9 +26,9 @@ export type LessonAction =
     };
 
 /** Builds a cluster action, resolving node names against the current cluster. */
-type ActionNow = (now: Now) => ClusterAction;
+type ActionBuilder = (context: LessonContext) => ClusterAction;
 
-const PATIENCE_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 export const freeze: LessonAction = { kind: "freeze" };
 export const thaw: LessonAction = { kind: "thaw" };
@@ -38,7 +38,7 @@ export function run(until: Condition): LessonAction {
   return { kind: "run", until };
 }
 
-function act(action: ActionNow): Extract<LessonAction, { kind: "act" }> {
+function act(action: ActionBuilder): Extract<LessonAction, { kind: "act" }> {
   return { kind: "act", action };
 }
 
@@ -46,7 +46,7 @@ function act(action: ActionNow): Extract<LessonAction, { kind: "act" }> {
  * For each node action, a predicate that is true once the action has taken effect. `node` is
  * undefined if it was removed.
  */
-const TO_NODE = {
+const NODE_ACTION_DONE = {
   crash: (node) => node !== undefined && !hasProcess(node),
   restart: (node) => node !== undefined && hasProcess(node),
   pause: (node) => node?.health === "paused",
@@ -55,35 +55,41 @@ const TO_NODE = {
   "remove-node": (node) => node === undefined,
 } satisfies Record<string, (node: ClusterNode | undefined) => boolean>;
 
-const toNode =
-  (kind: keyof typeof TO_NODE) =>
-  (node: Who): LessonAction => ({
-    ...act((now) => ({ kind, nodeId: idOf(node, now) })),
-    isDone: holds((look) => TO_NODE[kind](nodeOf(node, look))),
+const nodeAction =
+  (kind: keyof typeof NODE_ACTION_DONE) =>
+  (node: NodeRef): LessonAction => ({
+    ...act((context) => ({ kind, nodeId: idOf(node, context) })),
+    isDone: holds((context) => NODE_ACTION_DONE[kind](nodeOf(node, context))),
   });
 
-export const crash = toNode("crash");
-export const restart = toNode("restart");
-export const pause = toNode("pause");
-export const resume = toNode("resume");
+export const crash = nodeAction("crash");
+export const restart = nodeAction("restart");
+export const pause = nodeAction("pause");
+export const resume = nodeAction("resume");
 /** Makes a node start an election, like the 'Time out now' button. */
-export const campaign = toNode("campaign");
-export const removeNode = toNode("remove-node");
+export const campaign = nodeAction("campaign");
+export const removeNode = nodeAction("remove-node");
 
 /** Fires a node's timer while time is frozen. */
-export function fireTimer(node: Who): LessonAction {
-  return act((now) => ({ kind: "step", step: { what: "fire-timer", nodeId: idOf(node, now) } }));
+export function fireTimer(node: NodeRef): LessonAction {
+  return act((context) => ({
+    kind: "step",
+    step: { what: "fire-timer", nodeId: idOf(node, context) },
+  }));
 }
 
-export function setVoters(...nodes: readonly Who[]): LessonAction {
-  return act((now) => ({ kind: "set-voters", nodeIds: nodes.map((node) => idOf(node, now)) }));
+export function setVoters(...nodes: readonly NodeRef[]): LessonAction {
+  return act((context) => ({
+    kind: "set-voters",
+    nodeIds: nodes.map((node) => idOf(node, context)),
+  }));
 }
 
 /** Partitions the cluster into the given groups. The remaining nodes form one additional group. */
-export function partition(...groups: readonly (readonly Who[])[]): LessonAction {
-  return act((now) => {
-    const named = groups.map((group) => group.map((node) => idOf(node, now)));
-    const others = now.view.nodes
+export function partition(...groups: readonly (readonly NodeRef[])[]): LessonAction {
+  return act((context) => {
+    const named = groups.map((group) => group.map((node) => idOf(node, context)));
+    const others = context.view.nodes
       .map(({ nodeId }) => nodeId)
       .filter((nodeId) => !named.flat().includes(nodeId));
     return { kind: "partition", groups: [...named, others] };
@@ -102,21 +108,21 @@ export function load(requestsPerSecond: number): LessonAction {
 }
 
 /** Starts a named client that watches a key, connecting to node `to` first. */
-export function watch(client: string, key: string, to: Who): LessonAction {
+export function watch(client: string, key: string, to: NodeRef): LessonAction {
   return {
-    ...act((now) => ({
+    ...act((context) => ({
       kind: "client",
-      client: { name: client, does: "watch", key, nodeId: idOf(to, now) },
+      client: { name: client, does: "watch", key, nodeId: idOf(to, context) },
     })),
     isDone: watching(client),
   };
 }
 
 /** Starts a named client that acquires and holds a lock, connecting to node `to` first. */
-export function takeLock(client: string, lock: string, to: Who): LessonAction {
-  return act((now) => ({
+export function takeLock(client: string, lock: string, to: NodeRef): LessonAction {
+  return act((context) => ({
     kind: "client",
-    client: { name: client, does: "lock", key: lock, nodeId: idOf(to, now) },
+    client: { name: client, does: "lock", key: lock, nodeId: idOf(to, context) },
   }));
 }
 
@@ -128,42 +134,47 @@ export function pauseClient(client: string): LessonAction {
   }));
 }
 
-interface Asking {
+interface RequestOptions {
   /** The node that receives the request. Defaults to any node. */
-  readonly to?: Who;
+  readonly to?: NodeRef;
   /** If true, a put uses a session and is applied exactly once. */
   readonly once?: boolean;
   /** If true, a get is served from the node's local state, which may be stale. */
   readonly serializable?: boolean;
 }
 
-function ask(operation: "put" | "get", key: string, value: string, asking: Asking): LessonAction {
-  const { to, once = false, serializable = false } = asking;
-  const action = (now: Now): ClusterAction => {
+function requestAction(
+  operation: "put" | "get",
+  key: string,
+  value: string,
+  options: RequestOptions,
+): LessonAction {
+  const { to, once = false, serializable = false } = options;
+  const action = (context: LessonContext): ClusterAction => {
     const request: ClientRequest = {
       operation,
       key,
       value,
-      nodeId: to === undefined ? null : idOf(to, now),
+      nodeId: to === undefined ? null : idOf(to, context),
       serializable,
       once,
       // The view's version counts observations, so it makes the request id unique.
-      requestId: `lesson-${now.view.version}`,
-      timeoutMs: PATIENCE_MS,
+      requestId: `lesson-${context.view.version}`,
+      timeoutMs: REQUEST_TIMEOUT_MS,
     };
     return { kind: "request", request };
   };
-  return { kind: operation, key, action, isDone: askedSince(operation, key, value) };
+  return { kind: operation, key, action, isDone: alreadySent(operation, key, value) };
 }
 
 export function put(
   key: string,
   value: string,
-  asking: Omit<Asking, "serializable"> = {},
+  options: Omit<RequestOptions, "serializable"> = {},
 ): LessonAction {
-  return ask("put", key, value, asking);
+  return requestAction("put", key, value, options);
 }
 
-export function get(key: string, asking: Omit<Asking, "once"> = {}): LessonAction {
-  return ask("get", key, "", asking);
+export function get(key: string, options: Omit<RequestOptions, "once"> = {}): LessonAction {
+  return requestAction("get", key, "", options);
 }

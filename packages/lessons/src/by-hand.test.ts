@@ -9,20 +9,20 @@ import { LESSONS } from "./lessons/index.ts";
 import { stepsOf } from "./progress.ts";
 import { Student } from "./testing/student.ts";
 
-type Way = (student: Student, deeds: readonly LessonAction[]) => void;
+type Strategy = (student: Student, actions: readonly LessonAction[]) => void;
 
-const asItSays: Way = (student, deeds) => student.does(deeds);
+const asInstructed: Strategy = (student, actions) => student.perform(actions);
 
-const WAYS: Record<string, Way> = {
-  slowly(student, deeds) {
-    student.waits(3);
-    for (const deed of deeds) {
-      student.does([deed]);
-      student.waits(3);
+const STRATEGIES: Record<string, Strategy> = {
+  slowly(student, actions) {
+    student.wait(3);
+    for (const action of actions) {
+      student.perform([action]);
+      student.wait(3);
     }
   },
-  twice(student, deeds) {
-    for (const deed of deeds) student.does([deed, deed]);
+  twice(student, actions) {
+    for (const action of actions) student.perform([action, action]);
   },
 };
 
@@ -30,18 +30,18 @@ const WAYS: Record<string, Way> = {
  * Strategies in which the user clicks 'Next' before the web UI has detected that the step is
  * complete.
  */
-const HASTY_WAYS: Record<string, Way> = {
-  all: asItSays,
-  "only the first half": (student, deeds) =>
-    student.does(deeds.slice(0, Math.ceil(deeds.length / 2))),
-  "in reverse order"(student, deeds) {
+const HASTY_STRATEGIES: Record<string, Strategy> = {
+  all: asInstructed,
+  "only the first half": (student, actions) =>
+    student.perform(actions.slice(0, Math.ceil(actions.length / 2))),
+  "in reverse order"(student, actions) {
     // Reverse only between `run` actions, because later actions may use names that a `run` binds.
     const parts: LessonAction[][] = [[]];
-    for (const deed of deeds) {
-      if (deed.kind === "run") parts.push([deed], []);
-      else parts.at(-1)!.push(deed);
+    for (const action of actions) {
+      if (action.kind === "run") parts.push([action], []);
+      else parts.at(-1)!.push(action);
     }
-    for (const part of parts) student.does(part.toReversed());
+    for (const part of parts) student.perform(part.toReversed());
   },
 };
 
@@ -61,14 +61,18 @@ const CLAIMS: readonly (readonly [pattern: RegExp, key: string, value: string | 
  * Takes a lesson through the zero-based step `last`. Returns the student and the result text of
  * each step.
  */
-function take(lesson: Lesson, way: Way, last = lesson.steps.length): [Student, string[]] {
+function takeLesson(
+  lesson: Lesson,
+  strategy: Strategy,
+  last = lesson.steps.length,
+): [Student, string[]] {
   const student = new Student(lesson);
   const texts: string[] = [];
   for (const { doIt = [], title } of stepsOf(lesson).slice(0, last + 1)) {
     if (texts.length > 0) student.next();
     const { text } = student;
-    way(student, doIt);
-    expect(student.waitsForIt(), `expected the step '${title}' to complete`).toBe(true);
+    strategy(student, doIt);
+    expect(student.waitForCompletion(), `expected the step '${title}' to complete`).toBe(true);
     expect(student.text).toBe(text);
     texts.push(student.seen);
   }
@@ -81,32 +85,32 @@ test.each(LESSONS)(
   "lesson $name: a get confirms every claim about a key's value",
   SLOW,
   (lesson) => {
-    for (const [at, texts] of take(lesson, asItSays)[1].entries()) {
-      for (const [, key, value] of CLAIMS.filter(([says]) => says.test(texts))) {
-        expect(take(lesson, asItSays, at)[0].finds(key), texts).toBe(value);
+    for (const [at, texts] of takeLesson(lesson, asInstructed)[1].entries()) {
+      for (const [, key, value] of CLAIMS.filter(([pattern]) => pattern.test(texts))) {
+        expect(takeLesson(lesson, asInstructed, at)[0].readKey(key), texts).toBe(value);
       }
     }
   },
 );
 
-describe.each(Object.entries(WAYS))("actions performed %s", (_, way) => {
+describe.each(Object.entries(STRATEGIES))("actions performed %s", (_, strategy) => {
   test.each(LESSONS)(
     "lesson $name detects that each step was completed manually",
     SLOW,
-    (lesson) => void take(lesson, way),
+    (lesson) => void takeLesson(lesson, strategy),
   );
 });
 
-describe.each(Object.entries(HASTY_WAYS))(
+describe.each(Object.entries(HASTY_STRATEGIES))(
   "actions performed (%s), followed by 'Next'",
-  (_, way) => {
+  (_, strategy) => {
     test.each(LESSONS)(
       "lesson $name: 'Next' completes a step without repeating the user's writes",
       SLOW,
       (lesson) => {
         const student = new Student(lesson);
         for (const { doIt = [] } of stepsOf(lesson)) {
-          way(student, doIt);
+          strategy(student, doIt);
           const { writes } = student;
           if (!student.isDone) student.next();
           expect(student.isDone).toBe(true);
@@ -124,10 +128,10 @@ test(
   SLOW,
   () => {
     const student = new Student(LESSONS.find(({ name }) => name === "missing-nothing")!);
-    student.does([crash("a")]);
-    student.waits(3);
-    student.does([put("fruit", "pear")]);
-    expect(student.waitsForIt()).toBe(true);
+    student.perform([crash("a")]);
+    student.wait(3);
+    student.perform([put("fruit", "pear")]);
+    expect(student.waitForCompletion()).toBe(true);
     const [, watched] = /at node (\d)/u.exec(student.text)!;
     expect(student.seen).toMatch(/^Node \d sent it/u);
     expect(student.seen).not.toContain(`Node ${watched} sent it`);

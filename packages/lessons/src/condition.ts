@@ -3,42 +3,42 @@
  * names to the nodes, entries and requests that it matched, for use in later texts and steps.
  */
 import type { ClusterView } from "@raftarium/observer";
-import type { Names, Now } from "./names.ts";
+import type { Names, LessonContext } from "./names.ts";
 
 /** The input of a condition. */
-export interface Look extends Now {
+export interface ConditionContext extends LessonContext {
   /** The view at the start of the step. */
   readonly start: ClusterView;
 }
 
 /** Returns the names that the condition binds if it holds, or null if it does not hold. */
-export type Condition = (look: Look) => Names | null;
+export type Condition = (context: ConditionContext) => Names | null;
 
 /** Creates a condition that binds no names from a predicate. */
-export function holds(isSo: (look: Look) => boolean): Condition {
-  return (look) => (isSo(look) ? {} : null);
+export function holds(predicate: (context: ConditionContext) => boolean): Condition {
+  return (context) => (predicate(context) ? {} : null);
 }
 
 /**
  * Builds a condition's result. Returns null if there is no match; otherwise binds the match to the
  * name `as`, if given.
  */
-export function named(thing: Names[string] | undefined, as: string | undefined): Names | null {
-  if (thing === undefined) return null;
-  return as === undefined ? {} : { [as]: thing };
+export function bindName(match: Names[string] | undefined, as: string | undefined): Names | null {
+  if (match === undefined) return null;
+  return as === undefined ? {} : { [as]: match };
 }
 
 /** Holds if the name is bound. */
-export function known(name: string): Condition {
+export function isBound(name: string): Condition {
   return holds(({ names }) => names[name] !== undefined);
 }
 
 /** Holds if all conditions hold. Later conditions can use the names that earlier ones bind. */
 export function all(...conditions: readonly Condition[]): Condition {
-  return (look) => {
+  return (context) => {
     let names: Names = {};
     for (const condition of conditions) {
-      const more = condition({ ...look, names: { ...look.names, ...names } });
+      const more = condition({ ...context, names: { ...context.names, ...names } });
       if (more === null) return null;
       names = { ...names, ...more };
     }
@@ -47,9 +47,9 @@ export function all(...conditions: readonly Condition[]): Condition {
 }
 
 export function any(...conditions: readonly Condition[]): Condition {
-  return (look) => {
+  return (context) => {
     for (const condition of conditions) {
-      const names = condition(look);
+      const names = condition(context);
       if (names !== null) return names;
     }
     return null;
@@ -57,5 +57,5 @@ export function any(...conditions: readonly Condition[]): Condition {
 }
 
 export function not(condition: Condition): Condition {
-  return holds((look) => condition(look) === null);
+  return holds((context) => condition(context) === null);
 }

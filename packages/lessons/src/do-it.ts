@@ -4,10 +4,10 @@
  */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
-import { calm } from "./conditions/nodes.ts";
+import { converged } from "./conditions/nodes.ts";
 import { run, type LessonAction } from "./actions.ts";
 import type { Lesson } from "./lesson.ts";
-import { namesIn, type Names, type Now } from "./names.ts";
+import { initialNames, type Names, type LessonContext } from "./names.ts";
 import { beginLesson, stepsOf, type Progress } from "./progress.ts";
 
 export type Move =
@@ -25,8 +25,8 @@ export type Move =
  * Limits on waiting for a step to complete after the last action: in cluster time, or in single
  * steps if time is frozen.
  */
-const PATIENCE_US = 4_000_000;
-const PATIENCE_STEPS = 600;
+const WAIT_US_MAX = 4_000_000;
+const WAIT_STEPS_MAX = 600;
 const NEXT: ClusterAction = { kind: "step", step: { what: "next" } };
 
 /**
@@ -38,9 +38,9 @@ const NEXT: ClusterAction = { kind: "step", step: { what: "next" } };
  */
 function* movesOf(
   actions: readonly LessonAction[],
-  first: Now,
+  first: LessonContext,
   start = first.view,
-): Generator<Move, Now, ClusterView> {
+): Generator<Move, LessonContext, ClusterView> {
   let { view, names } = first;
   /**
    * Positions in `view.requests` of the latest write, and of the write that the next write must
@@ -59,7 +59,7 @@ function* movesOf(
     } else if ("action" in next) {
       const done = next.isDone?.({ view, names, start }) ?? null;
       const isWrite = next.kind === "put";
-      const doneAt = isWrite ? placeOf(done, view) : Infinity;
+      const doneAt = isWrite ? requestPositionOf(done, view) : Infinity;
       if (isWrite) writtenAt = doneAt > afterAt ? doneAt : view.requests.size;
       if (done !== null && doneAt > afterAt) continue;
       view = yield { kind: "act", action: next.action({ view, names }) };
@@ -68,9 +68,9 @@ function* movesOf(
   return { view, names };
 }
 
-function placeOf(found: Names | null, view: ClusterView): number {
-  const asked = found?.["asked"];
-  return asked?.kind === "request" ? [...view.requests.keys()].indexOf(asked.requestId) : -1;
+function requestPositionOf(found: Names | null, view: ClusterView): number {
+  const request = found?.["asked"];
+  return request?.kind === "request" ? [...view.requests.keys()].indexOf(request.requestId) : -1;
 }
 
 /** Brings any cluster that has a leader into the lesson's initial state. */
@@ -78,17 +78,17 @@ export function* setUp(lesson: Lesson, first: ClusterView): Generator<Move, Prog
   return yield* begin(lesson, yield* arrange(lesson, first));
 }
 
-function* arrange(lesson: Lesson, first: ClusterView): Generator<Move, Now, ClusterView> {
-  const { view } = yield* movesOf([run(calm)], { view: first, names: {} });
-  return yield* movesOf(lesson.setUp ?? [], { view, names: namesIn(view) });
+function* arrange(lesson: Lesson, first: ClusterView): Generator<Move, LessonContext, ClusterView> {
+  const { view } = yield* movesOf([run(converged)], { view: first, names: {} });
+  return yield* movesOf(lesson.setUp ?? [], { view, names: initialNames(view) });
 }
 
 /** Starts a lesson on a cluster that `arrangeFrozen` has prepared. */
-export function* begin(lesson: Lesson, now: Now): Generator<Move, Progress, ClusterView> {
+export function* begin(lesson: Lesson, now: LessonContext): Generator<Move, Progress, ClusterView> {
   // Thaw before recording the initial view, so that rewinding to it freezes time only in lessons
   // that start frozen.
   const begun = lesson.frozen === true ? now.view : yield { kind: "thaw" };
-  return beginLesson(lesson, begun, { ...now.names, ...namesIn(begun) });
+  return beginLesson(lesson, begun, { ...now.names, ...initialNames(begun) });
 }
 
 /** Runs the first part of `setUp` as plain actions on a frozen cluster. Returns the bound names. */
@@ -114,7 +114,7 @@ export function* doItForMe(
   first: ClusterView,
 ): Generator<Move, void, ClusterView> {
   let view = first;
-  while (!(yield* tryIt(progress, view))) {
+  while (!(yield* tryStep(progress, view))) {
     yield { kind: "back" };
     view = progress.start;
   }
@@ -124,24 +124,24 @@ export function* doItForMe(
  * Tries to complete the current step. Returns false if the step does not complete within the
  * limits.
  */
-function* tryIt(
+function* tryStep(
   { lesson, at, start, names }: Progress,
   first: ClusterView,
 ): Generator<Move, boolean, ClusterView> {
   const { until, doIt = [] } = stepsOf(lesson)[at]!;
   let view = first;
-  const isSo = (): boolean => until({ view, start, names }) !== null;
+  const isComplete = (): boolean => until({ view, start, names }) !== null;
   let [steps, waitedUs] = [0, 0];
   const moves = movesOf(doIt, { view, names }, start);
   let move = moves.next();
-  while (!isSo()) {
+  while (!isComplete()) {
     const next: Move = move.done === true ? { kind: "time" } : move.value;
     const before = view;
     view = yield next;
     if (next.kind !== "time") [steps, waitedUs] = [0, 0];
     else if (view.frozen) steps += 1;
     else waitedUs += (view.timeUs - before.timeUs) * view.speed;
-    if (steps > PATIENCE_STEPS || waitedUs > PATIENCE_US) return false;
+    if (steps > WAIT_STEPS_MAX || waitedUs > WAIT_US_MAX) return false;
     if (move.done !== true) move = moves.next(view);
   }
   return true;

@@ -8,4 +8,4 @@ export { arrangeFrozen, begin, doItForMe, setUp, type Move } from "./do-it.ts";
 export { LESSONS } from "./lessons/index.ts";
 export * from "./progress.ts";
 export type { Names } from "./names.ts";
-export { type Piece } from "./words.ts";
+export { type LessonSpan } from "./words.ts";

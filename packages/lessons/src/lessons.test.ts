@@ -1,7 +1,7 @@
 /** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
 import { leader } from "./conditions/nodes.ts";
-import { answered } from "./conditions/requests.ts";
+import { finished } from "./conditions/requests.ts";
 import { crash, put } from "./actions.ts";
 import type { Lesson } from "./lesson.ts";
 import { LESSONS } from "./lessons/index.ts";
@@ -34,7 +34,7 @@ describe("lessons", () => {
   });
 });
 
-const HONEST: Lesson = {
+const VALID_LESSON: Lesson = {
   name: "honest",
   title: "",
   idea: "",
@@ -53,30 +53,30 @@ const HONEST: Lesson = {
   question: {
     title: "two",
     text: "Write.",
-    until: answered("put", "a"),
+    until: finished("put", "a"),
     seen: "Written.",
     doIt: [put("a", "1")],
   },
 };
 
 describe("playLesson with an incorrect lesson", () => {
-  const [step] = HONEST.steps;
+  const [step] = VALID_LESSON.steps;
 
   test("playLesson reports the lesson, seed and step if a step never completes", () => {
-    const without = { ...HONEST, steps: [{ ...step!, doIt: [] }] };
-    expect(() => playLesson(HONEST, 1)).not.toThrow();
+    const without = { ...VALID_LESSON, steps: [{ ...step!, doIt: [] }] };
+    expect(() => playLesson(VALID_LESSON, 1)).not.toThrow();
     expect(() => playLesson(without, 1)).toThrow(
       "lesson 'honest', seed 1, 'one': expected the step to complete",
     );
   });
 
   test("playLesson fails if a step is complete before any action", () => {
-    const done = { ...HONEST, steps: [{ ...step!, until: leader({ as: "heir" }) }] };
+    const done = { ...VALID_LESSON, steps: [{ ...step!, until: leader({ as: "heir" }) }] };
     expect(() => playLesson(done, 1)).toThrow("the step is already complete");
   });
 
   test("playLesson fails if a text uses an unbound name", () => {
-    const strange = { ...HONEST, steps: [{ ...step!, seen: "{hair} leads" }] };
-    expect(() => playLesson(strange, 1)).toThrow("cannot fill in {hair}: expected a name");
+    const misspelled = { ...VALID_LESSON, steps: [{ ...step!, seen: "{hair} leads" }] };
+    expect(() => playLesson(misspelled, 1)).toThrow("cannot fill in {hair}: expected a name");
   });
 });

@@ -10,25 +10,25 @@ import type { LogIndex, NodeId, Term } from "@raftarium/raft";
  * `b`, `c`…) or by a condition's `as`. `{ but }` selects the first running node that is not in the
  * list.
  */
-export type Who = string | { readonly but: readonly Who[] };
+export type NodeRef = string | { readonly but: readonly NodeRef[] };
 
-export type Thing =
+export type Binding =
   | { readonly kind: "node"; readonly nodeId: NodeId }
   | { readonly kind: "entry"; readonly index: LogIndex; readonly term: Term }
   | { readonly kind: "request"; readonly requestId: string };
 
-export type Names = Readonly<Record<string, Thing>>;
+export type Names = Readonly<Record<string, Binding>>;
 
 /** A cluster view together with the names that are bound in it. */
-export interface Now {
+export interface LessonContext {
   readonly view: ClusterView;
   readonly names: Names;
 }
 
 /** Binds the initial node names: `leader`, and `a`, `b`, `c`… for the other nodes. */
-export function namesIn(view: ClusterView): Names {
+export function initialNames(view: ClusterView): Names {
   const leaderId = leaderOf(view)?.nodeId;
-  const names: Record<string, Thing> = {};
+  const names: Record<string, Binding> = {};
   if (leaderId !== undefined) names["leader"] = { kind: "node", nodeId: leaderId };
   const others = view.nodes.filter(({ nodeId }) => nodeId !== leaderId);
   for (const [at, { nodeId }] of others.entries()) {
@@ -37,33 +37,34 @@ export function namesIn(view: ClusterView): Names {
   return names;
 }
 
-function known(names: Names): string {
+function listNames(names: Names): string {
   return Object.keys(names).join(", ") || "(none)";
 }
 
-export function thingOf<Kind extends Thing["kind"]>(
+export function bindingOf<Kind extends Binding["kind"]>(
   name: string,
   kind: Kind,
   names: Names,
-): Extract<Thing, { kind: Kind }> {
-  const thing = names[name];
-  if (thing?.kind === kind) return thing as Extract<Thing, { kind: Kind }>;
-  const found = thing === undefined ? `none of that name; there are ${known(names)}` : thing.kind;
+): Extract<Binding, { kind: Kind }> {
+  const binding = names[name];
+  if (binding?.kind === kind) return binding as Extract<Binding, { kind: Kind }>;
+  const found =
+    binding === undefined ? `none of that name; there are ${listNames(names)}` : binding.kind;
   throw new Error(`cannot find '${name}': expected the name of a ${kind}, got ${found}`);
 }
 
 /** Resolves a node reference to an id. Throws if the reference uses an unbound name. */
-export function idOf(who: Who, now: Now): NodeId {
-  if (typeof who === "string") return thingOf(who, "node", now.names).nodeId;
-  const not = who.but.map((other) => idOf(other, now));
-  const found = now.view.nodes.find(
-    ({ nodeId, health }) => health === "running" && !not.includes(nodeId),
+export function idOf(ref: NodeRef, context: LessonContext): NodeId {
+  if (typeof ref === "string") return bindingOf(ref, "node", context.names).nodeId;
+  const excludedIds = ref.but.map((other) => idOf(other, context));
+  const found = context.view.nodes.find(
+    ({ nodeId, health }) => health === "running" && !excludedIds.includes(nodeId),
   );
   // If no node matches, return the invalid id 0, so that the action is rejected with an
   // explanation.
   return found?.nodeId ?? 0;
 }
 
-export function nodeOf(who: Who, now: Now): ClusterNode | undefined {
-  return nodeById(now.view, idOf(who, now));
+export function nodeOf(ref: NodeRef, context: LessonContext): ClusterNode | undefined {
+  return nodeById(context.view, idOf(ref, context));
 }

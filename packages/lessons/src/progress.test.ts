@@ -16,8 +16,8 @@ import {
 } from "./progress.ts";
 import { plainText } from "./words.ts";
 
-const FROZEN: ClusterView = { ...EMPTY_VIEW, version: 1 };
-const LED: ClusterView = {
+const HEALTHY_VIEW: ClusterView = { ...EMPTY_VIEW, version: 1 };
+const CUT_VIEW: ClusterView = {
   ...EMPTY_VIEW,
   version: 2,
   links: new Map([["1>2", { source: 1, target: 2, cut: true } as never]]),
@@ -46,10 +46,10 @@ const LESSON: Lesson = {
 };
 
 test("a lesson advances only after the step is complete, and going back undoes nothing", () => {
-  const begun = beginLesson(LESSON, FROZEN, {});
-  expect(look(begun, FROZEN)).toBe(begun);
+  const begun = beginLesson(LESSON, HEALTHY_VIEW, {});
+  expect(look(begun, HEALTHY_VIEW)).toBe(begun);
   expect(forward(begun)).toBe(begun);
-  const seen = look(begun, LED);
+  const seen = look(begun, CUT_VIEW);
   expect(hasHappened(seen)).toBe(true);
   expect(plainText(seen.seen[0]!.pieces)).toBe("a cut, and no leader");
   const question = forward(seen);
@@ -59,11 +59,11 @@ test("a lesson advances only after the step is complete, and going back undoes n
 });
 
 test("a question starts from the step that it names and can be retried", () => {
-  const asked = forward(look(beginLesson(LESSON, FROZEN, {}), LED));
-  expect(questionFrom(asked)).toBe(LED);
-  const answered = look(tryQuestion(asked, LED), FROZEN);
+  const atQuestion = forward(look(beginLesson(LESSON, HEALTHY_VIEW, {}), CUT_VIEW));
+  expect(questionFrom(atQuestion)).toBe(CUT_VIEW);
+  const answered = look(tryQuestion(atQuestion, CUT_VIEW), HEALTHY_VIEW);
   expect(hasHappened(answered)).toBe(true);
-  const again = tryQuestion(answered, LED);
+  const again = tryQuestion(answered, CUT_VIEW);
   expect(hasHappened(again)).toBe(false);
   expect(again.seen).toHaveLength(1);
 });

@@ -3,16 +3,16 @@
  * view and returns the same object if nothing changed.
  */
 import type { ClusterView } from "@raftarium/observer";
-import type { Look } from "./condition.ts";
+import type { ConditionContext } from "./condition.ts";
 import type { Lesson, Step } from "./lesson.ts";
 import type { Names } from "./names.ts";
-import { fill, type Piece } from "./words.ts";
+import { fillTemplate, type LessonSpan } from "./words.ts";
 
 /** The record of a completed step. */
-export interface Seen {
+export interface StepResult {
   /** The instructions that were shown before the step completed. */
-  readonly text: readonly Piece[];
-  readonly pieces: readonly Piece[];
+  readonly text: readonly LessonSpan[];
+  readonly pieces: readonly LessonSpan[];
   readonly view: ClusterView;
 }
 
@@ -26,7 +26,7 @@ export interface Progress {
   /** The view at the start of the first incomplete step. */
   readonly start: ClusterView;
   /** The results of the completed steps, in order. */
-  readonly seen: readonly Seen[];
+  readonly seen: readonly StepResult[];
 }
 
 export function beginLesson(lesson: Lesson, view: ClusterView, names: Names): Progress {
@@ -50,23 +50,26 @@ export function look(progress: Progress, view: ClusterView): Progress {
   if (hasHappened(progress)) return progress;
   const { start, seen } = progress;
   const step = stepOf(progress);
-  const passing = step.meanwhile?.({ view, start, names: progress.names }) ?? {};
-  const isNew = Object.keys(passing).some((name) => progress.names[name] === undefined);
-  const names = isNew ? { ...progress.names, ...passing } : progress.names;
+  const transientNames = step.meanwhile?.({ view, start, names: progress.names }) ?? {};
+  const isNew = Object.keys(transientNames).some((name) => progress.names[name] === undefined);
+  const names = isNew ? { ...progress.names, ...transientNames } : progress.names;
   const found = step.until({ view, start, names });
   if (found === null) return isNew ? { ...progress, names } : progress;
   const outcome = outcomeOf(step, { view, start, names: { ...names, ...found } });
-  const pieces = fill(outcome.text, outcome.names, view);
-  const happened = { text: textOf(progress), pieces, view };
-  return { ...progress, names: outcome.names, start: view, seen: [...seen, happened] };
+  const pieces = fillTemplate(outcome.text, outcome.names, view);
+  const result = { text: textOf(progress), pieces, view };
+  return { ...progress, names: outcome.names, start: view, seen: [...seen, result] };
 }
 
 /** Returns the result text of a completed step, and all names that are bound at that point. */
-function outcomeOf({ seen, title }: Step, now: Look): { text: string; names: Names } {
-  if (typeof seen === "string") return { text: seen, names: now.names };
+function outcomeOf(
+  { seen, title }: Step,
+  context: ConditionContext,
+): { text: string; names: Names } {
+  if (typeof seen === "string") return { text: seen, names: context.names };
   for (const { when, text } of seen) {
-    const found = when(now);
-    if (found !== null) return { text, names: { ...now.names, ...found } };
+    const found = when(context);
+    if (found !== null) return { text, names: { ...context.names, ...found } };
   }
   throw new Error(
     `cannot choose the result text of '${title}': expected a matching outcome, found none`,
@@ -104,7 +107,7 @@ export function tryQuestion(progress: Progress, view: ClusterView): Progress {
  * Returns the instructions of the current step, filled in with the values from the start of the
  * step.
  */
-export function textOf(progress: Progress): readonly Piece[] {
+export function textOf(progress: Progress): readonly LessonSpan[] {
   const { seen, at } = progress;
-  return seen[at]?.text ?? fill(stepOf(progress).text, progress.names, progress.start);
+  return seen[at]?.text ?? fillTemplate(stepOf(progress).text, progress.names, progress.start);
 }

@@ -1,10 +1,10 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
 import { holdersOf, listWords, nodeById, type ClusterView } from "@raftarium/observer";
 import { plainTerm, type Words } from "@raftarium/words";
-import type { Names, Thing } from "./names.ts";
+import type { Names, Binding } from "./names.ts";
 
 /** A span of lesson text. `code` is true for text that the user types literally. */
-export interface Piece extends Words {
+export interface LessonSpan extends Words {
   readonly code: boolean;
 }
 
@@ -14,11 +14,11 @@ const TOKEN = /`(?<code>[^`]*)`|\{(?<name>[^}]*)\}/gu;
  * Fills in a text's placeholders and splits it into spans. Throws if a placeholder uses an unknown
  * name or property.
  */
-export function fill(text: string, names: Names, view: ClusterView): readonly Piece[] {
-  const pieces: Piece[] = [];
-  const push = (piece: string | Words, code = false): void => {
-    const words = typeof piece === "string" ? { text: piece, term: null } : piece;
-    if (words.text !== "") pieces.push({ ...words, code });
+export function fillTemplate(text: string, names: Names, view: ClusterView): readonly LessonSpan[] {
+  const spans: LessonSpan[] = [];
+  const push = (part: string | Words, code = false): void => {
+    const span = typeof part === "string" ? { text: part, term: null } : part;
+    if (span.text !== "") spans.push({ ...span, code });
   };
   let end = 0;
   for (const match of text.matchAll(TOKEN)) {
@@ -29,11 +29,11 @@ export function fill(text: string, names: Names, view: ClusterView): readonly Pi
     else push(valueOf(name ?? "", names, view));
   }
   push(text.slice(end));
-  return pieces;
+  return spans;
 }
 
-export function plainText(pieces: readonly Piece[]): string {
-  return pieces.map((piece) => piece.text).join("");
+export function plainText(spans: readonly LessonSpan[]): string {
+  return spans.map((part) => part.text).join("");
 }
 
 function valueOf(path: string, names: Names, view: ClusterView): string | Words {
@@ -42,19 +42,22 @@ function valueOf(path: string, names: Names, view: ClusterView): string | Words 
   if (path === "term") return plainTerm(Math.max(0, ...view.nodes.map(({ term }) => term)));
   if (path === "majority") return String(Math.floor(voters / 2) + 1);
   const [name = "", property = "itself"] = path.split(".");
-  const thing = names[name];
-  const value = thing === undefined ? undefined : propertiesOf(thing, view)[property];
+  const binding = names[name];
+  const value = binding === undefined ? undefined : propertiesOf(binding, view)[property];
   if (value !== undefined) return value;
-  const found = thing === undefined ? Object.keys(names).join(", ") : `a ${thing.kind}`;
+  const found = binding === undefined ? Object.keys(names).join(", ") : `a ${binding.kind}`;
   throw new Error(
     `cannot fill in {${path}}: expected a name and one of its properties, got ${found}`,
   );
 }
 
-function propertiesOf(thing: Thing, view: ClusterView): Readonly<Record<string, string | Words>> {
-  switch (thing.kind) {
+function propertiesOf(
+  binding: Binding,
+  view: ClusterView,
+): Readonly<Record<string, string | Words>> {
+  switch (binding.kind) {
     case "node": {
-      const { nodeId } = thing;
+      const { nodeId } = binding;
       const { term = 0, lastIndex = 0 } = nodeById(view, nodeId) ?? {};
       const voters = view.nodes
         .filter((other) => other.term === term && other.votedFor === nodeId)
@@ -63,13 +66,13 @@ function propertiesOf(thing: Thing, view: ClusterView): Readonly<Record<string, 
       return { itself: String(nodeId), term: plainTerm(term), last: String(lastIndex), ...votes };
     }
     case "entry": {
-      const { index, term } = thing;
+      const { index, term } = binding;
       const holders = holdersOf(view, index, term);
       const copies = { copies: String(holders.length), holders: listWords(holders) };
       return { itself: String(index), term: plainTerm(term), ...copies };
     }
     case "request": {
-      const { description, nodeId, index, stale } = view.requests.get(thing.requestId) ?? {};
+      const { description, nodeId, index, stale } = view.requests.get(binding.requestId) ?? {};
       return {
         itself: description ?? "the request",
         node: String(nodeId ?? "?"),

@@ -209,11 +209,11 @@ test("viewers hear that the others look for a node elsewhere, and when that is o
   };
   status.expectedAt = "10.0.0.7:7102";
   emitter.tick();
-  const words = "takes no part: the others expect it at 10.0.0.7:7102";
+  const words = "is excluded: the others expect it at 10.0.0.7:7102";
   expect(said()).toEqual([expect.stringContaining(`Node 1, ${words}`), `Node 1 ${words}`]);
   emitter.tick();
   expect(emitted).toHaveLength(2);
   delete status.expectedAt;
   emitter.tick();
-  expect(said().join(" ")).not.toContain("takes no part");
+  expect(said().join(" ")).not.toContain("is excluded");
 });

@@ -13,7 +13,7 @@ export interface Chunk {
 }
 
 /** Returns a chunk's start time in microseconds, or 0 if the chunk has none. */
-export function beginningOf({ keyframe, observations }: Chunk): number {
+export function startTimeOf({ keyframe, observations }: Chunk): number {
   return keyframe.timeUs || (observations[0]?.timeUs ?? 0);
 }
 

@@ -41,7 +41,11 @@ function swapped(difference: Difference): Difference {
 }
 
 /** Asserts that logs are equal before each reported index and differ at that index. */
-function demandLogs(here: ClusterView, there: ClusterView, found: readonly Difference[]): void {
+function expectLogDifferences(
+  here: ClusterView,
+  there: ClusterView,
+  found: readonly Difference[],
+): void {
   for (const [at, { entries, nodeId }] of here.nodes.entries()) {
     const others = there.nodes[at]?.entries;
     if (others === undefined || entries.length === 0 || others.length === 0) continue;
@@ -75,7 +79,7 @@ describe("differencesBetween", () => {
     fc.assert(
       fc.property(view, view, (here, there) => {
         const found = differencesBetween(here, there);
-        demandLogs(here, there, found);
+        expectLogDifferences(here, there, found);
         const terms = [here, there].map(({ nodes }) => Math.max(...nodes.map(({ term }) => term)));
         expect(found.some(({ kind }) => kind === "term")).toBe(terms[0] !== terms[1]);
         for (const difference of found) expect(difference.here).not.toEqual(difference.there);

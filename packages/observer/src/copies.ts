@@ -3,7 +3,7 @@
  * from the configuration that applies to the entry.
  */
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { bestInformed, electoratesOf } from "./reach.ts";
+import { bestInformed, voterSetsOf } from "./reach.ts";
 import { entryAt, type ClusterNode, type ClusterView } from "./view.ts";
 
 /**
@@ -14,11 +14,11 @@ export function electorates(view: ClusterView, index: LogIndex): readonly (reado
   const node = bestInformed(view);
   const before = node?.earlierConfigurations?.find(({ throughIndex }) => index <= throughIndex);
   // An uncommitted entry is decided by the current configuration.
-  const isOpen = node !== undefined && index > node.commitIndex;
-  const configuration = isOpen
+  const isUncommitted = node !== undefined && index > node.commitIndex;
+  const configuration = isUncommitted
     ? node.configuration
     : (before?.configuration ?? node?.configuration);
-  return electoratesOf(view, configuration).map(({ voters }) => voters);
+  return voterSetsOf(view, configuration).map(({ voters }) => voters);
 }
 
 /**
@@ -26,15 +26,17 @@ export function electorates(view: ClusterView, index: LogIndex): readonly (reado
  * their logs.
  */
 export function holdersOf(view: ClusterView, index: LogIndex, term: Term): readonly NodeId[] {
-  return view.nodes.filter((node) => holds(node, index, term)).map(({ nodeId }) => nodeId);
+  return view.nodes
+    .filter((node) => hasDurableEntry(node, index, term))
+    .map(({ nodeId }) => nodeId);
 }
 
-function holds(node: ClusterNode, index: LogIndex, term: Term): boolean {
+function hasDurableEntry(node: ClusterNode, index: LogIndex, term: Term): boolean {
   return node.durableIndex >= index && (entryAt(node, index)?.term ?? term) === term;
 }
 
 /** Returns the number of voters that have the entry with this index and term on disk. */
-export function disksWith(view: ClusterView, index: LogIndex, term: Term): number {
+export function durableReplicaCount(view: ClusterView, index: LogIndex, term: Term): number {
   const [voters = []] = electorates(view, index);
   return holdersOf(view, index, term).filter((nodeId) => voters.includes(nodeId)).length;
 }

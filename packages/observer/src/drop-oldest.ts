@@ -1,15 +1,15 @@
 /** Bounds the size of a Map or Set. */
 
-interface Kept<Key> {
+interface KeyedCollection<Key> {
   readonly size: number;
   keys(): Iterable<Key>;
   delete(key: Key): unknown;
 }
 
 /** Deletes the oldest keys of a Map or Set, in insertion order, until at most `max` remain. */
-export function dropOldest<Key>(kept: Kept<Key>, max: number): void {
-  for (const oldest of kept.keys()) {
-    if (kept.size <= max) return;
-    kept.delete(oldest);
+export function dropOldest<Key>(collection: KeyedCollection<Key>, max: number): void {
+  for (const oldest of collection.keys()) {
+    if (collection.size <= max) return;
+    collection.delete(oldest);
   }
 }

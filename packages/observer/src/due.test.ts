@@ -3,27 +3,27 @@ import { describe, expect, test } from "vitest";
 import { dueOf, type Due } from "./due.ts";
 import { hasComeTrue } from "./compare.ts";
 import type { MessageSummary } from "./observation.ts";
-import * as say from "./testing/index.ts";
+import * as fixtures from "./testing/index.ts";
 
-const leads = (nodeId: number, term: number): say.Said => [
+const leads = (nodeId: number, term: number): fixtures.Said => [
   nodeId,
-  say.role("leader", term, { leaderId: nodeId }),
+  fixtures.role("leader", term, { leaderId: nodeId }),
 ];
 
 /** Returns the view of a frozen three-node cluster led by node 1, after the given observations. */
-function frozen(...more: readonly say.Said[]) {
+function frozen(...more: readonly fixtures.Said[]) {
   const time = { kind: "speed-changed", speed: 1, frozen: true } as const;
-  return say.clusterOf(3, [leads(1, 2), [0, time], ...more]);
+  return fixtures.clusterOf(3, [leads(1, 2), [0, time], ...more]);
 }
 
 /** Creates an observation of a message that is waiting at node 3's gate. */
-function waits(
+function pendingMessage(
   sequence: number,
   leftUs: number | undefined,
   message: Partial<MessageSummary>,
-): say.Said {
+): fixtures.Said {
   const left = leftUs === undefined ? {} : { leftUs };
-  const flight = { ...say.message(2, 3, sequence, message), sentAtUs: sequence, dueAtUs: 0 };
+  const flight = { ...fixtures.message(2, 3, sequence, message), sentAtUs: sequence, dueAtUs: 0 };
   return [3, { kind: "message-arriving", ...flight, ...left }];
 }
 
@@ -39,10 +39,10 @@ describe("dueOf", () => {
       [1, { kind: "timer-held", leftUs: 30_000 }],
       [3, { kind: "timer-held", leftUs: 4000 }],
       [2, { kind: "timer-held", leftUs: null }],
-      waits(1, undefined, { kind: "heartbeat" }),
-      waits(3, 4000, { ...vote, success: false }),
-      waits(2, 4000, vote),
-      waits(4, 0, { kind: "append", prevLogIndex: 6, entryCount: 1 }),
+      pendingMessage(1, undefined, { kind: "heartbeat" }),
+      pendingMessage(3, 4000, { ...vote, success: false }),
+      pendingMessage(2, 4000, vote),
+      pendingMessage(4, 0, { kind: "append", prevLogIndex: 6, entryCount: 1 }),
     );
     expect(dueOf(view).map(nameOf)).toEqual([
       "message 2.1.4",
@@ -56,12 +56,12 @@ describe("dueOf", () => {
 
   test("messages and timers of a paused node are not listed as due", () => {
     const held = { kind: "timer-held", leftUs: 4000 } as const;
-    const view = frozen([3, held], waits(1, 0, vote), [3, say.health("paused")]);
+    const view = frozen([3, held], pendingMessage(1, 0, vote), [3, fixtures.health("paused")]);
     expect(dueOf(view)).toEqual([]);
   });
 
   test("a duplicate of a delivered message is listed as due again", () => {
-    const [target, arriving] = waits(1, 0, vote);
+    const [target, arriving] = pendingMessage(1, 0, vote);
     if (arriving.kind !== "message-arriving") throw new Error("expected a message");
     const { dueAtUs: _, leftUs: __, ...flight } = arriving;
     const received = { ...flight, kind: "message-received" } as const;
@@ -79,20 +79,20 @@ describe("run conditions", () => {
   });
 
   test("the commit condition is met by a new commit, and the log condition by an appended or replaced entry", () => {
-    const appended = [2, say.appended(say.entry(1, 1))] as const;
+    const appended = [2, fixtures.appended(fixtures.entry(1, 1))] as const;
     const start = frozen(appended);
     expect(hasComeTrue("log", frozen(), start)).toBe(true);
     expect(hasComeTrue("log", start, start)).toBe(false);
-    const replaced = [2, say.appended(say.entry(1, 2))] as const;
+    const replaced = [2, fixtures.appended(fixtures.entry(1, 2))] as const;
     expect(hasComeTrue("log", start, frozen(appended, replaced))).toBe(true);
     expect(hasComeTrue("commit", frozen(), start)).toBe(false);
-    const committed = frozen([2, say.committed(1)]);
+    const committed = frozen([2, fixtures.committed(1)]);
     expect(hasComeTrue("commit", frozen(), committed)).toBe(true);
   });
 
   test("the violation condition is met when an invariant is violated", () => {
-    const broken = { kind: "invariant-violated", invariant: "i", explanation: "e" } as const;
-    expect(hasComeTrue("violation", frozen(), frozen([0, broken]))).toBe(true);
+    const violation = { kind: "invariant-violated", invariant: "i", explanation: "e" } as const;
+    expect(hasComeTrue("violation", frozen(), frozen([0, violation]))).toBe(true);
     expect(hasComeTrue("violation", frozen(), frozen())).toBe(false);
   });
 });

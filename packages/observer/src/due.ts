@@ -26,10 +26,12 @@ export function dueOf(view: ClusterView): readonly Due[] {
     if (health === "running" && leftUs !== null) due.push({ kind: "timer", node, leftUs });
   }
   // Break ties by putting messages before timers, in the order in which they were sent.
-  return due.toSorted((a, b) => (a.leftUs ?? Infinity) - (b.leftUs ?? Infinity) || before(a, b));
+  return due.toSorted(
+    (a, b) => (a.leftUs ?? Infinity) - (b.leftUs ?? Infinity) || compareSimultaneous(a, b),
+  );
 }
 
-function before(a: Due, b: Due): number {
+function compareSimultaneous(a: Due, b: Due): number {
   if (a.kind === "timer") return b.kind === "timer" ? a.node.nodeId - b.node.nodeId : 1;
   return b.kind === "timer" ? -1 : a.flight.sentAtUs - b.flight.sentAtUs;
 }

@@ -1,6 +1,6 @@
 /** Tests how the fold tracks messages in flight. */
 import { describe, expect, test } from "vitest";
-import { MESSAGE_AFTERLIFE_US, MESSAGES_IN_VIEW_MAX, createFold } from "./index.ts";
+import { ENDED_MESSAGE_RETENTION_US, MESSAGES_IN_VIEW_MAX, createFold } from "./index.ts";
 import { committed, killed, message, observer, viewOf } from "./testing/index.ts";
 
 describe("messages in flight", () => {
@@ -19,7 +19,7 @@ describe("messages in flight", () => {
     folding.apply(emit(2, { kind: "message-received", ...flying }, 1, 9001));
     expect(flight()).toMatchObject({ end: "received", endedAtUs: 9001 });
     expect(folding.snapshot().receivedCount).toBe(1);
-    folding.apply(emit(3, committed(1), 1, 9001 + MESSAGE_AFTERLIFE_US));
+    folding.apply(emit(3, committed(1), 1, 9001 + ENDED_MESSAGE_RETENTION_US));
     expect(flight()).toBeUndefined();
   });
 
@@ -45,11 +45,11 @@ describe("messages in flight", () => {
   test("an unreported message expires early when its receiver reports only a sample", () => {
     const emit = observer();
     const omitted = { kind: "messages-omitted", count: 3, bytes: 300 } as const;
-    const isThere = (nodeId: number, atUs: number) =>
+    const isInView = (nodeId: number, atUs: number) =>
       viewOf([emit(1, sent, 1, 1000), emit(nodeId, omitted, 1, atUs)]).messages.has("1.1.7");
-    expect(isThere(2, 50_000)).toBe(true);
-    expect(isThere(3, 200_000)).toBe(true);
-    expect(isThere(2, 200_000)).toBe(false);
+    expect(isInView(2, 50_000)).toBe(true);
+    expect(isInView(3, 200_000)).toBe(true);
+    expect(isInView(2, 200_000)).toBe(false);
   });
 
   test("the number of messages in a view is bounded, and unreported messages expire", () => {

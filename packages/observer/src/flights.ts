@@ -8,7 +8,7 @@ import { dropOldest } from "./drop-oldest.ts";
 import type { Observation } from "./observation.ts";
 import {
   MESSAGES_IN_VIEW_MAX,
-  MESSAGE_AFTERLIFE_US,
+  ENDED_MESSAGE_RETENTION_US,
   messageKey,
   type ClusterView,
   type DropReason,
@@ -17,15 +17,15 @@ import {
 } from "./view.ts";
 
 /** A message is discarded from the view this long after its last observation. */
-const SILENCE_US_MAX = 10_000_000;
+const UNOBSERVED_US_MAX = 10_000_000;
 
-type Sent = Pick<MessageFlight, "id" | "target" | "message" | "sentAtUs">;
+type SentMessage = Pick<MessageFlight, "id" | "target" | "message" | "sentAtUs">;
 
 /** The shorter limit that applies when the receiver reports only a sample of its messages. */
 const OMITTED_US_MAX = 100_000;
 
 /** Creates the flight of a message that is only known to have been sent. */
-export function newFlight({ id, target, message, sentAtUs }: Sent): MessageFlight {
+export function newFlight({ id, target, message, sentAtUs }: SentMessage): MessageFlight {
   return {
     key: messageKey(id),
     id,
@@ -77,7 +77,7 @@ export class Flights {
       case "message-sent": {
         const key = messageKey(body.id);
         if (!this.#flights.has(key)) {
-          this.#own().set(key, newFlight({ ...body, sentAtUs: timeUs }));
+          this.#writableFlights().set(key, newFlight({ ...body, sentAtUs: timeUs }));
         }
         break;
       }
@@ -87,7 +87,7 @@ export class Flights {
         if (end !== null && end !== "received") break;
         const flight = newFlight(body);
         const held = body.dueAtUs === 0;
-        this.#own().set(flight.key, {
+        this.#writableFlights().set(flight.key, {
           ...flight,
           held,
           dueAtUs: held ? null : body.dueAtUs,
@@ -104,7 +104,7 @@ export class Flights {
         break;
       }
       case "messages-omitted":
-        this.#giveUp(timeUs - OMITTED_US_MAX, ({ target }) => target === observation.nodeId);
+        this.#expire(timeUs - OMITTED_US_MAX, ({ target }) => target === observation.nodeId);
         break;
       default:
         break;
@@ -116,11 +116,12 @@ export class Flights {
    * Removes matching flights that have not been observed since `sinceUs`. Ended and held messages
    * are kept.
    */
-  #giveUp(sinceUs: number, isMeant: (flight: MessageFlight) => boolean): void {
+  #expire(sinceUs: number, matches: (flight: MessageFlight) => boolean): void {
     for (const flight of this.#flights.values()) {
       const isOpen = flight.end === null && !flight.held;
-      const newsUs = flight.dueAtUs ?? flight.sentAtUs;
-      if (isOpen && newsUs < sinceUs && isMeant(flight)) this.#own().delete(flight.key);
+      const lastObservedUs = flight.dueAtUs ?? flight.sentAtUs;
+      if (isOpen && lastObservedUs < sinceUs && matches(flight))
+        this.#writableFlights().delete(flight.key);
     }
   }
 
@@ -138,7 +139,7 @@ export class Flights {
     return this.#flights;
   }
 
-  #own(): Map<string, MessageFlight> {
+  #writableFlights(): Map<string, MessageFlight> {
     if (this.#shared) {
       this.#flights = new Map(this.#flights);
       this.#shared = false;
@@ -150,7 +151,7 @@ export class Flights {
     if (flight.end !== null) return;
     if (end === "received") this.receivedCount += 1;
     else this.droppedCount += 1;
-    this.#own().set(flight.key, {
+    this.#writableFlights().set(flight.key, {
       ...flight,
       held: false,
       end,
@@ -170,9 +171,10 @@ export class Flights {
   #prune(nowUs: number, isPaused: (nodeId: NodeId) => boolean): void {
     for (; this.#endedFrom < this.#ended.length; this.#endedFrom += 1) {
       const next = this.#ended[this.#endedFrom];
-      if (next === undefined || next.atUs + MESSAGE_AFTERLIFE_US > nowUs) break;
+      if (next === undefined || next.atUs + ENDED_MESSAGE_RETENTION_US > nowUs) break;
       // The flight may already be removed, or replaced by a duplicate that is still in flight.
-      if (this.#flights.get(next.key)?.endedAtUs === next.atUs) this.#own().delete(next.key);
+      if (this.#flights.get(next.key)?.endedAtUs === next.atUs)
+        this.#writableFlights().delete(next.key);
     }
     if (this.#endedFrom > 1024) {
       this.#ended = this.#ended.slice(this.#endedFrom);
@@ -180,8 +182,9 @@ export class Flights {
     }
     if (nowUs >= this.#sweepAtUs) {
       this.#sweepAtUs = nextSecond(nowUs);
-      this.#giveUp(nowUs - SILENCE_US_MAX, ({ target }) => !isPaused(target));
+      this.#expire(nowUs - UNOBSERVED_US_MAX, ({ target }) => !isPaused(target));
     }
-    if (this.#flights.size > MESSAGES_IN_VIEW_MAX) dropOldest(this.#own(), MESSAGES_IN_VIEW_MAX);
+    if (this.#flights.size > MESSAGES_IN_VIEW_MAX)
+      dropOldest(this.#writableFlights(), MESSAGES_IN_VIEW_MAX);
   }
 }

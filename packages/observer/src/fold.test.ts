@@ -103,14 +103,14 @@ describe("folding a node's observations", () => {
     const emit = observer();
     const votes = { kind: "votes-changed", preVote: false, rejected: [] } as const;
     const folding = createFold();
-    const votersOnce = (body: ObservationBody) => {
+    const votersAfter = (body: ObservationBody) => {
       folding.apply(emit(1, body));
       return nodeById(folding.snapshot(), 1)?.votesGranted;
     };
-    votersOnce(role("candidate", 2));
-    votersOnce({ ...votes, term: 2, granted: [1, 3] });
-    expect(votersOnce(role("leader", 2, { leaderId: 1 }))).toEqual([1, 3]);
-    expect(votersOnce(role("follower", 3))).toEqual([]);
+    votersAfter(role("candidate", 2));
+    votersAfter({ ...votes, term: 2, granted: [1, 3] });
+    expect(votersAfter(role("leader", 2, { leaderId: 1 }))).toEqual([1, 3]);
+    expect(votersAfter(role("follower", 3))).toEqual([]);
   });
 
   test("a crashed node keeps its last known state and restarts as a follower", () => {
@@ -202,13 +202,14 @@ test("a learner has no election timer in the view, because it cannot campaign", 
   const folding = createFold();
   const timer = { atUs: 1, elapsedTicks: 0, timeoutTicks: 40, tickUs: 10_000 };
   const shown = () => nodeById(folding.snapshot(), 1)?.timer;
-  const turn = (to: "learner" | "follower") => folding.apply(emit(1, role(to, 1, { leaderId: 2 })));
+  const changeRole = (to: "learner" | "follower") =>
+    folding.apply(emit(1, role(to, 1, { leaderId: 2 })));
   folding.apply(emit(1, { kind: "timer-changed", timer }));
-  turn("learner");
+  changeRole("learner");
   expect(shown()).toBeNull();
   folding.apply(emit(1, { kind: "timer-changed", timer }));
   expect(shown()).toBeNull();
-  turn("follower");
+  changeRole("follower");
   folding.apply(emit(1, { kind: "timer-changed", timer }));
   expect(shown()).toEqual(timer);
 });

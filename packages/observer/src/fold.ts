@@ -45,7 +45,7 @@ export const EMPTY_VIEW: ClusterView = {
  * Observation kinds that others report about a node. They are not part of the node's own sequence
  * numbering.
  */
-const SAID_BY_OTHERS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
+const REPORTED_BY_OTHERS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "health-changed",
   "node-removed",
   "disk-changed",
@@ -99,7 +99,7 @@ export class Fold {
     if (this.#latest !== null) return this.#latest;
     // The snapshot now shares all drafts, so they must be copied before the next write.
     this.#owned.clear();
-    this.#latest = this.#put(this.#flights.snapshot(), this.#requests.snapshot());
+    this.#latest = this.#buildView(this.#flights.snapshot(), this.#requests.snapshot());
     return this.#latest;
   }
 
@@ -108,7 +108,7 @@ export class Fold {
    * next observation.
    */
   glance(): ClusterView {
-    return this.#latest ?? this.#put(NO_MESSAGES, this.#requests.glance());
+    return this.#latest ?? this.#buildView(NO_MESSAGES, this.#requests.glance());
   }
 
   #draftOf(nodeId: NodeId): NodeDraft {
@@ -139,12 +139,13 @@ export class Fold {
     if (body.kind === "gap") this.#view.lostCount += body.droppedCount;
     if (body.kind === "messages-omitted") this.#view.omittedCount += body.count;
     if (body.kind === "requests-omitted") this.#view.omittedRequestCount += body.count;
-    if (!SAID_BY_OTHERS.has(body.kind)) {
+    if (!REPORTED_BY_OTHERS.has(body.kind)) {
       const last = draft.lastSequence;
-      const holes = last === undefined || body.kind === "node-view" ? 0 : sequence - last - 1;
-      if (holes > 0) {
-        draft.lostCount += holes;
-        this.#view.lostCount += holes;
+      const missingCount =
+        last === undefined || body.kind === "node-view" ? 0 : sequence - last - 1;
+      if (missingCount > 0) {
+        draft.lostCount += missingCount;
+        this.#view.lostCount += missingCount;
       }
       if (last === undefined || sequence > last || body.kind === "node-view") {
         draft.lastSequence = sequence;
@@ -188,7 +189,7 @@ export class Fold {
     }
   }
 
-  #put(messages: ClusterView["messages"], requests: ClusterView["requests"]): ClusterView {
+  #buildView(messages: ClusterView["messages"], requests: ClusterView["requests"]): ClusterView {
     this.#nodes ??= [...this.#drafts.values()].toSorted((a, b) => a.nodeId - b.nodeId);
     return {
       ...this.#view,

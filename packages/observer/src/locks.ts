@@ -6,7 +6,7 @@
 import type { BodyOf, LeasedKey, LeaseView, Stamp } from "./observation.ts";
 import { nodeById, type ClusterView, type LeasesView } from "./view.ts";
 
-export interface LockPlace {
+export interface LockContender {
   readonly lease: LeaseView;
   readonly key: LeasedKey;
 }
@@ -16,7 +16,7 @@ export interface LockView {
   readonly name: string;
   /** True if the lock has a wait queue. */
   readonly hasLine: boolean;
-  readonly places: readonly LockPlace[];
+  readonly places: readonly LockContender[];
 }
 
 /** Returns the locks that the leases' keys represent, in the order in which they were acquired. */
@@ -24,15 +24,15 @@ export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
   const places = leases
     .flatMap((lease) => lease.keys.map((key) => ({ lease, key })))
     .toSorted((a, b) => a.key.revision - b.key.revision);
-  const locks = new Map<string, LockView & { readonly places: LockPlace[] }>();
-  for (const place of places) {
-    const { lease, key } = place;
+  const locks = new Map<string, LockView & { readonly places: LockContender[] }>();
+  for (const contender of places) {
+    const { lease, key } = contender;
     const end = `/${lease.leaseId}`;
     const hasLine = key.key.endsWith(end);
     const name = hasLine ? key.key.slice(0, -end.length) : key.key;
     const known = locks.get(name);
-    if (known === undefined) locks.set(name, { name, hasLine, places: [place] });
-    else known.places.push(place);
+    if (known === undefined) locks.set(name, { name, hasLine, places: [contender] });
+    else known.places.push(contender);
   }
   return [...locks.values()];
 }

@@ -13,17 +13,17 @@ import { leaderOf, entryAt, type ClusterNode, type ClusterView } from "./view.ts
 export function atOneMoment(view: ClusterView): ClusterView {
   const leader = leaderOf(view);
   if (leader === undefined) return view;
-  const nodes = view.nodes.map((node) => withLeader(node, leader));
+  const nodes = view.nodes.map((node) => alignFollower(node, leader));
   return nodes.every((node, at) => node === view.nodes[at]) ? view : { ...view, nodes };
 }
 
-function withLeader(node: ClusterNode, leader: ClusterNode): ClusterNode {
+function alignFollower(node: ClusterNode, leader: ClusterNode): ClusterNode {
   const { health, term, leaderId, lastIndex, commitIndex, exclusion } = node;
   const follows = health === "running" && term === leader.term && leaderId === leader.nodeId;
   if (!follows || node === leader || exclusion !== undefined) return node;
   const progress = leader.progress.find(({ peerId }) => peerId === node.nodeId);
   const matchIndex = progress?.state === "replicate" ? progress.matchIndex : 0;
-  const isOfLeader = (index: number): boolean => entryAt(node, index)?.term === leader.term;
+  const isInLeaderTerm = (index: number): boolean => entryAt(node, index)?.term === leader.term;
   // The follower has acknowledged entries to the leader but has not reported them yet.
   if (lastIndex < matchIndex) {
     const commit = Math.max(commitIndex, Math.min(matchIndex, leader.commitIndex));
@@ -31,8 +31,10 @@ function withLeader(node: ClusterNode, leader: ClusterNode): ClusterNode {
   }
   // Only the leader creates and commits entries of its term, so a follower cannot really be ahead
   // of it.
-  const commit = isOfLeader(commitIndex) ? Math.min(commitIndex, leader.commitIndex) : commitIndex;
-  if (lastIndex > leader.lastIndex && isOfLeader(lastIndex)) {
+  const commit = isInLeaderTerm(commitIndex)
+    ? Math.min(commitIndex, leader.commitIndex)
+    : commitIndex;
+  if (lastIndex > leader.lastIndex && isInLeaderTerm(lastIndex)) {
     return withLogOf(leader, node, leader.lastIndex, commit);
   }
   if (commit === commitIndex) return node;

@@ -17,13 +17,13 @@ import {
  * A set of voters and the size of its majority. Joint consensus needs a majority of each of two
  * sets (section 6).
  */
-export interface Electorate {
+export interface VoterSet {
   readonly voters: readonly NodeId[];
   readonly needed: number;
 }
 
 /** A voter set and the number of its voters that a node can reach, including the node itself. */
-export interface Backing extends Electorate {
+export interface ReachableVoters extends VoterSet {
   readonly reached: number;
 }
 
@@ -41,7 +41,7 @@ export function bestInformed(view: ClusterView): ClusterNode | undefined {
   return best;
 }
 
-function electorateOf(voters: readonly NodeId[]): Electorate {
+function voterSetOf(voters: readonly NodeId[]): VoterSet {
   return { voters, needed: Math.floor(voters.length / 2) + 1 };
 }
 
@@ -49,23 +49,23 @@ function electorateOf(voters: readonly NodeId[]): Electorate {
  * Returns the voter sets of a configuration. If no configuration is known, all nodes count as
  * voters.
  */
-export function electoratesOf(
+export function voterSetsOf(
   view: ClusterView,
   configuration?: Configuration,
-): readonly [Electorate, ...Electorate[]] {
+): readonly [VoterSet, ...VoterSet[]] {
   const { voters = [], votersOutgoing = [] } = configuration ?? {};
   const all = voters.length > 0 ? voters : view.nodes.map(({ nodeId }) => nodeId);
-  const outgoing = votersOutgoing.length > 0 ? [electorateOf(votersOutgoing)] : [];
-  return [electorateOf(all), ...outgoing];
+  const outgoing = votersOutgoing.length > 0 ? [voterSetOf(votersOutgoing)] : [];
+  return [voterSetOf(all), ...outgoing];
 }
 
 /** Returns the voters of the newest observed configuration. */
 export function votersOf(view: ClusterView): readonly NodeId[] {
-  return electoratesOf(view, bestInformed(view)?.configuration)[0].voters;
+  return voterSetsOf(view, bestInformed(view)?.configuration)[0].voters;
 }
 
 /** Returns true if the node is running and is not excluded from the cluster. */
-export function takesPart(node: ClusterNode | undefined): node is ClusterNode {
+export function isParticipating(node: ClusterNode | undefined): node is ClusterNode {
   return node !== undefined && node.health === "running" && !isExcluded(node);
 }
 
@@ -84,7 +84,7 @@ export function passes(
 /**
  * Returns true if `source` can send a request of this kind to `target` and receive the response.
  */
-export function isAnswered(
+export function canRoundTrip(
   view: ClusterView,
   source: NodeId,
   target: NodeId,
@@ -94,25 +94,25 @@ export function isAnswered(
   const other = nodeById(view, target);
   // A node that does not respond to the observer may still respond to a peer, which then reports a
   // ready connection.
-  const isHeard =
+  const isConnected =
     other?.health === "silent" && nodeById(view, source)?.connections.get(target) === "ready";
-  const isThere = isHeard || takesPart(other);
-  return isThere && passes(view, source, target, kind) && passes(view, target, source, kind);
+  const isAvailable = isConnected || isParticipating(other);
+  return isAvailable && passes(view, source, target, kind) && passes(view, target, source, kind);
 }
 
 /**
  * Returns the first voter set in which the node cannot reach a majority, or undefined if it can
  * reach a quorum.
  */
-export function lackOf(
+export function missingQuorumOf(
   view: ClusterView,
   { nodeId, configuration }: Pick<ClusterNode, "nodeId" | "configuration">,
   kind: MessageKind,
-): Backing | undefined {
-  return electoratesOf(view, configuration)
-    .map((electorate) => ({
-      ...electorate,
-      reached: electorate.voters.filter((voter) => isAnswered(view, nodeId, voter, kind)).length,
+): ReachableVoters | undefined {
+  return voterSetsOf(view, configuration)
+    .map((voterSet) => ({
+      ...voterSet,
+      reached: voterSet.voters.filter((voter) => canRoundTrip(view, nodeId, voter, kind)).length,
     }))
     .find(({ reached, needed }) => reached < needed);
 }
@@ -124,7 +124,10 @@ export function lackOf(
 export function reachesMajority(view: ClusterView, node: ClusterNode): boolean {
   const { nodeId } = node;
   const { configuration } = bestInformed(view) ?? node;
-  return takesPart(node) && lackOf(view, { nodeId, configuration }, "append") === undefined;
+  return (
+    isParticipating(node) &&
+    missingQuorumOf(view, { nodeId, configuration }, "append") === undefined
+  );
 }
 
 /** Returns true if the link is cut for all message kinds. */

@@ -20,16 +20,16 @@ const EXCLUDED = {
  * @param formatTicks formats a duration that is given in ticks.
  */
 export function reasonText(
-  why: RoleReason,
+  reason: RoleReason,
   nodeId: NodeId,
   term: Term,
-  stretch: (ticks: number) => string = (ticks) => `${ticks} ticks`,
+  formatTicks: (ticks: number) => string = (ticks) => `${ticks} ticks`,
 ): string {
-  switch (why.kind) {
+  switch (reason.kind) {
     case "heard-no-leader":
-      return `heard no leader for ${stretch(why.ticks)}`;
+      return `heard no leader for ${formatTicks(reason.ticks)}`;
     case "heard-no-majority":
-      return `heard no majority for ${stretch(why.ticks)}`;
+      return `heard no majority for ${formatTicks(reason.ticks)}`;
     case "undecided":
       return "the election before was not decided in time";
     case "told-to-campaign":
@@ -41,13 +41,13 @@ export function reasonText(
     case "votes-alone":
       return "no other vote is needed";
     case "won":
-      return `won with the votes of ${votersText(why.votes, nodeId)}`;
+      return `won with the votes of ${votersText(reason.votes, nodeId)}`;
     case "voted":
-      return `voted for ${why.candidateId}`;
+      return `voted for ${reason.candidateId}`;
     case "heard-leader":
-      return `${why.leaderId} leads term ${term}`;
+      return `${reason.leaderId} leads term ${term}`;
     case "heard-term":
-      return `heard of term ${term} from ${why.from}`;
+      return `heard of term ${term} from ${reason.from}`;
     case "refused":
       return "a majority refused its vote";
     case "became-voter":
@@ -57,7 +57,7 @@ export function reasonText(
     case "removed":
       return "the configuration without it is committed";
     case "excluded":
-      return EXCLUDED[why.exclusion];
+      return EXCLUDED[reason.exclusion];
   }
 }
 

@@ -2,29 +2,29 @@
 import { expect, describe, test } from "vitest";
 import { createTape, joinTapes, type TapeModel } from "./tape.ts";
 import { createFold, type Observation } from "./index.ts";
-import * as say from "./testing/index.ts";
+import * as fixtures from "./testing/index.ts";
 
-const killed = (nodeId: number): say.Said => [nodeId, say.killed];
-const leads = (nodeId: number, term: number): say.Said => [
+const killed = (nodeId: number): fixtures.Said => [nodeId, fixtures.killed];
+const leads = (nodeId: number, term: number): fixtures.Said => [
   nodeId,
-  say.role("leader", term, { leaderId: nodeId }),
+  fixtures.role("leader", term, { leaderId: nodeId }),
 ];
-const follows = (nodeId: number, term: number): say.Said => [nodeId, say.role("follower", term)];
-const commits = (nodeId: number, index: number): say.Said => [nodeId, say.committed(index)];
-const health = (nodeId: number, state: "running" | "paused" | "starting"): say.Said => [
+const follows = (nodeId: number, term: number): fixtures.Said => [nodeId, fixtures.role("follower", term)];
+const commits = (nodeId: number, index: number): fixtures.Said => [nodeId, fixtures.committed(index)];
+const health = (nodeId: number, state: "running" | "paused" | "starting"): fixtures.Said => [
   nodeId,
-  say.health(state),
+  fixtures.health(state),
 ];
 
 /**
  * Creates observations that start with three running followers and continue with `more`, one per
  * second.
  */
-function observed(more: readonly say.Said[]): readonly Observation[] {
-  return say.observed([...say.running(3), ...more], 1_000_000);
+function observed(more: readonly fixtures.Said[]): readonly Observation[] {
+  return fixtures.observed([...fixtures.running(3), ...more], 1_000_000);
 }
 
-function tapeOf(...more: readonly say.Said[]): TapeModel {
+function tapeOf(...more: readonly fixtures.Said[]): TapeModel {
   const tape = createTape();
   for (const observation of observed(more)) tape.take(observation);
   return tape.model();
@@ -86,9 +86,9 @@ describe("the tape", () => {
   });
 
   test("a tape that is built in two parts equals the whole tape, for every split point", () => {
-    const story = [leads(1, 1), commits(1, 1), killed(1), follows(2, 2), leads(2, 2), killed(3)];
-    const observations = observed(story);
-    const whole = tapeOf(...story);
+    const events = [leads(1, 1), commits(1, 1), killed(1), follows(2, 2), leads(2, 2), killed(3)];
+    const observations = observed(events);
+    const whole = tapeOf(...events);
     for (const at of observations.keys()) {
       const first = createTape();
       const folding = createFold();
@@ -96,13 +96,13 @@ describe("the tape", () => {
         first.take(observation);
         folding.apply(observation);
       }
-      const goingOn = createTape(folding.snapshot(), first.model());
+      const continued = createTape(folding.snapshot(), first.model());
       const second = createTape(folding.snapshot());
       for (const observation of observations.slice(at)) {
-        goingOn.take(observation);
+        continued.take(observation);
         second.take(observation);
       }
-      expect(goingOn.model()).toEqual(whole);
+      expect(continued.model()).toEqual(whole);
       expect(joinTapes([first.model(), second.model()])).toEqual(whole);
     }
   });

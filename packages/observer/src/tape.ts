@@ -40,13 +40,13 @@ export const EMPTY_TAPE: TapeModel = { bands: [], writes: [], kills: [] };
  */
 const MARKS_MAX = 4000;
 /** Writes that are closer together than this are shown as one mark. */
-const WRITE_APART_US = 20_000;
+const WRITE_GAP_US_MIN = 20_000;
 
 /**
  * Downsamples marks that exceed MARKS_MAX. Of marks that are close together, keeps the first one
  * with the highest weight.
  */
-function apart<Mark>(
+function downsample<Mark>(
   marks: readonly Mark[],
   atUs: (mark: Mark) => number,
   weightOf: (mark: Mark) => number = () => 0,
@@ -68,12 +68,12 @@ function apart<Mark>(
   return kept;
 }
 
-const itself = (us: number): number => us;
+const identity = (us: number): number => us;
 const killedUs = (kill: Kill): number => kill.atUs;
 
 /** Downsamples bands, preferring the longest ones. */
-function bandsApart(bands: readonly Band[]): Band[] {
-  return apart(
+function downsampleBands(bands: readonly Band[]): Band[] {
+  return downsample(
     bands,
     ({ fromUs }) => fromUs,
     ({ fromUs, toUs }) => (toUs ?? Infinity) - fromUs,
@@ -89,22 +89,22 @@ export function joinTapes(parts: readonly TapeModel[]): TapeModel {
   for (const band of parts.flatMap((part) => part.bands)) {
     const last = bands.at(-1);
     if (last?.toUs === null) {
-      const goesOn = last.leaderId === band.leaderId && last.term === band.term;
-      bands[bands.length - 1] = { ...last, toUs: goesOn ? band.toUs : band.fromUs };
-      if (goesOn) continue;
+      const continues = last.leaderId === band.leaderId && last.term === band.term;
+      bands[bands.length - 1] = { ...last, toUs: continues ? band.toUs : band.fromUs };
+      if (continues) continue;
     }
     bands.push(band);
   }
   const writes = parts.flatMap((part) => part.writes);
   const kills = parts.flatMap((part) => part.kills);
   return {
-    bands: bandsApart(bands),
-    writes: apart(writes, itself),
-    kills: apart(kills, killedUs),
+    bands: downsampleBands(bands),
+    writes: downsample(writes, identity),
+    kills: downsample(kills, killedUs),
   };
 }
 
-type Known = Pick<ClusterNode, "nodeId" | "role" | "term" | "health">;
+type NodeState = Pick<ClusterNode, "nodeId" | "role" | "term" | "health">;
 
 const UNKNOWN = { role: "follower", term: 0, health: "running" } as const;
 
@@ -114,7 +114,7 @@ const UNKNOWN = { role: "follower", term: 0, health: "running" } as const;
  * @param before the tape of the time before `start`.
  */
 export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = EMPTY_TAPE): Tape {
-  const nodes = new Map<number, Known>(start.nodes.map((node) => [node.nodeId, node]));
+  const nodes = new Map<number, NodeState>(start.nodes.map((node) => [node.nodeId, node]));
   let bands: Band[] = [...before.bands];
   let writes: number[] = [...before.writes];
   let kills: Kill[] = [...before.kills];
@@ -122,7 +122,7 @@ export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = 
   let model: TapeModel | null = null;
 
   /** Ends the open band and starts a new one if the leader or its term has changed. */
-  function paint(atUs: number): void {
+  function updateBands(atUs: number): void {
     const now = leaderOf({ nodes: nodes.values() });
     if (open?.leaderId === now?.nodeId && open?.term === now?.term) return;
     model = null;
@@ -130,44 +130,44 @@ export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = 
     open =
       now === undefined ? null : { fromUs: atUs, toUs: null, term: now.term, leaderId: now.nodeId };
     if (open !== null) bands.push(open);
-    if (bands.length > MARKS_MAX) bands = bandsApart(bands);
+    if (bands.length > MARKS_MAX) bands = downsampleBands(bands);
   }
 
-  function know(nodeId: number, change: Partial<Known>, atUs: number): void {
+  function updateNode(nodeId: number, change: Partial<NodeState>, atUs: number): void {
     const { role, term, health } = nodes.get(nodeId) ?? UNKNOWN;
     nodes.set(nodeId, { nodeId, role, term, health, ...change });
-    paint(atUs);
+    updateBands(atUs);
   }
 
   function changeHealth(nodeId: number, health: Health, atUs: number): void {
     const before = nodes.get(nodeId)?.health;
     if (health === "crashed" && before !== undefined && before !== "crashed") {
-      kills = apart([...kills, { atUs, nodeId }], killedUs);
+      kills = downsample([...kills, { atUs, nodeId }], killedUs);
       model = null;
     }
-    know(nodeId, health === "starting" ? { health, role: "follower" } : { health }, atUs);
+    updateNode(nodeId, health === "starting" ? { health, role: "follower" } : { health }, atUs);
   }
 
   function write(atUs: number): void {
-    if (atUs - (writes.at(-1) ?? -Infinity) < WRITE_APART_US) return;
+    if (atUs - (writes.at(-1) ?? -Infinity) < WRITE_GAP_US_MIN) return;
     writes.push(atUs);
-    if (writes.length > MARKS_MAX) writes = apart(writes, itself);
+    if (writes.length > MARKS_MAX) writes = downsample(writes, identity);
     model = null;
   }
 
-  paint(start.timeUs);
+  updateBands(start.timeUs);
   return {
     take({ nodeId, timeUs, body }) {
       switch (body.kind) {
         case "role-changed":
-          return know(nodeId, { role: body.role, term: body.term }, timeUs);
+          return updateNode(nodeId, { role: body.role, term: body.term }, timeUs);
         case "node-view":
-          return know(nodeId, { role: body.view.role, term: body.view.term }, timeUs);
+          return updateNode(nodeId, { role: body.view.role, term: body.view.term }, timeUs);
         case "health-changed":
           return changeHealth(nodeId, body.health, timeUs);
         case "node-removed":
           nodes.delete(nodeId);
-          return paint(timeUs);
+          return updateBands(timeUs);
         case "commit-advanced":
           if (open?.leaderId === nodeId) write(timeUs);
           return;

@@ -32,8 +32,8 @@ test("endedTermOf returns null if a follower reports a leader that has not repor
   const [first, , third] = nodes({ health: "crashed" });
   const known = nodes({ health: "crashed" }, candidate);
   expect(endedTermOf(known)).toBe(3);
-  const heard = [first!, known[1]!, { ...third!, term: 4, leaderId: 2 }];
-  expect(endedTermOf(heard)).toBeNull();
+  const withNewLeader = [first!, known[1]!, { ...third!, term: 4, leaderId: 2 }];
+  expect(endedTermOf(withNewLeader)).toBeNull();
 });
 
 test("entryAt finds an entry by index when the entries in view do not start at 1", () => {

@@ -250,7 +250,7 @@ export const REQUESTS_IN_VIEW_MAX = 200;
 export const MESSAGES_IN_VIEW_MAX = 4000;
 export const VIOLATIONS_IN_VIEW_MAX = 20;
 /** The time for which an ended message stays in the view, so that its end can be animated. */
-export const MESSAGE_AFTERLIFE_US = 700_000;
+export const ENDED_MESSAGE_RETENTION_US = 700_000;
 
 export function linkKey(source: NodeId, target: NodeId): string {
   return `${source}>${target}`;
@@ -285,7 +285,7 @@ export function isExcluded(node: ClusterNode): boolean {
 }
 
 /** Returns true if the node is a candidate or a pre-candidate. */
-export function isAsking({ role }: Pick<ClusterNode, "role">): boolean {
+export function isCampaigning({ role }: Pick<ClusterNode, "role">): boolean {
   return role === "candidate" || role === "pre-candidate";
 }
 

@@ -3,16 +3,23 @@
  */
 import type { NodeId } from "@raftarium/raft";
 import { holdersOf } from "./copies.ts";
-import { electoratesOf, isAnswered, lackOf, passes, takesPart, type Backing } from "./reach.ts";
+import {
+  voterSetsOf,
+  canRoundTrip,
+  missingQuorumOf,
+  passes,
+  isParticipating,
+  type ReachableVoters,
+} from "./reach.ts";
 import {
   entryAt,
-  isAsking,
+  isCampaigning,
   leaderOf,
   nodeById,
   type ClusterNode,
   type ClusterView,
 } from "./view.ts";
-import type { Count, Why } from "./why.ts";
+import type { QuorumCount, Why } from "./why.ts";
 
 /** Returns the reason why a node is blocked or waiting, or null if it is healthy and idle. */
 export function whyOfNode(view: ClusterView, nodeId: NodeId): Why | null {
@@ -24,19 +31,19 @@ export function whyOfNode(view: ClusterView, nodeId: NodeId): Why | null {
   if (exclusion !== undefined) return { kind: "excluded", nodeId, exclusion };
   if (expectedAt !== undefined) return { kind: "misplaced", nodeId, expectedAt };
   if (waitingSinceUs !== undefined) return { kind: "disk-waits", nodeId, sinceUs: waitingSinceUs };
-  if (node.role === "leader") return whyOfLeader(view, node);
+  if (node.role === "leader") return diagnoseLeader(view, node);
   const leader = leaderOf(view);
   const follows = leader !== undefined && node.leaderId === leader.nodeId;
   if (follows && passes(view, leader.nodeId, nodeId, "heartbeat")) {
-    return whyOfFollower(view, node, leader);
+    return diagnoseFollower(view, node, leader);
   }
-  return whyLeaderless(view, node, leader);
+  return diagnoseLeaderlessNode(view, node, leader);
 }
 
-function whyOfLeader(view: ClusterView, node: ClusterNode): Why | null {
+function diagnoseLeader(view: ClusterView, node: ClusterNode): Why | null {
   const { nodeId, term, transferTargetId, commitIndex, lastIndex } = node;
-  const lack = lackOf(view, node, "append");
-  if (lack !== undefined) return fewReached(node, "write", lack);
+  const missingQuorum = missingQuorumOf(view, node, "append");
+  if (missingQuorum !== undefined) return quorumUnreachable(node, "write", missingQuorum);
   const later = leaderOf(view);
   if (later !== undefined && later.term > term) {
     return { kind: "deposed", nodeId, leaderId: later.nodeId, term: later.term };
@@ -50,26 +57,27 @@ function whyOfLeader(view: ClusterView, node: ClusterNode): Why | null {
 export function whyOfEntry(view: ClusterView, leader: ClusterNode, index: number): Why {
   const term = entryAt(leader, index)?.term ?? leader.term;
   const holders = holdersOf(view, index, term);
-  const counts = electoratesOf(view, leader.configuration).map(({ voters, needed }) => ({
+  const counts = voterSetsOf(view, leader.configuration).map(({ voters, needed }) => ({
     has: voters.filter((voter) => holders.includes(voter)).length,
     of: voters.length,
     needed,
   }));
-  const lack = counts.find(({ has, needed }) => has < needed);
+  const missingQuorum = counts.find(({ has, needed }) => has < needed);
   if (term < leader.term) {
     const own = leader.entries.find((other) => other.term === leader.term);
-    if (lack === undefined || own === undefined) return { kind: "older-term-waits", index, term };
+    if (missingQuorum === undefined || own === undefined)
+      return { kind: "older-term-waits", index, term };
     return { kind: "own-term-commits", index, ownIndex: own.index };
   }
   const slow = view.nodes.filter(
     ({ nodeId, waitingSinceUs }) => waitingSinceUs !== undefined && !holders.includes(nodeId),
   );
-  const count: Count = lack ?? counts[0] ?? { has: 0, of: 0, needed: 0 };
+  const count: QuorumCount = missingQuorum ?? counts[0] ?? { has: 0, of: 0, needed: 0 };
   return { kind: "few-copies", index, count, slow: slow.map(({ nodeId }) => nodeId) };
 }
 
 /** Diagnoses a follower or learner that receives the leader's heartbeats. */
-function whyOfFollower(view: ClusterView, node: ClusterNode, leader: ClusterNode): Why | null {
+function diagnoseFollower(view: ClusterView, node: ClusterNode, leader: ClusterNode): Why | null {
   const { nodeId, lastIndex } = node;
   const sourceId = leader.nodeId;
   const snapshot = node.snapshotTransfers.find((transfer) => transfer.direction === "receiving");
@@ -83,35 +91,36 @@ function whyOfFollower(view: ClusterView, node: ClusterNode, leader: ClusterNode
 }
 
 /** Diagnoses a node that has no contact with a leader, whether or not one exists. */
-function whyLeaderless(
+function diagnoseLeaderlessNode(
   view: ClusterView,
   node: ClusterNode,
   leader: ClusterNode | undefined,
 ): Why | null {
   const { nodeId, election, role, leaderId } = node;
-  const [{ voters, needed }] = electoratesOf(view, node.configuration);
+  const [{ voters, needed }] = voterSetsOf(view, node.configuration);
   if (leader === undefined) {
-    const nobody = whyNobodyLeads(view, node);
-    if (nobody !== null) return nobody;
+    const clusterDiagnosis = diagnoseLeaderlessCluster(view, node);
+    if (clusterDiagnosis !== null) return clusterDiagnosis;
   }
-  const lack = lackOf(view, node, "pre-vote");
-  if (lack !== undefined) return fewReached(node, "election", lack);
+  const missingQuorum = missingQuorumOf(view, node, "pre-vote");
+  if (missingQuorum !== undefined) return quorumUnreachable(node, "election", missingQuorum);
   const split = splitVote(view, node);
   if (split !== null) return split;
-  const asks = isAsking(node);
+  const isCandidate = isCampaigning(node);
   if (election !== undefined && election.rejected.length > 0) {
     const { preVote, rejected, refusals } = election;
     const kind = preVote ? "pre-vote" : "vote";
-    const isOpen = (voter: NodeId): boolean =>
-      !rejected.includes(voter) && isAnswered(view, nodeId, voter, kind);
-    const isLost = voters.filter(isOpen).length < needed;
-    if (isLost || !asks) return { kind: "votes-refused", nodeId, preVote, rejected, refusals };
+    const mayGrant = (voter: NodeId): boolean =>
+      !rejected.includes(voter) && canRoundTrip(view, nodeId, voter, kind);
+    const isLost = voters.filter(mayGrant).length < needed;
+    if (isLost || !isCandidate)
+      return { kind: "votes-refused", nodeId, preVote, rejected, refusals };
   }
   if (leader !== undefined && !passes(view, leader.nodeId, nodeId, "heartbeat")) {
     return { kind: "unheard", nodeId, sourceId: leader.nodeId };
   }
   if (role === "learner") return { kind: "learns", nodeId };
-  if (!asks) return { kind: "timer-awaited", nodeId, leaderId };
+  if (!isCandidate) return { kind: "timer-awaited", nodeId, leaderId };
   const count = { has: node.votesGranted.length, of: voters.length, needed };
   return { kind: "votes-awaited", nodeId, preVote: role === "pre-candidate", count };
 }
@@ -120,15 +129,15 @@ function whyLeaderless(
  * Returns the reason why the cluster cannot elect a leader, or null if the next election can
  * succeed.
  */
-export function whyNobodyLeads(view: ClusterView, node: ClusterNode): Why | null {
-  for (const { voters, needed } of electoratesOf(view, node.configuration)) {
-    const running = voters.filter((voter) => takesPart(nodeById(view, voter)));
+export function diagnoseLeaderlessCluster(view: ClusterView, node: ClusterNode): Why | null {
+  for (const { voters, needed } of voterSetsOf(view, node.configuration)) {
+    const running = voters.filter((voter) => isParticipating(nodeById(view, voter)));
     if (running.length < needed) {
       return { kind: "few-running", count: { has: running.length, of: voters.length, needed } };
     }
-    const isBacked = (voter: NodeId): boolean =>
-      voters.filter((other) => isAnswered(view, voter, other, "pre-vote")).length >= needed;
-    if (!running.some(isBacked)) return { kind: "no-side", needed, of: voters.length };
+    const reachesQuorum = (voter: NodeId): boolean =>
+      voters.filter((other) => canRoundTrip(view, voter, other, "pre-vote")).length >= needed;
+    if (!running.some(reachesQuorum)) return { kind: "no-side", needed, of: voters.length };
   }
   return null;
 }
@@ -139,28 +148,28 @@ export function whyNobodyLeads(view: ClusterView, node: ClusterNode): Why | null
  */
 export function splitVote(view: ClusterView, node: ClusterNode): Why | null {
   const { term } = node;
-  const standing = view.nodes.filter(
-    (other) => other.role === "candidate" && other.term === term && takesPart(other),
+  const candidates = view.nodes.filter(
+    (other) => other.role === "candidate" && other.term === term && isParticipating(other),
   );
-  if (standing.length < 2) return null;
-  const [{ voters, needed }] = electoratesOf(view, node.configuration);
+  if (candidates.length < 2) return null;
+  const [{ voters, needed }] = voterSetsOf(view, node.configuration);
   const votes = voters.flatMap((voter) => nodeById(view, voter) ?? []);
   const hasVoted = (other: ClusterNode): boolean =>
     other.term > term || (other.term === term && other.votedFor !== null);
-  const free = votes.filter((other) => takesPart(other) && !hasVoted(other)).length;
-  const canWin = standing.some(
+  const free = votes.filter((other) => isParticipating(other) && !hasVoted(other)).length;
+  const canWin = candidates.some(
     ({ nodeId }) =>
       votes.filter((other) => other.term === term && other.votedFor === nodeId).length + free >=
       needed,
   );
   if (canWin) return null;
-  return { kind: "votes-split", term, candidates: standing.map(({ nodeId }) => nodeId), needed };
+  return { kind: "votes-split", term, candidates: candidates.map(({ nodeId }) => nodeId), needed };
 }
 
-function fewReached(
+function quorumUnreachable(
   { nodeId, configuration }: ClusterNode,
   purpose: "write" | "election",
-  { reached, voters, needed }: Backing,
+  { reached, voters, needed }: ReachableVoters,
 ): Why {
   const isJoint = configuration.votersOutgoing.length > 0;
   const count = { has: reached, of: voters.length, needed };

@@ -16,47 +16,47 @@ import { whyOfEntry, whyOfNode } from "./why-node.ts";
  */
 export function whyOfRequest(view: ClusterView, request: RequestView): Why | null {
   if (request.outcome !== null || request.abandoned === true) return null;
-  const found = whyNot(view, request);
+  const found = diagnosePendingRequest(view, request);
   const isRead = found.kind === "few-reached" && found.purpose === "write" && !request.write;
-  const why: Why = isRead ? { ...found, purpose: "read" } : found;
-  return view.frozen && weightOf(why) === "usual" ? { kind: "frozen" } : why;
+  const diagnosis: Why = isRead ? { ...found, purpose: "read" } : found;
+  return view.frozen && weightOf(diagnosis) === "usual" ? { kind: "frozen" } : diagnosis;
 }
 
-function whyNot(view: ClusterView, request: RequestView): Why {
+function diagnosePendingRequest(view: ClusterView, request: RequestView): Why {
   const { nodeId, forwardedTo, index, term } = request;
-  const asked = nodeById(view, nodeId);
-  if (asked === undefined || asked.health !== "running") return blocked(view, nodeId);
-  if (index !== null && term !== null) return whyOfProposed(view, request, index, term);
-  const leaderId = forwardedTo ?? asked.leaderId ?? nodeId;
+  const receiver = nodeById(view, nodeId);
+  if (receiver === undefined || receiver.health !== "running") return diagnoseWaitAt(view, nodeId);
+  if (index !== null && term !== null) return diagnoseProposedRequest(view, request, index, term);
+  const leaderId = forwardedTo ?? receiver.leaderId ?? nodeId;
   const leader = nodeById(view, leaderId);
   // If the known leader is dead and the request was not forwarded, the request waits for this node
   // to find a new leader.
-  const isMissed = forwardedTo === null && leader !== undefined && !hasProcess(leader);
-  if (leaderId === nodeId || isMissed) return blocked(view, nodeId);
+  const isLeaderDead = forwardedTo === null && leader !== undefined && !hasProcess(leader);
+  if (leaderId === nodeId || isLeaderDead) return diagnoseWaitAt(view, nodeId);
   const kind = request.write ? "append" : "read-index";
   if (!passes(view, nodeId, leaderId, kind)) {
     return { kind: "unheard", nodeId: leaderId, sourceId: nodeId };
   }
-  return blocked(view, leaderId);
+  return diagnoseWaitAt(view, leaderId);
 }
 
-function whyOfProposed(
+function diagnoseProposedRequest(
   view: ClusterView,
   { nodeId }: RequestView,
   index: number,
   term: number,
 ): Why {
-  const knows = view.nodes.find(
+  const committedAt = view.nodes.find(
     (node) => node.commitIndex >= index && entryAt(node, index)?.term === term,
   );
-  if (knows !== undefined) return whyNotApplied(view, nodeId, index);
+  if (committedAt !== undefined) return diagnoseCommittedRequest(view, nodeId, index);
   const leader = leaderOf(view);
-  if (leader === undefined) return blocked(view, nodeId);
+  if (leader === undefined) return diagnoseWaitAt(view, nodeId);
   if (entryAt(leader, index)?.term !== term) {
     return { kind: "overruled", index, leaderId: leader.nodeId };
   }
-  const why = whyOfNode(view, leader.nodeId);
-  if (why !== null && weightOf(why) === "trouble") return why;
+  const diagnosis = whyOfNode(view, leader.nodeId);
+  if (diagnosis !== null && weightOf(diagnosis) === "trouble") return diagnosis;
   return whyOfEntry(view, leader, index);
 }
 
@@ -64,13 +64,13 @@ function whyOfProposed(
  * Diagnoses a request whose entry is committed but not yet applied on the node that received the
  * request.
  */
-function whyNotApplied(view: ClusterView, nodeId: number, index: number): Why {
-  const why = whyOfNode(view, nodeId);
-  if (why !== null && weightOf(why) === "trouble") return why;
+function diagnoseCommittedRequest(view: ClusterView, nodeId: number, index: number): Why {
+  const diagnosis = whyOfNode(view, nodeId);
+  if (diagnosis !== null && weightOf(diagnosis) === "trouble") return diagnosis;
   return { kind: "not-applied", index, nodeId };
 }
 
 /** Diagnoses the node at which a request is currently waiting. */
-function blocked(view: ClusterView, nodeId: number): Why {
+function diagnoseWaitAt(view: ClusterView, nodeId: number): Why {
   return whyOfNode(view, nodeId) ?? { kind: "at-node", nodeId };
 }

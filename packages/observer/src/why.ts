@@ -6,7 +6,7 @@ import type { Exclusion, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { Health, RefusedVote } from "./observation.ts";
 
 /** Progress towards a quorum: `has` out of `of` voters agree, and `needed` are required. */
-export interface Count {
+export interface QuorumCount {
   readonly has: number;
   readonly of: number;
   readonly needed: number;
@@ -19,24 +19,24 @@ interface VotesRefused {
   readonly refusals: readonly RefusedVote[];
 }
 
-interface FewReached {
+interface QuorumUnreachable {
   readonly kind: "few-reached";
   readonly purpose: "write" | "read" | "election";
-  readonly count: Count;
+  readonly count: QuorumCount;
   /** In joint consensus, the voter set that lacks a majority. Null otherwise. */
   readonly half: readonly NodeId[] | null;
 }
 
 /** A diagnosis that concerns one node. */
-type AtNode = { readonly nodeId: NodeId } & (
+type NodeDiagnosis = { readonly nodeId: NodeId } & (
   | { readonly kind: "not-running"; readonly health: Health }
   | { readonly kind: "paused" | "disk-full" | "learns" | "at-node" }
   | { readonly kind: "excluded"; readonly exclusion: Exclusion }
   | { readonly kind: "misplaced"; readonly expectedAt: string }
   | { readonly kind: "disk-waits"; readonly sinceUs: number }
-  | FewReached
+  | QuorumUnreachable
   | VotesRefused
-  | { readonly kind: "votes-awaited"; readonly preVote: boolean; readonly count: Count }
+  | { readonly kind: "votes-awaited"; readonly preVote: boolean; readonly count: QuorumCount }
   | { readonly kind: "timer-awaited"; readonly leaderId: NodeId | null }
   | { readonly kind: "deposed"; readonly leaderId: NodeId; readonly term: Term }
   | { readonly kind: "hands-over"; readonly targetId: NodeId }
@@ -52,23 +52,23 @@ interface VotesSplit {
   readonly needed: number;
 }
 
-interface FewCopies {
+interface TooFewReplicas {
   readonly kind: "few-copies";
   readonly index: LogIndex;
-  readonly count: Count;
+  readonly count: QuorumCount;
   /** The nodes that do not have the entry on disk and have a slow disk write pending. */
   readonly slow: readonly NodeId[];
 }
 
 export type Why =
-  | AtNode
+  | NodeDiagnosis
   // The cluster cannot elect a leader.
-  | { readonly kind: "few-running"; readonly count: Count }
+  | { readonly kind: "few-running"; readonly count: QuorumCount }
   /** Enough nodes are running, but no partition contains a majority. */
   | { readonly kind: "no-side"; readonly needed: number; readonly of: number }
   | VotesSplit
   // An entry is not committed.
-  | FewCopies
+  | TooFewReplicas
   /** An entry from an earlier term cannot be committed by counting replicas (section 5.4.2). */
   | { readonly kind: "older-term-waits"; readonly index: LogIndex; readonly term: Term }
   /**
@@ -83,9 +83,9 @@ export type Why =
  * The severity of a diagnosis: progress is blocked (`trouble`), the cause is already visible in the
  * node's state (`plain`), or the wait is part of normal operation (`usual`).
  */
-export type Weight = "trouble" | "plain" | "usual";
+export type Severity = "trouble" | "plain" | "usual";
 
-const PLAIN: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
+const OBVIOUS_KINDS: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
   "not-running",
   "paused",
   "excluded",
@@ -93,7 +93,7 @@ const PLAIN: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
   "learns",
   "frozen",
 ]);
-const USUAL: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
+const NORMAL_KINDS: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
   "votes-awaited",
   "timer-awaited",
   "few-copies",
@@ -102,7 +102,7 @@ const USUAL: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
   "at-node",
 ]);
 
-export function weightOf({ kind }: Why): Weight {
-  if (PLAIN.has(kind)) return "plain";
-  return USUAL.has(kind) ? "usual" : "trouble";
+export function weightOf({ kind }: Why): Severity {
+  if (OBVIOUS_KINDS.has(kind)) return "plain";
+  return NORMAL_KINDS.has(kind) ? "usual" : "trouble";
 }

@@ -4,7 +4,7 @@
  */
 import { linesOf } from "@raftarium/bytes";
 import {
-  beginningOf,
+  startTimeOf,
   createFold,
   createTape,
   type Chunk,
@@ -12,8 +12,8 @@ import {
   type TapeModel,
 } from "@raftarium/observer";
 import { createFeed, type FeedLine } from "@raftarium/words";
-import { packText, unpackText } from "./gzip.ts";
-import { recordedJson } from "./recorded-json.ts";
+import { compressText, decompressText } from "./gzip.ts";
+import { parseRecordedJson } from "./recorded-json.ts";
 import { viewFromJson, viewToJson, type ViewJson } from "./view-json.ts";
 
 export interface ChunkSummary {
@@ -39,19 +39,19 @@ export interface PackedChunk {
 }
 
 /** The number of observations to process before yielding to the event loop. */
-const SLICE = 100;
+const OBSERVATIONS_PER_YIELD = 100;
 
 /** A cooperative task: a generator that yields regularly so that the caller can run other work. */
-type Steps<Result> = Generator<void, Result, void>;
+type CooperativeTask<Result> = Generator<void, Result, void>;
 
-function* summaryOf(chunk: Chunk): Steps<ChunkSummary> {
+function* summaryOf(chunk: Chunk): CooperativeTask<ChunkSummary> {
   const { keyframe, observations } = chunk;
   const folding = createFold(keyframe);
   const feed = createFeed();
   const tape = createTape(keyframe);
   const before = () => folding.glance();
   for (const [at, observation] of observations.entries()) {
-    if (at % SLICE === 0) yield;
+    if (at % OBSERVATIONS_PER_YIELD === 0) yield;
     feed.take(observation, before);
     tape.take(observation);
     folding.apply(observation);
@@ -59,17 +59,17 @@ function* summaryOf(chunk: Chunk): Steps<ChunkSummary> {
   return {
     fromCount: keyframe.version,
     count: observations.length,
-    fromUs: beginningOf(chunk),
+    fromUs: startTimeOf(chunk),
     toUs: folding.snapshot().timeUs,
     tape: tape.model(),
     lines: feed.lines(),
   };
 }
 
-function* textOf(chunk: Chunk): Steps<string> {
+function* textOf(chunk: Chunk): CooperativeTask<string> {
   const lines = [JSON.stringify({ view: viewToJson(chunk.keyframe) })];
   for (const [at, observation] of chunk.observations.entries()) {
-    if (at % SLICE === 0) yield;
+    if (at % OBSERVATIONS_PER_YIELD === 0) yield;
     lines.push(JSON.stringify(observation));
   }
   return `${lines.join("\n")}\n`;
@@ -79,20 +79,20 @@ function* textOf(chunk: Chunk): Steps<string> {
  * Runs a cooperative task to completion, awaiting `pause` at each yield so that other work is not
  * blocked.
  */
-async function paced<Result>(
-  steps: Steps<Result>,
+async function runWithPauses<Result>(
+  task: CooperativeTask<Result>,
   pause: () => Promise<void> | null,
 ): Promise<Result> {
   for (;;) {
-    const { done, value } = steps.next();
+    const { done, value } = task.next();
     if (done === true) return value;
     await pause();
   }
 }
 
-function atOnce<Result>(steps: Steps<Result>): Result {
+function runSync<Result>(task: CooperativeTask<Result>): Result {
   for (;;) {
-    const { done, value } = steps.next();
+    const { done, value } = task.next();
     if (done === true) return value;
   }
 }
@@ -101,30 +101,33 @@ export async function packChunk(
   chunk: Chunk,
   pause: () => Promise<void> | null = () => null,
 ): Promise<PackedChunk> {
-  return { summary: await paced(summaryOf(chunk), pause), bytes: await packedBytes(chunk, pause) };
+  return {
+    summary: await runWithPauses(summaryOf(chunk), pause),
+    bytes: await compressChunkBytes(chunk, pause),
+  };
 }
 
-export async function packedBytes(
+export async function compressChunkBytes(
   chunk: Chunk,
   pause: () => Promise<void> | null = () => null,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  return packText(await paced(textOf(chunk), pause));
+  return compressText(await runWithPauses(textOf(chunk), pause));
 }
 
 /** Compresses a chunk synchronously, for callers such as the simulator that cannot await. */
-export function packChunkAtOnce(
+export function compressChunkSync(
   chunk: Chunk,
-  pack: (text: string) => Uint8Array<ArrayBuffer>,
+  compress: (text: string) => Uint8Array<ArrayBuffer>,
 ): PackedChunk {
-  return { summary: atOnce(summaryOf(chunk)), bytes: pack(atOnce(textOf(chunk))) };
+  return { summary: runSync(summaryOf(chunk)), bytes: compress(runSync(textOf(chunk))) };
 }
 
-export async function unpackChunk({ bytes }: Pick<PackedChunk, "bytes">): Promise<Chunk> {
+export async function decompressChunk({ bytes }: Pick<PackedChunk, "bytes">): Promise<Chunk> {
   let view: ViewJson | null = null;
   const observations: Observation[] = [];
-  for (const line of linesOf((await unpackText(bytes)).trimEnd())) {
-    if (view === null) ({ view } = recordedJson(line) as { readonly view: ViewJson });
-    else observations.push(recordedJson(line) as Observation);
+  for (const line of linesOf((await decompressText(bytes)).trimEnd())) {
+    if (view === null) ({ view } = parseRecordedJson(line) as { readonly view: ViewJson });
+    else observations.push(parseRecordedJson(line) as Observation);
   }
   return { keyframe: viewFromJson(view!), observations };
 }

@@ -6,19 +6,24 @@
  */
 import { crc32c } from "@raftarium/bytes";
 import { EMPTY_VIEW, type Chunk, type ClusterView, type Observation } from "@raftarium/observer";
-import { packChunkAtOnce, unpackChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
+import {
+  compressChunkSync,
+  decompressChunk,
+  type ChunkSummary,
+  type PackedChunk,
+} from "./chunk.ts";
 import {
   isGzip,
   memberOf,
   membersOf,
-  packText,
-  unpackBytes,
-  unpackText,
+  compressText,
+  decompressBytes,
+  decompressText,
   type Members,
 } from "./gzip.ts";
 import { observationsOf } from "./lines.ts";
-import { recordedJson } from "./recorded-json.ts";
-import { AGAIN, RECORDING_VERSION, RecordingError, checkVersion } from "./recording-error.ts";
+import { parseRecordedJson } from "./recorded-json.ts";
+import { RETRY_HINT, RECORDING_VERSION, RecordingError, checkVersion } from "./recording-error.ts";
 
 export { RecordingError };
 
@@ -31,10 +36,10 @@ interface Header {
   readonly begunUs: number;
 }
 
-type ListedChunk = ChunkSummary & { readonly checksum: number };
+type IndexEntry = ChunkSummary & { readonly checksum: number };
 
 interface Index {
-  readonly chunks: readonly ListedChunk[];
+  readonly chunks: readonly IndexEntry[];
 }
 
 /** A recording that was loaded from a file. */
@@ -57,9 +62,9 @@ export async function recordingFile(
   begunUs: number,
 ): Promise<readonly Uint8Array<ArrayBuffer>[]> {
   return [
-    await packText(headerText(begunUs)),
+    await compressText(headerText(begunUs)),
     ...chunks.map(({ bytes }) => bytes),
-    await packText(indexText(chunks.map(listed))),
+    await compressText(indexText(chunks.map(toIndexEntry))),
   ];
 }
 
@@ -73,17 +78,17 @@ export function createFileWriter(
   gzip: (text: string) => Uint8Array,
   write: (part: Uint8Array<ArrayBuffer>) => void,
 ) {
-  const pack = (text: string) => memberOf(gzip(text));
-  const chunks: ListedChunk[] = [];
-  write(pack(headerText(begunUs)));
+  const compress = (text: string) => memberOf(gzip(text));
+  const chunks: IndexEntry[] = [];
+  write(compress(headerText(begunUs)));
   return {
     /** Writes a complete chunk. */
     take: (chunk: Chunk): void => {
-      const packed = packChunkAtOnce(chunk, pack);
-      chunks.push(listed(packed));
-      write(packed.bytes);
+      const compressed = compressChunkSync(chunk, compress);
+      chunks.push(toIndexEntry(compressed));
+      write(compressed.bytes);
     },
-    end: (): void => write(pack(indexText(chunks))),
+    end: (): void => write(compress(indexText(chunks))),
   };
 }
 
@@ -92,12 +97,12 @@ function headerText(begunUs: number): string {
   return `${JSON.stringify(header)}\n`;
 }
 
-function indexText(chunks: readonly ListedChunk[]): string {
+function indexText(chunks: readonly IndexEntry[]): string {
   const index: Index = { chunks };
   return `${JSON.stringify(index)}\n`;
 }
 
-function listed({ summary, bytes }: PackedChunk): ListedChunk {
+function toIndexEntry({ summary, bytes }: PackedChunk): IndexEntry {
   return { ...summary, checksum: crc32c(bytes) };
 }
 
@@ -109,17 +114,17 @@ function listed({ summary, bytes }: PackedChunk): ListedChunk {
  */
 export async function openRecording(
   bytes: Uint8Array<ArrayBuffer>,
-  unpacked: (chunkCount: number) => number = () => 1,
+  decompressCount: (chunkCount: number) => number = () => 1,
 ): Promise<SavedRecording> {
   if (!isGzip(bytes)) return fromLines(observationsOf(bytes));
   const found = membersOf(bytes);
-  if (found === null) return fromLines(observationsOf(await plainOf(bytes)));
+  if (found === null) return fromLines(observationsOf(await decompressPlainGzip(bytes)));
   const { begunUs, chunks } = await chunksOf(found);
-  const packed = chunks.slice(0, Math.max(0, chunks.length - unpacked(chunks.length)));
-  const opened = await Promise.all(chunks.slice(packed.length).map(unpackChunk));
+  const compressed = chunks.slice(0, Math.max(0, chunks.length - decompressCount(chunks.length)));
+  const opened = await Promise.all(chunks.slice(compressed.length).map(decompressChunk));
   return {
     begunUs,
-    chunks: packed,
+    chunks: compressed,
     start: opened[0]?.keyframe ?? EMPTY_VIEW,
     observations: opened.flatMap((chunk) => chunk.observations),
   };
@@ -130,12 +135,12 @@ function fromLines(observations: readonly Observation[]): SavedRecording {
 }
 
 /** Decompresses a gzip file that another program created. */
-async function plainOf(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
+async function decompressPlainGzip(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
   try {
-    return await unpackBytes(bytes);
+    return await decompressBytes(bytes);
   } catch (error) {
     if (error instanceof RangeError) throw new RecordingError(error.message);
-    throw new RecordingError(`its gzip data are damaged or cut off; ${AGAIN}`);
+    throw new RecordingError(`its gzip data are damaged or cut off; ${RETRY_HINT}`);
   }
 }
 
@@ -144,21 +149,21 @@ async function chunksOf({ members, rest }: Members): Promise<{
   readonly chunks: readonly PackedChunk[];
 }> {
   const { version, begunUs } = (await jsonOf(members[0])) as Partial<Header>;
-  if (version === undefined) throw new RecordingError(`its first line is damaged; ${AGAIN}`);
+  if (version === undefined) throw new RecordingError(`its first line is damaged; ${RETRY_HINT}`);
   checkVersion(version);
   const { chunks: summaries } = (await jsonOf(members.at(-1))) as Partial<Index>;
   if (summaries === undefined || rest.length > 0) {
     throw new RecordingError(
-      `expected an index at its end, got none: it is cut off or damaged; ${AGAIN}`,
+      `expected an index at its end, got none: it is cut off or damaged; ${RETRY_HINT}`,
     );
   }
   const chunks = members.slice(1, -1);
-  const isWhole =
+  const isIntact =
     chunks.length === summaries.length &&
     summaries.every(({ checksum }, at) => crc32c(chunks[at] ?? new Uint8Array()) === checksum);
-  if (!isWhole) {
+  if (!isIntact) {
     throw new RecordingError(
-      `expected ${summaries.length} whole parts, got damaged ones; ${AGAIN}`,
+      `expected ${summaries.length} whole parts, got damaged ones; ${RETRY_HINT}`,
     );
   }
   return {
@@ -174,7 +179,7 @@ async function chunksOf({ members, rest }: Members): Promise<{
 async function jsonOf(member: Uint8Array<ArrayBuffer> | undefined): Promise<object> {
   if (member === undefined) return {};
   try {
-    return recordedJson(await unpackText(member)) as object;
+    return parseRecordedJson(await decompressText(member)) as object;
   } catch {
     return {};
   }

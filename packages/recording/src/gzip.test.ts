@@ -1,10 +1,10 @@
 /** Tests the size limit on decompression. */
 import { expect, test } from "vitest";
-import { packText, piped, unpackText } from "./gzip.ts";
+import { compressText, transformBytes, decompressText } from "./gzip.ts";
 
 test("decompression stops early when the output exceeds the size limit", async () => {
-  const packed = await packText(" ".repeat(10_000_000));
-  expect(packed.length).toBeLessThan(20_000);
+  const compressed = await compressText(" ".repeat(10_000_000));
+  expect(compressed.length).toBeLessThan(20_000);
   let passedCount = 0;
   const counting = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
     transform(chunk, controller) {
@@ -14,7 +14,9 @@ test("decompression stops early when the output exceeds the size limit", async (
   });
   const { readable, writable } = new DecompressionStream("gzip");
   const through = { writable, readable: readable.pipeThrough(counting) };
-  await expect(piped(packed, through, 100_000)).rejects.toThrow("more than 100000 bytes");
+  await expect(transformBytes(compressed, through, 100_000)).rejects.toThrow(
+    "more than 100000 bytes",
+  );
   expect(passedCount).toBeLessThan(1_000_000);
-  expect(await unpackText(packed)).toHaveLength(10_000_000);
+  expect(await decompressText(compressed)).toHaveLength(10_000_000);
 });

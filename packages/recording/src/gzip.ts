@@ -12,7 +12,7 @@ const HAS_EXTRA = 4;
  * The two-byte subfield id. It is followed by the subfield's length and the length of the whole
  * member.
  */
-const MARK = [0x52, 0x66] as const;
+const SUBFIELD_ID = [0x52, 0x66] as const;
 const FIELD_BYTES = 8;
 const EXTRA_BYTES = 2 + FIELD_BYTES;
 const LENGTH_AT = HEADER_BYTES + 6;
@@ -22,7 +22,7 @@ const BODY_AT = HEADER_BYTES + EXTRA_BYTES;
  * Pipes bytes through a transform stream and collects the output.
  * @throws RangeError as soon as the output exceeds `bytesMax`.
  */
-export async function piped(
+export async function transformBytes(
   bytes: Uint8Array<ArrayBuffer>,
   through: ReadableWritablePair<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>,
   bytesMax = Infinity,
@@ -50,8 +50,10 @@ export async function piped(
   return whole;
 }
 
-export async function packText(text: string): Promise<Uint8Array<ArrayBuffer>> {
-  return memberOf(await piped(new TextEncoder().encode(text), new CompressionStream("gzip")));
+export async function compressText(text: string): Promise<Uint8Array<ArrayBuffer>> {
+  return memberOf(
+    await transformBytes(new TextEncoder().encode(text), new CompressionStream("gzip")),
+  );
 }
 
 /**
@@ -65,7 +67,7 @@ export function memberOf(plain: Uint8Array): Uint8Array<ArrayBuffer> {
   member.set(plain.subarray(HEADER_BYTES), BODY_AT);
   view.setUint8(FLAGS_AT, HAS_EXTRA);
   view.setUint16(HEADER_BYTES, FIELD_BYTES, true);
-  member.set(MARK, HEADER_BYTES + 2);
+  member.set(SUBFIELD_ID, HEADER_BYTES + 2);
   view.setUint16(HEADER_BYTES + 4, 4, true);
   view.setUint32(LENGTH_AT, member.length, true);
   return member;
@@ -74,12 +76,14 @@ export function memberOf(plain: Uint8Array): Uint8Array<ArrayBuffer> {
 /**
  * Decompresses one member or any ordinary gzip file. Rejects if the data is corrupt or too large.
  */
-export async function unpackText(packed: Uint8Array<ArrayBuffer>): Promise<string> {
-  return new TextDecoder().decode(await unpackBytes(packed));
+export async function decompressText(compressed: Uint8Array<ArrayBuffer>): Promise<string> {
+  return new TextDecoder().decode(await decompressBytes(compressed));
 }
 
-export function unpackBytes(packed: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
-  return piped(packed, new DecompressionStream("gzip"), TEXT_BYTES_MAX);
+export function decompressBytes(
+  compressed: Uint8Array<ArrayBuffer>,
+): Promise<Uint8Array<ArrayBuffer>> {
+  return transformBytes(compressed, new DecompressionStream("gzip"), TEXT_BYTES_MAX);
 }
 
 export function isGzip([first, second]: Uint8Array): boolean {
@@ -88,8 +92,8 @@ export function isGzip([first, second]: Uint8Array): boolean {
 
 /** Returns a file's contents as a stream, decompressing them if the file is gzipped. */
 export async function unpacked(file: Blob): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
-  const isPacked = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
-  return isPacked ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file.stream();
+  const isCompressed = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
+  return isCompressed ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file.stream();
 }
 
 /**
@@ -98,12 +102,12 @@ export async function unpacked(file: Blob): Promise<ReadableStream<Uint8Array<Ar
  */
 function lengthAt(bytes: Uint8Array, at: number): number | null {
   const header = bytes.subarray(at, at + BODY_AT);
-  const isOurs =
+  const hasLengthField =
     header.length === BODY_AT &&
     isGzip(header) &&
     header[FLAGS_AT] === HAS_EXTRA &&
-    MARK.every((letter, index) => header[HEADER_BYTES + 2 + index] === letter);
-  if (!isOurs) return null;
+    SUBFIELD_ID.every((letter, index) => header[HEADER_BYTES + 2 + index] === letter);
+  if (!hasLengthField) return null;
   const length = new DataView(bytes.buffer, bytes.byteOffset + at + LENGTH_AT).getUint32(0, true);
   return length > BODY_AT ? length : null;
 }

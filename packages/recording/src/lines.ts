@@ -5,8 +5,8 @@
 import { linesOf } from "@raftarium/bytes";
 import type { Observation } from "@raftarium/observer";
 import { EncodingError, TOO_LARGE, textOfFile } from "@raftarium/protocol/file-text";
-import { recordedJson } from "./recorded-json.ts";
-import { AGAIN, RecordingError, checkVersion } from "./recording-error.ts";
+import { parseRecordedJson } from "./recorded-json.ts";
+import { RETRY_HINT, RecordingError, checkVersion } from "./recording-error.ts";
 
 const EXPECTED = "expected a recording of Raftarium (.jsonl.gz or .jsonl), got";
 
@@ -21,7 +21,7 @@ function isObservation(value: Record<string, unknown>): boolean {
 }
 
 /** Returns true for the header, keyframe and index lines of a recording file. */
-function isOfFile(value: Record<string, unknown>): boolean {
+function isMetadataLine(value: Record<string, unknown>): boolean {
   return "raftarium" in value || "view" in value || "chunks" in value;
 }
 
@@ -37,9 +37,9 @@ function textOf(bytes: Uint8Array): string {
   }
 }
 
-function parsed(line: string): Record<string, unknown> | null {
+function parseLine(line: string): Record<string, unknown> | null {
   try {
-    const value = recordedJson(line);
+    const value = parseRecordedJson(line);
     return isObject(value) ? value : null;
   } catch {
     return null;
@@ -47,10 +47,10 @@ function parsed(line: string): Record<string, unknown> | null {
 }
 
 /** Describes what a file that is not a recording appears to be, for the error message. */
-function foreignWords(text: string): string {
+function describeUnknownFile(text: string): string {
   if (/^\s*</.test(text)) return "HTML or XML: perhaps a failed download";
   const [line = ""] = text.trimStart().split("\n", 1);
-  const first = parsed(line);
+  const first = parseLine(line);
   if (first !== null && ("op" in first || "note" in first || "fault" in first)) {
     return "a history of clients: raft-client check-history reads that";
   }
@@ -71,19 +71,20 @@ export function observationsOf(bytes: Uint8Array): readonly Observation[] {
     at += 1;
     end += line.length + 1;
     if (line.trim() === "") continue;
-    const value = parsed(line);
+    const value = parseLine(line);
     if (value !== null && isObservation(value)) observations.push(value as unknown as Observation);
-    else if (value !== null && isOfFile(value)) checkVersion(value["version"]);
+    else if (value !== null && isMetadataLine(value)) checkVersion(value["version"]);
     else if (observations.length === 0)
-      throw new RecordingError(`${EXPECTED} ${foreignWords(text)}`);
+      throw new RecordingError(`${EXPECTED} ${describeUnknownFile(text)}`);
     else if (end > text.length) {
-      throw new RecordingError(`it ends in the middle of line ${at + 1}, cut off; ${AGAIN}`);
+      throw new RecordingError(`it ends in the middle of line ${at + 1}, cut off; ${RETRY_HINT}`);
     } else {
       throw new RecordingError(
-        `expected an observation in line ${at + 1}, got something else; ${AGAIN}`,
+        `expected an observation in line ${at + 1}, got something else; ${RETRY_HINT}`,
       );
     }
   }
-  if (observations.length === 0) throw new RecordingError(`${EXPECTED} ${foreignWords(text)}`);
+  if (observations.length === 0)
+    throw new RecordingError(`${EXPECTED} ${describeUnknownFile(text)}`);
   return observations;
 }

@@ -22,7 +22,7 @@ interface Position {
 }
 
 /** Applies the chunk's observations up to the first one that is later than `timeUs`. */
-function goOn({ folding, chunk, next }: Position, timeUs: number): Position {
+function advanceTo({ folding, chunk, next }: Position, timeUs: number): Position {
   const { observations } = chunk;
   let at = next;
   for (; at < observations.length; at += 1) {
@@ -48,13 +48,13 @@ export function createPlayback(chunks: () => readonly StoredChunk[], open: OpenC
    * decompressed.
    */
   function positionFor(timeUs: number): Position | null {
-    const place = chunks().findLast(({ fromUs }) => fromUs <= timeUs) ?? chunks()[0]!;
+    const target = chunks().findLast(({ fromUs }) => fromUs <= timeUs) ?? chunks()[0]!;
     if (position !== null && position.timeUs <= timeUs) {
       const { chunk } = position;
-      const isNear = [chunk.keyframe.version, after(chunk)?.fromCount].includes(place.fromCount);
+      const isNear = [chunk.keyframe.version, after(chunk)?.fromCount].includes(target.fromCount);
       if (isNear) return position;
     }
-    const chunk = open(place);
+    const chunk = open(target);
     if (chunk === null) return null;
     return { folding: createFold(chunk.keyframe), chunk, next: 0, timeUs: -Infinity };
   }
@@ -64,7 +64,7 @@ export function createPlayback(chunks: () => readonly StoredChunk[], open: OpenC
       position = positionFor(timeUs);
       if (position === null) return null;
       for (;;) {
-        position = goOn(position, timeUs);
+        position = advanceTo(position, timeUs);
         if (position.next < position.chunk.observations.length) break;
         const following = after(position.chunk);
         if (following === undefined) break;

@@ -4,13 +4,13 @@
  */
 import { shown } from "@raftarium/bytes";
 
-const KEPT = "\n\t";
+const ALLOWED_CONTROL_CHARACTERS = "\n\t";
 
-export function recordedJson(text: string): unknown {
+export function parseRecordedJson(text: string): unknown {
   // Fast path: without a \u escape or a raw unsafe character, no string needs sanitizing.
-  const isSafe = !text.includes("\\u") && shown(text, KEPT) === text;
+  const isSafe = !text.includes("\\u") && shown(text, ALLOWED_CONTROL_CHARACTERS) === text;
   if (isSafe) return JSON.parse(text);
   return JSON.parse(text, (_key, value: unknown) =>
-    typeof value === "string" ? shown(value, KEPT) : value,
+    typeof value === "string" ? shown(value, ALLOWED_CONTROL_CHARACTERS) : value,
   );
 }

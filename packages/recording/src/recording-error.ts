@@ -12,7 +12,7 @@ export class RecordingError extends Error {
   }
 }
 
-export const AGAIN = "copy or download it again";
+export const RETRY_HINT = "copy or download it again";
 
 /** The format version that this release writes. */
 export const RECORDING_VERSION = 1;

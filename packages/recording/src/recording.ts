@@ -4,16 +4,16 @@
  * exceeded.
  */
 import {
-  beginningOf,
+  startTimeOf,
   createChunker,
   type Chunk,
   type Chunker,
   type ChunkerOptions,
 } from "@raftarium/observer";
-import { packChunk, unpackChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
-import { createOpener, fromChunk, fromPacked, type StoredChunk } from "./stored-chunk.ts";
+import { packChunk, decompressChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
+import { createOpener, fromChunk, fromCompressed, type StoredChunk } from "./stored-chunk.ts";
 import { createPlayback, type Playback } from "./playback.ts";
-import { thinOnce } from "./thin.ts";
+import { downsampleOnce } from "./thin.ts";
 
 export interface RecordingOptions extends Pick<ChunkerOptions, "start" | "chunkSize"> {
   /** The chunks that precede `start`. */
@@ -57,10 +57,10 @@ export function createRecording(options: RecordingOptions = {}): Recording {
   const chunker = createChunker({ ...options, onChunk: take });
   const { current } = chunker;
   /** All chunks except the current one, oldest first. */
-  let stored: StoredChunk[] = before.map(fromPacked);
+  let stored: StoredChunk[] = before.map(fromCompressed);
   let summaries: readonly ChunkSummary[] | null = null;
   /** The queue of compression jobs. They are not urgent, so they run one at a time. */
-  let packing: Promise<void> = Promise.resolve();
+  let compressionQueue: Promise<void> = Promise.resolve();
 
   const all = (): readonly StoredChunk[] => [...stored, fromChunk(current())];
   const firstOpen = (): number => Math.max(0, stored.length - openMax);
@@ -69,28 +69,28 @@ export function createRecording(options: RecordingOptions = {}): Recording {
     const one = fromChunk(chunk);
     stored.push(one);
     // If compression fails, the chunk stays uncompressed.
-    packing = packing.then(() => packNext(one, chunk)).catch(() => {});
+    compressionQueue = compressionQueue.then(() => compressNext(one, chunk)).catch(() => {});
   }
 
-  async function packNext(one: StoredChunk, chunk: Chunk): Promise<void> {
+  async function compressNext(one: StoredChunk, chunk: Chunk): Promise<void> {
     one.packed = await pack(chunk);
     summaries = null;
     for (const old of stored.slice(0, firstOpen())) {
       if (old.packed !== null) old.chunk = null;
     }
-    await thin();
+    await downsample();
   }
 
-  async function thin(): Promise<void> {
+  async function downsample(): Promise<void> {
     for (;;) {
       const chunks = stored.flatMap(({ packed }) => packed ?? []);
       if (chunks.reduce((sum, { bytes }) => sum + bytes.length, 0) <= bytesMax) return;
-      const thinned = await thinOnce(chunks);
-      if (thinned === null) return;
-      const { merged, first, second } = thinned;
+      const downsampled = await downsampleOnce(chunks);
+      if (downsampled === null) return;
+      const { merged, first, second } = downsampled;
       stored = stored
         .filter(({ packed }) => packed !== second)
-        .map((one) => (one.packed === first ? fromPacked(merged) : one));
+        .map((one) => (one.packed === first ? fromCompressed(merged) : one));
       summaries = null;
     }
   }
@@ -114,26 +114,26 @@ export function createRecording(options: RecordingOptions = {}): Recording {
       return known.slice(Math.max(0, first), after === -1 ? known.length : after + 1);
     },
     async packed(untilCount = Infinity) {
-      const known = [...stored, fromChunk(cut(current(), untilCount))];
+      const known = [...stored, fromChunk(truncateChunk(current(), untilCount))];
       const packed: PackedChunk[] = [];
       for (const one of known.filter(({ fromCount }) => fromCount < untilCount)) {
-        packed.push(await packedUntil(one, untilCount));
+        packed.push(await compressUntil(one, untilCount));
       }
       return packed;
     },
-    firstUs: () => stored[0]?.fromUs ?? beginningOf(current()),
+    firstUs: () => stored[0]?.fromUs ?? startTimeOf(current()),
   };
 }
 
-function cut({ keyframe, observations }: Chunk, untilCount: number): Chunk {
+function truncateChunk({ keyframe, observations }: Chunk, untilCount: number): Chunk {
   return { keyframe, observations: observations.slice(0, untilCount - keyframe.version) };
 }
 
-async function packedUntil(one: StoredChunk, untilCount: number): Promise<PackedChunk> {
+async function compressUntil(one: StoredChunk, untilCount: number): Promise<PackedChunk> {
   const { chunk, packed, fromCount } = one;
   if (packed !== null && fromCount + packed.summary.count <= untilCount) return packed;
-  const whole = chunk ?? (packed === null ? null : await unpackChunk(packed));
+  const whole = chunk ?? (packed === null ? null : await decompressChunk(packed));
   if (whole === null)
     throw new Error("expected a stored chunk to have compressed or uncompressed data, got neither");
-  return packChunk(cut(whole, untilCount));
+  return packChunk(truncateChunk(whole, untilCount));
 }

@@ -2,8 +2,8 @@
  * A chunk held in memory in compressed form, uncompressed form or both, and a cache of decompressed
  * chunks.
  */
-import { beginningOf, dropOldest, type Chunk } from "@raftarium/observer";
-import { unpackChunk, type PackedChunk } from "./chunk.ts";
+import { startTimeOf, dropOldest, type Chunk } from "@raftarium/observer";
+import { decompressChunk, type PackedChunk } from "./chunk.ts";
 
 export interface StoredChunk {
   /** The number of observations before this chunk. `fromUs` is the chunk's start time. */
@@ -16,16 +16,16 @@ export interface StoredChunk {
 }
 
 export function fromChunk(chunk: Chunk): StoredChunk {
-  return { fromCount: chunk.keyframe.version, fromUs: beginningOf(chunk), chunk, packed: null };
+  return { fromCount: chunk.keyframe.version, fromUs: startTimeOf(chunk), chunk, packed: null };
 }
 
-export function fromPacked(packed: PackedChunk): StoredChunk {
+export function fromCompressed(packed: PackedChunk): StoredChunk {
   const { fromCount, fromUs } = packed.summary;
   return { fromCount, fromUs, chunk: null, packed };
 }
 
 /** The number of decompressed chunks to cache. */
-const UNPACKED_MAX = 6;
+const CACHED_CHUNKS_MAX = 6;
 
 /**
  * Returns the uncompressed chunk, or null if it is still being decompressed and the caller should
@@ -41,11 +41,11 @@ export function createOpener(): OpenChunk {
     const found = opened.get(stored);
     if (found !== undefined) return found;
     opened.set(stored, null);
-    dropOldest(opened, UNPACKED_MAX);
+    dropOldest(opened, CACHED_CHUNKS_MAX);
     // A chunk that fails to decompress stays unavailable and is not retried. Files are verified
     // when they are opened.
-    unpackChunk(packed).then(
-      (unpacked) => opened.has(stored) && opened.set(stored, unpacked),
+    decompressChunk(packed).then(
+      (decompressed) => opened.has(stored) && opened.set(stored, decompressed),
       () => {},
     );
     return null;

@@ -10,10 +10,15 @@ import {
   type ObservationKind,
 } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/words";
-import { packedBytes, unpackChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
+import {
+  compressChunkBytes,
+  decompressChunk,
+  type ChunkSummary,
+  type PackedChunk,
+} from "./chunk.ts";
 
 /** The high-volume observation kinds, which downsampling drops. */
-const DETAILS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
+const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "message-sent",
   "message-arriving",
   "message-received",
@@ -45,7 +50,7 @@ const LINES_MAX = 100;
  * Removes messages and timers from a view. The observations that update them are dropped, so they
  * would appear stuck.
  */
-function calm(view: ClusterView): ClusterView {
+function withoutTransientState(view: ClusterView): ClusterView {
   const nodes = view.nodes.map((node) => {
     const { lastSequence: _, ...rest } = node;
     return { ...rest, timer: null };
@@ -55,13 +60,13 @@ function calm(view: ClusterView): ClusterView {
 
 function mergedChunk(first: Chunk, second: Chunk): Chunk {
   const observations = [...first.observations, ...second.observations]
-    .filter(({ body }) => !DETAILS.has(body.kind))
+    .filter(({ body }) => !HIGH_VOLUME_KINDS.has(body.kind))
     // Reset sequence numbers, so that the fold does not count the dropped observations as lost.
     .map((observation): Observation => ({ ...observation, sequence: 0 }));
-  return { keyframe: calm(first.keyframe), observations };
+  return { keyframe: withoutTransientState(first.keyframe), observations };
 }
 
-function isNews({ tone }: FeedLine): boolean {
+function isImportant({ tone }: FeedLine): boolean {
   return tone === "plain" || tone === "broken";
 }
 
@@ -72,16 +77,16 @@ function mergedSummary(first: ChunkSummary, second: ChunkSummary): ChunkSummary 
     fromUs: first.fromUs,
     toUs: second.toUs,
     tape: joinTapes([first.tape, second.tape]),
-    lines: [...second.lines, ...first.lines].filter(isNews).slice(0, LINES_MAX),
-    thinnedTimes: Math.max(timesOf(first), timesOf(second)) + 1,
+    lines: [...second.lines, ...first.lines].filter(isImportant).slice(0, LINES_MAX),
+    thinnedTimes: Math.max(downsampleCountOf(first), downsampleCountOf(second)) + 1,
   };
 }
 
-function timesOf({ thinnedTimes = 0 }: ChunkSummary): number {
+function downsampleCountOf({ thinnedTimes = 0 }: ChunkSummary): number {
   return thinnedTimes;
 }
 
-export interface Thinned {
+export interface DownsampleResult {
   /** The chunk that replaces the adjacent chunks `first` and `second`. */
   readonly merged: PackedChunk;
   readonly first: PackedChunk;
@@ -92,16 +97,18 @@ export interface Thinned {
  * Merges the least downsampled pair of adjacent chunks in the older half. Returns null if there is
  * no such pair.
  */
-export async function thinOnce(chunks: readonly PackedChunk[]): Promise<Thinned | null> {
+export async function downsampleOnce(
+  chunks: readonly PackedChunk[],
+): Promise<DownsampleResult | null> {
   const older = chunks.slice(0, Math.ceil(chunks.length / 2));
   const times = older.map(({ summary }, at) =>
-    Math.max(timesOf(summary), timesOf(chunks[at + 1]?.summary ?? summary)),
+    Math.max(downsampleCountOf(summary), downsampleCountOf(chunks[at + 1]?.summary ?? summary)),
   );
   const at = times.indexOf(Math.min(...times));
   const [first, second] = [chunks[at], chunks[at + 1]];
   if (first === undefined || second === undefined) return null;
-  const [one, other] = await Promise.all([unpackChunk(first), unpackChunk(second)]);
-  const bytes = await packedBytes(mergedChunk(one, other));
+  const [one, other] = await Promise.all([decompressChunk(first), decompressChunk(second)]);
+  const bytes = await compressChunkBytes(mergedChunk(one, other));
   const merged = { summary: mergedSummary(first.summary, second.summary), bytes };
   return { merged, first, second };
 }

@@ -4,7 +4,7 @@
  */
 import type { MessageFlight } from "@raftarium/observer";
 import { drawCross } from "./draw-nodes.ts";
-import { moved, wayOf, within } from "./geometry.ts";
+import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { angleAt, laneOf } from "./lanes.ts";
 import { latencyWords } from "./motion.ts";
 import type { Font, Pen, Placement } from "./pen.ts";
@@ -20,7 +20,7 @@ const SCALE_MIN = 0.72;
  * A message's age is rounded down to a multiple of this, so that the label changes slowly enough to
  * read.
  */
-const AGE_US = 50_000;
+const AGE_STEP_US = 50_000;
 
 export function drawShape(
   pen: Pen,
@@ -82,9 +82,9 @@ export function drawStillMessage(
   const from = layout.places.get(mark.flight.source);
   const to = layout.places.get(mark.flight.target);
   if (from === undefined || to === undefined || mark.opacity < 1) return;
-  const { length, along, aside } = wayOf(from, to);
+  const { length, along, aside } = vectorBetween(from, to);
   const rim = layout.timerRadius + 8;
-  const at = (fraction: number) => moved(within(from, to, fraction), aside, 7);
+  const at = (fraction: number) => translate(interpolate(from, to, fraction), aside, 7);
   const colour = termColour(palette, mark.term);
   const lit = { stroke: colour, strokeWidth: 1.3, opacity: 0.5 };
   pen.line("tail", at(rim / length), at(1 - rim / length), lit);
@@ -93,9 +93,11 @@ export function drawStillMessage(
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawShape(pen, mark.shape, colour, palette.ground, { ...middle, angle, scale });
   // The label is empty for a message that is younger than AGE_STEP_US.
-  const words = latencyWords(Math.floor((timeUs - mark.flight.sentAtUs) / AGE_US) * AGE_US);
+  const ageText = latencyWords(
+    Math.floor((timeUs - mark.flight.sentAtUs) / AGE_STEP_US) * AGE_STEP_US,
+  );
   const label = { x: middle.x + aside.x * 22, y: middle.y + aside.y * 16 + 3 };
-  if (words !== "") pen.text("age", label, words, SMALL, { fill: palette.muted });
+  if (ageText !== "") pen.text("age", label, ageText, SMALL, { fill: palette.muted });
 }
 
 /**
@@ -110,12 +112,12 @@ export function drawMarkedMessage(
 ): void {
   const lane = laneOf(stage.layout, source, target);
   if (lane === null) return;
-  const look = { stroke: palette.text, strokeWidth: 1.6, round: true };
-  pen.line("marked", lane.from, lane.to, { ...look, opacity: 0.8 });
+  const style = { stroke: palette.text, strokeWidth: 1.6, round: true };
+  pen.line("marked", lane.from, lane.to, { ...style, opacity: 0.8 });
   const angle = angleAt(lane, 1);
-  pen.path("marked", "M-7,-4L0,0L-7,4", look, { ...lane.to, angle });
+  pen.path("marked", "M-7,-4L0,0L-7,4", style, { ...lane.to, angle });
   const mark = motion.messages.find((other) => other.key === key);
-  if (mark !== undefined) pen.circle("marked", mark, 13, look);
+  if (mark !== undefined) pen.circle("marked", mark, 13, style);
 }
 
 export function drawPulse(pen: Pen, pulse: PulseMark, palette: Palette): void {
@@ -127,6 +129,6 @@ export function drawPulse(pen: Pen, pulse: PulseMark, palette: Palette): void {
   });
   const { label } = pulse;
   if (label.text === "") return;
-  const look = { fill: palette.muted, opacity: Math.min(1, pulse.opacity * 1.6) };
-  pen.text("latency", label, label.text, SMALL, look);
+  const style = { fill: palette.muted, opacity: Math.min(1, pulse.opacity * 1.6) };
+  pen.text("latency", label, label.text, SMALL, style);
 }

@@ -1,5 +1,5 @@
 /** Draws nodes. A node's shape and caption show its role, and the number inside it is its term. */
-import { hasProcess, isAsking } from "@raftarium/observer";
+import { hasProcess, isCampaigning } from "@raftarium/observer";
 import type { Font, Look, Pen } from "./pen.ts";
 import { termColour, type Palette } from "./palette.ts";
 import { raysPath } from "./shapes.ts";
@@ -22,18 +22,18 @@ export function isHollow(mark: NodeMark): boolean {
   return mark.excluded || !hasProcess(mark);
 }
 
-function ringLook(mark: NodeMark, colour: string, palette: Palette): Look {
-  const asking = isAsking(mark);
-  const strokeWidth = asking ? 2 : 1.6;
+function ringStyle(mark: NodeMark, colour: string, palette: Palette): Look {
+  const campaigning = isCampaigning(mark);
+  const strokeWidth = campaigning ? 2 : 1.6;
   if (isHollow(mark)) {
     return { stroke: palette.muted, strokeWidth, dash: [0.5, 5.5], round: true };
   }
-  const dash = asking ? { dash: mark.role === "candidate" ? [8, 5] : [3, 5] } : {};
+  const dash = campaigning ? { dash: mark.role === "candidate" ? [8, 5] : [3, 5] } : {};
   return { stroke: colour, strokeWidth, ...dash };
 }
 
 /** Returns a node's opacity. Paused, starting and unresponsive nodes are dimmed. */
-function dimness({ health }: NodeMark): number {
+function nodeOpacity({ health }: NodeMark): number {
   if (health === "paused") return 0.55;
   return health === "starting" || health === "silent" ? 0.5 : 1;
 }
@@ -46,14 +46,14 @@ function drawDisc(pen: Pen, mark: NodeMark, colour: string, palette: Palette): v
   const { radius, timerRadius } = mark;
   const hollow = isHollow(mark);
   const leads = mark.role === "leader" && !hollow;
-  const opacity = dimness(mark);
+  const opacity = nodeOpacity(mark);
   const track = { stroke: palette.hairline, strokeWidth: 2.5 };
   pen.circle("track", mark, timerRadius, { ...track, opacity: hollow || leads ? HIDDEN : 1 });
   const fillOpacity = hollow ? HIDDEN : leads ? 1 : 0.12;
   pen.circle("disc", mark, radius, { fill: colour, fillOpacity, opacity });
-  pen.circle("ring", mark, radius, { ...ringLook(mark, colour, palette), opacity });
-  const shining = !leads ? HIDDEN : mark.health === "paused" ? 0.4 : 1;
-  const rays = { stroke: colour, strokeWidth: 2, round: true, opacity: shining };
+  pen.circle("ring", mark, radius, { ...ringStyle(mark, colour, palette), opacity });
+  const raysOpacity = !leads ? HIDDEN : mark.health === "paused" ? 0.4 : 1;
+  const rays = { stroke: colour, strokeWidth: 2, round: true, opacity: raysOpacity };
   pen.path("rays", raysPath(radius), rays, { x: mark.x, y: mark.y });
 }
 
@@ -78,16 +78,16 @@ function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): v
     }
   } else if (!hasProcess(mark)) {
     const arm = mark.radius * 0.13;
-    const look = { stroke: palette.muted, strokeWidth: 1.6, round: true };
-    drawCross(pen, { x: mark.x, y }, arm, look);
+    const style = { stroke: palette.muted, strokeWidth: 1.6, round: true };
+    drawCross(pen, { x: mark.x, y }, arm, style);
   } else {
     const radius = Math.max(2, mark.radius * 0.066);
     for (const dot of mark.votes) drawVote(pen, dot, radius, colour, palette);
   }
 }
 
-export function drawCross(pen: Pen, at: Point, arm: number, look: Look): void {
-  pen.path("cross", `M${-arm},${-arm}L${arm},${arm}M${arm},${-arm}L${-arm},${arm}`, look, {
+export function drawCross(pen: Pen, at: Point, arm: number, style: Look): void {
+  pen.path("cross", `M${-arm},${-arm}L${arm},${arm}M${arm},${-arm}L${-arm},${arm}`, style, {
     x: at.x,
     y: at.y,
   });
@@ -102,19 +102,19 @@ function termInk(mark: NodeMark, colour: string, palette: Palette): string {
 /**
  * Draws the term number with the label "term", without which it could be mistaken for the node id.
  */
-function drawTerm(pen: Pen, mark: NodeMark, look: Look): void {
+function drawTerm(pen: Pen, mark: NodeMark, style: Look): void {
   const { x, y, radius, health, term } = mark;
   const slotted = mark.votes.length > 0 || health === "paused" || !hasProcess(mark);
   const [wordAt, numberAt, size] = slotted ? [-0.54, 0.02, 0.55] : [-0.24, 0.4, 0.72];
   const word: Font = { family: "sans", size: Math.max(WORD_SIZE_MIN, radius * 0.23), weight: 500 };
-  const hasRoom = radius >= WORD_RADIUS_MIN && term > 0;
+  const labelFits = radius >= WORD_RADIUS_MIN && term > 0;
   pen.text("term-word", { x, y: y + radius * wordAt }, "term", word, {
-    ...look,
-    ...(!hasRoom && { opacity: HIDDEN }),
+    ...style,
+    ...(!labelFits && { opacity: HIDDEN }),
   });
   const number: Font = { family: "serif", size: radius * size, weight: 600 };
-  const numberY = y + radius * (hasRoom ? numberAt : numberAt - 0.13);
-  pen.text("term", { x, y: numberY }, term === 0 ? "·" : String(term), number, look);
+  const numberY = y + radius * (labelFits ? numberAt : numberAt - 0.13);
+  pen.text("term", { x, y: numberY }, term === 0 ? "·" : String(term), number, style);
 }
 
 export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
@@ -159,13 +159,13 @@ export function drawStripCell(
   const colour = termColour(palette, cell.term);
   const opacity = cell.faint ? 0.4 : 1;
   if (!cell.committed) {
-    const look = { stroke: colour, dash: UNCOMMITTED_DASH, round: true, opacity };
-    pen.rect("entry", { x: x + 0.5, y: y + 0.5 }, width - 1, height - 1, look);
+    const style = { stroke: colour, dash: UNCOMMITTED_DASH, round: true, opacity };
+    pen.rect("entry", { x: x + 0.5, y: y + 0.5 }, width - 1, height - 1, style);
     return;
   }
   pen.rect("entry", cell, width, height, { fill: colour, opacity });
   const flash = 1 - (timeUs - cell.committedAtUs) / FLASH_US;
   if (flash <= 0 || flash > 1 || still) return;
-  const look = { fill: palette.text, opacity: flash };
-  pen.rect("flash", { x: x - 1, y: y - 1 }, width + 2, height + 2, look);
+  const style = { fill: palette.text, opacity: flash };
+  pen.rect("flash", { x: x - 1, y: y - 1 }, width + 2, height + 2, style);
 }

@@ -10,7 +10,7 @@ export type Attributes = Readonly<Record<string, string | number | undefined>>;
 
 export type AddElement = (name: string, attributes: Attributes, text?: string) => void;
 
-function lookOf({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }: Look) {
+function styleAttributes({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }: Look) {
   return {
     fill: fill ?? "none",
     fillOpacity,
@@ -23,22 +23,22 @@ function lookOf({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }
 }
 
 /** Rounds to three decimals, so that the output does not depend on floating-point noise. */
-export function fixed(value: number): number {
+export function roundCoordinate(value: number): number {
   return Math.round(value * 1000) / 1000 + 0;
 }
 
 function transformOf({ x, y, angle = 0, scale = 1 }: Placement): string {
-  const turn = angle === 0 ? "" : ` rotate(${fixed((angle * 180) / Math.PI)})`;
-  return `translate(${fixed(x)} ${fixed(y)})${turn}${scale === 1 ? "" : ` scale(${fixed(scale)})`}`;
+  const turn = angle === 0 ? "" : ` rotate(${roundCoordinate((angle * 180) / Math.PI)})`;
+  return `translate(${roundCoordinate(x)} ${roundCoordinate(y)})${turn}${scale === 1 ? "" : ` scale(${roundCoordinate(scale)})`}`;
 }
 
 export function createElementPen(add: AddElement): Pen {
   return {
-    line(className, from, to, look) {
+    line(className, from, to, style) {
       const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
-      add("line", { className, ...ends, ...lookOf(look) });
+      add("line", { className, ...ends, ...styleAttributes(style) });
     },
-    lines(className, ends, look) {
+    lines(className, ends, style) {
       if (ends.length === 0) return;
       const drawing = createPath();
       for (let at = 0; at < ends.length; at += 4) {
@@ -46,30 +46,34 @@ export function createElementPen(add: AddElement): Pen {
         drawing.moveTo(x1, y1);
         drawing.lineTo(x2, y2);
       }
-      add("path", { className, d: drawing.toString(), ...lookOf(look) });
+      add("path", { className, d: drawing.toString(), ...styleAttributes(style) });
     },
-    circle(className, { x: cx, y: cy }, r, look) {
-      add("circle", { className, cx, cy, r, ...lookOf(look) });
+    circle(className, { x: cx, y: cy }, r, style) {
+      add("circle", { className, cx, cy, r, ...styleAttributes(style) });
     },
-    arc(className, { x, y }, radius, fraction, look) {
+    arc(className, { x, y }, radius, fraction, style) {
       const drawing = createPath();
       const top = -Math.PI / 2;
       drawing.arc(x, y, radius, top, top + fraction * 2 * Math.PI);
-      add("path", { className, d: drawing.toString(), ...lookOf(look) });
+      add("path", { className, d: drawing.toString(), ...styleAttributes(style) });
     },
-    rect(className, { x, y }, width, height, look) {
-      add("rect", { className, x, y, width, height, ...lookOf(look) });
+    rect(className, { x, y }, width, height, style) {
+      add("rect", { className, x, y, width, height, ...styleAttributes(style) });
     },
-    path(className, d, look, placement) {
+    path(className, d, style, placement) {
       const transform = placement === undefined ? undefined : transformOf(placement);
-      add("path", { className, d, transform, ...lookOf(look) });
+      add("path", { className, d, transform, ...styleAttributes(style) });
     },
-    text(className, { x, y }, words, { family, size, weight, anchor = "middle", rim }, look) {
+    text(className, { x, y }, content, { family, size, weight, anchor = "middle", rim }, style) {
       const font = { fontFamily: FAMILIES[family], fontSize: size, fontWeight: weight };
       const rimmed = rim === undefined ? {} : { stroke: rim, strokeWidth: 4, paintOrder: "stroke" };
       const fontVariant = family === "serif" ? "lining-nums" : undefined;
-      const place = { className, x, y, textAnchor: anchor };
-      add("text", { ...place, ...font, fontVariant, ...lookOf(look), ...rimmed }, words);
+      const position = { className, x, y, textAnchor: anchor };
+      add(
+        "text",
+        { ...position, ...font, fontVariant, ...styleAttributes(style), ...rimmed },
+        content,
+      );
     },
   };
 }

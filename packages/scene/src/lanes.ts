@@ -3,7 +3,7 @@
  * of travel, so that a request and its reply do not overlap. A delayed lane bends outwards and is
  * longer.
  */
-import { moved, wayOf, within } from "./geometry.ts";
+import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import type { Lane, Layout, NodeId, Point } from "./types.ts";
 
 /** Half the distance between the two lanes of a link, in pixels at scale 1. */
@@ -15,12 +15,16 @@ export function laneOf(layout: Layout, source: NodeId, target: NodeId, bend = 0)
   const a = layout.places.get(source);
   const b = layout.places.get(target);
   if (a === undefined || b === undefined) return null;
-  const { length, along, aside } = wayOf(a, b);
+  const { length, along, aside } = vectorBetween(a, b);
   const offset = LANE_OFFSET * Math.max(layout.scale, 0.6);
   const rim = Math.min(layout.timerRadius + RIM, length / 2 - 1);
-  const from = moved(moved(a, along, rim), aside, offset);
-  const to = moved(moved(b, along, -rim), aside, offset);
-  return { from, to, bend: bend === 0 ? null : moved(within(from, to, 0.5), aside, bend * 2) };
+  const from = translate(translate(a, along, rim), aside, offset);
+  const to = translate(translate(b, along, -rim), aside, offset);
+  return {
+    from,
+    to,
+    bend: bend === 0 ? null : translate(interpolate(from, to, 0.5), aside, bend * 2),
+  };
 }
 
 /** Returns the point at a fraction (0 to 1) of a lane. */

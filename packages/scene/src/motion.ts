@@ -3,7 +3,7 @@
  * are too fast to show individually. It runs on every frame, so it allocates little.
  */
 import {
-  MESSAGE_AFTERLIFE_US,
+  ENDED_MESSAGE_RETENTION_US,
   hasProcess,
   isExcluded,
   linkKey,
@@ -26,7 +26,7 @@ export interface MotionOptions {
 }
 
 /** A shorter flight is too fast for the eye to follow, so it is drawn as a pulse. */
-const SEEN_US_MIN = 60_000;
+const VISIBLE_FLIGHT_US_MIN = 60_000;
 const PULSE_US = 320_000;
 /** The time that a delivered message takes to fade out at its receiver. */
 const ARRIVAL_US = 140_000;
@@ -35,7 +35,7 @@ const TAIL = 26;
  * The minimum lane length for a latency label, in pixels. On shorter lanes the label would overlap
  * a node's name.
  */
-const WORDS_MIN = 100;
+const LABELLED_LANE_LENGTH_MIN = 100;
 /**
  * A latency is labelled only if it exceeds both this and twice the expected latency, so that labels
  * mark outliers.
@@ -62,14 +62,14 @@ export function timerRemaining(node: ClusterNode, timeUs: number): number | null
 function timersOf(view: ClusterView, timeUs: number, stage: Stage): readonly TimerMark[] {
   const timers: TimerMark[] = [];
   for (const node of view.nodes) {
-    const place = stage.layout.places.get(node.nodeId);
+    const position = stage.layout.places.get(node.nodeId);
     const remaining = timerRemaining(node, timeUs);
-    if (place === undefined || remaining === null) continue;
+    if (position === undefined || remaining === null) continue;
     if (!hasProcess(node) || isExcluded(node)) continue;
     timers.push({
       nodeId: node.nodeId,
-      x: place.x,
-      y: place.y,
+      x: position.x,
+      y: position.y,
       term: node.term,
       radius: stage.layout.timerRadius,
       remaining,
@@ -102,17 +102,18 @@ function progressOf(
   if (!ended) {
     // An overdue message fades out if its receiver has no process.
     const overdueUs = gone && stop === 1 ? timeUs - due : 0;
-    const opacity = overdueUs > 0 ? 1 - overdueUs / MESSAGE_AFTERLIFE_US : 1;
+    const opacity = overdueUs > 0 ? 1 - overdueUs / ENDED_MESSAGE_RETENTION_US : 1;
     if (opacity <= 0) return null;
     return { fraction: Math.min(fraction, stop), opacity, crossed: overdueUs > 0 };
   }
   const sinceUs = timeUs - (flight.endedAtUs ?? timeUs);
-  const lifeUs = received ? ARRIVAL_US : MESSAGE_AFTERLIFE_US;
-  const opacity = 1 - sinceUs / lifeUs;
+  const fadeUs = received ? ARRIVAL_US : ENDED_MESSAGE_RETENTION_US;
+  const opacity = 1 - sinceUs / fadeUs;
   if (opacity <= 0) return null;
   if (received) return { fraction: 1, opacity, crossed: false };
-  const place = stop < 1 ? stop : flight.dropReason === "loss" ? 0.6 : Math.min(fraction, 0.94);
-  return { fraction: place, opacity, crossed: true };
+  const endFraction =
+    stop < 1 ? stop : flight.dropReason === "loss" ? 0.6 : Math.min(fraction, 0.94);
+  return { fraction: endFraction, opacity, crossed: true };
 }
 
 function signOf(flight: MessageFlight): string {
@@ -159,7 +160,7 @@ function pulseOf(state: LaneState, timeUs: number, expectedFlightUs: number): Pu
     label: {
       x: middle.x + Math.sin(tilt) * (10 + 18 * Math.abs(Math.sin(tilt))),
       y: middle.y - Math.cos(tilt) * 12 + 3,
-      text: isSlow && length >= WORDS_MIN ? latencyWords(tookUs) : "",
+      text: isSlow && length >= LABELLED_LANE_LENGTH_MIN ? latencyWords(tookUs) : "",
     },
   };
 }
@@ -191,7 +192,8 @@ export function motionOf(
   }
   for (const flight of view.messages.values()) {
     // Skip messages that ended long ago, which are the majority in a busy cluster.
-    if (flight.endedAtUs !== null && timeUs - flight.endedAtUs > MESSAGE_AFTERLIFE_US) continue;
+    if (flight.endedAtUs !== null && timeUs - flight.endedAtUs > ENDED_MESSAGE_RETENTION_US)
+      continue;
     const pair = flight.source * PAIR + flight.target;
     let state = lanes.get(pair);
     if (state === undefined) {
@@ -211,7 +213,7 @@ export function motionOf(
     const quick =
       flight.end === "received" &&
       flight.endedAtUs !== null &&
-      flight.endedAtUs - flight.sentAtUs < SEEN_US_MIN;
+      flight.endedAtUs - flight.sentAtUs < VISIBLE_FLIGHT_US_MIN;
     const unseen = !quick && messages.length >= options.marksMax;
     if (quick || unseen) {
       const atUs = lastUs(flight);

@@ -45,14 +45,14 @@ export interface Placement extends Point {
  * of an SVG element.
  */
 export interface Pen {
-  line(part: string, from: Point, to: Point, look: Look): void;
+  line(part: string, from: Point, to: Point, style: Look): void;
   /** Draws many lines in one style. `ends` holds x1, y1, x2 and y2 for each line. */
-  lines(part: string, ends: readonly number[], look: Look): void;
-  circle(part: string, centre: Point, radius: number, look: Look): void;
+  lines(part: string, ends: readonly number[], style: Look): void;
+  circle(part: string, centre: Point, radius: number, style: Look): void;
   /** Draws a fraction (0 to 1) of a circle, clockwise from the top. */
-  arc(part: string, centre: Point, radius: number, fraction: number, look: Look): void;
-  rect(part: string, corner: Point, width: number, height: number, look: Look): void;
+  arc(part: string, centre: Point, radius: number, fraction: number, style: Look): void;
+  rect(part: string, corner: Point, width: number, height: number, style: Look): void;
   /** Draws a path that is given as SVG path data. */
-  path(part: string, path: string, look: Look, placement?: Placement): void;
-  text(part: string, at: Point, words: string, font: Font, look: Look): void;
+  path(part: string, path: string, style: Look, placement?: Placement): void;
+  text(part: string, at: Point, content: string, font: Font, style: Look): void;
 }

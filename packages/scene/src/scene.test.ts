@@ -46,7 +46,7 @@ function nameBox({ nodeId, x, y, labelSide }: Place, { timerRadius }: Layout) {
   return { nodeId, box: box[labelSide], disc: { ...disc, bottom: y + timerRadius } };
 }
 
-function meet(a: Box, b: Box): boolean {
+function overlaps(a: Box, b: Box): boolean {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
 
@@ -92,13 +92,13 @@ describe("ring layout", () => {
         const height = size === PHONE && count > 5 ? 560 : size.height;
         const tall = { ...size, height: count > 6 ? Math.max(height, 314) : height };
         const layout = layoutOf(ids, tall);
-        const boxes = [...layout.places.values()].map((place) => nameBox(place, layout));
+        const boxes = [...layout.places.values()].map((position) => nameBox(position, layout));
         for (const { box, nodeId } of boxes) {
           for (const other of boxes) {
             if (other.nodeId === nodeId) continue;
             const pair = `of ${count}: ${nodeId} and ${other.nodeId}`;
-            expect(meet(box, other.box), `names ${pair}`).toBe(false);
-            expect(meet(box, other.disc), `name and node ${pair}`).toBe(false);
+            expect(overlaps(box, other.box), `names ${pair}`).toBe(false);
+            expect(overlaps(box, other.disc), `name and node ${pair}`).toBe(false);
           }
         }
       }
@@ -222,8 +222,8 @@ describe("message animation", () => {
   });
 
   test("a latency is never formatted as 0.0 ms", () => {
-    const words = [0, 40, 400, 50_000, 1_250_000].map(latencyWords);
-    expect(words).toEqual(["", "under 0.1 ms", "0.4 ms", "50 ms", "1.3 s"]);
+    const labels = [0, 40, 400, 50_000, 1_250_000].map(latencyWords);
+    expect(labels).toEqual(["", "under 0.1 ms", "0.4 ms", "50 ms", "1.3 s"]);
   });
 
   test("each message kind has its own shape, and an append has one notch per entry", () => {

@@ -5,14 +5,14 @@
 import { path } from "d3-path";
 import {
   hasProcess,
-  isAsking,
+  isCampaigning,
   isExcluded,
   linkKey,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
 import { nodeWord } from "@raftarium/words";
-import { moved, wayOf } from "./geometry.ts";
+import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";
 import { wallsOf } from "./walls.ts";
@@ -45,18 +45,20 @@ function bendOf(delayMs: number, scale: number): number {
  * Returns the vote dots inside a candidate, arranged below its term like a miniature of the
  * cluster.
  */
-function votesOf(node: ClusterNode, layout: Layout, place: Place): readonly VoteDot[] {
+function votesOf(node: ClusterNode, layout: Layout, position: Place): readonly VoteDot[] {
   const { places, centre, ringX, ringY, nodeRadius } = layout;
-  if (!isAsking(node) || ringY === 0) return [];
+  if (!isCampaigning(node) || ringY === 0) return [];
   const voters = node.configuration.voters;
   const radius = nodeRadius * 0.27;
   return (voters.length > 0 ? voters : [...places.keys()]).flatMap((voterId) => {
     const at = places.get(voterId);
     if (at === undefined) return [];
-    const x = place.x + ((at.x - centre.x) / ringX) * radius * 1.15;
-    const y = place.y + nodeRadius * 0.43 + ((at.y - centre.y) / ringY) * radius * 0.85;
-    const answer = node.votesRejected.includes(voterId) ? "rejected" : "pending";
-    return [{ x, y, state: node.votesGranted.includes(voterId) ? "granted" : answer } as const];
+    const x = position.x + ((at.x - centre.x) / ringX) * radius * 1.15;
+    const y = position.y + nodeRadius * 0.43 + ((at.y - centre.y) / ringY) * radius * 0.85;
+    const ungrantedState = node.votesRejected.includes(voterId) ? "rejected" : "pending";
+    return [
+      { x, y, state: node.votesGranted.includes(voterId) ? "granted" : ungrantedState } as const,
+    ];
   });
 }
 
@@ -79,13 +81,13 @@ function labelsOf(layout: Layout, { x, y, labelSide }: Place) {
   return { nameAt: at(name), wordAt: at(word), stripAt: at(strip), textAnchor: "middle" } as const;
 }
 
-function stripOf(node: ClusterNode, layout: Layout, place: Place): readonly StripCell[] {
+function stripOf(node: ClusterNode, layout: Layout, position: Place): readonly StripCell[] {
   const { commitIndex, commitAtUs } = node;
   const newest = node.entries.slice(-STRIP_CELLS);
   const scale = Math.max(layout.scale, 0.85);
   const [width, height, gap] = [8 * scale, 6 * scale, 2 * scale];
   const total = newest.length * width + Math.max(0, newest.length - 1) * gap;
-  const { stripAt, textAnchor } = labelsOf(layout, place);
+  const { stripAt, textAnchor } = labelsOf(layout, position);
   return newest.map(({ index, term }, position) => ({
     term,
     committed: index <= commitIndex,
@@ -98,27 +100,27 @@ function stripOf(node: ClusterNode, layout: Layout, place: Place): readonly Stri
   }));
 }
 
-function nodeMark(node: ClusterNode, layout: Layout, place: Place): NodeMark {
+function nodeMark(node: ClusterNode, layout: Layout, position: Place): NodeMark {
   const { nodeId, role, health, term } = node;
-  const { nameAt, wordAt, textAnchor } = labelsOf(layout, place);
+  const { nameAt, wordAt, textAnchor } = labelsOf(layout, position);
   const labels = { name: `Node ${nodeId}`, word: nodeWord(node), nameAt, wordAt, textAnchor };
   return {
     nodeId,
     role,
     health,
     term,
-    x: place.x,
-    y: place.y,
+    x: position.x,
+    y: position.y,
     radius: role === "learner" ? layout.nodeRadius * 0.72 : layout.nodeRadius,
     timerRadius: layout.timerRadius,
     faint: !hasProcess(node) || health === "starting",
     excluded: isExcluded(node),
-    votes: votesOf(node, layout, place),
+    votes: votesOf(node, layout, position),
     ...labels,
   };
 }
 
-function seconds(ms: number): string {
+function formatDuration(ms: number): string {
   return ms >= 1000 ? `${Math.round(ms / 100) / 10} s` : `${Math.round(ms)} ms`;
 }
 
@@ -126,19 +128,19 @@ function seconds(ms: number): string {
  * Formats the faults of one link direction, such as "+120 ms, 30 % lost". Returns an empty string
  * if there are none.
  */
-function faultWords(view: ClusterView, source: NodeId, target: NodeId): string {
+function formatLinkFault(view: ClusterView, source: NodeId, target: NodeId): string {
   const link = view.links.get(linkKey(source, target));
   if (link === undefined) return "";
-  const words: string[] = [];
+  const parts: string[] = [];
   const only = link.messageKinds.length > 0 ? ` (${link.messageKinds.join(", ")})` : "";
-  if (link.cut && only !== "") words.push(`cut${only}`);
+  if (link.cut && only !== "") parts.push(`cut${only}`);
   if (link.delayMs > 0 || link.jitterMs > 0) {
-    const jitter = link.jitterMs > 0 ? ` ± ${seconds(link.jitterMs)}` : "";
-    words.push(`+${seconds(link.delayMs)}${jitter}`);
+    const jitter = link.jitterMs > 0 ? ` ± ${formatDuration(link.jitterMs)}` : "";
+    parts.push(`+${formatDuration(link.delayMs)}${jitter}`);
   }
-  if (link.dropRate > 0) words.push(`${Math.round(link.dropRate * 100)} % lost`);
-  if (link.duplicateRate > 0) words.push(`${Math.round(link.duplicateRate * 100)} % twice`);
-  return words.join(", ");
+  if (link.dropRate > 0) parts.push(`${Math.round(link.dropRate * 100)} % lost`);
+  if (link.duplicateRate > 0) parts.push(`${Math.round(link.duplicateRate * 100)} % twice`);
+  return parts.join(", ");
 }
 
 /** Returns the fault label that all links share, or an empty string if the links differ. */
@@ -146,11 +148,11 @@ export function faultOfAll(view: ClusterView): string {
   const nodeIds = view.nodes.map((node) => node.nodeId);
   const count = nodeIds.length * (nodeIds.length - 1);
   if (nodeIds.length < 3 || view.links.size < count) return "";
-  const words = new Set(
-    [...view.links.values()].map(({ source, target }) => faultWords(view, source, target)),
+  const parts = new Set(
+    [...view.links.values()].map(({ source, target }) => formatLinkFault(view, source, target)),
   );
-  const [all = ""] = words;
-  return words.size === 1 ? all : "";
+  const [all = ""] = parts;
+  return parts.size === 1 ? all : "";
 }
 
 function lanePath(lane: NonNullable<ReturnType<typeof laneOf>>): string {
@@ -180,26 +182,26 @@ function linkMark(
     const lane = laneOf(layout, source, target, bend);
     if (lane === null) continue;
     if (bend > 0 || lossy) lanes.push({ path: lanePath(lane), lossy });
-    const text = faultWords(view, source, target);
+    const text = formatLinkFault(view, source, target);
     if (text === "" || isLabelled) continue;
     const at = pointAt(lane, 0.5);
     const straight = pointAt(laneOf(layout, source, target) ?? lane, 0.5);
     const middle = pointAt(laneOf(layout, target, source) ?? lane, 0.5);
-    const { along: away } = wayOf(middle, straight);
-    const { x, y } = moved(at, away, 13 + Math.abs(away.x) * text.length * 2.6);
+    const { along: away } = vectorBetween(middle, straight);
+    const { x, y } = translate(at, away, 13 + Math.abs(away.x) * text.length * 2.6);
     labels.push({ x, y: y + 4, text });
   }
   const from = layout.places.get(a.nodeId) ?? layout.centre;
   const to = layout.places.get(b.nodeId) ?? layout.centre;
-  const { length, along } = wayOf(from, to);
+  const { length, along } = vectorBetween(from, to);
   const rim = Math.min(layout.timerRadius + 6, length / 2);
   const cut = (source: NodeId, target: NodeId) =>
     view.links.get(linkKey(source, target))?.cut === true;
   return {
     a: a.nodeId,
     b: b.nodeId,
-    from: moved(from, along, rim),
-    to: moved(to, along, -rim),
+    from: translate(from, along, rim),
+    to: translate(to, along, -rim),
     lanes,
     cutAb: cut(a.nodeId, b.nodeId),
     cutBa: cut(b.nodeId, a.nodeId),
@@ -234,9 +236,9 @@ let last: { readonly key: readonly unknown[]; readonly network: Network } | null
 /**
  * Memoizes `networkOf`. In a busy cluster, nodes change on every frame but the network rarely does.
  */
-function sameNetworkOf(view: ClusterView, size: Size): Network {
-  const standing = view.nodes.map((node) => `${node.nodeId}${hasProcess(node) ? "" : " gone"}`);
-  const key = [view.links, size.width, size.height, ...standing];
+function cachedNetworkOf(view: ClusterView, size: Size): Network {
+  const nodeKeys = view.nodes.map((node) => `${node.nodeId}${hasProcess(node) ? "" : " gone"}`);
+  const key = [view.links, size.width, size.height, ...nodeKeys];
   const isSame = last?.key.length === key.length && key.every((part, at) => part === last?.key[at]);
   if (last === null || !isSame) last = { key, network: networkOf(view, size) };
   return last.network;
@@ -244,15 +246,15 @@ function sameNetworkOf(view: ClusterView, size: Size): Network {
 
 /** Returns the static part of the scene. */
 export function stageOf(view: ClusterView, size: Size): Stage {
-  const network = sameNetworkOf(view, size);
+  const network = cachedNetworkOf(view, size);
   const { layout } = network;
   const nodes: NodeMark[] = [];
   const strips: StripCell[] = [];
   for (const node of view.nodes) {
-    const place = layout.places.get(node.nodeId);
-    if (place === undefined) continue;
-    nodes.push(nodeMark(node, layout, place));
-    strips.push(...stripOf(node, layout, place));
+    const position = layout.places.get(node.nodeId);
+    if (position === undefined) continue;
+    nodes.push(nodeMark(node, layout, position));
+    strips.push(...stripOf(node, layout, position));
   }
   return { ...network, nodes, strips };
 }

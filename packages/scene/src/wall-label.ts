@@ -1,6 +1,6 @@
 /** Positions a wall's label near one of its ends, avoiding dots, nodes, node labels and notes. */
-import { wayOf } from "./geometry.ts";
-import { LABEL_HEIGHT, WIDE } from "./layout.ts";
+import { vectorBetween } from "./geometry.ts";
+import { LABEL_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
 import type { Layout, Place, Point } from "./types.ts";
 
 interface Box {
@@ -11,14 +11,14 @@ interface Box {
 }
 
 /** The half size of the label "cut off", including padding. */
-const WORD = { halfWidth: 25, halfHeight: 9 };
+const LABEL = { halfWidth: 25, halfHeight: 9 };
 const NAME_HALF_WIDTH = 50;
 const NOTE_HALF_HEIGHT = 9;
 const NOTE_BESIDE = { halfWidth: 68, halfHeight: 23 };
 /** The weight of an overlap with a note's area. It is low because most nodes have no note. */
 const NOTE_WEIGHT = 0.01;
 /** The gap between the end of the wall and the edge of the label. */
-const AWAY = 5;
+const LABEL_GAP = 5;
 const DIRECTIONS: readonly Point[] = [0, -1, 1, -2, 2, -3, 3, 4].map((eighth) => ({
   x: Math.cos((eighth * Math.PI) / 4),
   y: Math.sin((eighth * Math.PI) / 4),
@@ -51,7 +51,7 @@ function boxesOf(layout: Layout, { x, y, labelSide }: Place): readonly Box[] {
  * shorter on a narrow stage.
  */
 export function noteHalfWidth({ width }: Layout["size"]): number {
-  return width < WIDE ? 50 : 106;
+  return width < WIDE_STAGE_WIDTH ? 50 : 106;
 }
 
 /** Returns the area next to a node's label in which the web UI explains why the node is blocked. */
@@ -66,13 +66,13 @@ function noteOf({ timerRadius, size }: Layout, { x, y, labelSide }: Place): Box 
 }
 
 /** Returns the label position with the least overlap, as the midpoint of the text's baseline. */
-export function labelPlace(layout: Layout, dots: readonly Point[]): Point {
+export function wallLabelPosition(layout: Layout, dots: readonly Point[]): Point {
   const { width, height } = layout.size;
   const taken = [
     ...dots.map((dot) => ({ ...dot, halfWidth: 2, halfHeight: 2 })),
-    ...[...layout.places.values()].flatMap((place) => boxesOf(layout, place)),
+    ...[...layout.places.values()].flatMap((position) => boxesOf(layout, position)),
   ];
-  const notes = [...layout.places.values()].map((place) => noteOf(layout, place));
+  const notes = [...layout.places.values()].map((position) => noteOf(layout, position));
   let best: Point = { x: 0, y: 0 };
   let least = Infinity;
   const ends = [
@@ -81,15 +81,15 @@ export function labelPlace(layout: Layout, dots: readonly Point[]): Point {
   ] as const;
   for (const [end, before] of ends) {
     if (end === undefined || before === undefined) continue;
-    const { along: on } = wayOf(before, end);
+    const { along: on } = vectorBetween(before, end);
     for (const turn of DIRECTIONS) {
-      const way = { x: on.x * turn.x - on.y * turn.y, y: on.x * turn.y + on.y * turn.x };
-      const x = end.x + way.x * (AWAY + WORD.halfWidth);
-      const y = end.y + way.y * (AWAY + WORD.halfHeight);
-      const box = { x, y, ...WORD };
+      const direction = { x: on.x * turn.x - on.y * turn.y, y: on.x * turn.y + on.y * turn.x };
+      const x = end.x + direction.x * (LABEL_GAP + LABEL.halfWidth);
+      const y = end.y + direction.y * (LABEL_GAP + LABEL.halfHeight);
+      const box = { x, y, ...LABEL };
       const outside =
-        Math.abs(x - width / 2) > width / 2 - WORD.halfWidth ||
-        Math.abs(y - height / 2) > height / 2 - WORD.halfHeight;
+        Math.abs(x - width / 2) > width / 2 - LABEL.halfWidth ||
+        Math.abs(y - height / 2) > height / 2 - LABEL.halfHeight;
       const over = (boxes: readonly Box[]): number =>
         boxes.reduce((sum, other) => sum + overlap(box, other), 0);
       const covered = (outside ? 1e5 : 0) + over(taken) + NOTE_WEIGHT * over(notes);

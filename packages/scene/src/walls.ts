@@ -3,25 +3,26 @@
  * groups gets a straight wall, and any other cut gets a short wall across one or both lanes.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
-import { moved, wayOf, within } from "./geometry.ts";
+import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { approach, crossing, laneOf, pointAt } from "./lanes.ts";
 import { LABEL_HEIGHT } from "./layout.ts";
 import type { Layout, NodeId, Place, Point, Stage, WallMark } from "./types.ts";
-import { labelPlace } from "./wall-label.ts";
+import { wallLabelPosition } from "./wall-label.ts";
 
 /** The distance between a wall's dots, in pixels. */
 const DOT_GAP = 6.5;
 
 function dotsAlong(from: Point, to: Point): readonly Point[] {
-  const count = Math.max(2, Math.round(wayOf(from, to).length / DOT_GAP) + 1);
-  return Array.from({ length: count }, (_, at) => within(from, to, at / (count - 1)));
+  const count = Math.max(2, Math.round(vectorBetween(from, to).length / DOT_GAP) + 1);
+  return Array.from({ length: count }, (_, at) => interpolate(from, to, at / (count - 1)));
 }
 
 /** Returns true if a point lies on a node's label. */
-function onLabel(layout: Layout, place: Place, point: Point): boolean {
-  if (place.labelSide === "left" || place.labelSide === "right") return false;
-  const beyond = (point.y - place.y) * (place.labelSide === "above" ? -1 : 1) - layout.timerRadius;
-  return beyond > 4 && beyond < LABEL_HEIGHT + 4 && Math.abs(point.x - place.x) < 50;
+function onLabel(layout: Layout, position: Place, point: Point): boolean {
+  if (position.labelSide === "left" || position.labelSide === "right") return false;
+  const beyond =
+    (point.y - position.y) * (position.labelSide === "above" ? -1 : 1) - layout.timerRadius;
+  return beyond > 4 && beyond < LABEL_HEIGHT + 4 && Math.abs(point.x - position.x) < 50;
 }
 
 /**
@@ -29,22 +30,22 @@ function onLabel(layout: Layout, place: Place, point: Point): boolean {
  * nodes.
  */
 function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark | null {
-  const place = layout.places.get(nodeId);
-  if (place === undefined) return null;
-  const middle = Math.atan2(layout.centre.y - place.y, layout.centre.x - place.x);
+  const position = layout.places.get(nodeId);
+  if (position === undefined) return null;
+  const middle = Math.atan2(layout.centre.y - position.y, layout.centre.x - position.x);
   let half = 0.5;
   for (const other of layout.places.values()) {
     if (other.nodeId === nodeId) continue;
-    const turn = Math.atan2(other.y - place.y, other.x - place.x) - middle;
+    const turn = Math.atan2(other.y - position.y, other.x - position.x) - middle;
     half = Math.max(half, Math.abs(Math.atan2(Math.sin(turn), Math.cos(turn))));
   }
   half = Math.min(half + 0.35, 2.2);
   const count = Math.max(3, Math.round((2 * half * radius) / DOT_GAP));
   const dots = Array.from({ length: count }, (_, at) => {
     const angle = middle - half + (2 * half * at) / (count - 1);
-    return { x: place.x + Math.cos(angle) * radius, y: place.y + Math.sin(angle) * radius };
-  }).filter((dot) => !onLabel(layout, place, dot));
-  const label = { ...labelPlace(layout, dots), text: "cut off" };
+    return { x: position.x + Math.cos(angle) * radius, y: position.y + Math.sin(angle) * radius };
+  }).filter((dot) => !onLabel(layout, position, dot));
+  const label = { ...wallLabelPosition(layout, dots), text: "cut off" };
   return { key: `alone-${nodeId}`, dots, label };
 }
 
@@ -53,13 +54,13 @@ function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark
  * two such gaps.
  */
 function gapsOf(layout: Layout, groups: readonly (readonly NodeId[])[]): readonly Point[] {
-  const places = [...layout.places.values()];
+  const positions = [...layout.places.values()];
   const groupOf = (nodeId: NodeId) => groups.findIndex((group) => group.includes(nodeId));
   const gaps: Point[] = [];
-  places.forEach((place, at) => {
-    const next = places[(at + 1) % places.length];
-    if (next === undefined || groupOf(place.nodeId) === groupOf(next.nodeId)) return;
-    gaps.push(within(place, next, 0.5));
+  positions.forEach((position, at) => {
+    const next = positions[(at + 1) % positions.length];
+    if (next === undefined || groupOf(position.nodeId) === groupOf(next.nodeId)) return;
+    gaps.push(interpolate(position, next, 0.5));
   });
   return gaps;
 }
@@ -69,10 +70,10 @@ function laneWall(layout: Layout, source: NodeId, target: NodeId, both: boolean)
   const lane = laneOf(layout, source, target);
   if (lane === null) return null;
   const at = pointAt(lane, both ? 0.5 : 0.68);
-  const { aside } = wayOf(lane.from, lane.to);
+  const { aside } = vectorBetween(lane.from, lane.to);
   const offset = 7 * Math.max(layout.scale, 0.6);
   const [near, far] = both ? [-offset - 22, 22 - offset] : [-offset + 1, 27];
-  const dots = dotsAlong(moved(at, aside, near), moved(at, aside, far));
+  const dots = dotsAlong(translate(at, aside, near), translate(at, aside, far));
   const beside = { x: at.x + aside.x * 56, y: at.y + aside.y * 38 + 4, text: "one way" };
   const label = both ? null : beside;
   return { key: `cut-${source}-${target}`, dots, label };
@@ -99,13 +100,17 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
   const [first, second] = gaps;
   let wallEnds: readonly [Point, Point] | null = null;
   if (gaps.length === 2 && first !== undefined && second !== undefined) {
-    const { along } = wayOf(first, second);
-    wallEnds = [moved(first, along, -radius), moved(second, along, radius)];
-    const places = [...layout.places.values()];
+    const { along } = vectorBetween(first, second);
+    wallEnds = [translate(first, along, -radius), translate(second, along, radius)];
+    const positions = [...layout.places.values()];
     const dots = dotsAlong(...wallEnds).filter(
-      (dot) => !places.some((place) => onLabel(layout, place, dot)),
+      (dot) => !positions.some((position) => onLabel(layout, position, dot)),
     );
-    walls.push({ key: "groups", dots, label: { ...labelPlace(layout, dots), text: "cut off" } });
+    walls.push({
+      key: "groups",
+      dots,
+      label: { ...wallLabelPosition(layout, dots), text: "cut off" },
+    });
   }
 
   for (const source of layout.places.keys()) {
@@ -119,12 +124,12 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
         stops.set(key, crossing(lane, ...wallEnds) ?? 0.5);
         continue;
       }
-      const lonely = apart ? isolated.find((id) => id === target || id === source) : undefined;
-      if (lonely !== undefined) {
+      const isolatedId = apart ? isolated.find((id) => id === target || id === source) : undefined;
+      if (isolatedId !== undefined) {
         // An outgoing message stops at the same distance from the isolated node as an incoming one.
-        const inwards = lonely === target ? lane : laneOf(layout, target, source);
-        const near = inwards && approach(inwards, layout.places.get(lonely)!, radius);
-        stops.set(key, near === null ? 0.5 : lonely === target ? near : 1 - near);
+        const inwards = isolatedId === target ? lane : laneOf(layout, target, source);
+        const near = inwards && approach(inwards, layout.places.get(isolatedId)!, radius);
+        stops.set(key, near === null ? 0.5 : isolatedId === target ? near : 1 - near);
         continue;
       }
       const both = isSevered(target, source);

@@ -4,9 +4,9 @@ import { describeLinkChanges } from "./feed-links.ts";
 import { event, shared, type FeedEvent } from "./feed-words.ts";
 import type { Describers, DescribedEvent } from "./feed-words.ts";
 import { say, strong } from "./pieces.ts";
-import { EXCLUSION_WORDS, speedText } from "./words.ts";
+import { EXCLUSION_TEXTS, speedText } from "./words.ts";
 
-function endWords({ health, cause, lastWords }: BodyOf<"health-changed">): string {
+function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
   if (health === "stopped")
     return cause === "" ? "left in good order" : `left in good order (${cause})`;
   if (cause === "SIGKILL") return "was killed (SIGKILL)";
@@ -45,14 +45,14 @@ function describeHealth({
       if (node?.clockErrorUs !== undefined && health === "crashed") {
         return event(nodeId, say`${strong("has ended")}: ${body.cause}`);
       }
-      return event(nodeId, [strong(endWords(body))]);
+      return event(nodeId, [strong(formatExit(body))]);
   }
 }
 
 export const clusterDescribers: Describers = {
   "health-changed": describeHealth,
   "node-removed": ({ nodeId }) => event(nodeId, [strong("was removed")]),
-  excluded: ({ nodeId, body }) => event(nodeId, [strong(EXCLUSION_WORDS[body.exclusion])]),
+  excluded: ({ nodeId, body }) => event(nodeId, [strong(EXCLUSION_TEXTS[body.exclusion])]),
   "disk-changed"({ nodeId, body: { disk }, node }) {
     const { delayMs, fail, full } = disk;
     const before = node?.disk ?? { delayMs: 0, fail: false, full: false };
@@ -90,7 +90,7 @@ export const clusterDescribers: Describers = {
     // The shared key merges consecutive changes to the two directions of a link into one line.
     return changes === null
       ? null
-      : event(null, [strong(changes.words)], { key: `links ${changes.key}` });
+      : event(null, [strong(changes.text)], { key: `links ${changes.key}` });
   },
   "speed-changed"({ body: { speed, frozen }, view }) {
     if (view.version <= 1) return null;
@@ -126,6 +126,6 @@ export const clusterDescribers: Describers = {
   },
   gap() {
     const words = say`Some of what happened here is missing from this list`;
-    return event(null, words, { tone: "quiet", turn: false });
+    return event(null, words, { tone: "quiet", isBarrier: false });
   },
 };

@@ -41,8 +41,8 @@ test.each<[Partial<MessageSummary>, string]>([
     { kind: "heartbeat", reply: true, success: true, matchIndex: 9 },
     "heartbeat reply, term 3: has index 9",
   ],
-])("messageText describes the message %j", (message, words) => {
-  expect(messageText({ ...APPEND, ...message })).toBe(words);
+])("messageText describes the message %j", (message, expected) => {
+  expect(messageText({ ...APPEND, ...message })).toBe(expected);
 });
 
 /** Describes an observation from node 1 of an otherwise unknown cluster. */
@@ -71,8 +71,8 @@ test.each<[ObservationBody, string]>([
   [committed(1), "knows that index 1 is committed"],
   [committed(7), "knows that indexes 1 to 7 are committed"],
   [{ kind: "applied", appliedIndex: 7, rows: [] }, "applied all through index 7"],
-])("a trace describes the observation %j", (body, words) => {
-  expect(textOf(body)).toBe(words);
+])("a trace describes the observation %j", (body, expected) => {
+  expect(textOf(body)).toBe(expected);
 });
 
 test("timer and connection changes have no description", () => {

@@ -3,13 +3,13 @@ import {
   committedIndex,
   electorates,
   entryAt,
-  isAgreed,
+  isMembershipCommitted,
   leaderOf,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { counted, detail, event, indexWords, shared, type Describers } from "./feed-words.ts";
+import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-words.ts";
 import { say, strong, strongTerm, type Words } from "./pieces.ts";
 import { copiesWords, membersWords, nodesWords } from "./words.ts";
 
@@ -17,7 +17,7 @@ import { copiesWords, membersWords, nodesWords } from "./words.ts";
  * Returns a suffix such as " of term 3" if the indexes alone are ambiguous, because another
  * leader's entry is or was at one of them.
  */
-function whichWords(
+function termSuffix(
   view: ClusterView,
   node: ClusterNode,
   from: LogIndex,
@@ -25,7 +25,7 @@ function whichWords(
 ): readonly Words[] {
   const term = entryAt(node, to)?.term;
   const isAmbiguous = view.nodes.some(
-    (other) => differs(node, other, from, to) || tookBack(other, from, to),
+    (other) => differs(node, other, from, to) || wasTruncated(other, from, to),
   );
   if (term === undefined || !isAmbiguous) return [];
   return say`${entryAt(node, from)?.term === term ? " of" : ", the last of"} ${strongTerm(term)}`;
@@ -41,7 +41,7 @@ function differs(node: ClusterNode, other: ClusterNode, from: LogIndex, to: LogI
   return index >= from && ours !== undefined && theirs !== undefined && ours !== theirs;
 }
 
-function tookBack({ takenBack }: ClusterNode, from: LogIndex, to: LogIndex): boolean {
+function wasTruncated({ takenBack }: ClusterNode, from: LogIndex, to: LogIndex): boolean {
   return takenBack !== undefined && takenBack.fromIndex <= to && takenBack.throughIndex >= from;
 }
 
@@ -49,7 +49,7 @@ function tookBack({ takenBack }: ClusterNode, from: LogIndex, to: LogIndex): boo
  * Formats durable indexes, highest first, such as "nodes 1 and 3 to index 228, node 2 to index
  * 227".
  */
-function reachWords(reached: readonly (readonly [NodeId, LogIndex])[]): string {
+function formatDurableIndexes(reached: readonly (readonly [NodeId, LogIndex])[]): string {
   return [...new Set(reached.map(([, index]) => index))]
     .toSorted((a, b) => b - a)
     .map((index) => {
@@ -69,12 +69,12 @@ export const logDescribers: Describers = {
     // Equal terms at an index imply identical logs up to it (Log Matching, section 5.3), so such
     // nodes share a line.
     const key = `stored ${from}-${durableIndex} ${term ?? `of ${nodeId}`} ${since}`;
-    const which = whichWords(view, node, from, durableIndex);
-    const words = say`stored ${indexWords(from, durableIndex)}${which}`;
+    const suffix = termSuffix(view, node, from, durableIndex);
+    const words = say`stored ${formatIndexRange(from, durableIndex)}${suffix}`;
     const reached = view.nodes.map(
       (other) => [other.nodeId, other === node ? durableIndex : other.durableIndex] as const,
     );
-    const all = () => say`On disk by now: ${reachWords(reached)}`;
+    const all = () => say`On disk by now: ${formatDurableIndexes(reached)}`;
     const underLoad = counted(null, "stored", all, { tone: "quiet", count: 0 });
     return shared(nodeId, words, { key, tone: "quiet", underLoad });
   },
@@ -86,14 +86,14 @@ export const logDescribers: Describers = {
     const from = (node?.commitIndex ?? 0) + 1;
     if (from > commitIndex) return null;
     if (node?.role !== "leader") {
-      const are = `${indexWords(from, commitIndex)} ${from === commitIndex ? "is" : "are"}`;
+      const are = `${formatIndexRange(from, commitIndex)} ${from === commitIndex ? "is" : "are"}`;
       return detail(nodeId, say`knows that ${are} committed`);
     }
     const term = entryAt(node, commitIndex)?.term;
-    const which = whichWords(view, node, from, commitIndex);
+    const suffix = termSuffix(view, node, from, commitIndex);
     const copies = copiesWords(view, commitIndex, term ?? node.term);
     const words = (count: number) =>
-      say`committed ${strong(indexWords(commitIndex - count + 1, commitIndex))}${which}`;
+      say`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
     const count = commitIndex - node.commitIndex;
     // Under load, omit the replica count, because busy nodes report their durable index late.
     const underLoad = counted(nodeId, `committed by ${nodeId}`, words, { count });
@@ -101,11 +101,11 @@ export const logDescribers: Describers = {
   },
   "log-truncated"({ nodeId, body: { fromIndex }, node, view }) {
     const last = Math.max(fromIndex, node?.lastIndex ?? fromIndex);
-    const which = node === undefined ? [] : whichWords(view, node, fromIndex, last);
+    const suffix = node === undefined ? [] : termSuffix(view, node, fromIndex, last);
     const leaderId = node?.leaderId ?? null;
-    const why = leaderId === null ? "" : `: node ${leaderId}'s log differs there`;
-    const what = strong(`took back ${indexWords(fromIndex, last)}`);
-    return event(nodeId, say`${what}${which}, never committed${why}`);
+    const cause = leaderId === null ? "" : `: node ${leaderId}'s log differs there`;
+    const subject = strong(`took back ${formatIndexRange(fromIndex, last)}`);
+    return event(nodeId, say`${subject}${suffix}, never committed${cause}`);
   },
   "log-compacted": ({ nodeId, body }) =>
     shared(nodeId, say`put all through index ${body.throughIndex} into a snapshot`),
@@ -118,9 +118,9 @@ export const logDescribers: Describers = {
       (other) => other.peerId === peerId && other.direction === "sending" && !other.done,
     );
     if (!done && earlier?.snapshotIndex === snapshotIndex) return null;
-    const did = done ? "has sent node" : "began to send node";
-    const words = say`${did} ${peerId} its snapshot of all through index ${snapshotIndex}`;
-    return event(nodeId, words, { turn: false });
+    const verb = done ? "has sent node" : "began to send node";
+    const words = say`${verb} ${peerId} its snapshot of all through index ${snapshotIndex}`;
+    return event(nodeId, words, { isBarrier: false });
   },
   "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, view }) {
     const by = acknowledgedBy.length;
@@ -137,16 +137,16 @@ export const logDescribers: Describers = {
   },
   "transfer-changed"({ nodeId, body: { phase, targetId } }) {
     if (phase !== "started" && phase !== "aborted") return null;
-    const does = phase === "started" ? "hands leadership to" : "gave up handing leadership to";
-    return event(nodeId, say`${does} node ${targetId ?? "?"}`);
+    const verb = phase === "started" ? "hands leadership to" : "gave up handing leadership to";
+    return event(nodeId, say`${verb} node ${targetId ?? "?"}`);
   },
   "configuration-changed"({ nodeId, body: { configuration, committed }, node, view }) {
-    if (node !== undefined && isAgreed(node, configuration)) return null;
+    if (node !== undefined && isMembershipCommitted(node, configuration)) return null;
     const members = `the members ${membersWords(configuration)}`;
     if (leaderOf(view)?.nodeId === nodeId) {
       return event(nodeId, say`${committed ? "committed" : "proposed"} ${members}`);
     }
-    const says = committed ? "knows to be committed" : "goes by";
-    return detail(nodeId, say`${says} ${members}`);
+    const verb = committed ? "knows to be committed" : "goes by";
+    return detail(nodeId, say`${verb} ${members}`);
   },
 };

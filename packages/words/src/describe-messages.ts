@@ -7,7 +7,7 @@ import { counted, detail, type Describers } from "./feed-words.ts";
 import { say } from "./pieces.ts";
 import { entriesWords } from "./words.ts";
 
-const heartbeatWords = (count: number) =>
+const describeHeartbeats = (count: number) =>
   say`sent ${count === 1 ? "a heartbeat" : `${count} heartbeats`}`;
 
 export const messageDescribers: Describers = {
@@ -17,7 +17,7 @@ export const messageDescribers: Describers = {
       // tagged template cannot be escaped.
       return detail(nodeId, say`${"→"} ${target}  ${messageText(message)}`);
     }
-    return counted(nodeId, `heartbeats of ${nodeId}`, heartbeatWords, { tone: "heartbeat" });
+    return counted(nodeId, `heartbeats of ${nodeId}`, describeHeartbeats, { tone: "heartbeat" });
   },
   "message-dropped"({ body: { id, target, reason }, view }) {
     // Report only losses on lossy links. Messages to an exited process are lost too, but the exit
@@ -36,7 +36,7 @@ export function messageText(message: MessageSummary): string {
   const { kind, reply, term } = message;
   return reply
     ? `${kind} reply, term ${term}: ${replyText(message)}`
-    : `${kind}, term ${term}: ${askText(message)}`;
+    : `${kind}, term ${term}: ${requestMessageText(message)}`;
 }
 
 function replyText({ kind, success, matchIndex, offset }: MessageSummary): string {
@@ -44,11 +44,11 @@ function replyText({ kind, success, matchIndex, offset }: MessageSummary): strin
     return success ? `has index ${matchIndex}` : `no, try from ${matchIndex}`;
   }
   if (kind === "snapshot") return success ? "installed" : `has it up to byte ${offset}`;
-  const answer = success ? "yes" : "no";
-  return kind === "read-index" && success ? `${answer}, as of index ${matchIndex}` : answer;
+  const verdict = success ? "yes" : "no";
+  return kind === "read-index" && success ? `${verdict}, as of index ${matchIndex}` : verdict;
 }
 
-function askText(message: MessageSummary): string {
+function requestMessageText(message: MessageSummary): string {
   const { kind, entryCount, prevLogIndex, prevLogTerm, leaderCommit, offset } = message;
   switch (kind) {
     case "heartbeat":

@@ -1,27 +1,28 @@
 /** Describes observations about clients' watches, leases and lease-based locks. */
-import { locksOf, type LeaseView, type LockPlace, type LockView } from "@raftarium/observer";
+import { locksOf, type LeaseView, type LockContender, type LockView } from "@raftarium/observer";
 import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-words.ts";
 import { say, strong, type Words } from "./pieces.ts";
-import { isOfLine, placeName, programName } from "./programs.ts";
+import { isLockKey, contenderName, programName } from "./programs.ts";
 
-function whoWords(place: LockPlace): Words {
-  const { name, language, isNamed } = placeName(place);
+function formatContender(contender: LockContender): Words {
+  const { name, language, isNamed } = contenderName(contender);
   return strong(isNamed ? name : `${name} (lease ${language})`);
 }
 
-function lockWords({ name, places }: LockView): Words {
+function formatLock({ name, places }: LockView): Words {
   return strong(places[0]?.key.value === "" ? `the lock ${name}` : name);
 }
 
 /** Describes how a holder lost a lock: by releasing it or by lease expiry. */
-function lossWords(lock: LockView, holder: LockPlace, expired: readonly string[]) {
-  const who = whoWords(holder);
-  if (!expired.includes(holder.lease.leaseId)) return say`${who} gave back ${lockWords(lock)}`;
-  return say`The lease of ${who} ended, as it was not renewed, and took ${lockWords(lock)} with it`;
+function describeLockLoss(lock: LockView, holder: LockContender, expired: readonly string[]) {
+  const clientName = formatContender(holder);
+  if (!expired.includes(holder.lease.leaseId))
+    return say`${clientName} gave back ${formatLock(lock)}`;
+  return say`The lease of ${clientName} ended, as it was not renewed, and took ${formatLock(lock)} with it`;
 }
 
 /** Describes the change to one lock between two lease reports. */
-function newsOfLock(
+function describeLockChange(
   before: LockView | undefined,
   now: LockView | undefined,
   expired: readonly string[],
@@ -29,15 +30,15 @@ function newsOfLock(
   const [had, has] = [before?.places[0], now?.places[0]];
   const isSame = had?.lease.leaseId === has?.lease.leaseId;
   if (!isSame) {
-    const loss = before && had ? lossWords(before, had, expired) : [];
+    const loss = before && had ? describeLockLoss(before, had, expired) : [];
     if (now === undefined || has === undefined) return loss;
-    if (loss.length > 0) return say`${loss}: ${whoWords(has)} has it now`;
-    return say`${whoWords(has)} ${now.hasLine ? "got" : "keeps"} ${lockWords(now)}`;
+    if (loss.length > 0) return say`${loss}: ${formatContender(has)} has it now`;
+    return say`${formatContender(has)} ${now.hasLine ? "got" : "keeps"} ${formatLock(now)}`;
   }
   const [last, ahead] = now?.places.toReversed() ?? [];
   const isNew = before?.places.every(({ lease }) => lease.leaseId !== last?.lease.leaseId);
   if (now === undefined || last === undefined || ahead === undefined || isNew !== true) return [];
-  return say`${whoWords(last)} waits for ${lockWords(now)}, behind ${whoWords(ahead)}`;
+  return say`${formatContender(last)} waits for ${formatLock(now)}, behind ${formatContender(ahead)}`;
 }
 
 function locksByName(leases: readonly LeaseView[]): ReadonlyMap<string, LockView> {
@@ -46,32 +47,34 @@ function locksByName(leases: readonly LeaseView[]): ReadonlyMap<string, LockView
 
 function describeLeases({ body, view }: DescribedEvent<"leases-changed">): FeedEvent | null {
   const [before, now] = [locksByName(view.leases?.leases ?? []), locksByName(body.leases)];
-  const news = [...new Set([...before.keys(), ...now.keys()])]
-    .map((name) => newsOfLock(before.get(name), now.get(name), body.expired))
+  const changes = [...new Set([...before.keys(), ...now.keys()])]
+    .map((name) => describeLockChange(before.get(name), now.get(name), body.expired))
     .filter((words) => words.length > 0);
-  if (news.length === 0) return null;
-  const words = news.reduce((before, after) => say`${before}. ${after}`);
-  return event(null, words, { turn: false });
+  if (changes.length === 0) return null;
+  const words = changes.reduce((before, after) => say`${before}. ${after}`);
+  return event(null, words, { isBarrier: false });
 }
 
 function describeWatchers(described: DescribedEvent<"watchers-changed">): FeedEvent | null {
   const { nodeId, body, node, view } = described;
   const known = new Set(node?.watching?.watchers.map(({ client }) => client.address));
   const added = body.watchers.find(({ client }) => !known.has(client.address));
-  const [range] = added?.ranges.filter((each) => !isOfLine(each, view)) ?? [];
+  const [range] = added?.ranges.filter((each) => !isLockKey(each, view)) ?? [];
   if (added === undefined || range === undefined) return null;
-  const who = strong(programName(added.client).name);
-  return event(null, say`${who} watches ${strong(range)}, at node ${nodeId}`, { turn: false });
+  const clientName = strong(programName(added.client).name);
+  return event(null, say`${clientName} watches ${strong(range)}, at node ${nodeId}`, {
+    isBarrier: false,
+  });
 }
 
 export const programDescribers: Describers = {
   "leases-changed": describeLeases,
   "watchers-changed": describeWatchers,
   "watcher-notified"({ body: { client, count, description }, view }) {
-    if (isOfLine(description.split("=")[0] ?? "", view)) return null;
+    if (isLockKey(description.split("=")[0] ?? "", view)) return null;
     const { name } = programName(client);
     const more = count > 1 ? ` and ${count - 1} more` : "";
     const words = say`${name} received ${description}${more}`;
-    return event(null, words, { tone: "quiet", turn: false, underLoad: null });
+    return event(null, words, { tone: "quiet", isBarrier: false, underLoad: null });
   },
 };

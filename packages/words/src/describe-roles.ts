@@ -1,7 +1,7 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
-import { isAsking, reasonText, votersText } from "@raftarium/observer";
+import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
-import { detail, event, secondsWords, shared } from "./feed-words.ts";
+import { detail, event, formatDuration, shared } from "./feed-words.ts";
 import type { FeedEvent, DescribedEvent } from "./feed-words.ts";
 import { say, strong, strongTerm } from "./pieces.ts";
 
@@ -24,14 +24,14 @@ export function describeRole(change: Change): FeedEvent | null {
  * Formats a tick count in seconds. A leader has no timer, so the tick duration may be taken from
  * another node.
  */
-function ticksWords({ view, node }: Change, ticks: number): string {
+function formatTicks({ view, node }: Change, ticks: number): string {
   const timed = [node, ...view.nodes].find((other) => (other?.timer?.tickUs ?? 0) > 0);
   const tickUs = timed?.timer?.tickUs ?? 0;
-  return tickUs > 0 ? secondsWords(ticks * tickUs) : `${ticks} ticks`;
+  return tickUs > 0 ? formatDuration(ticks * tickUs) : `${ticks} ticks`;
 }
 
 /** The reasons whose text has the node itself as its implied subject. */
-const ITS_OWN: ReadonlySet<RoleReason["kind"]> = new Set([
+const REASONS_WITHOUT_SUBJECT: ReadonlySet<RoleReason["kind"]> = new Set([
   "heard-no-leader",
   "heard-no-majority",
   "told-to-campaign",
@@ -41,29 +41,29 @@ const ITS_OWN: ReadonlySet<RoleReason["kind"]> = new Set([
   "lost-vote",
 ]);
 
-function reasonWords(change: Change, why: RoleReason): string {
+function formatReason(change: Change, reason: RoleReason): string {
   const { nodeId, body } = change;
-  if (why.kind === "heard-leader") return `node ${why.leaderId} leads term ${body.term}`;
-  if (why.kind === "voted") return `has voted for node ${why.candidateId} already`;
-  if (why.kind === "heard-term") return `heard of term ${body.term} from node ${why.from}`;
-  return reasonText(why, nodeId, body.term, (ticks) => ticksWords(change, ticks));
+  if (reason.kind === "heard-leader") return `node ${reason.leaderId} leads term ${body.term}`;
+  if (reason.kind === "voted") return `has voted for node ${reason.candidateId} already`;
+  if (reason.kind === "heard-term") return `heard of term ${body.term} from node ${reason.from}`;
+  return reasonText(reason, nodeId, body.term, (ticks) => formatTicks(change, ticks));
 }
 
 /**
  * Formats a reason suffix such as ": it heard no majority for 12.0 s", falling back to the plain
  * text that older versions send.
  */
-function becauseWords(change: Change): string {
+function formatReasonSuffix(change: Change): string {
   const { why, reason } = change.body;
   if (why === undefined) return reason === "" ? "" : `: ${reason}`;
-  return `: ${ITS_OWN.has(why.kind) ? "it " : ""}${reasonWords(change, why)}`;
+  return `: ${REASONS_WITHOUT_SUBJECT.has(why.kind) ? "it " : ""}${formatReason(change, why)}`;
 }
 
 function describeVictory(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { term, why } = body;
   if (why?.kind !== "won") {
-    return event(nodeId, say`leads ${strongTerm(term)}${becauseWords(change)}`);
+    return event(nodeId, say`leads ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
   const votes = why.votes.length === 1 ? "the vote" : "the votes";
   const voters = votersText(why.votes, nodeId);
@@ -73,17 +73,17 @@ function describeVictory(change: Change): FeedEvent {
 function describeCampaign(change: Change): FeedEvent {
   const { nodeId, body, node } = change;
   const { role, term, why } = body;
-  const step = (words: Parameters<typeof event>[1]) => event(nodeId, words, { turn: false });
+  const step = (words: Parameters<typeof event>[1]) => event(nodeId, words, { isBarrier: false });
   if (role === "candidate") {
-    return step(say`stands for election in ${strongTerm(term)}${becauseWords(change)}`);
+    return step(say`stands for election in ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
-  if (node !== undefined && isAsking(node)) {
+  if (node !== undefined && isCampaigning(node)) {
     return step(say`was not answered by enough, and asks again about ${strongTerm(term + 1)}`);
   }
   const asks = say`asks whether it would win ${strongTerm(term + 1)}`;
-  return why !== undefined && ITS_OWN.has(why.kind)
-    ? step(say`${reasonWords(change, why)}, and ${asks}`)
-    : step(say`${asks}${becauseWords(change)}`);
+  return why !== undefined && REASONS_WITHOUT_SUBJECT.has(why.kind)
+    ? step(say`${formatReason(change, why)}, and ${asks}`)
+    : step(say`${asks}${formatReasonSuffix(change)}`);
 }
 
 function describeFollower(change: Change): FeedEvent | null {
@@ -91,7 +91,7 @@ function describeFollower(change: Change): FeedEvent | null {
   const { term, leaderId, votedFor } = body;
   switch (node?.role) {
     case "leader":
-      return event(nodeId, say`${strong("stepped down")}${becauseWords(change)}`);
+      return event(nodeId, say`${strong("stepped down")}${formatReasonSuffix(change)}`);
     case "candidate":
       return describeDefeat(change, "lost the election of ", term);
     case "pre-candidate":
@@ -99,11 +99,11 @@ function describeFollower(change: Change): FeedEvent | null {
     default:
   }
   if (leaderId !== null && leaderId !== nodeId) {
-    if (node?.leaderId === leaderId && node.term === term) return describeStep(change);
+    if (node?.leaderId === leaderId && node.term === term) return describeMinorChange(change);
     return shared(nodeId, say`accepted node ${leaderId} as the leader of ${strongTerm(term)}`);
   }
   if (votedFor === null || (node?.votedFor === votedFor && node.term === term)) {
-    return describeStep(change);
+    return describeMinorChange(change);
   }
   return shared(nodeId, say`voted for node ${votedFor} in ${strongTerm(term)}`);
 }
@@ -112,19 +112,19 @@ function describeFollower(change: Change): FeedEvent | null {
  * Describes a minor follower change, such as a new term or voting status, for traces only. The feed
  * reports its consequences.
  */
-function describeStep(change: Change): FeedEvent {
+function describeMinorChange(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { role, term, why } = body;
-  return why !== undefined && ITS_OWN.has(why.kind)
-    ? detail(nodeId, say`${reasonWords(change, why)}`)
-    : detail(nodeId, say`is a ${role} in ${strongTerm(term)}${becauseWords(change)}`);
+  return why !== undefined && REASONS_WITHOUT_SUBJECT.has(why.kind)
+    ? detail(nodeId, say`${formatReason(change, why)}`)
+    : detail(nodeId, say`is a ${role} in ${strongTerm(term)}${formatReasonSuffix(change)}`);
 }
 
 function describeDefeat(change: Change, lost: string, term: Term): FeedEvent {
   const { nodeId, body } = change;
   if (body.why?.kind === "refused") {
-    return event(nodeId, say`${lost}${strongTerm(term)}: a majority refused`, { turn: false });
+    return event(nodeId, say`${lost}${strongTerm(term)}: a majority refused`, { isBarrier: false });
   }
-  const words = say`${strong("gave up its election")}${becauseWords(change)}`;
-  return event(nodeId, words, { turn: false });
+  const words = say`${strong("gave up its election")}${formatReasonSuffix(change)}`;
+  return event(nodeId, words, { isBarrier: false });
 }

@@ -18,14 +18,18 @@ import { requestDescribers } from "./describe-requests.ts";
 import { describeRole } from "./describe-roles.ts";
 import type { FeedEvent, Describers, DescribedEvent } from "./feed-words.ts";
 
-const NEWS: Describers = {
+const FEED_DESCRIBERS: Describers = {
   "role-changed": describeRole,
   ...logDescribers,
   ...requestDescribers,
   ...programDescribers,
   ...clusterDescribers,
 };
-const ALL: Describers = { ...NEWS, ...detailDescribers, ...messageDescribers };
+const ALL_DESCRIBERS: Describers = {
+  ...FEED_DESCRIBERS,
+  ...detailDescribers,
+  ...messageDescribers,
+};
 
 /**
  * Returns true if the observation can never produce a feed line, so that the feed can skip
@@ -33,7 +37,9 @@ const ALL: Describers = { ...NEWS, ...detailDescribers, ...messageDescribers };
  */
 export function isSilent({ body }: Observation): boolean {
   if (body.kind === "message-sent") return body.message.kind !== "heartbeat" || body.message.reply;
-  return body.kind === "message-dropped" ? body.reason !== "loss" : NEWS[body.kind] === undefined;
+  return body.kind === "message-dropped"
+    ? body.reason !== "loss"
+    : FEED_DESCRIBERS[body.kind] === undefined;
 }
 
 /**
@@ -46,7 +52,7 @@ export function describeObservation(
 ): FeedEvent | null {
   const { nodeId, timeUs, body } = observation;
   if (isUnseenSend(observation)) return null;
-  const describe = ALL[body.kind] as
+  const describe = ALL_DESCRIBERS[body.kind] as
     | ((event: DescribedEvent<ObservationKind>) => FeedEvent | null)
     | undefined;
   return describe?.({ nodeId, timeUs, body, node: nodeById(before, nodeId), view: before }) ?? null;

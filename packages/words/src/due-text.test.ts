@@ -5,7 +5,7 @@ import { dueText } from "./due-text.ts";
 
 const vote = { kind: "vote", reply: true } as const;
 const append = { kind: "append", prevLogIndex: 6 } as const;
-const SAID: readonly (readonly [Partial<MessageSummary>, string])[] = [
+const CASES: readonly (readonly [Partial<MessageSummary>, string])[] = [
   [{ ...append, entryCount: 1 }, "Node 2's entry 7 reaches node 3"],
   [{ ...append, entryCount: 3 }, "Node 2's batch of entries 7 to 9 reaches node 3"],
   [{ ...vote, success: true }, "Node 2's vote reaches node 3"],
@@ -13,7 +13,7 @@ const SAID: readonly (readonly [Partial<MessageSummary>, string])[] = [
   [{ kind: "heartbeat" }, "Node 2's heartbeat reaches node 3"],
 ];
 
-test.each(SAID)("dueText describes the pending message %o", (message, text) => {
+test.each(CASES)("dueText describes the pending message %o", (message, text) => {
   const flight = newFlight({
     id: { source: 2, incarnation: 1, sequence: 1 },
     target: 3,

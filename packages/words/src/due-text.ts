@@ -9,35 +9,37 @@ export function dueText(due: Due): string {
     return role === "leader" ? `Node ${nodeId}'s next heartbeat` : `Node ${nodeId}'s timer ends`;
   }
   const { source, target, message } = due.flight;
-  return `${cargoOf(source, message)} reaches node ${target}`;
+  return `${describeMessage(source, message)} reaches node ${target}`;
 }
 
-function cargoOf(source: NodeId, message: MessageSummary): string {
-  const own = `Node ${source}'s`;
+function describeMessage(source: NodeId, message: MessageSummary): string {
+  const possessive = `Node ${source}'s`;
   const { kind, reply, success, entryCount, prevLogIndex, matchIndex } = message;
   const refused = reply && !success;
   switch (kind) {
     case "vote":
-      if (!reply) return `${own} request for a vote`;
-      return success ? `${own} vote` : `${own} refusal`;
+      if (!reply) return `${possessive} request for a vote`;
+      return success ? `${possessive} vote` : `${possessive} refusal`;
     case "pre-vote":
-      if (!reply) return `${own} request for a pre-vote`;
-      return success ? `${own} pre-vote` : `${own} refusal`;
+      if (!reply) return `${possessive} request for a pre-vote`;
+      return success ? `${possessive} pre-vote` : `${possessive} refusal`;
     case "heartbeat":
-      return reply ? `${own} answer to a heartbeat` : `${own} heartbeat`;
+      return reply ? `${possessive} answer to a heartbeat` : `${possessive} heartbeat`;
     case "append": {
-      if (refused) return `${own} refusal of an entry`;
-      if (reply) return `${own} word that it has index ${matchIndex}`;
+      if (refused) return `${possessive} refusal of an entry`;
+      if (reply) return `${possessive} word that it has index ${matchIndex}`;
       const first = prevLogIndex + 1;
       return entryCount === 1
-        ? `${own} entry ${first}`
-        : `${own} batch of entries ${first} to ${prevLogIndex + entryCount}`;
+        ? `${possessive} entry ${first}`
+        : `${possessive} batch of entries ${first} to ${prevLogIndex + entryCount}`;
     }
     case "snapshot":
-      return reply ? `${own} answer to a part of the snapshot` : `${own} snapshot, a part of it,`;
+      return reply
+        ? `${possessive} answer to a part of the snapshot`
+        : `${possessive} snapshot, a part of it,`;
     case "transfer":
-      return `${own} word to take over`;
+      return `${possessive} word to take over`;
     case "read-index":
-      return reply ? `${own} answer to a read` : `${own} question for a read`;
+      return reply ? `${possessive} answer to a read` : `${possessive} question for a read`;
   }
 }

@@ -3,10 +3,10 @@ import type { ObservationBody } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createFeed } from "./index.ts";
 import { configured, cut, health, link, links, message, role } from "@raftarium/observer/testing";
-import { stage } from "./testing/feed.ts";
+import { createFeedFixture } from "./testing/feed.ts";
 
 test("the feed reports timing and load when they are set, and not on every load update", () => {
-  const { emit, texts } = stage();
+  const { emit, texts } = createFeedFixture();
   const timing = { heartbeatMs: 50, electionTimeoutMinMs: 100, electionTimeoutMaxMs: 400 };
   emit(0, { kind: "timing-changed", timing });
   const load = { answeredPerSecond: 0, failedPerSecond: 0, latencyMs: 0 };
@@ -22,7 +22,7 @@ test("the feed reports timing and load when they are set, and not on every load 
 
 describe("links", () => {
   test("the feed describes one-way cuts, two-way cuts, delays, loss and healing", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(0, links(cut(1, 2)));
     emit(0, links(cut(1, 2), cut(2, 1)));
     emit(0, links(cut(2, 1)));
@@ -39,21 +39,21 @@ describe("links", () => {
   });
 
   test("cutting both directions of a link at once produces one line", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(0, links(cut(1, 2), cut(2, 1)));
     expect(texts()).toEqual(["The link between 1 and 2 was cut"]);
   });
 
   test("the same fault on all links produces one sentence", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const ids = [1, 2, 3, 4, 5];
-    const ways = ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => [a, b] as const));
-    emit(0, links(...ways.map(([a, b]) => link(a, b, { dropRate: 0.2 }))));
+    const pairs = ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => [a, b] as const));
+    emit(0, links(...pairs.map(([a, b]) => link(a, b, { dropRate: 0.2 }))));
     expect(texts()).toEqual(["Each link loses 20 % of its messages"]);
   });
 
   test("the feed describes a partition by its groups and an isolated node by its id", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const apart = (...groups: readonly number[][]) =>
       links(
         ...groups.flatMap((group) =>
@@ -79,7 +79,7 @@ describe("links", () => {
   });
 
   test("the feed reports an isolated node even if other links were already cut", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const bothWays = (a: number, b: number) => [
       link(a, b, { cut: true }),
       link(b, a, { cut: true }),
@@ -91,7 +91,7 @@ describe("links", () => {
   });
 
   test("the feed counts lost messages only on links that have a drop rate", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const lost = { kind: "message-dropped", reason: "loss", sentAtUs: 1 } as const;
     const dropped = { ...lost, ...message(1, 2) };
     emit(2, dropped);
@@ -105,7 +105,7 @@ describe("links", () => {
 
 describe("other cluster events", () => {
   test("the feed describes speed changes, freezing, gaps, snapshots and reads", () => {
-    const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: false });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: true });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: false });
@@ -131,7 +131,7 @@ describe("other cluster events", () => {
   });
 
   test("the feed describes lease reads and single-voter reads differently from quorum-confirmed reads", () => {
-    const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(1, { kind: "read-confirmed", index: 9, readCount: 1, acknowledgedBy: [] });
     expect(texts()[0]).toBe("Node 1 may answer a read by its lease; stale if clocks run wrong");
     emit(1, configured([1], {}, 10, true));
@@ -140,13 +140,13 @@ describe("other cluster events", () => {
   });
 
   test("the feed gives the reason when a leader steps down after removing itself", () => {
-    const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(1, role("learner", 1, { reason: "the configuration without it is committed" }));
     expect(texts()).toEqual(["Node 1 stepped down: the configuration without it is committed"]);
   });
 
   test("the feed lists voters, learners and both halves of a joint configuration", () => {
-    const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(1, configured([1, 2, 3], { learners: [4] }, 2));
     emit(1, configured([1, 4, 5], { votersOutgoing: [1, 2, 3] }, 3));
     expect(texts()).toEqual([
@@ -156,7 +156,7 @@ describe("other cluster events", () => {
   });
 
   test("a configuration that only adds data directory ids is not reported as a membership change", () => {
-    const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     const change = (voters: number[], index: number, committed: boolean) => {
       const directories = Object.fromEntries(voters.map((nodeId) => [nodeId, 100 + nodeId]));
       const identities = { clusterId: 101, directories };
@@ -175,13 +175,13 @@ describe("other cluster events", () => {
   });
 
   test("the feed reports an excluded node once, with the reason", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(2, { kind: "excluded", exclusion: "forgotten" });
     expect(texts()).toEqual(["Node 2 is excluded: its data directory was lost"]);
   });
 
   test("the feed reports the progress and problems of replacing a lost node", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const change = (successorId: number | null, problem: string) =>
       emit(0, { kind: "replacement-changed", lostId: 2, successorId, problem });
     change(null, "");
@@ -196,7 +196,7 @@ describe("other cluster events", () => {
   });
 
   test("an invariant violation has the tone 'broken' and includes its explanation", () => {
-    const { emit, lines, texts } = stage();
+    const { emit, lines, texts } = createFeedFixture();
     const explanation = "Nodes 1 and 2 both led term 3.";
     emit(0, { kind: "invariant-violated", invariant: "Election safety", explanation });
     expect(texts()).toEqual([`Invariant violated: Election safety. ${explanation}`]);
@@ -204,7 +204,7 @@ describe("other cluster events", () => {
   });
 
   test("heartbeats are counted in one line with the tone 'heartbeat'", () => {
-    const { emit, lines, texts } = stage();
+    const { emit, lines, texts } = createFeedFixture();
     for (let target = 2; target <= 5; target += 1) {
       emit(1, { kind: "message-sent", ...message(1, target, target) });
     }

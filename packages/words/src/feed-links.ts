@@ -16,7 +16,7 @@ function percent(rate: number): string {
  * Formats a link's fault, such as "was cut" or "takes 120 ms longer". Returns an empty string for a
  * healthy link.
  */
-function stateWords(link: LinkView | undefined): string {
+function formatLinkState(link: LinkView | undefined): string {
   if (link === undefined) return "";
   const kinds = link.messageKinds.length === 0 ? "" : ` (${listWords(link.messageKinds)} only)`;
   if (link.cut) return `was cut${kinds}`;
@@ -31,7 +31,7 @@ function stateWords(link: LinkView | undefined): string {
 }
 
 /** Describes a partition if all new cuts are between groups. Otherwise returns an empty string. */
-function partitionWords(nodeIds: readonly NodeId[], before: Links, after: Links): string {
+function describePartition(nodeIds: readonly NodeId[], before: Links, after: Links): string {
   const apart = partitionGroups(nodeIds, after);
   if (apart.length < 2) return "";
   const groupOf = new Map(apart.flatMap((group) => group.map((id) => [id, group] as const)));
@@ -54,7 +54,7 @@ export interface LinkChanges {
    * The merge key. It is the same for both directions of a link if they changed in the same way.
    */
   readonly key: string;
-  readonly words: string;
+  readonly text: string;
 }
 
 /** Describes the changes between two link tables. Returns null if nothing changed. */
@@ -64,40 +64,42 @@ export function describeLinkChanges(
   after: Links,
 ): LinkChanges | null {
   const keys = [...new Set([...before.keys(), ...after.keys()])];
-  const changed = keys.filter((key) => stateWords(before.get(key)) !== stateWords(after.get(key)));
+  const changed = keys.filter(
+    (key) => formatLinkState(before.get(key)) !== formatLinkState(after.get(key)),
+  );
   const [only] = changed;
   if (only === undefined) return null;
-  const whole = wholeWords(nodeIds, changed, before, after);
-  if (whole !== "") return { key: whole, words: whole };
-  const words = listChanges(changed, before, after);
-  if (changed.length > 1) return { key: words, words };
+  const summary = summarizeChanges(nodeIds, changed, before, after);
+  if (summary !== "") return { key: summary, text: summary };
+  const text = listChanges(changed, before, after);
+  if (changed.length > 1) return { key: text, text };
   const { source, target } = (after.get(only) ?? before.get(only))!;
   const [low, high] = source < target ? [source, target] : [target, source];
-  const state = stateWords(after.get(only));
+  const state = formatLinkState(after.get(only));
   const key = `${low}-${high} ${state}`;
-  if (state !== stateWords(after.get(linkKey(target, source)))) return { key, words };
+  if (state !== formatLinkState(after.get(linkKey(target, source)))) return { key, text };
   const now = state === "" ? "is whole again" : state;
-  return { key, words: `The link between ${low} and ${high} ${now}` };
+  return { key, text: `The link between ${low} and ${high} ${now}` };
 }
 
 /**
  * Summarizes a uniform fault, a partition or a full heal in one sentence. Returns an empty string
  * for other changes.
  */
-function wholeWords(
+function summarizeChanges(
   nodeIds: readonly NodeId[],
   changed: readonly string[],
   before: Links,
   after: Links,
 ): string {
-  const isHealed = [...after.values()].every((link) => stateWords(link) === "");
-  const states = new Set([...after.values()].map(stateWords));
+  const isHealed = [...after.values()].every((link) => formatLinkState(link) === "");
+  const states = new Set([...after.values()].map(formatLinkState));
   const [first] = after.values();
   const areAll = nodeIds.length > 2 && after.size === nodeIds.length * (nodeIds.length - 1);
   if (areAll && states.size === 1 && !isHealed && first?.cut === false) {
-    return `Each link ${stateWords(first)}`;
+    return `Each link ${formatLinkState(first)}`;
   }
-  if (!isHealed) return partitionWords(nodeIds, before, after);
+  if (!isHealed) return describePartition(nodeIds, before, after);
   return changed.length > 1 ? "All links were healed" : "";
 }
 
@@ -106,7 +108,7 @@ function wholeWords(
  * healed".
  */
 function listChanges(changed: readonly string[], before: Links, after: Links): string {
-  const stateOf = (key: string): string => stateWords(after.get(key)) || "was healed";
+  const stateOf = (key: string): string => formatLinkState(after.get(key)) || "was healed";
   const sentences = changed.flatMap((key, at) => {
     const { source, target } = (after.get(key) ?? before.get(key))!;
     const back = linkKey(target, source);

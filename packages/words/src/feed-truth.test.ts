@@ -18,7 +18,7 @@ import {
   links,
   observer,
 } from "@raftarium/observer/testing";
-import { became, stage, writing } from "./testing/feed.ts";
+import { became, createFeedFixture, writing } from "./testing/feed.ts";
 
 const write = (index: number, term: number) => appended(entry(index, term));
 const proposed = (requestId: string, index: number, term: number): ObservationBody => ({
@@ -29,7 +29,7 @@ const proposed = (requestId: string, index: number, term: number): ObservationBo
 });
 
 test("a node that stores an entry after its commit gets a separate feed line", () => {
-  const { emit, texts, lines } = stage({ role: "leader", leaderId: 1 });
+  const { emit, texts, lines } = createFeedFixture({ role: "leader", leaderId: 1 });
   for (const nodeId of [1, 2, 3]) {
     emit(nodeId, write(1, 1));
     emit(nodeId, durable(1));
@@ -47,7 +47,7 @@ test("a node that stores an entry after its commit gets a separate feed line", (
 });
 
 test("two different entries at one index get two feed lines, and the second names its term", () => {
-  const { emit, texts } = stage({ lastIndex: 6, durableIndex: 6 });
+  const { emit, texts } = createFeedFixture({ lastIndex: 6, durableIndex: 6 });
   emit(1, write(7, 1));
   emit(1, durable(7));
   for (const nodeId of [3, 4]) {
@@ -58,7 +58,7 @@ test("two different entries at one index get two feed lines, and the second name
 });
 
 test("feed lines distinguish a truncated entry from its replacement, even after the truncation", () => {
-  const { emit, texts } = stage({ lastIndex: 3, durableIndex: 3 });
+  const { emit, texts } = createFeedFixture({ lastIndex: 3, durableIndex: 3 });
   emit(1, write(4, 1));
   emit(1, durable(4));
   emit(3, write(4, 2));
@@ -85,7 +85,7 @@ test("feed lines distinguish a truncated entry from its replacement, even after 
 });
 
 test("a feed line for entries of several terms attributes the term only to the last entry", () => {
-  const { emit, texts } = stage({ lastIndex: 3, durableIndex: 3 });
+  const { emit, texts } = createFeedFixture({ lastIndex: 3, durableIndex: 3 });
   emit(1, write(4, 1));
   emit(1, write(5, 1));
   emit(2, write(4, 1));
@@ -95,7 +95,7 @@ test("a feed line for entries of several terms attributes the term only to the l
 });
 
 test("the feed explains why a request is proposed again after its entry was overwritten", () => {
-  const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+  const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
   emit(1, writing("a", "x", "1"));
   emit(1, proposed("a", 7, 1));
   emit(1, became("follower", 2, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
@@ -110,7 +110,7 @@ test("the feed explains why a request is proposed again after its entry was over
 });
 
 test("the feed attributes a retried request to the same client", () => {
-  const { emit, texts } = stage();
+  const { emit, texts } = createFeedFixture();
   const detail = "etcdserver: request timed out";
   emit(1, writing("a", "x", "1"));
   emit(1, { kind: "request-finished", requestId: "a", outcome: "unknown", detail, durationUs: 1 });
@@ -123,7 +123,7 @@ test("the feed attributes a retried request to the same client", () => {
 });
 
 test("the feed marks a stale read and shows the committed value", () => {
-  const { emit, texts } = stage();
+  const { emit, texts } = createFeedFixture();
   const applied = (nodeId: number, appliedIndex: number, value: string | null) =>
     emit(nodeId, { kind: "applied", appliedIndex, rows: [{ key: "x", value }] });
   const read = (requestId: string, serializable: boolean) => {
@@ -146,7 +146,7 @@ test("the feed marks a stale read and shows the committed value", () => {
 });
 
 test("nodes share an 'is up' line only if no restart is reported between them", () => {
-  const { emit, texts } = stage();
+  const { emit, texts } = createFeedFixture();
   for (const nodeId of [3, 4]) emit(nodeId, killed);
   emit(3, health("starting", { pid: 903 }));
   emit(3, health("running", { pid: 903 }));
@@ -164,7 +164,7 @@ test("nodes share an 'is up' line only if no restart is reported between them", 
 });
 
 test("a message whose send was not observed adds no feed line and does not count as lost", () => {
-  const { feed } = stage();
+  const { feed } = createFeedFixture();
   const before = feed.lines();
   const gap: ObservationBody = { kind: "gap", droppedCount: 1 };
   const unseen = { nodeId: 1, incarnation: 1, sequence: 0, timeUs: 9_000_000, body: gap };

@@ -13,7 +13,7 @@ export type FeedTone = "plain" | "quiet" | "heartbeat" | "broken" | "detail";
  * The inputs that select a sentence's wording: whether it is about several nodes, and the
  * accumulated count.
  */
-export interface Said {
+export interface SentenceContext {
   readonly many: boolean;
   readonly count: number;
 }
@@ -22,7 +22,7 @@ export interface Said {
 export interface FeedEvent {
   /** The nodes that form the sentence's subject. If empty, `words` returns the whole sentence. */
   readonly nodeIds: readonly NodeId[];
-  readonly words: (said: Said) => readonly Words[];
+  readonly words: (render: SentenceContext) => readonly Words[];
   readonly tone: FeedTone;
   /**
    * Events with the same key are merged into one line, unless a relevant event occurred between
@@ -30,7 +30,7 @@ export interface FeedEvent {
    */
   readonly key: string;
   /** If true, the event is a barrier: later events are not merged into lines that precede it. */
-  readonly turn: boolean;
+  readonly isBarrier: boolean;
   /**
    * The amount that the event adds to the number in the sentence. If 0, repetitions are counted on
    * the line instead.
@@ -63,13 +63,13 @@ export type Describers = {
 };
 
 /** Formats a duration, such as "5.2 s" or "40 ms". */
-export function secondsWords(us: number): string {
+export function formatDuration(us: number): string {
   const seconds = us / 1_000_000;
   return seconds < 0.1 ? `${Math.max(1, Math.round(us / 1000))} ms` : `${seconds.toFixed(1)} s`;
 }
 
 /** Formats an index range, such as "index 15" or "indexes 3 to 9". */
-export function indexWords(from: number, to: number): string {
+export function formatIndexRange(from: number, to: number): string {
   return from === to ? `index ${to}` : `indexes ${from} to ${to}`;
 }
 
@@ -84,7 +84,7 @@ export function event(
 ): FeedEvent {
   const nodeIds = nodeId === null ? [] : [nodeId];
   const key = more.key ?? `${nodeId ?? ""} ${wordsText(words)}`;
-  return { nodeIds, words: () => words, tone: "plain", key, turn: true, count: 0, ...more };
+  return { nodeIds, words: () => words, tone: "plain", key, isBarrier: true, count: 0, ...more };
 }
 
 /** Creates an event whose line is shared by all nodes that do the same thing. */
@@ -93,7 +93,7 @@ export function shared(
   one: readonly Words[],
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
-  return event(nodeId, one, { key: wordsText(one), turn: false, ...more });
+  return event(nodeId, one, { key: wordsText(one), isBarrier: false, ...more });
 }
 
 /** Creates a recurring event whose occurrences are summed into a number in one line. */
@@ -103,12 +103,12 @@ export function counted(
   words: (count: number) => readonly Words[],
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
-  const said = ({ count }: Said) => words(count);
-  return event(nodeId, [], { key, turn: false, count: 1, ...more, words: said });
+  const render = ({ count }: SentenceContext) => words(count);
+  return event(nodeId, [], { key, isBarrier: false, count: 1, ...more, words: render });
 }
 
 /** Creates a low-level event that appears only in traces. */
 export function detail(nodeId: NodeId, words: readonly Words[]): FeedEvent {
   // Trace-only events are never merged, so they need no key.
-  return event(nodeId, words, { key: "", tone: "detail", turn: false });
+  return event(nodeId, words, { key: "", tone: "detail", isBarrier: false });
 }

@@ -4,11 +4,11 @@ import type { RoleReason } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { createFeed } from "./index.ts";
 import { appended, committed, durable, entry, health, killed } from "@raftarium/observer/testing";
-import { became, stage, started, textOf, writing } from "./testing/feed.ts";
+import { became, createFeedFixture, started, textOf, writing } from "./testing/feed.ts";
 
 describe("elections", () => {
   test("the feed reports an election timeout in seconds instead of ticks", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(5, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 41 }));
     emit(5, became("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
     expect(texts()).toEqual([
@@ -18,7 +18,7 @@ describe("elections", () => {
   });
 
   test("repeated pre-votes are counted per node, even when two nodes alternate", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     for (const nodeId of [4, 5]) {
       emit(nodeId, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 30 }));
     }
@@ -33,7 +33,7 @@ describe("elections", () => {
   });
 
   test("votes from several nodes share a line, and the winner's line lists its voters", () => {
-    const { emit, texts, lines } = stage();
+    const { emit, texts, lines } = createFeedFixture();
     emit(3, became("candidate", 4, { kind: "would-win" }, { votedFor: 3 }));
     emit(2, became("follower", 4, { kind: "heard-term", from: 3 }));
     for (const nodeId of [2, 1]) {
@@ -54,7 +54,7 @@ describe("elections", () => {
   });
 
   test("a node that accepts a leader after restarting is not merged into the earlier line", () => {
-    const { emit, texts, lines } = stage();
+    const { emit, texts, lines } = createFeedFixture();
     const accept = (nodeId: number) =>
       emit(nodeId, became("follower", 4, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
     emit(1, killed);
@@ -74,7 +74,7 @@ describe("elections", () => {
   });
 
   test("the feed distinguishes a lost election, a lost pre-vote and an abandoned election", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const again: RoleReason = { kind: "told-to-campaign" };
     emit(3, became("candidate", 2, again, { votedFor: 3 }));
     emit(3, became("follower", 2, { kind: "refused" }, { votedFor: 3 }));
@@ -93,7 +93,7 @@ describe("elections", () => {
   });
 
   test("the feed says whether a leader stepped down for a higher term or for lack of a quorum", () => {
-    const { emit, texts } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(1, became("follower", 3, { kind: "heard-term", from: 2 }));
     emit(2, became("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
     expect(texts()).toEqual([
@@ -103,7 +103,7 @@ describe("elections", () => {
   });
 
   test("the feed uses the plain-text reason of old recordings that have no structured reason", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(3, became("pre-candidate", 1, "heard no leader for 41 ticks"));
     emit(3, became("candidate", 2, "a majority would vote for it", { votedFor: 3 }));
     emit(1, became("follower", 2, "voted for 3", { votedFor: 3 }));
@@ -121,7 +121,7 @@ describe("elections", () => {
   });
 
   test("the feed reports the start and the abort of a leadership transfer", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "started" });
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "sent" });
     emit(3, became("candidate", 2, { kind: "leader-handed-over" }));
@@ -136,7 +136,11 @@ describe("elections", () => {
 
 describe("writes", () => {
   test("the feed follows a write through forwarding, replication, commit and response", () => {
-    const { emit, texts, lines } = stage({ durableIndex: 14, lastIndex: 14, commitIndex: 14 });
+    const { emit, texts, lines } = createFeedFixture({
+      durableIndex: 14,
+      lastIndex: 14,
+      commitIndex: 14,
+    });
     emit(3, became("leader", 1, "", { leaderId: 3 }));
     emit(2, writing("a", "fruit", "pear"));
     emit(2, { kind: "request-forwarded", requestId: "a", leaderId: 3 });
@@ -146,8 +150,8 @@ describe("writes", () => {
     }
     emit(3, committed(15));
     emit(1, committed(15));
-    const answer = { outcome: "ok", detail: "", durationUs: 620_000 } as const;
-    emit(2, { kind: "request-finished", requestId: "a", ...answer });
+    const response = { outcome: "ok", detail: "", durationUs: 620_000 } as const;
+    emit(2, { kind: "request-finished", requestId: "a", ...response });
     expect(texts().slice(0, -1)).toEqual([
       "Node 2 answered its client after 0.6 s",
       "Node 3 committed index 15: on 3 of 5 disks",
@@ -158,7 +162,7 @@ describe("writes", () => {
   });
 
   test("the feed says 'All nodes' once every node shares a line", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const store = (nodeId: number) => {
       emit(nodeId, appended(entry(1, 1)));
       emit(nodeId, durable(1));
@@ -170,7 +174,7 @@ describe("writes", () => {
   });
 
   test("an entry of another term at the same index is not counted as a replica", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(3, became("leader", 2, "", { leaderId: 3 }));
     for (const [nodeId, term] of [
       [3, 2],
@@ -185,7 +189,7 @@ describe("writes", () => {
   });
 
   test("the feed describes gets and deletes, and uses the state machine's text for other requests", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(1, started("a", "get fruit", false));
     emit(1, writing("b", "fruit"));
     emit(1, started("c", "txn if a=1: b=2"));
@@ -199,7 +203,7 @@ describe("writes", () => {
   });
 
   test("the feed distinguishes a rejected request from one with an unknown outcome", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     const finished = (requestId: string, outcome: "failed" | "unknown", detail: string) =>
       emit(1, { kind: "request-finished", requestId, outcome, detail, durationUs: 1 });
     emit(1, writing("a", "a", "1"));
@@ -213,7 +217,7 @@ describe("writes", () => {
   });
 
   test("the feed reports truncated entries with the reason", () => {
-    const { emit, texts } = stage({ lastIndex: 9, leaderId: 4 });
+    const { emit, texts } = createFeedFixture({ lastIndex: 9, leaderId: 4 });
     emit(1, { kind: "log-truncated", fromIndex: 7 });
     emit(2, { kind: "log-truncated", fromIndex: 9 });
     expect(texts()).toEqual([
@@ -223,14 +227,14 @@ describe("writes", () => {
   });
 
   test("the feed aggregates requests and commits under load", () => {
-    const { emit, texts, feed } = stage({ role: "leader", leaderId: 1 });
+    const { emit, texts, feed } = createFeedFixture({ role: "leader", leaderId: 1 });
     for (let at = 1; at <= 300; at += 1) {
       emit(1, writing(`r${at}`, "k", `${at}`), 1, 1000);
       emit(1, appended(entry(at, 1)), 1, 1000);
       emit(1, durable(at), 1, 1000);
       emit(1, committed(at), 1, 1000);
-      const answer = { outcome: "ok", detail: "", durationUs: 900 } as const;
-      emit(1, { kind: "request-finished", requestId: `r${at}`, ...answer }, 1, 1000);
+      const response = { outcome: "ok", detail: "", durationUs: 900 } as const;
+      emit(1, { kind: "request-finished", requestId: `r${at}`, ...response }, 1, 1000);
       expect(texts().join("\n")).not.toContain("made 1 requests");
     }
     expect(feed.lines().length).toBeLessThan(30);
@@ -243,7 +247,7 @@ describe("writes", () => {
 
 describe("processes", () => {
   test("the feed distinguishes signals and exit codes", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(5, health("crashed", { cause: "SIGKILL", lastWords: "listening" }));
     emit(4, health("paused", { pid: 104 }));
     emit(4, health("running", { pid: 104 }));
@@ -261,7 +265,7 @@ describe("processes", () => {
   });
 
   test("the feed reports a crash, a restart and the node coming up once each", () => {
-    const { emit, texts } = stage();
+    const { emit, texts } = createFeedFixture();
     emit(2, killed);
     emit(2, health("starting", { pid: 900 }));
     emit(2, health("running", { pid: 900 }), 2);

@@ -85,10 +85,10 @@ function textOf({ words }: FeedEvent): string {
 }
 
 /** Merges two events that have the same key. */
-function joined(first: FeedEvent, second: FeedEvent): FeedEvent {
+function mergeEvents(first: FeedEvent, second: FeedEvent): FeedEvent {
   const { more } = second;
   const words: FeedEvent["words"] =
-    more === undefined ? second.words : (said) => [...first.words(said), ...more];
+    more === undefined ? second.words : (predicate) => [...first.words(predicate), ...more];
   return {
     ...second,
     nodeIds: more === undefined ? union(first.nodeIds, second.nodeIds) : first.nodeIds,
@@ -125,7 +125,7 @@ export class Feed {
     if (body.kind === "node-view" && nodeById(view(), nodeId)?.known === true) {
       this.#close(nodeId, undefined);
     }
-    if (this.#isNews(observation)) {
+    if (this.#mayProduceLine(observation)) {
       const before = view();
       const event = describeObservation(observation, before);
       // A resent view may carry old timestamps, so never go back in time. Only violations keep
@@ -139,8 +139,8 @@ export class Feed {
       if (event !== null && event.tone !== "detail") this.#write(event, atUs, nodeCount);
     }
     // The feed's own fold skips message observations, which are numerous and not needed here.
-    const isItsOwn = viewBefore === undefined && !body.kind.startsWith("message-");
-    if (isItsOwn) this.#folding.apply(observation);
+    const usesOwnFold = viewBefore === undefined && !body.kind.startsWith("message-");
+    if (usesOwnFold) this.#folding.apply(observation);
   }
 
   /** Returns the lines, newest first. The array is the same object until the feed changes. */
@@ -156,7 +156,7 @@ export class Feed {
    * Returns true if the observation may produce a line. A request's first proposal never does,
    * which avoids building a view for it.
    */
-  #isNews(observation: Observation): boolean {
+  #mayProduceLine(observation: Observation): boolean {
     const { body } = observation;
     if (body.kind === "request-finished") this.#proposed.delete(body.requestId);
     if (body.kind !== "request-proposed") return !isSilent(observation);
@@ -185,7 +185,7 @@ export class Feed {
     for (let at = this.#lines.length - 1; at >= oldest; at -= 1) {
       const line = this.#lines[at];
       if (line?.event.key === key && !line.closed) return line;
-      if (line?.event.turn === true) return undefined;
+      if (line?.event.isBarrier === true) return undefined;
     }
     return undefined;
   }
@@ -209,12 +209,12 @@ export class Feed {
   }
 
   #join(line: Line, event: FeedEvent, atUs: number, nodeCount: number): void {
-    const isAgain =
+    const isRepeat =
       event.count === 0 &&
       event.nodeIds.every((id) => line.event.nodeIds.includes(id)) &&
       textOf(event) === textOf(line.event);
-    if (isAgain) line.count += 1;
-    line.event = joined(line.event, event);
+    if (isRepeat) line.count += 1;
+    line.event = mergeEvents(line.event, event);
     line.atUs = atUs;
     line.nodeCount = nodeCount;
     line.shown = null;
@@ -228,9 +228,9 @@ export class Feed {
     if (line === undefined && underLoad !== undefined && this.#isBusy(atUs)) {
       if (underLoad === null) return;
       const sum = this.#find(underLoad.key);
-      const goesOn =
+      const continues =
         sum !== undefined && atUs - sum.atUs <= SUM_WITHIN_US && atUs - sum.begunAtUs <= SUM_US_MAX;
-      if (goesOn) this.#join(sum, underLoad, atUs, nodeCount);
+      if (continues) this.#join(sum, underLoad, atUs, nodeCount);
       else this.#add(underLoad, atUs, nodeCount, true);
     } else if (line === undefined) this.#add(event, atUs, nodeCount, underLoad !== undefined);
     else this.#join(line, event, atUs, nodeCount);
@@ -241,12 +241,12 @@ export class Feed {
     if (line.shown !== null) return line.shown;
     const { id, atUs, event, count, nodeCount } = line;
     const { nodeIds, tone } = event;
-    const said = event.words({ many: nodeIds.length > 1, count: event.count });
+    const predicate = event.words({ many: nodeIds.length > 1, count: event.count });
     line.shown = {
       id,
       atUs,
       nodeIds,
-      words: [...subject(nodeIds, nodeCount), ...said],
+      words: [...subject(nodeIds, nodeCount), ...predicate],
       tone,
       count,
       ...(line.routine && { routine: true }),

@@ -8,9 +8,9 @@ export { messageText } from "./describe-messages.ts";
 export { dueText } from "./due-text.ts";
 export { whyNote, whyText, type WhyNote } from "./why-words.ts";
 export {
-  isOfPage,
-  isUpkeep,
-  placeName,
+  isFromWebUi,
+  isLeaseMaintenance,
+  contenderName,
   programKey,
   programsOf,
   type Program,

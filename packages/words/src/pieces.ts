@@ -31,21 +31,21 @@ type Part = string | number | Words | readonly Words[];
  * ${strongTerm(3)}`.
  */
 export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): readonly Words[] {
-  const words: Words[] = [];
+  const spans: Words[] = [];
   let plain = "";
   for (const [at, text] of texts.entries()) {
     const part = parts[at] ?? "";
     plain += text;
     if (typeof part !== "object") plain += part;
     if (plain !== "" && (typeof part === "object" || at === parts.length)) {
-      words.push({ text: shown(plain), term: null });
+      spans.push({ text: shown(plain), term: null });
       plain = "";
     }
-    if (typeof part === "object") words.push(...[part].flat());
+    if (typeof part === "object") spans.push(...[part].flat());
   }
-  return words;
+  return spans;
 }
 
-export function wordsText(words: readonly Words[]): string {
-  return words.map(({ text }) => text).join("");
+export function wordsText(spans: readonly Words[]): string {
+  return spans.map(({ text }) => text).join("");
 }

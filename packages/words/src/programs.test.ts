@@ -18,7 +18,7 @@ function lease(leaseId: string, key: string, revision: number, client = GO) {
 }
 
 /** Folds the observations and returns their descriptions together with the final view. */
-function shown(bodies: readonly ObservationBody[]) {
+function describeAll(bodies: readonly ObservationBody[]) {
   const folding = createFold();
   const emit = observer();
   const lines = bodies.flatMap((body) => {
@@ -44,7 +44,7 @@ test("the feed describes a lock being acquired, awaited, lost by lease expiry an
   const leases = (expired: readonly string[], ...all: readonly ReturnType<typeof lease>[]) =>
     ({ kind: "leases-changed", leases: all, otherCount: 0, expired }) as const;
   const [first, second] = [lease("aa11", "db", 3, ORDERS), lease("bb22", "db", 5)];
-  const { lines } = shown([
+  const { lines } = describeAll([
     leases([], first),
     leases([], first, second),
     leases([], { ...first, leftMs: 10_000 }, second),
@@ -61,14 +61,14 @@ test("the feed describes a lock being acquired, awaited, lost by lease expiry an
 });
 
 test("a program's requests and watches exclude lease renewals and watches on lock keys", () => {
-  const asked = (requestId: string, description: string, client = ORDERS) =>
+  const started = (requestId: string, description: string, client = ORDERS) =>
     ({ kind: "request-started", requestId, description, write: true, client }) as const;
   const watcher = (client: typeof GO, range: string) => ({ client, ranges: [range], count: 1 });
-  const { lines, view } = shown([
+  const { lines, view } = describeAll([
     { kind: "leases-changed", leases: [lease("aa11", "db", 3)], otherCount: 0, expired: [] },
-    asked("1", "order/1=new"),
+    started("1", "order/1=new"),
     {
-      ...asked("2", "renew lease aa11", GO),
+      ...started("2", "renew lease aa11", GO),
       intent: { writes: [], conditional: false, leaseId: "aa11" },
     },
     {
@@ -84,6 +84,6 @@ test("a program's requests and watches exclude lease renewals and watches on loc
     "orders received bill/7=paid and 1 more",
   ]);
   expect(programsOf(view)).toMatchObject([
-    { name: "orders", count: 1, requests: [{ requestId: "1" }], heard: { count: 2 } },
+    { name: "orders", count: 1, requests: [{ requestId: "1" }], lastEvent: { count: 2 } },
   ]);
 });

@@ -5,7 +5,7 @@
 import type {
   ClientView,
   ClusterView,
-  LockPlace,
+  LockContender,
   NotifiedView,
   RequestView,
 } from "@raftarium/observer";
@@ -37,8 +37,8 @@ const LIBRARIES: readonly (readonly [string, string])[] = [
   ["grpc-c", ""],
 ];
 
-function languageOf(word: string): string | undefined {
-  return LIBRARIES.find(([library]) => word.toLowerCase().startsWith(library))?.[1];
+function languageOf(token: string): string | undefined {
+  return LIBRARIES.find(([library]) => token.toLowerCase().startsWith(library))?.[1];
 }
 
 /**
@@ -46,9 +46,10 @@ function languageOf(word: string): string | undefined {
  * is "orders" in Go.
  */
 export function programName({ agent }: ClientView): ProgramName {
-  const words = agent.split(" ").filter((word) => word !== "");
-  const language = words.map(languageOf).find((known) => known !== undefined && known !== "") ?? "";
-  const [first = ""] = words;
+  const tokens = agent.split(" ").filter((token) => token !== "");
+  const language =
+    tokens.map(languageOf).find((known) => known !== undefined && known !== "") ?? "";
+  const [first = ""] = tokens;
   if (first !== "" && languageOf(first) === undefined) {
     return { name: first.split("/")[0] ?? first, language, isNamed: true };
   }
@@ -64,7 +65,7 @@ export interface Program extends ProgramName {
   readonly requests: readonly RequestView[];
   readonly watches: readonly ProgramWatch[];
   /** The program's latest watch notification, or null if there was none recently. */
-  readonly heard: NotifiedView | null;
+  readonly lastEvent: NotifiedView | null;
 }
 
 /** The watches that a program has on one node. */
@@ -81,7 +82,7 @@ interface Draft extends ProgramName {
   readonly addresses: Map<number, Set<string>>;
   readonly requests: RequestView[];
   readonly watches: ProgramWatch[];
-  heard: NotifiedView | null;
+  lastEvent: NotifiedView | null;
 }
 
 function hostOf({ address }: ClientView): string {
@@ -89,12 +90,12 @@ function hostOf({ address }: ClientView): string {
 }
 
 /** Returns true if the web UI sent the request, which it marks with a prefix in the request id. */
-export function isOfPage({ requestId }: Pick<RequestView, "requestId">): boolean {
+export function isFromWebUi({ requestId }: Pick<RequestView, "requestId">): boolean {
   return requestId.startsWith("page-");
 }
 
 /** Returns true if the request only maintains a lease or writes that lease's lock key. */
-export function isUpkeep({ intent }: Pick<RequestView, "intent">): boolean {
+export function isLeaseMaintenance({ intent }: Pick<RequestView, "intent">): boolean {
   const { leaseId, writes = [] } = intent ?? {};
   return leaseId !== undefined && writes.every(({ key }) => key.endsWith(leaseId));
 }
@@ -103,7 +104,7 @@ export function isUpkeep({ intent }: Pick<RequestView, "intent">): boolean {
  * Returns true for a lock key, which ends in a lease id. A contender reads its own key and watches
  * its predecessor's.
  */
-export function isOfLine(range: string, view: ClusterView): boolean {
+export function isLockKey(range: string, view: ClusterView): boolean {
   return view.leases?.leases.some(({ leaseId }) => range.endsWith(leaseId)) === true;
 }
 
@@ -127,7 +128,7 @@ export function programsOf(view: ClusterView): readonly Program[] {
     const key = programKey(client, watches);
     let draft = drafts.get(key);
     if (draft === undefined) {
-      const lists = { requests: [], watches: [], heard: null };
+      const lists = { requests: [], watches: [], lastEvent: null };
       draft = { ...named, key, hosts: new Set(), addresses: new Map(), ...lists };
       drafts.set(key, draft);
     }
@@ -139,21 +140,22 @@ export function programsOf(view: ClusterView): readonly Program[] {
   };
   for (const { nodeId, watching } of view.nodes) {
     for (const { client, ranges, count: watchCount } of watching?.watchers ?? []) {
-      if (ranges.every((range) => isOfLine(range, view))) continue;
+      if (ranges.every((range) => isLockKey(range, view))) continue;
       const draft = draftOf(client, nodeId, true);
       draft.watches.push({ nodeId, ranges, count: watchCount });
       count(draft, client, nodeId);
     }
   }
-  for (const heard of view.notified ?? []) {
-    const draft = drafts.get(programKey(heard.client, true));
-    if (draft !== undefined) draft.heard = heard;
+  for (const lastEvent of view.notified ?? []) {
+    const draft = drafts.get(programKey(lastEvent.client, true));
+    if (draft !== undefined) draft.lastEvent = lastEvent;
   }
   for (const request of view.requests.values()) {
-    if (request.client === undefined || isOfPage(request) || isUpkeep(request)) continue;
+    if (request.client === undefined || isFromWebUi(request) || isLeaseMaintenance(request))
+      continue;
     // Skip a contender's reads of its own lock key. Its row in the lock's wait queue already
     // represents it.
-    if (isOfLine(request.description, view)) continue;
+    if (isLockKey(request.description, view)) continue;
     const draft = draftOf(request.client, request.nodeId, false);
     draft.requests.push(request);
     if (request.outcome === null) count(draft, request.client, request.nodeId);
@@ -174,7 +176,7 @@ const NAME_LENGTH_MAX = 24;
  * Names a lock contender: by its election value, else by its program name, else by a generic name
  * and its lease id.
  */
-export function placeName({ lease, key }: LockPlace): ProgramName {
+export function contenderName({ lease, key }: LockContender): ProgramName {
   const { value } = key;
   if (value !== "" && value.length <= NAME_LENGTH_MAX)
     return { name: value, language: "", isNamed: true };

@@ -2,20 +2,20 @@
 import {
   bestInformed,
   committedIndex,
-  isAsking,
+  isCampaigning,
   isExcluded,
   leaderOf,
   reachesMajority,
   splitVote,
-  takesPart,
+  isParticipating,
   votersOf,
-  whyNobodyLeads,
+  diagnoseLeaderlessCluster,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { say, strongTerm, type Words } from "./pieces.ts";
-import { aboutCluster } from "./why-words.ts";
+import { formatClusterDiagnosis } from "./why-words.ts";
 import { capitalised, entriesWords, nodesWords } from "./words.ts";
 
 /**
@@ -59,36 +59,36 @@ function leaderSentence(view: ClusterView, leader: ClusterNode): readonly Words[
   if (!reachesMajority(view, leader)) {
     return say`${name} still leads ${strongTerm(leader.term)}, but reaches no majority: nothing can be committed.`;
   }
-  const words = say`${name} leads ${strongTerm(leader.term)}`;
+  const spans = say`${name} leads ${strongTerm(leader.term)}`;
   const stale = staleLeader(view, leader);
   if (stale !== undefined) {
-    return say`${words}. Node ${stale.nodeId} still believes that it leads ${strongTerm(stale.term)}.`;
+    return say`${spans}. Node ${stale.nodeId} still believes that it leads ${strongTerm(stale.term)}.`;
   }
   const outgoing = outgoingOf(view);
   if (outgoing.length > 0) {
     const [before, after] = [outgoing.join(", "), votersOf(view).join(", ")];
-    return say`${words}. Joint consensus: a majority of ${before} and one of ${after}.`;
+    return say`${spans}. Joint consensus: a majority of ${before} and one of ${after}.`;
   }
-  return say`${words}.`;
+  return say`${spans}.`;
 }
 
 function electionSentence(view: ClusterView): readonly Words[] {
-  const running = view.nodes.filter(takesPart);
+  const running = view.nodes.filter(isParticipating);
   const informed = bestInformed(view) ?? view.nodes[0];
-  const nobody = informed === undefined ? null : whyNobodyLeads(view, informed);
-  if (nobody?.kind === "few-running") {
-    const { has, of, needed } = nobody.count;
+  const blocker = informed === undefined ? null : diagnoseLeaderlessCluster(view, informed);
+  if (blocker?.kind === "few-running") {
+    const { has, of, needed } = blocker.count;
     const [one, more] = view.nodes.some(isExcluded)
       ? ["is available", "are available"]
       : ["is running", "are running"];
     return say`No leader: ${has} of ${of} ${has === 1 ? one : more}, and ${needed} must agree.`;
   }
-  const why =
-    nobody ?? running.map((node) => splitVote(view, node)).find((split) => split !== null);
-  if (why) return say`No leader: ${aboutCluster(why)}.`;
-  const asking = running.filter(isAsking);
-  const term = Math.max(0, ...asking.map((node) => node.term));
-  const first = asking.filter((node) => node.term === term);
+  const diagnosis =
+    blocker ?? running.map((node) => splitVote(view, node)).find((split) => split !== null);
+  if (diagnosis) return say`No leader: ${formatClusterDiagnosis(diagnosis)}.`;
+  const candidates = running.filter(isCampaigning);
+  const term = Math.max(0, ...candidates.map((node) => node.term));
+  const first = candidates.filter((node) => node.term === term);
   if (first.length === 0) return say`No leader. The first timer to run out starts an election.`;
   const names = capitalised(nodesWords(first.map((node) => node.nodeId)));
   const subject = `${names} ${first.length === 1 ? "asks" : "ask"}`;
@@ -105,8 +105,8 @@ function electionSentence(view: ClusterView): readonly Words[] {
 export function sentenceOf(view: ClusterView): readonly Words[] {
   const headline = headlineOf(view);
   const leader = leaderOf(view);
-  const well = view.violations.length === 0 && leader !== undefined;
-  if (!well || !reachesMajority(view, leader) || staleLeader(view, leader)) return headline;
+  const isHealthy = view.violations.length === 0 && leader !== undefined;
+  if (!isHealthy || !reachesMajority(view, leader) || staleLeader(view, leader)) return headline;
   if (outgoingOf(view).length > 0) return headline;
   return say`${headline.slice(0, -1)}${countsSentence(view)}`;
 }
@@ -122,6 +122,6 @@ export function headlineOf(view: ClusterView): readonly Words[] {
     return say`Invariant violated: ${invariant}. ${capitalised(explanation)}`;
   }
   const leader = leaderOf(view);
-  const words = leader === undefined ? electionSentence(view) : leaderSentence(view, leader);
-  return view.frozen ? say`Frozen. ${words}` : words;
+  const spans = leader === undefined ? electionSentence(view) : leaderSentence(view, leader);
+  return view.frozen ? say`Frozen. ${spans}` : spans;
 }

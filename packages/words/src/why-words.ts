@@ -1,8 +1,8 @@
 /** Formats a `Diagnosis` as one English sentence without a full stop. */
-import { listWords, type Count, type RefusedVote, type Why } from "@raftarium/observer";
+import { listWords, type QuorumCount, type RefusedVote, type Why } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { secondsWords } from "./feed-words.ts";
-import { capitalised, EXCLUSION_WORDS, misplacedWords, nodesWords } from "./words.ts";
+import { formatDuration } from "./feed-words.ts";
+import { capitalised, EXCLUSION_TEXTS, formatMisplaced, nodesWords } from "./words.ts";
 
 /**
  * Formats a diagnosis, such as "Node 1 reaches 1 of 5 nodes; a write needs 3".
@@ -10,10 +10,11 @@ import { capitalised, EXCLUSION_WORDS, misplacedWords, nodesWords } from "./word
  * @param timeUs the current time, used to show how long a wait has lasted. Pass null to omit the
  *   duration.
  */
-export function whyText(why: Why, timeUs: number | null): string {
-  const does = aboutNode(why, timeUs);
-  if (does === null || !("nodeId" in why)) return capitalised(aboutCluster(why));
-  return `Node ${why.nodeId} ${does}`;
+export function whyText(diagnosis: Why, timeUs: number | null): string {
+  const predicate = formatNodeDiagnosis(diagnosis, timeUs);
+  if (predicate === null || !("nodeId" in diagnosis))
+    return capitalised(formatClusterDiagnosis(diagnosis));
+  return `Node ${diagnosis.nodeId} ${predicate}`;
 }
 
 /** A short note, and a continuation that is shown if there is space. */
@@ -23,31 +24,31 @@ export type WhyNote = readonly [words: string, more: string];
  * Formats a diagnosis as a note that fits beside a node, such as "reaches 1 of 5" and "; a write
  * needs 3". The note is empty if the cause is shown elsewhere or concerns the whole cluster.
  */
-export function whyNote(why: Why, timeUs: number): WhyNote {
-  switch (why.kind) {
+export function whyNote(diagnosis: Why, timeUs: number): WhyNote {
+  switch (diagnosis.kind) {
     case "disk-waits":
-      return ["waits for its disk", `, ${secondsWords(Math.max(0, timeUs - why.sinceUs))}`];
+      return ["waits for its disk", `, ${formatDuration(Math.max(0, timeUs - diagnosis.sinceUs))}`];
     case "disk-full":
       return ["its disk is full", ""];
     case "few-reached": {
-      const { count, purpose, half } = why;
+      const { count, purpose, half } = diagnosis;
       const of = half === null ? count.of : nodesWords(half);
-      return [`reaches ${count.has} of ${of}`, `; ${needsWords(purpose)} ${count.needed}`];
+      return [`reaches ${count.has} of ${of}`, `; ${formatPurpose(purpose)} ${count.needed}`];
     }
     case "votes-refused":
-      return refusedNote(why);
+      return refusedNote(diagnosis);
     case "deposed":
-      return ["deposed", `: does not know of term ${why.term} yet`];
+      return ["deposed", `: does not know of term ${diagnosis.term} yet`];
     case "hands-over":
-      return [`hands over to node ${why.targetId}`, ""];
+      return [`hands over to node ${diagnosis.targetId}`, ""];
     case "unheard":
-      return [`${why.nodeId} does not hear ${why.sourceId}`, ""];
+      return [`${diagnosis.nodeId} does not hear ${diagnosis.sourceId}`, ""];
     case "takes-snapshot":
-      return ["takes a snapshot", ` from node ${why.sourceId}`];
+      return ["takes a snapshot", ` from node ${diagnosis.sourceId}`];
     case "behind":
-      return ["log ends early", `: at ${why.lastIndex}, not ${why.leaderIndex}`];
+      return ["log ends early", `: at ${diagnosis.lastIndex}, not ${diagnosis.leaderIndex}`];
     case "older-term-waits":
-      return [`index ${why.index} waits`, ": it is of an older term"];
+      return [`index ${diagnosis.index} waits`, ": it is of an older term"];
     default:
       return ["", ""];
   }
@@ -57,48 +58,48 @@ export function whyNote(why: Why, timeUs: number): WhyNote {
  * Formats the predicate of a sentence about one node. Returns null if the diagnosis needs a
  * different subject.
  */
-function aboutNode(why: Why, timeUs: number | null): string | null {
-  switch (why.kind) {
+function formatNodeDiagnosis(diagnosis: Why, timeUs: number | null): string | null {
+  switch (diagnosis.kind) {
     case "not-running":
-      if (why.health === "silent") return "gives this page no answer";
-      return why.health === "starting" ? "is starting" : "does not run";
+      if (diagnosis.health === "silent") return "gives this page no answer";
+      return diagnosis.health === "starting" ? "is starting" : "does not run";
     case "paused":
       return "is paused: it neither receives nor sends messages";
     case "excluded":
-      return EXCLUSION_WORDS[why.exclusion];
+      return EXCLUSION_TEXTS[diagnosis.exclusion];
     case "misplaced":
-      return misplacedWords(why.expectedAt);
+      return formatMisplaced(diagnosis.expectedAt);
     case "disk-waits":
       if (timeUs === null) return "waits for its disk";
-      return `waits for its disk, ${secondsWords(Math.max(0, timeUs - why.sinceUs))}`;
+      return `waits for its disk, ${formatDuration(Math.max(0, timeUs - diagnosis.sinceUs))}`;
     case "disk-full":
       return "has a full disk: it takes only what frees space";
     case "few-reached":
-      return reachWords(why.purpose, why.count, why.half);
+      return formatReachability(diagnosis.purpose, diagnosis.count, diagnosis.half);
     case "votes-refused":
-      return `asked for ${votesWord(why)}; ${refusalWords(why)}`;
+      return `asked for ${voteNoun(diagnosis)}; ${formatRejections(diagnosis)}`;
     case "votes-awaited": {
-      const { has, needed } = why.count;
-      return `asks for ${votesWord(why)}: it has ${has} of the ${needed} that it needs`;
+      const { has, needed } = diagnosis.count;
+      return `asks for ${voteNoun(diagnosis)}: it has ${has} of the ${needed} that it needs`;
     }
     case "timer-awaited":
-      return why.leaderId === null
+      return diagnosis.leaderId === null
         ? "knows no leader: when its timer runs out, it asks for votes"
-        : `hears nothing from node ${why.leaderId}: when its timer runs out, it asks for votes`;
+        : `hears nothing from node ${diagnosis.leaderId}: when its timer runs out, it asks for votes`;
     case "deposed":
-      return `has not heard yet that node ${why.leaderId} leads term ${why.term}`;
+      return `has not heard yet that node ${diagnosis.leaderId} leads term ${diagnosis.term}`;
     case "hands-over":
-      return `hands leadership to node ${why.targetId}; until then nothing is written`;
+      return `hands leadership to node ${diagnosis.targetId}; until then nothing is written`;
     case "unheard":
-      return `does not hear node ${why.sourceId}`;
+      return `does not hear node ${diagnosis.sourceId}`;
     case "takes-snapshot":
-      return `takes over a snapshot from node ${why.sourceId}`;
+      return `takes over a snapshot from node ${diagnosis.sourceId}`;
     case "learns":
       return "learns: it gets the log, and has no vote";
     case "at-node":
       return "works on it";
     case "not-applied":
-      return `has not applied index ${why.index} yet, which is committed`;
+      return `has not applied index ${diagnosis.index} yet, which is committed`;
     default:
       return null;
   }
@@ -108,33 +109,33 @@ function aboutNode(why: Why, timeUs: number | null): string | null {
  * Formats a diagnosis about the cluster or a log entry. Returns an empty string for other
  * diagnoses.
  */
-export function aboutCluster(why: Why): string {
-  switch (why.kind) {
+export function formatClusterDiagnosis(diagnosis: Why): string {
+  switch (diagnosis.kind) {
     case "few-running":
-      return `${why.count.has} of ${why.count.of} nodes run; ${why.count.needed} must agree`;
+      return `${diagnosis.count.has} of ${diagnosis.count.of} nodes run; ${diagnosis.count.needed} must agree`;
     case "no-side":
-      return `no side has the ${why.needed} of ${why.of} that are needed`;
+      return `no side has the ${diagnosis.needed} of ${diagnosis.of} that are needed`;
     case "votes-split": {
-      const { candidates, term, needed } = why;
+      const { candidates, term, needed } = diagnosis;
       const none = candidates.length === 2 ? "neither" : "none";
       const share = `${nodesWords(candidates)} share the votes of term ${term}`;
       return `${share}; ${none} gets the ${needed} that are needed`;
     }
     case "behind": {
-      const where = `at index ${why.lastIndex}, not ${why.leaderIndex}`;
-      return `the log of node ${why.nodeId} ends before the leader's: ${where}`;
+      const where = `at index ${diagnosis.lastIndex}, not ${diagnosis.leaderIndex}`;
+      return `the log of node ${diagnosis.nodeId} ends before the leader's: ${where}`;
     }
     case "few-copies": {
-      const { index, count, slow } = why;
-      const waits = slow.length === 0 ? "" : `; ${waitWords(slow)}`;
+      const { index, count, slow } = diagnosis;
+      const waits = slow.length === 0 ? "" : `; ${formatSlowDisks(slow)}`;
       return `index ${index} is on ${count.has} of ${count.of} disks, and ${count.needed} are needed${waits}`;
     }
     case "older-term-waits":
-      return `index ${why.index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`;
+      return `index ${diagnosis.index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`;
     case "own-term-commits":
-      return `index ${why.ownIndex}, of the leader's own term, commits ${why.index} with it`;
+      return `index ${diagnosis.ownIndex}, of the leader's own term, commits ${diagnosis.index} with it`;
     case "overruled":
-      return `node ${why.leaderId} leads now, and puts another entry at index ${why.index}`;
+      return `node ${diagnosis.leaderId} leads now, and puts another entry at index ${diagnosis.index}`;
     case "frozen":
       return "time is frozen";
     default:
@@ -142,21 +143,21 @@ export function aboutCluster(why: Why): string {
   }
 }
 
-function votesWord({ preVote }: { readonly preVote: boolean }): string {
+function voteNoun({ preVote }: { readonly preVote: boolean }): string {
   return preVote ? "pre-votes" : "votes";
 }
 
-function reachWords(
+function formatReachability(
   purpose: "write" | "read" | "election",
-  { has, of, needed }: Count,
+  { has, of, needed }: QuorumCount,
   half: readonly NodeId[] | null,
 ): string {
-  const needs = needsWords(purpose);
+  const needs = formatPurpose(purpose);
   if (half === null) return `reaches ${has} of ${of} nodes; ${needs} ${needed}`;
   return `reaches ${has} of nodes ${listWords(half)}; ${needs} ${needed} of them, too`;
 }
 
-function needsWords(purpose: "write" | "read" | "election"): string {
+function formatPurpose(purpose: "write" | "read" | "election"): string {
   return `${purpose === "election" ? "an" : "a"} ${purpose} needs`;
 }
 
@@ -169,15 +170,15 @@ function refusedNote({ rejected, refusals }: Extract<Why, { kind: "votes-refused
   );
   const isKnown = first !== undefined && isOne && refusals.length === count;
   const by = count === 1 ? nodesWords(rejected) : `${count} nodes`;
-  return [`refused by ${by}`, isKnown ? `: ${reasonWords(first, count)}` : ""];
+  return [`refused by ${by}`, isKnown ? `: ${formatRejectionReason(first, count)}` : ""];
 }
 
-function waitWords(slow: readonly NodeId[]): string {
+function formatSlowDisks(slow: readonly NodeId[]): string {
   return `${nodesWords(slow)} ${slow.length === 1 ? "waits for its disk" : "wait for theirs"}`;
 }
 
 /** Formats rejected votes grouped by reason, such as "2 refused, because they hear node 1". */
-function refusalWords({ rejected, refusals }: Extract<Why, { kind: "votes-refused" }>): string {
+function formatRejections({ rejected, refusals }: Extract<Why, { kind: "votes-refused" }>): string {
   const byReason = new Map<string, number>();
   for (const nodeId of rejected) {
     const refusal = refusals.find(({ from }) => from === nodeId);
@@ -186,13 +187,14 @@ function refusalWords({ rejected, refusals }: Extract<Why, { kind: "votes-refuse
   }
   const groups = [...byReason].map(([key, count]) => {
     const refusal = refusals.find(({ why, heededId }) => `${why} ${heededId ?? ""}` === key);
-    const because = refusal === undefined ? "" : `, because ${reasonWords(refusal, count)}`;
+    const because =
+      refusal === undefined ? "" : `, because ${formatRejectionReason(refusal, count)}`;
     return `${count} refused${because}`;
   });
   return groups.join(", ");
 }
 
-function reasonWords({ from, why, heededId }: RefusedVote, count: number): string {
+function formatRejectionReason({ from, why, heededId }: RefusedVote, count: number): string {
   const one = count === 1;
   switch (why) {
     case "hears-leader":

@@ -28,7 +28,7 @@ function cluster(nodes: readonly Given[], cuts: readonly (readonly [NodeId, Node
 
 function sentence(view: ClusterView): string {
   return sentenceOf(view)
-    .map((piece) => piece.text)
+    .map((span) => span.text)
     .join("");
 }
 
@@ -42,7 +42,7 @@ describe("cluster summary", () => {
   test("the summary of a healthy cluster names the leader and has a separate span for the term", () => {
     const view = cluster([F, F, { role: "leader", commitIndex: 15 }, F, F]);
     expect(sentence(view)).toBe("Node 3 leads term 1. All 5 running, 15 entries committed.");
-    expect(sentenceOf(view).map((piece) => piece.term)).toEqual([null, 1, null]);
+    expect(sentenceOf(view).map((span) => span.term)).toEqual([null, 1, null]);
   });
 
   test("the summary counts running nodes and uses the singular for one entry", () => {
@@ -125,8 +125,8 @@ describe("cluster summary", () => {
   });
 
   test("without a leader, the summary names the candidates or says that too few nodes are running", () => {
-    const asking: Given = { role: "candidate", term: 2 };
-    expect(sentence(cluster([asking, F, asking]))).toBe(
+    const candidate: Given = { role: "candidate", term: 2 };
+    expect(sentence(cluster([candidate, F, candidate]))).toBe(
       "No leader. Nodes 1 and 3 ask for votes in term 2.",
     );
     expect(sentence(cluster([{ role: "pre-candidate" }, F, F]))).toBe(
@@ -142,7 +142,7 @@ describe("cluster summary", () => {
 
   test("the headline omits the counts that change on every write", () => {
     const view = cluster([{ role: "leader", commitIndex: 15 }, F, F]);
-    const headline = headlineOf(view).map((piece) => piece.text);
+    const headline = headlineOf(view).map((span) => span.text);
     expect(headline.join("")).toBe("Node 1 leads term 1.");
   });
 });

@@ -11,7 +11,7 @@ import {
 } from "@raftarium/observer";
 import type { Configuration, Exclusion, LogIndex, NodeId, Role, Term } from "@raftarium/raft";
 
-const ROLE_WORDS: Record<Role, string> = {
+const ROLE_LABELS: Record<Role, string> = {
   follower: "follower",
   "pre-candidate": "asking for pre-votes",
   candidate: "asking for votes",
@@ -28,7 +28,7 @@ const SIGNALS: Record<string, string> = {
 };
 
 /** The description of an excluded node, for each reason. */
-export const EXCLUSION_WORDS: Record<Exclusion, string> = {
+export const EXCLUSION_TEXTS: Record<Exclusion, string> = {
   forgotten: "is excluded: its data directory was lost",
   elsewhere: "is excluded: it founded a cluster of its own",
   removed: "is excluded: it was removed while it was away",
@@ -36,7 +36,7 @@ export const EXCLUSION_WORDS: Record<Exclusion, string> = {
 };
 
 /** Describes a node that is excluded because its peers expect it at another address. */
-export function misplacedWords(expectedAt: string): string {
+export function formatMisplaced(expectedAt: string): string {
   return `is excluded: the others expect it at ${expectedAt}`;
 }
 
@@ -44,16 +44,16 @@ export function misplacedWords(expectedAt: string): string {
 export function exclusionWords(node: ClusterNode): string | null {
   const { exclusion, expectedAt } = node;
   if (!hasProcess(node)) return null;
-  if (exclusion !== undefined) return EXCLUSION_WORDS[exclusion];
-  return expectedAt === undefined ? null : misplacedWords(expectedAt);
+  if (exclusion !== undefined) return EXCLUSION_TEXTS[exclusion];
+  return expectedAt === undefined ? null : formatMisplaced(expectedAt);
 }
 
 /** Returns a node's short status label, such as "follower", "asking for votes" or "killed (9)". */
 export function nodeWord(node: ClusterNode): string {
-  return node.bug === undefined ? wordOf(node) : `${wordOf(node)}, has a bug`;
+  return node.bug === undefined ? baseStatusOf(node) : `${baseStatusOf(node)}, has a bug`;
 }
 
-function wordOf(node: ClusterNode): string {
+function baseStatusOf(node: ClusterNode): string {
   switch (node.health) {
     case "crashed":
       if (node.clockErrorUs !== undefined) return "ended";
@@ -65,24 +65,24 @@ function wordOf(node: ClusterNode): string {
     case "silent":
       return "no answer";
     case "paused":
-      return `${isExcluded(node) ? "excluded" : ROLE_WORDS[node.role]}, paused`;
+      return `${isExcluded(node) ? "excluded" : ROLE_LABELS[node.role]}, paused`;
     case "running":
       if (isExcluded(node)) {
         return node.exclusion === "forgotten" ? "excluded: data lost" : "excluded";
       }
       if (!node.known && node.term === 0) return "starting";
-      return [ROLE_WORDS[node.role], ...machineTroubles(node)].join(", ");
+      return [ROLE_LABELS[node.role], ...injectedFaultLabels(node)].join(", ");
   }
 }
 
 /** Returns short labels for the disk and clock faults that are injected into a node. */
-function machineTroubles({ disk, clockRate }: ClusterNode): readonly string[] {
-  const troubles: string[] = [];
-  if (disk.full) troubles.push("disk full");
-  else if (disk.fail) troubles.push("disk failing");
-  else if (disk.delayMs > 0) troubles.push("slow disk");
-  if (clockRate !== 1) troubles.push(clockRate > 1 ? "fast clock" : "slow clock");
-  return troubles;
+function injectedFaultLabels({ disk, clockRate }: ClusterNode): readonly string[] {
+  const faults: string[] = [];
+  if (disk.full) faults.push("disk full");
+  else if (disk.fail) faults.push("disk failing");
+  else if (disk.delayMs > 0) faults.push("slow disk");
+  if (clockRate !== 1) faults.push(clockRate > 1 ? "fast clock" : "slow clock");
+  return faults;
 }
 
 /**
@@ -90,17 +90,17 @@ function machineTroubles({ disk, clockRate }: ClusterNode): readonly string[] {
  */
 export function nodeLabel(node: ClusterNode): string {
   const { nodeId, term, health } = node;
-  const does = exclusionWords(node) ?? roleNow(node);
+  const status = exclusionWords(node) ?? roleNow(node);
   const buggy = node.bug === undefined ? [] : ["started with a bug"];
-  const troubles = [...buggy, ...machineTroubles(node)];
-  return [`Node ${nodeId}`, does, `term ${term}`, health, ...troubles].join(", ");
+  const faults = [...buggy, ...injectedFaultLabels(node)];
+  return [`Node ${nodeId}`, status, `term ${term}`, health, ...faults].join(", ");
 }
 
 /** The prefix that etcd clients expect on error messages. It is removed for display. */
-const SERVER = "etcdserver: ";
+const ETCD_ERROR_PREFIX = "etcdserver: ";
 
 export function withoutServer(text: string): string {
-  return text.startsWith(SERVER) ? text.slice(SERVER.length) : text;
+  return text.startsWith(ETCD_ERROR_PREFIX) ? text.slice(ETCD_ERROR_PREFIX.length) : text;
 }
 
 /** Formats the speed of cluster time, such as "real time", "1/20" or "0.3". */

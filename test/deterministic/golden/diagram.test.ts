@@ -11,11 +11,11 @@ import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/s
 const SIZE = { width: 960, height: 240 };
 
 function picture({ observations }: Scene, seconds: number, palette: Palette): string {
-  const stretch = createStretch(EMPTY_VIEW);
-  for (const observation of observations) stretch.take(observation);
-  const nowUs = stretch.toUs;
+  const segment = createStretch(EMPTY_VIEW);
+  for (const observation of observations) segment.take(observation);
+  const nowUs = segment.toUs;
   const diagram = diagramOf({
-    stretches: [stretch],
+    stretches: [segment],
     bands: [],
     window: { fromUs: nowUs - seconds * 1_000_000, toUs: nowUs + 200_000 },
     nowUs,
@@ -28,13 +28,13 @@ function picture({ observations }: Scene, seconds: number, palette: Palette): st
   return svgOf(SIZE, palette, (pen) => drawDiagram(pen, diagram, palette));
 }
 
-const stories = {
+const scenarios = {
   "split-vote": () => picture(splitVote(), 3, DARK),
   "crashed-and-paused": () => picture(crashedAndPaused(), 5, LIGHT),
   partition: () => picture(partition(), 16, DARK),
 };
 
-for (const [name, draw] of Object.entries(stories)) {
+for (const [name, draw] of Object.entries(scenarios)) {
   test(`the space-time diagram of ${name} matches its golden file`, async () => {
     await expect(draw()).toMatchFileSnapshot(`diagrams/${name}.svg`);
   });

@@ -25,7 +25,7 @@ function picture(observations: readonly Observation[], palette: Palette): string
   return toSvg(sceneOf(view, view.timeUs, SIZE, MOTION), palette);
 }
 
-const stories = {
+const scenarios = {
   healthy: () => healthy(),
   "split-vote": splitVote,
   partition,
@@ -36,9 +36,9 @@ const stories = {
   "nine-nodes": () => healthy({ nodeCount: 9, seed: 4 }),
 };
 
-for (const [name, story] of Object.entries(stories)) {
+for (const [name, scenario] of Object.entries(scenarios)) {
   test(`the scene ${name} matches its golden file`, async () => {
-    const { observations } = story();
+    const { observations } = scenario();
     await expect(picture(observations, DARK)).toMatchFileSnapshot(`scenes/${name}-dark.svg`);
   });
 }

@@ -1,18 +1,18 @@
 /** Conditions on the client requests that were sent during the current step. */
 import { hasProcess, nodeById, type RequestOutcome, type RequestView } from "@raftarium/observer";
-import { any, holds, named, type Condition, type Look } from "../condition.ts";
-import { idOf, thingOf, type Who } from "../names.ts";
+import { any, holds, bindName, type Condition, type ConditionContext } from "../condition.ts";
+import { idOf, bindingOf, type NodeRef } from "../names.ts";
 
 /** Selects requests. An omitted field matches any value. */
-interface Like {
+interface RequestFilter {
   /** The value of a put. */
   readonly value?: string;
   /** The node that received the request. */
-  readonly to?: Who;
+  readonly to?: NodeRef;
   readonly as?: string;
 }
 
-interface AnsweredLike extends Like {
+interface FinishedRequestFilter extends RequestFilter {
   /** The expected outcome. Defaults to "ok". */
   readonly outcome?: RequestOutcome;
   /** Whether the read must have returned a stale value. */
@@ -25,54 +25,66 @@ type Operation = "put" | "get";
  * Returns a request's outcome. If its node exited without responding, a write is "unknown" and a
  * read is "failed".
  */
-function outcomeOf({ outcome, nodeId, write }: RequestView, { view }: Look): RequestOutcome | null {
+function outcomeOf(
+  { outcome, nodeId, write }: RequestView,
+  { view }: ConditionContext,
+): RequestOutcome | null {
   const node = nodeById(view, nodeId);
   if (outcome !== null || node === undefined || hasProcess(node)) return outcome;
   return write ? "unknown" : "failed";
 }
 
-function isLike(request: RequestView, operation: Operation, key: string, like: Like): boolean {
+function matchesFilter(
+  request: RequestView,
+  operation: Operation,
+  key: string,
+  filter: RequestFilter,
+): boolean {
   if (!request.write) return operation === "get" && request.key === key;
   const write = request.intent?.writes[0];
   const isPut = operation === "put" && write?.key === key && !write.deletes;
-  return isPut && (like.value === undefined || like.value === write.value);
+  return isPut && (filter.value === undefined || filter.value === write.value);
 }
 
 function newest(
   operation: Operation,
   key: string,
-  like: Like,
-  isSo: (request: RequestView, outcome: RequestOutcome | null) => boolean,
+  filter: RequestFilter,
+  predicate: (request: RequestView, outcome: RequestOutcome | null) => boolean,
 ): Condition {
-  return (look) => {
-    const request = [...look.view.requests.values()].findLast(
+  return (context) => {
+    const request = [...context.view.requests.values()].findLast(
       (each) =>
-        !look.start.requests.has(each.requestId) &&
-        (like.to === undefined || idOf(like.to, look) === each.nodeId) &&
-        isLike(each, operation, key, like) &&
-        isSo(each, outcomeOf(each, look)),
+        !context.start.requests.has(each.requestId) &&
+        (filter.to === undefined || idOf(filter.to, context) === each.nodeId) &&
+        matchesFilter(each, operation, key, filter) &&
+        predicate(each, outcomeOf(each, context)),
     );
-    return named(request && { kind: "request", requestId: request.requestId }, like.as);
+    return bindName(request && { kind: "request", requestId: request.requestId }, filter.as);
   };
 }
 
 /** Holds if a matching request is in flight. */
-export function asked(operation: Operation, key: string, like: Like = {}): Condition {
-  return newest(operation, key, like, (_, outcome) => outcome === null);
+export function inFlight(operation: Operation, key: string, filter: RequestFilter = {}): Condition {
+  return newest(operation, key, filter, (_, outcome) => outcome === null);
 }
 
-export function answered(operation: Operation, key: string, like: AnsweredLike = {}): Condition {
-  const { outcome = "ok", stale } = like;
-  return newest(operation, key, like, (request, found) => {
+export function finished(
+  operation: Operation,
+  key: string,
+  filter: FinishedRequestFilter = {},
+): Condition {
+  const { outcome = "ok", stale } = filter;
+  return newest(operation, key, filter, (request, found) => {
     return found === outcome && (stale === undefined || stale === (request.stale !== undefined));
   });
 }
 
 /** Holds if the named request has finished or can no longer receive a response. */
 export function settled(name: string): Condition {
-  return holds((look) => {
-    const request = look.view.requests.get(thingOf(name, "request", look.names).requestId);
-    return request === undefined || outcomeOf(request, look) !== null;
+  return holds((context) => {
+    const request = context.view.requests.get(bindingOf(name, "request", context.names).requestId);
+    return request === undefined || outcomeOf(request, context) !== null;
   });
 }
 
@@ -80,9 +92,9 @@ export function settled(name: string): Condition {
  * Holds if the same request was sent during the step and has not failed, and binds it to `asked`. A
  * read counts only while it is in flight, because a later read may return a different value.
  */
-export function askedSince(operation: Operation, key: string, value: string): Condition {
-  const like = { as: "asked", ...(operation === "put" && { value }) };
-  const same = newest(operation, key, like, ({ write }, outcome) => {
+export function alreadySent(operation: Operation, key: string, value: string): Condition {
+  const filter = { as: "asked", ...(operation === "put" && { value }) };
+  const same = newest(operation, key, filter, ({ write }, outcome) => {
     return outcome === null || (write && outcome !== "failed");
   });
   return operation === "put" ? any(same, openingSession) : same;
@@ -97,5 +109,5 @@ const openingSession: Condition = ({ view, start }) => {
     ({ requestId, write, intent, outcome }) =>
       write && !intent?.writes.length && outcome === null && !start.requests.has(requestId),
   );
-  return named(opening && { kind: "request", requestId: opening.requestId }, "asked");
+  return bindName(opening && { kind: "request", requestId: opening.requestId }, "asked");
 };

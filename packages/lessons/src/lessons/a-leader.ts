@@ -1,7 +1,7 @@
 /** A lesson on how the leader puts all writes into a single order. */
-import { all, known } from "../condition.ts";
-import { calm, leader, noLeader } from "../conditions/nodes.ts";
-import { answered, asked } from "../conditions/requests.ts";
+import { all, isBound } from "../condition.ts";
+import { converged, leader, noLeader } from "../conditions/nodes.ts";
+import { finished, inFlight } from "../conditions/requests.ts";
 import { crash, freeze, put, thaw } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -18,7 +18,7 @@ export const aLeader: Lesson = {
       text:
         "These are five computers, called nodes. Each keeps a copy of the same data, so that it " +
         "outlives any of them. In the client's form, choose to ask node {a}, and put `colour = red`.",
-      until: all(answered("put", "colour", { as: "first" }), calm),
+      until: all(finished("put", "colour", { as: "first" }), converged),
       seen:
         "All five have it. But only one decided where it goes: node {leader}, the one with the rays. " +
         "It leads, in {leader.term}: each time a node takes the lead a new term begins, and they are " +
@@ -32,9 +32,9 @@ export const aLeader: Lesson = {
         "Put `colour = green` at node {a}, and right after it `colour = blue` at node {b}. " +
         "Which one holds?",
       until: all(
-        answered("put", "colour", { to: "a", as: "one" }),
-        answered("put", "colour", { to: "b", as: "other" }),
-        calm,
+        finished("put", "colour", { to: "a", as: "one" }),
+        finished("put", "colour", { to: "b", as: "other" }),
+        converged,
       ),
       seen:
         "Both went to node {leader}: {one} got index {one.index}, {other} index {other.index}. " +
@@ -48,11 +48,11 @@ export const aLeader: Lesson = {
     text:
       "Press 'Freeze': time stops, and no node notices anything before you are ready. Crash node " +
       "{leader}, put `colour = black` at node {a}, and press 'Thaw'. What becomes of it?",
-    until: all(leader({ not: ["leader"], as: "heir" }), answered("put", "colour", { as: "late" })),
-    meanwhile: all(noLeader, asked("put", "colour", { as: "waiting" })),
+    until: all(leader({ not: ["leader"], as: "heir" }), finished("put", "colour", { as: "late" })),
+    meanwhile: all(noLeader, inFlight("put", "colour", { as: "waiting" })),
     seen: [
       when(
-        known("waiting"),
+        isBound("waiting"),
         "It waited. Four nodes were there, but no leader to append it to the log. Then they made node " +
           "{heir} their leader, and the write got index {late.index}. With a new leader begins a new " +
           "term: the circles say {heir.term} now.",

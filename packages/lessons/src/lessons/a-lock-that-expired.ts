@@ -2,7 +2,7 @@
 import { all } from "../condition.ts";
 import { hasLock, waitsForLock } from "../conditions/clients.ts";
 import { health } from "../conditions/nodes.ts";
-import { answered } from "../conditions/requests.ts";
+import { finished } from "../conditions/requests.ts";
 import { crash, pauseClient, put, run, takeLock } from "../actions.ts";
 import type { Lesson } from "../lesson.ts";
 
@@ -37,7 +37,7 @@ export const aLockThatExpired: Lesson = {
       text:
         "Now you are first. For you no time has passed, and you still believe that the lock is yours. Finish " +
         "your work: put `report = old`.",
-      until: answered("put", "report"),
+      until: finished("put", "report"),
       seen:
         "It was written, though second has the lock. A put does not ask who has which lock. So a lock alone " +
         "does not keep two apart. What helps is a number that grows with each holder, the fencing token: " +

@@ -1,8 +1,8 @@
 /** A lesson on log compaction, and on how a lagging follower catches up from a snapshot. */
 import { all } from "../condition.ts";
-import { caughtUp, compacted, gotSnapshot } from "../conditions/logs.ts";
+import { caughtUp, compacted, installedSnapshot } from "../conditions/logs.ts";
 import { health, leader } from "../conditions/nodes.ts";
-import { answered } from "../conditions/requests.ts";
+import { finished } from "../conditions/requests.ts";
 import { crash, get, load, restart } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -31,7 +31,7 @@ export const aSnapshot: Lesson = {
     {
       title: "It comes back",
       text: "Set the load to none, and restart node {a}. Look for a message that is larger than the others.",
-      until: all(gotSnapshot("a"), caughtUp("a")),
+      until: all(installedSnapshot("a"), caughtUp("a")),
       seen:
         "Node {leader} found that it could not go back far enough, and sent its snapshot instead: not " +
         "what had happened, but what had come of it. After that the usual lines were enough, and node " +
@@ -44,10 +44,10 @@ export const aSnapshot: Lesson = {
     text:
       "Node {a} never saw most of those writes. Get `load-1`, which was written again and again, from " +
       "node {a}, and choose to read 'local'.",
-    until: answered("get", "load-1", { to: "a", as: "read" }),
+    until: finished("get", "load-1", { to: "a", as: "read" }),
     seen: [
       when(
-        answered("get", "load-1", { to: "a", stale: false }),
+        finished("get", "load-1", { to: "a", stale: false }),
         "It has the latest value, like everybody. How a value came about matters only as long as " +
           "a node is still catching up.",
       ),

@@ -1,8 +1,8 @@
 /** A lesson on stale reads, and on how ReadIndex makes reads linearizable. */
 import { all } from "../condition.ts";
 import { stores } from "../conditions/logs.ts";
-import { calm, cutOff, leader } from "../conditions/nodes.ts";
-import { answered, asked } from "../conditions/requests.ts";
+import { converged, cutOff, leader } from "../conditions/nodes.ts";
+import { finished, inFlight } from "../conditions/requests.ts";
 import { get, heal, partition, put, run } from "../actions.ts";
 import type { Lesson } from "../lesson.ts";
 
@@ -13,12 +13,12 @@ export const aStaleRead: Lesson = {
   minutes: 4,
   nodes: 5,
   seed: 42,
-  setUp: [put("fruit", "pear"), run(all(stores("a", "fruit", "pear"), calm))],
+  setUp: [put("fruit", "pear"), run(all(stores("a", "fruit", "pear"), converged))],
   steps: [
     {
       title: "One node misses something",
       text: "Fruit is pear, everywhere. Isolate node {a}, and put `fruit = plum`.",
-      until: all(cutOff("a"), answered("put", "fruit", { as: "plum" })),
+      until: all(cutOff("a"), finished("put", "fruit", { as: "plum" })),
       seen: "The client has its answer: done. Four nodes have the plum, and node {a} has not received it.",
       doIt: [partition(["a"]), put("fruit", "plum")],
     },
@@ -27,7 +27,7 @@ export const aStaleRead: Lesson = {
       text:
         "Get `fruit` from node {a}, and choose to read 'local': what that node has, and no " +
         "questions asked.",
-      until: answered("get", "fruit", { to: "a", stale: true, as: "old" }),
+      until: finished("get", "fruit", { to: "a", stale: true, as: "old" }),
       seen:
         "{old.read}. That is no lie: it is what node {a} has. But {old.committed} had been confirmed " +
         "before you asked. This is a stale read, and nothing in the answer shows it.",
@@ -38,12 +38,12 @@ export const aStaleRead: Lesson = {
       text:
         "The same again, but read 'latest'. There is no answer: node {a} would rather be silent than " +
         "wrong. Heal the links.",
-      until: all(answered("get", "fruit", { to: "a", stale: false }), stores("a", "fruit", "plum")),
+      until: all(finished("get", "fruit", { to: "a", stale: false }), stores("a", "fruit", "plum")),
       seen:
         "Plum. Node {a} asked the leader how far the log is committed; the leader first made sure, by a " +
         "round of heartbeats, that a majority still follows it; and node {a} answered once it had come " +
         "as far itself. That is called ReadIndex, and it writes nothing.",
-      doIt: [get("fruit", { to: "a" }), run(asked("get", "fruit", { to: "a" })), heal],
+      doIt: [get("fruit", { to: "a" }), run(inFlight("get", "fruit", { to: "a" })), heal],
     },
   ],
   question: {
@@ -52,7 +52,7 @@ export const aStaleRead: Lesson = {
     text:
       "Isolate node {leader}, the leader itself, and put `fruit = plum` at node {b} as soon as " +
       "another node leads. Then get `fruit` from node {leader}, 'local'.",
-    until: answered("get", "fruit", { to: "leader", stale: true, as: "old" }),
+    until: finished("get", "fruit", { to: "leader", stale: true, as: "old" }),
     seen:
       "{old.read}, though it was {old.committed} by then. A leader that was replaced is the last to " +
       "know. That is why even the leader asks a majority before it answers a read of the latest.",

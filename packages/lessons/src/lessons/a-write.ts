@@ -2,7 +2,7 @@
 import { all } from "../condition.ts";
 import { appended, committed, has, onMajority, stores } from "../conditions/logs.ts";
 import { leader } from "../conditions/nodes.ts";
-import { answered } from "../conditions/requests.ts";
+import { finished } from "../conditions/requests.ts";
 import { crash, get, put, run } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -45,7 +45,7 @@ export const aWrite: Lesson = {
       text: "Crash node {leader}. Press 'Thaw': time runs. When another node leads, get `fruit` from any node.",
       until: all(
         leader({ not: ["leader"], as: "newLeader" }),
-        answered("get", "fruit"),
+        finished("get", "fruit"),
         stores("newLeader", "fruit", "pear"),
       ),
       seen: "Node {newLeader} leads {newLeader.term}, and fruit is still pear.",
@@ -62,7 +62,7 @@ export const aWrite: Lesson = {
     text:
       "Only node {leader} had the pear on disk then, and the client had heard nothing. You are back at that " +
       "moment: crash it, thaw, and when another node leads, get `fruit`.",
-    until: all(leader({ not: ["leader"], as: "heir" }), answered("get", "fruit")),
+    until: all(leader({ not: ["leader"], as: "heir" }), finished("get", "fruit")),
     seen: [
       when(
         stores("heir", "fruit", "pear"),

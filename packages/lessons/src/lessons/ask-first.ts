@@ -1,8 +1,8 @@
 /** A lesson on how pre-vote keeps a rejoining node from disrupting the leader. */
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all } from "../condition.ts";
-import { ahead, calm, cutOff, healed, leader, role } from "../conditions/nodes.ts";
-import { answered } from "../conditions/requests.ts";
+import { ahead, converged, cutOff, healed, leader, role } from "../conditions/nodes.ts";
+import { finished } from "../conditions/requests.ts";
 import { heal, partition, put, setTiming } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -20,7 +20,7 @@ export const askFirst: Lesson = {
       text:
         "A node that hears no leader stands for election, and each time begins a new term: that is the " +
         "number in it. Isolate node {a}, put `fruit = pear`, and watch the number in node {a}.",
-      until: all(cutOff("a"), answered("put", "fruit"), ahead("a", "leader", 2)),
+      until: all(cutOff("a"), finished("put", "fruit"), ahead("a", "leader", 2)),
       seen:
         "It hears no leader, so it stands for election, gets no vote, and stands again: it is in {a.term} " +
         "by now. The others are in {leader.term}. They write, and miss nothing.",
@@ -29,7 +29,7 @@ export const askFirst: Lesson = {
     {
       title: "Back, with a later term",
       text: "Heal the links. Node {leader} leads well. Does it go on leading?",
-      until: all(healed, ahead("leader", "a", 0), calm, leader({ as: "heir" })),
+      until: all(healed, ahead("leader", "a", 0), converged, leader({ as: "heir" })),
       seen:
         "No. Node {a} came with a later term, and a later term always wins: node {leader} had to step down, " +
         "though nothing was wrong with it. No client could write until a new election. Now node {heir} leads " +
@@ -51,7 +51,7 @@ export const askFirst: Lesson = {
   question: {
     title: "And when it comes back?",
     text: "Wait as long as you like, and heal the links. Who leads?",
-    until: all(healed, calm),
+    until: all(healed, converged),
     seen: [
       when(
         leader({ node: "heir" }),

@@ -2,7 +2,7 @@
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all } from "../condition.ts";
 import { appended, committed, has, onMajority } from "../conditions/logs.ts";
-import { calm, cutOff, health, isolated, leader } from "../conditions/nodes.ts";
+import { converged, cutOff, health, isolated, leader } from "../conditions/nodes.ts";
 import { crash, heal, partition, put, restart, run, setTiming, thaw } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -72,7 +72,7 @@ export const figure8: Lesson = {
       text:
         "Crash nodes {leader} and {a}. Restart node {rival}, which has the plum on its disk, heal the links, " +
         "and thaw. Three nodes run, and one of them has the pear.",
-      until: all(health("leader", "crashed"), health("a", "crashed"), calm),
+      until: all(health("leader", "crashed"), health("a", "crashed"), converged),
       seen: [
         when(
           leader({ node: "rival" }),
@@ -99,7 +99,7 @@ export const figure8: Lesson = {
       health("leader", "crashed"),
       health("a", "crashed"),
       committed("pear"),
-      calm,
+      converged,
       leader({ as: "safe" }),
     ),
     seen:

@@ -1,7 +1,7 @@
 /** A lesson on quorum sizes. */
 import { all, any } from "../condition.ts";
 import { health, noLeader, voters } from "../conditions/nodes.ts";
-import { answered, asked } from "../conditions/requests.ts";
+import { finished, inFlight } from "../conditions/requests.ts";
 import { crash, put, removeNode, run } from "../actions.ts";
 import type { Lesson } from "../lesson.ts";
 
@@ -17,7 +17,7 @@ export const howMany: Lesson = {
     {
       title: "'Every node must agree'",
       text: "Four nodes. Crash node {a}, which does not lead, and put `fruit = pear`.",
-      until: all(health("a", "crashed"), answered("put", "fruit")),
+      until: all(health("a", "crashed"), finished("put", "fruit")),
       seen:
         "It is written, and node {a} knows nothing of it. If all had to agree, one dead node would " +
         "stop everybody. More than half is enough, a majority: here {majority} of {nodes}.",
@@ -28,7 +28,7 @@ export const howMany: Lesson = {
       text: "Crash node {b} as well. Put `fruit = plum`, and wait a little.",
       until: all(
         health("b", "crashed"),
-        any(asked("put", "fruit"), answered("put", "fruit", { outcome: "unknown" })),
+        any(inFlight("put", "fruit"), finished("put", "fruit", { outcome: "unknown" })),
         noLeader,
       ),
       seen:
@@ -44,7 +44,7 @@ export const howMany: Lesson = {
     text:
       "Four could spare one node. Begin again, and remove node {c} from the cluster, by its menu: " +
       "three are left. Then crash node {a}, and put `fruit = fig`.",
-    until: all(voters(3), health("a", "crashed"), answered("put", "fruit")),
+    until: all(voters(3), health("a", "crashed"), finished("put", "fruit")),
     seen:
       "Three can spare one, too: a majority of 3 is 2. The fourth node was one more to pay for, and " +
       "one more that can fail. To spare two, take five. That is why clusters have 3 nodes, or 5.",

@@ -1,8 +1,8 @@
 /** A lesson on how a leader repairs follower logs that diverge from its own. */
 import { all } from "../condition.ts";
-import { appended, committed, has, stores, tookBack } from "../conditions/logs.ts";
-import { cutOff, healed, health, leader, silence } from "../conditions/nodes.ts";
-import { asked, settled } from "../conditions/requests.ts";
+import { appended, committed, has, stores, truncated } from "../conditions/logs.ts";
+import { cutOff, healed, health, leader, leaderContactExpired } from "../conditions/nodes.ts";
+import { inFlight, settled } from "../conditions/requests.ts";
 import { campaign, crash, heal, partition, put, restart, run, thaw } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -31,7 +31,7 @@ export const logRepair: Lesson = {
       until: all(
         cutOff("leader"),
         appended("leader", "fruit", "fig"),
-        asked("put", "fruit", { as: "order" }),
+        inFlight("put", "fruit", { as: "order" }),
       ),
       seen: "Node {leader} has the fig at index {fig}, and can send it to no other node. The client waits.",
       doIt: [partition(["leader"]), put("fruit", "fig", { to: "leader" })],
@@ -65,7 +65,7 @@ export const logRepair: Lesson = {
         healed,
         has("leader", "tea"),
         has("d", "tea"),
-        tookBack("leader", "fig"),
+        truncated("leader", "fig"),
         settled("order"),
       ),
       seen: [
@@ -94,6 +94,6 @@ export const logRepair: Lesson = {
       "Node {third} leads, and has the tea. Node {d} can't win: no node votes for a candidate whose log " +
       "ends before its own. What is committed is on a majority, every winner needs a majority, and " +
       "the two always share a node.",
-    doIt: [crash("heir"), restart("d"), run(silence), campaign("d")],
+    doIt: [crash("heir"), restart("d"), run(leaderContactExpired), campaign("d")],
   },
 };

@@ -1,6 +1,6 @@
 /** A lesson on how a watch resumes from a revision after its node crashes. */
 import { all } from "../condition.ts";
-import { heard, watching } from "../conditions/clients.ts";
+import { receivedEvent, watching } from "../conditions/clients.ts";
 import { health } from "../conditions/nodes.ts";
 import { crash, put, restart, run, watch } from "../actions.ts";
 import type { Lesson } from "../lesson.ts";
@@ -19,7 +19,7 @@ export const missingNothing: Lesson = {
       text:
         "A client called reader watches `fruit` at node {a}. It does not ask again and again: the node sends " +
         "it each change. Put `fruit = pear`, at any node.",
-      until: heard("reader", "fruit", "pear", "sender"),
+      until: receivedEvent("reader", "fruit", "pear", "sender"),
       seen:
         "Node {sender} sent it the pear as soon as it had applied the write itself. With each change comes " +
         "its revision, a number that is the same on all nodes. The reader remembers the last one.",
@@ -30,7 +30,7 @@ export const missingNothing: Lesson = {
       text: "Crash node {a}, and put `fruit = plum`.",
       until: all(
         health("a", "crashed"),
-        heard("reader", "fruit", "plum"),
+        receivedEvent("reader", "fruit", "plum"),
         watching("reader", { not: ["a"], as: "next" }),
       ),
       seen:
@@ -44,7 +44,7 @@ export const missingNothing: Lesson = {
     from: 1,
     title: "What if all nodes crash?",
     text: "Crash every node. Then restart them all, and put `fruit = plum`.",
-    until: all(heard("reader", "fruit", "plum"), watching("reader", { as: "next" })),
+    until: all(receivedEvent("reader", "fruit", "plum"), watching("reader", { as: "next" })),
     seen:
       "Node {next} sent it the plum. History is made from the log, and the log is on disk: the revisions " +
       "are the same as before. Only what is older than a node keeps is gone, and then the node says so.",

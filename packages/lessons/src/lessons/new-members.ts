@@ -1,7 +1,7 @@
 /** A lesson on membership changes by joint consensus. */
 import { all } from "../condition.ts";
 import { health, joint, leader, voters } from "../conditions/nodes.ts";
-import { answered } from "../conditions/requests.ts";
+import { finished } from "../conditions/requests.ts";
 import { crash, put, restart, setVoters } from "../actions.ts";
 import type { Lesson } from "../lesson.ts";
 
@@ -16,7 +16,7 @@ export const newMembers: Lesson = {
     {
       title: "Three of five",
       text: "Crash nodes {b} and {c}, and put `fruit = pear`.",
-      until: all(health("b", "crashed"), health("c", "crashed"), answered("put", "fruit")),
+      until: all(health("b", "crashed"), health("c", "crashed"), finished("put", "fruit")),
       seen: "Nodes {leader}, {a} and {d} are a majority of five. Nothing is missing.",
       doIt: [crash("b"), crash("c"), put("fruit", "pear")],
     },

@@ -2,7 +2,7 @@
 import { all } from "../condition.ts";
 import { appended, onMajority, stores } from "../conditions/logs.ts";
 import { health, leader } from "../conditions/nodes.ts";
-import { answered, asked, settled } from "../conditions/requests.ts";
+import { finished, inFlight, settled } from "../conditions/requests.ts";
 import { crash, freeze, get, partition, put, run, thaw } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -21,7 +21,7 @@ export const noAnswer: Lesson = {
         "Time is frozen. Ask node {leader} to put `fruit = pear`, and hold N, which steps on and on, " +
         "until three disks have it.",
       until: all(
-        asked("put", "fruit", { as: "pear" }),
+        inFlight("put", "fruit", { as: "pear" }),
         appended("leader", "fruit", "entry"),
         onMajority("entry"),
       ),
@@ -40,7 +40,7 @@ export const noAnswer: Lesson = {
     {
       title: "Did it fail?",
       text: "Thaw, wait until there is a leader, and get `fruit`.",
-      until: all(leader({ not: ["leader"], as: "heir" }), answered("get", "fruit")),
+      until: all(leader({ not: ["leader"], as: "heir" }), finished("get", "fruit")),
       seen: [
         when(
           stores("heir", "fruit", "pear"),
@@ -61,8 +61,8 @@ export const noAnswer: Lesson = {
         "Another client puts `fruit = plum`. Only then does your client, which still believes that it " +
         "failed, send `fruit = pear` again. Put both, in this order.",
       until: all(
-        answered("put", "fruit", { value: "plum" }),
-        answered("put", "fruit", { value: "pear" }),
+        finished("put", "fruit", { value: "plum" }),
+        finished("put", "fruit", { value: "pear" }),
         stores("heir", "fruit", "pear"),
       ),
       seen:
@@ -74,7 +74,7 @@ export const noAnswer: Lesson = {
       title: "With a number on it",
       text: "Freeze. Choose to write 'until done', and ask any node to put `fruit = fig`. Hold N until three disks have it.",
       until: all(
-        asked("put", "fruit", { value: "fig", as: "fig" }),
+        inFlight("put", "fruit", { value: "fig", as: "fig" }),
         appended("heir", "fruit", "line"),
         onMajority("line"),
       ),
@@ -99,8 +99,8 @@ export const noAnswer: Lesson = {
       "Back to the beginning. Isolate node {leader}, ask it to put `fruit = pear`, and crash it. " +
       "To the client this looks the same as before. Wait for a leader, and get `fruit`.",
     until: all(
-      answered("put", "fruit", { outcome: "unknown" }),
-      answered("get", "fruit"),
+      finished("put", "fruit", { outcome: "unknown" }),
+      finished("get", "fruit"),
       leader({ not: ["leader"], as: "next" }),
     ),
     seen: [

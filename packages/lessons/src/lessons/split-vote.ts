@@ -4,7 +4,7 @@ import {
   leader,
   noLeader,
   role,
-  termFrom,
+  termAtLeast,
   twoCandidates,
   votesGiven,
 } from "../conditions/nodes.ts";
@@ -65,7 +65,7 @@ export const splitVote: Lesson = {
     text:
       "Under 'Network and time', set 'Spread' to 0 ms: now all wait equally long. Crash " +
       "node {leader}, and thaw. How many terms does it take?",
-    until: any(termFrom(5), leader({ not: ["leader"] })),
+    until: any(termAtLeast(5), leader({ not: ["leader"] })),
     seen: [
       when(
         noLeader,

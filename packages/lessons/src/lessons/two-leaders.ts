@@ -1,8 +1,8 @@
 /** A lesson on why a stale leader from an earlier term cannot commit writes. */
 import { all } from "../condition.ts";
 import { appended, has, stores } from "../conditions/logs.ts";
-import { calm, cutOff, follows, health, leader } from "../conditions/nodes.ts";
-import { asked, settled } from "../conditions/requests.ts";
+import { converged, cutOff, follows, health, leader } from "../conditions/nodes.ts";
+import { inFlight, settled } from "../conditions/requests.ts";
 import { freeze, heal, partition, pause, put, resume, thaw } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -36,7 +36,7 @@ export const twoLeaders: Lesson = {
         "Freeze. Resume node {leader}, and ask it, node {leader} and no other, to put " +
         "`fruit = fig`. Will it take the order?",
       until: all(
-        asked("put", "fruit", { to: "leader", as: "order" }),
+        inFlight("put", "fruit", { to: "leader", as: "order" }),
         appended("leader", "fruit", "fig"),
         has("leader", "fig"),
       ),
@@ -60,7 +60,7 @@ export const twoLeaders: Lesson = {
   question: {
     title: "What became of the fig?",
     text: "The client still waits for its answer. Thaw.",
-    until: all(settled("order"), calm),
+    until: all(settled("order"), converged),
     seen: [
       when(
         stores("heir", "fruit", "fig"),

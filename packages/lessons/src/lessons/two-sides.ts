@@ -1,8 +1,8 @@
 /** A lesson on network partitions, in which only the majority side makes progress. */
 import { all, any, not } from "../condition.ts";
 import { stores } from "../conditions/logs.ts";
-import { calm, cutOff, healed, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
-import { answered, asked, settled } from "../conditions/requests.ts";
+import { converged, cutOff, healed, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
+import { finished, inFlight, settled } from "../conditions/requests.ts";
 import { heal, partition, put } from "../actions.ts";
 import { when, type Lesson } from "../lesson.ts";
 
@@ -31,10 +31,10 @@ export const twoSides: Lesson = {
         "Ask node {a} to put `drink = tea`, and node {heir} to put `fruit = pear`. Wait a little for " +
         "both.",
       until: all(
-        answered("put", "fruit", { as: "pear" }),
+        finished("put", "fruit", { as: "pear" }),
         any(
-          asked("put", "drink", { as: "tea" }),
-          answered("put", "drink", { outcome: "unknown", as: "tea" }),
+          inFlight("put", "drink", { as: "tea" }),
+          finished("put", "drink", { outcome: "unknown", as: "tea" }),
         ),
         not(twoLeaders),
       ),
@@ -47,7 +47,7 @@ export const twoSides: Lesson = {
     {
       title: "Join them again",
       text: "Heal the links, and watch the logs of nodes {leader} and {a}.",
-      until: all(healed, settled("tea"), calm),
+      until: all(healed, settled("tea"), converged),
       seen: [
         when(
           stores("leader", "drink", null),

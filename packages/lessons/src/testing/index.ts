@@ -1,2 +1,2 @@
 /** Test helpers that run lessons in the simulator with 'Do it for me'. */
-export { playLesson, type Played } from "./play.ts";
+export { playLesson, type PlayedStep } from "./play.ts";

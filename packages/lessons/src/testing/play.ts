@@ -7,31 +7,32 @@ import { stepsOf } from "../progress.ts";
 import { Student } from "./student.ts";
 
 /** The instructions and the result text of one completed step or question. */
-export interface Played {
+export interface PlayedStep {
   readonly title: string;
   readonly text: string;
   readonly seen: string;
 }
 
 /** Runs a lesson. If a step fails, throws an error that names the seed, the step and the reason. */
-export function playLesson(lesson: Lesson, seed: number): readonly Played[] {
-  let place = "the set-up";
+export function playLesson(lesson: Lesson, seed: number): readonly PlayedStep[] {
+  let stepTitle = "the set-up";
   try {
     const student = new Student(lesson, seed);
     return stepsOf(lesson).map(({ title }, at) => {
-      place = title;
+      stepTitle = title;
       if (at > 0) student.next();
       if (student.isDone)
         throw new Error("expected the step to need an action, but the step is already complete");
       const { text } = student;
       student.next();
-      const [broken] = student.view.violations;
-      if (broken !== undefined) throw new Error(`an invariant was violated: ${broken.explanation}`);
+      const [violation] = student.view.violations;
+      if (violation !== undefined)
+        throw new Error(`an invariant was violated: ${violation.explanation}`);
       return { title, text, seen: student.seen };
     });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new Error(`lesson '${lesson.name}', seed ${seed}, '${place}': ${reason}`, {
+    throw new Error(`lesson '${lesson.name}', seed ${seed}, '${stepTitle}': ${reason}`, {
       cause: error,
     });
   }

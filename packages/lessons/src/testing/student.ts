@@ -25,7 +25,7 @@ import { plainText } from "../words.ts";
 const SPEED = 1 / 5;
 const FRAME_S = 0.02;
 /** The maximum time to wait for a condition, in cluster time. */
-const PATIENCE_S = 15;
+const WAIT_S_MAX = 15;
 const STEPS_MAX = 1500;
 
 const NEEDS_TIME: readonly ClusterAction["kind"][] = [
@@ -35,7 +35,7 @@ const NEEDS_TIME: readonly ClusterAction["kind"][] = [
   "add-node",
 ];
 
-interface Answer {
+interface ClientResponse {
   readonly outcome: string;
   readonly value: string | null;
 }
@@ -43,9 +43,9 @@ interface Answer {
 export class Student {
   readonly #person = new Person();
   /** The progress through the lesson, or null during setup. */
-  #taken: Progress | null = null;
+  #currentProgress: Progress | null = null;
   /** The names that the student's own `run` actions bound during this step. */
-  #found: Names = {};
+  #boundNames: Names = {};
   #calls = 0;
   /** The puts that were sent during this step, manually or by 'Next'. */
   #writes: (readonly [id: number, description: string])[] = [];
@@ -57,13 +57,13 @@ export class Student {
       speed: SPEED,
       frozen: true,
     });
-    this.#taken = this.#carryOut(setUp(lesson, this.view));
-    this.#see();
+    this.#currentProgress = this.#runMoves(setUp(lesson, this.view));
+    this.#updateProgress();
   }
 
   get #progress(): Progress {
-    if (this.#taken === null) throw new Error("expected the lesson to be set up");
-    return this.#taken;
+    if (this.#currentProgress === null) throw new Error("expected the lesson to be set up");
+    return this.#currentProgress;
   }
 
   get view(): ClusterView {
@@ -82,12 +82,12 @@ export class Student {
 
   get writes(): readonly string[] {
     return this.#writes
-      .filter(([id]) => this.#answer(id)?.outcome !== "failed")
-      .map(([, what]) => what);
+      .filter(([id]) => this.#responseTo(id)?.outcome !== "failed")
+      .map(([, description]) => description);
   }
 
-  #answer(id: number): Answer | undefined {
-    return (this.#person.answer(id) as { readonly answer: Answer } | undefined)?.answer;
+  #responseTo(id: number): ClientResponse | undefined {
+    return (this.#person.answer(id) as { readonly answer: ClientResponse } | undefined)?.answer;
   }
 
   /** The instructions of the current step. */
@@ -99,16 +99,16 @@ export class Student {
     return stepOf(this.#progress).title;
   }
 
-  #see(): void {
-    if (this.#past === null && this.#taken !== null) {
-      this.#taken = look(this.#taken, this.#person.view);
+  #updateProgress(): void {
+    if (this.#past === null && this.#currentProgress !== null) {
+      this.#currentProgress = look(this.#currentProgress, this.#person.view);
     }
   }
 
-  #pass(frozen: boolean): void {
+  #setFrozen(frozen: boolean): void {
     this.#leavePast();
     this.#person.says({ kind: "speed", speed: { speed: SPEED, frozen } });
-    this.#see();
+    this.#updateProgress();
   }
 
   /**
@@ -137,7 +137,7 @@ export class Student {
       this.#person.says({ kind: "ask", id, request });
       if (request.operation === "put") this.#writes.push([id, `${request.key} = ${request.value}`]);
     }
-    this.#see();
+    this.#updateProgress();
   }
 
   /** Restores the default timing, as the 'Heal all' button does. */
@@ -146,48 +146,51 @@ export class Student {
   }
 
   /** Advances by one UI frame, or by one step if time is frozen. */
-  #goOn(): void {
+  #advance(): void {
     if (this.view.frozen) this.#act({ kind: "step", step: { what: "next" } });
-    else this.waits(FRAME_S);
+    else this.wait(FRAME_S);
   }
 
   /** Waits for the given number of wall-clock seconds. */
-  waits(seconds: number): void {
+  wait(seconds: number): void {
     for (let frame = 0; frame < seconds / FRAME_S; frame += 1) {
       this.#person.waits(FRAME_S);
-      this.#see();
+      this.#updateProgress();
     }
   }
 
   /**
    * Performs the actions in order. For a `run` action, steps or waits until its condition holds.
    */
-  does(actions: readonly LessonAction[]): void {
+  perform(actions: readonly LessonAction[]): void {
     const { start } = this.#progress;
     for (const next of actions) {
-      const now = () => ({ view: this.view, names: { ...this.#progress.names, ...this.#found } });
+      const now = () => ({
+        view: this.view,
+        names: { ...this.#progress.names, ...this.#boundNames },
+      });
       if (next.kind === "run") {
-        this.#goOnUntil(() => {
+        this.#advanceUntil(() => {
           const names = next.until({ ...now(), start });
-          this.#found = { ...this.#found, ...names };
+          this.#boundNames = { ...this.#boundNames, ...names };
           return names !== null;
         });
       } else if ("action" in next) this.#act(next.action(now()));
-      else this.#pass(next.kind === "freeze");
+      else this.#setFrozen(next.kind === "freeze");
     }
   }
 
-  #goOnUntil(isSo: () => boolean): boolean {
-    for (let count = 0; count < STEPS_MAX && !isSo(); count += 1) {
-      if (!this.view.frozen && count * FRAME_S * SPEED > PATIENCE_S) break;
-      this.#goOn();
+  #advanceUntil(predicate: () => boolean): boolean {
+    for (let count = 0; count < STEPS_MAX && !predicate(); count += 1) {
+      if (!this.view.frozen && count * FRAME_S * SPEED > WAIT_S_MAX) break;
+      this.#advance();
     }
-    return isSo();
+    return predicate();
   }
 
   /** Steps or waits until the current step is complete. Returns false on timeout. */
-  waitsForIt(): boolean {
-    return this.#goOnUntil(() => this.isDone);
+  waitForCompletion(): boolean {
+    return this.#advanceUntil(() => this.isDone);
   }
 
   /**
@@ -196,21 +199,21 @@ export class Student {
    */
   next(): void {
     if (!this.isDone) {
-      this.#carryOut(doItForMe(this.#progress, this.view));
-      this.#see();
+      this.#runMoves(doItForMe(this.#progress, this.view));
+      this.#updateProgress();
       return;
     }
     const next = forward(this.#progress);
-    this.#taken = next;
-    this.#found = {};
+    this.#currentProgress = next;
+    this.#boundNames = {};
     this.#writes = [];
     const isQuestion = next.at === next.lesson.steps.length;
-    if (!isQuestion || hasHappened(next)) return this.#see();
+    if (!isQuestion || hasHappened(next)) return this.#updateProgress();
     this.#past = questionFrom(next);
-    this.#taken = look(tryQuestion(next, this.view), this.view);
+    this.#currentProgress = look(tryQuestion(next, this.view), this.view);
   }
 
-  #carryOut<Result>(moves: Generator<Move, Result, ClusterView>): Result {
+  #runMoves<Result>(moves: Generator<Move, Result, ClusterView>): Result {
     let move = moves.next();
     for (let count = 0; move.done !== true; count += 1) {
       if (count > 2 * STEPS_MAX) throw new Error("expected the step to complete, but it did not");
@@ -219,16 +222,16 @@ export class Student {
       else if (value.kind === "back") {
         this.#past = this.#progress.start;
         this.#writes = [];
-      } else if (value.kind === "time") this.#goOn();
-      else this.#pass(value.kind === "freeze");
+      } else if (value.kind === "time") this.#advance();
+      else this.#setFrozen(value.kind === "freeze");
       move = moves.next(this.view);
     }
     return move.value;
   }
 
   /** Reads a key with a linearizable get, letting time run until the cluster responds. */
-  finds(key: string): string | null {
-    this.#pass(false);
+  readKey(key: string): string | null {
+    this.#setFrozen(false);
     this.#calls += 1;
     const id = this.#calls;
     const request: ClientRequest = {
@@ -242,11 +245,11 @@ export class Student {
       timeoutMs: 10_000,
     };
     this.#person.says({ kind: "ask", id, request });
-    for (let count = 0; count < STEPS_MAX && this.#answer(id) === undefined; count += 1) {
+    for (let count = 0; count < STEPS_MAX && this.#responseTo(id) === undefined; count += 1) {
       this.#person.waits(FRAME_S);
     }
-    const answer = this.#answer(id);
-    if (answer?.outcome !== "ok") throw new Error(`expected a response to 'get ${key}'`);
-    return answer.value;
+    const response = this.#responseTo(id);
+    if (response?.outcome !== "ok") throw new Error(`expected a response to 'get ${key}'`);
+    return response.value;
   }
 }

@@ -37,9 +37,9 @@ export function observer(stepUs = 1000) {
   };
 }
 
-export function observed(said: readonly Said[], stepUs?: number): readonly Observation[] {
+export function observed(specs: readonly Said[], stepUs?: number): readonly Observation[] {
   const emit = observer(stepUs);
-  return said.map(([nodeId, body, atUs]) => emit(nodeId, body, 1, atUs));
+  return specs.map(([nodeId, body, atUs]) => emit(nodeId, body, 1, atUs));
 }
 
 export function viewOf(observations: readonly Observation[]): ClusterView {
@@ -49,13 +49,13 @@ export function viewOf(observations: readonly Observation[]): ClusterView {
 }
 
 /** The nodes of a test cluster, given as partial views or as a count. Ids start at 1. */
-export type Nodes = readonly Partial<NodeView>[] | number;
+export type NodeSpecs = readonly Partial<NodeView>[] | number;
 
 /**
  * Returns the initial observations of a cluster, in which every node is running and reports a full
  * view.
  */
-export function running(nodes: Nodes): readonly Said[] {
+export function running(nodes: NodeSpecs): readonly Said[] {
   const views = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
   return views.flatMap((view, at): readonly Said[] => [
     [at + 1, health("running"), 0],
@@ -67,7 +67,7 @@ export function running(nodes: Nodes): readonly Said[] {
  * Returns the view of a running cluster after further observations, which are one second apart by
  * default.
  */
-export function clusterOf(nodes: Nodes, more: readonly Said[] = []): ClusterView {
+export function clusterOf(nodes: NodeSpecs, more: readonly Said[] = []): ClusterView {
   return viewOf(observed([...running(nodes), ...more], 1_000_000));
 }
 
@@ -92,8 +92,8 @@ export function role(
   term: number,
   more: Partial<BodyOf<"role-changed">> = {},
 ): BodyOf<"role-changed"> {
-  const nobody = { leaderId: null, votedFor: null, reason: "" };
-  return { kind: "role-changed", role: to, term, ...nobody, ...more };
+  const defaults = { leaderId: null, votedFor: null, reason: "" };
+  return { kind: "role-changed", role: to, term, ...defaults, ...more };
 }
 
 export function configured(

@@ -8,10 +8,10 @@ import { clientsOf } from "./column.ts";
 
 const SIZE = { width: 900, height: 560 };
 const OPTIONS = { expectedFlightUs: 100_000, marksMax: 100 };
-const ASKED = { kind: "request-started", requestId: "page-1", write: true } as const;
+const STARTED = { kind: "request-started", requestId: "page-1", write: true } as const;
 
 test("a forwarded request stops at a cut link unless the leader has already proposed it", () => {
-  const asked = [1, { ...ASKED, description: "put" }, 1] as const;
+  const asked = [1, { ...STARTED, description: "put" }, 1] as const;
   const requestId = "page-1";
   const forwarded = [1, { kind: "request-forwarded", requestId, leaderId: 2 }, 2] as const;
   const isCut = [0, links(cut(1, 2), cut(2, 1)), 3] as const;
@@ -25,7 +25,7 @@ test("a forwarded request stops at a cut link unless the leader has already prop
 
 test("a request's status follows its text even if the text is right-to-left and truncated", () => {
   const description = `put \u2068${"שלום ".repeat(8)}שלום\u2069 = 1`;
-  const view = clusterOf(3, [[1, { ...ASKED, description }]]);
+  const view = clusterOf(3, [[1, { ...STARTED, description }]]);
   const { layout } = sceneOf(view, view.timeUs, SIZE, OPTIONS).stage;
   const [row] = clientsOf(view, view.timeUs, layout).rows;
   expect(row?.state).toMatch(/^put \u2068[\u0590-\u05ff ]+\u2069…: node 1 has it$/);
@@ -41,12 +41,12 @@ test("the route of a client request to any node does not cross another node", ()
   ]) {
     for (const count of [3, 5, 7]) {
       for (let nodeId = 1; nodeId <= count; nodeId += 1) {
-        const view = clusterOf(count, [[nodeId, { ...ASKED, description: "put" }]]);
+        const view = clusterOf(count, [[nodeId, { ...STARTED, description: "put" }]]);
         const { stage, clientMotion } = sceneOf(view, view.timeUs, size, OPTIONS);
         const [mark] = clientMotion.asked;
         for (const place of stage.layout.places.values()) {
           if (place.nodeId === nodeId) continue;
-          const met = approach(mark!.way, place, stage.layout.timerRadius);
+          const met = approach(mark!.route, place, stage.layout.timerRadius);
           expect(met, `to ${nodeId} of ${count} by ${place.nodeId}, ${size.width}`).toBeNull();
         }
       }
@@ -68,10 +68,10 @@ test("a lock holder is not listed again among the idle clients", () => {
   const lease = { leaseId: "1a", ttlMs: 60_000, leftMs: 60_000, client, keys: [key], keyCount: 1 };
   const leased = { kind: "leases-changed", leases: [lease], otherCount: 0, expired: [] } as const;
   const asked = { kind: "request-started", requestId: "1", write: false, client } as const;
-  const answer = { outcome: "ok", detail: "", durationUs: 1 } as const;
+  const response = { outcome: "ok", detail: "", durationUs: 1 } as const;
   const view = clusterOf(3, [
     [1, { ...asked, description: "get a" }, 1],
-    [1, { kind: "request-finished", requestId: "1", ...answer }, 2],
+    [1, { kind: "request-finished", requestId: "1", ...response }, 2],
     [1, leased, 3],
   ]);
   const { stage } = sceneOf(view, 10_000_000, SIZE, OPTIONS);
@@ -92,15 +92,15 @@ test("a client that reads its own lock key sends from its lock row and gets no s
   const { stage, clientMotion } = sceneOf(view, 3, SIZE, OPTIONS);
   const { rows } = clientsOf(view, 3, stage.layout);
   expect(rows.map(({ name }) => name)).toEqual(["This page", "backup has the lock"]);
-  expect(clientMotion.asked[0]?.way.from.y).toBe(rows[1]?.y);
+  expect(clientMotion.asked[0]?.route.from.y).toBe(rows[1]?.y);
 });
 
 test("the row for unidentified clients disappears a few seconds after their last response", () => {
   const asked = { kind: "request-started", requestId: "1", write: true } as const;
-  const answered = { requestId: "1", outcome: "ok", detail: "", durationUs: 1 } as const;
+  const response = { requestId: "1", outcome: "ok", detail: "", durationUs: 1 } as const;
   const view = clusterOf(3, [
     [1, { ...asked, description: "promote 3" }, 1],
-    [1, { kind: "request-finished", ...answered }, 2],
+    [1, { kind: "request-finished", ...response }, 2],
   ]);
   const namesAt = (timeUs: number) => {
     const { stage } = sceneOf(view, timeUs, SIZE, OPTIONS);

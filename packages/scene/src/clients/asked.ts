@@ -4,34 +4,34 @@
  * where it is waiting.
  */
 import { linkKey, type ClusterView, type RequestView } from "@raftarium/observer";
-import { isOfPage, isUpkeep, programKey } from "@raftarium/words";
+import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/words";
 import { laneOf } from "../lanes.ts";
 import type { Layout, Point, Stage } from "../types.ts";
-import { beginningOf, clientsOf } from "./column.ts";
+import { routeOriginOf, clientsOf } from "./column.ts";
 import { OTHERS, PAGE } from "./rows.ts";
 import type {
-  AskedMark,
+  ClientRequestMark,
   ClientMark,
   ClientMotion,
   ClientsMark,
-  PlaceMark,
-  NewsMark,
+  LockQueueMark,
+  WatchEventMark,
 } from "./types.ts";
-import { wayFrom } from "./ways.ts";
+import { routeFrom } from "./ways.ts";
 
 /**
  * The animated duration of one leg: from the client to a node, from that node to the leader, or
  * back.
  */
-const STRETCH_US = 340_000;
+const LEG_US = 340_000;
 const FADE_US = 500_000;
 /**
  * The maximum number of requests that are animated at once, counted separately for lease
  * maintenance.
  */
-const ASKED_MAX = 8;
+const REQUESTS_MAX = 8;
 
-type Standing = Pick<Stage, "layout" | "stops">;
+type StageGeometry = Pick<Stage, "layout" | "stops">;
 
 /** Caches the newest requests for each immutable request map. */
 const recent = new WeakMap<ClusterView["requests"], readonly RequestView[]>();
@@ -41,7 +41,7 @@ function recentOf({ requests }: ClusterView): readonly RequestView[] {
   if (known !== undefined) return known;
   const all = [...requests.values()];
   const newestOf = (upkeep: boolean) =>
-    all.filter((request) => isUpkeep(request) === upkeep).slice(-ASKED_MAX);
+    all.filter((request) => isLeaseMaintenance(request) === upkeep).slice(-REQUESTS_MAX);
   // Limit lease maintenance requests separately. They are frequent and must not displace a pending
   // write.
   const newest = [...newestOf(true), ...newestOf(false)];
@@ -50,7 +50,7 @@ function recentOf({ requests }: ClusterView): readonly RequestView[] {
 }
 
 function fraction(timeUs: number, fromUs: number): number {
-  return Math.max(0, Math.min(1, (timeUs - fromUs) / STRETCH_US));
+  return Math.max(0, Math.min(1, (timeUs - fromUs) / LEG_US));
 }
 
 /**
@@ -58,62 +58,66 @@ function fraction(timeUs: number, fromUs: number): number {
  * id in the request.
  */
 function keyOf(request: RequestView, rows: readonly ClientMark[]): string {
-  if (isOfPage(request)) return PAGE;
+  if (isFromWebUi(request)) return PAGE;
   if (request.client === undefined) return OTHERS;
   const { intent, description } = request;
-  const isOf = ({ leaseId }: PlaceMark) =>
+  const isOf = ({ leaseId }: LockQueueMark) =>
     leaseId === intent?.leaseId || description.endsWith(`/${leaseId}`);
-  const row = rows.find(({ place }) => place !== null && isOf(place));
+  const row = rows.find(({ lockQueue }) => lockQueue !== null && isOf(lockQueue));
   return row?.key ?? programKey(request.client, false);
 }
 
-function askedOf(
+function requestMarksOf(
   view: ClusterView,
   timeUs: number,
-  { layout, stops }: Standing,
+  { layout, stops }: StageGeometry,
   clients: ClientsMark,
-): readonly AskedMark[] {
-  const marks: AskedMark[] = [];
+): readonly ClientRequestMark[] {
+  const marks: ClientRequestMark[] = [];
   for (const request of recentOf(view)) {
     const { startedAtUs, finishedAtUs, forwardedTo, nodeId, outcome, index } = request;
-    const way = wayFrom(beginningOf(clients, keyOf(request, clients.rows), layout), layout, nodeId);
-    if (way === null || timeUs < startedAtUs) continue;
+    const route = routeFrom(
+      routeOriginOf(clients, keyOf(request, clients.rows), layout),
+      layout,
+      nodeId,
+    );
+    if (route === null || timeUs < startedAtUs) continue;
     const onward = forwardedTo === null ? null : laneOf(layout, nodeId, forwardedTo);
-    const arrivedUs = startedAtUs + STRETCH_US * (onward === null ? 1 : 2);
+    const arrivedUs = startedAtUs + LEG_US * (onward === null ? 1 : 2);
     const backUs = finishedAtUs === null ? Infinity : Math.max(finishedAtUs, arrivedUs);
-    const goneUs = timeUs - backUs - STRETCH_US;
+    const goneUs = timeUs - backUs - LEG_US;
     // A request that the leader has proposed was delivered, even if the link was cut afterwards.
-    const isThrough = forwardedTo === null || index !== null;
-    const stop = isThrough ? 1 : (stops.get(linkKey(nodeId, forwardedTo)) ?? 1);
+    const isDelivered = forwardedTo === null || index !== null;
+    const stop = isDelivered ? 1 : (stops.get(linkKey(nodeId, forwardedTo)) ?? 1);
     if (goneUs > FADE_US || request.abandoned === true) continue;
     marks.push({
       key: request.requestId,
-      way,
+      route,
       onward,
       out: fraction(timeUs, startedAtUs),
-      on: Math.min(stop, fraction(timeUs, startedAtUs + STRETCH_US)),
+      on: Math.min(stop, fraction(timeUs, startedAtUs + LEG_US)),
       back: backUs === Infinity || timeUs < backUs ? null : fraction(timeUs, backUs),
       opacity: goneUs > 0 ? 1 - goneUs / FADE_US : 1,
       succeeded: outcome === "ok",
-      isUpkeep: !isOfPage(request) && isUpkeep(request),
+      isLeaseMaintenance: !isFromWebUi(request) && isLeaseMaintenance(request),
     });
   }
   return marks;
 }
 
 /** Returns the watch events in transit. Events for a client without a row are not drawn. */
-function newsOf(
+function watchEventMarksOf(
   { notified = [] }: ClusterView,
   timeUs: number,
   layout: Layout,
   rows: readonly ClientMark[],
-): readonly NewsMark[] {
-  return notified.flatMap(({ client, nodeId, atUs }): readonly NewsMark[] => {
-    const back = (timeUs - atUs) / (2 * STRETCH_US);
+): readonly WatchEventMark[] {
+  return notified.flatMap(({ client, nodeId, atUs }): readonly WatchEventMark[] => {
+    const back = (timeUs - atUs) / (2 * LEG_US);
     if (back < 0 || back >= 1) return [];
     const row: Point | undefined = rows.find(({ key }) => key === programKey(client, true));
-    const way = row === undefined ? null : wayFrom(row, layout, nodeId);
-    return way === null ? [] : [{ key: `${atUs} ${client.address}`, way, back }];
+    const route = row === undefined ? null : routeFrom(row, layout, nodeId);
+    return route === null ? [] : [{ key: `${atUs} ${client.address}`, route, back }];
   });
 }
 
@@ -124,13 +128,13 @@ function newsOf(
 export function clientMotionOf(
   view: ClusterView,
   timeUs: number,
-  standing: Standing,
+  geometry: StageGeometry,
 ): ClientMotion {
-  const { layout } = standing;
+  const { layout } = geometry;
   const clients = clientsOf(view, timeUs, layout);
   return {
-    asked: askedOf(view, timeUs, standing, clients),
-    news: newsOf(view, timeUs, layout, clients.rows),
+    asked: requestMarksOf(view, timeUs, geometry, clients),
+    news: watchEventMarksOf(view, timeUs, layout, clients.rows),
   };
 }
 

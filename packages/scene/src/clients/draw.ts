@@ -7,12 +7,12 @@ import type { Palette } from "../palette.ts";
 import type { Font, Pen } from "../pen.ts";
 import type { Lane, Point } from "../types.ts";
 import type {
-  AskedMark,
+  ClientRequestMark,
   ClientMark,
   ClientMotion,
   ClientsMark,
-  PlaceMark,
-  NewsMark,
+  LockQueueMark,
+  WatchEventMark,
 } from "./types.ts";
 
 const TITLE: Font = { family: "sans", size: 11.5, weight: 400, anchor: "start" };
@@ -33,8 +33,8 @@ const SIGN = 8;
  * Draws a lock icon: a filled square for the holder, with an arc for its remaining lease, or a
  * hollow square for a waiter.
  */
-function drawPlace(pen: Pen, at: Point, place: PlaceMark, palette: Palette): void {
-  const { hasLock, remaining, isBehind } = place;
+function drawLockIcon(pen: Pen, at: Point, lockQueue: LockQueueMark, palette: Palette): void {
+  const { hasLock, remaining, isBehind } = lockQueue;
   const { text, hairline, muted, ground } = palette;
   if (isBehind) {
     const [from, to] = [at.y - 21, at.y - 6];
@@ -46,8 +46,8 @@ function drawPlace(pen: Pen, at: Point, place: PlaceMark, palette: Palette): voi
   }
   const half = hasLock ? 3 : 3.5;
   const corner = { x: at.x - half, y: at.y - half };
-  const look = hasLock ? { fill: text } : { fill: ground, stroke: muted };
-  pen.rect("place", corner, 2 * half, 2 * half, look);
+  const style = hasLock ? { fill: text } : { fill: ground, stroke: muted };
+  pen.rect("place", corner, 2 * half, 2 * half, style);
 }
 
 export function drawClientsTitle(
@@ -61,7 +61,7 @@ export function drawClientsTitle(
 }
 
 export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void {
-  const { x, y, title, name, note, state, isActive, place, watches } = client;
+  const { x, y, title, name, note, state, isActive, lockQueue, watches } = client;
   const tick = {
     stroke: isActive ? palette.text : palette.hairline,
     strokeWidth: 2.5,
@@ -69,18 +69,18 @@ export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void
   };
   const half = state === "" ? TICK - 3 : TICK;
   pen.line("client", { x, y: y - half }, { x, y: y + half }, tick);
-  for (const way of watches) {
-    pen.lines("watch", endsOf(way, 1), { stroke: palette.muted, opacity: 0.45 });
-    pen.circle("watch-end", way.to, 2.5, { fill: palette.ground, stroke: palette.muted });
+  for (const route of watches) {
+    pen.lines("watch", endsOf(route, 1), { stroke: palette.muted, opacity: 0.45 });
+    pen.circle("watch-end", route.to, 2.5, { fill: palette.ground, stroke: palette.muted });
   }
-  const left = place === null ? LEFT : LEFT + SIGN_WIDTH;
+  const left = lockQueue === null ? LEFT : LEFT + SIGN_WIDTH;
   const nameY = state === "" ? y + 4.5 : y - 3.5;
   if (title !== "") {
     const at = { x: LEFT, y: nameY - 20 };
     pen.text("client-title", at, title, TITLE, { fill: palette.muted });
   }
-  if (place !== null) drawPlace(pen, { x: LEFT + SIGN, y: nameY - 4.5 }, place, palette);
-  const isWaiting = place?.isBehind === true;
+  if (lockQueue !== null) drawLockIcon(pen, { x: LEFT + SIGN, y: nameY - 4.5 }, lockQueue, palette);
+  const isWaiting = lockQueue?.isBehind === true;
   const ink = isWaiting ? palette.muted : palette.text;
   pen.text("client-name", { x: left, y: nameY }, name, NAME, { fill: ink });
   if (note !== "")
@@ -90,69 +90,69 @@ export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void
 }
 
 /** The number of straight segments that approximate a curved route. */
-const PIECES = 18;
+const CURVE_SEGMENTS = 18;
 
-function endsOf(way: Lane, done: number): readonly number[] {
-  const count = way.bend === null ? 1 : Math.max(1, Math.ceil(PIECES * done));
-  const points = Array.from({ length: count + 1 }, (_, at) => pointAt(way, (done * at) / count));
+function endsOf(route: Lane, done: number): readonly number[] {
+  const count = route.bend === null ? 1 : Math.max(1, Math.ceil(CURVE_SEGMENTS * done));
+  const points = Array.from({ length: count + 1 }, (_, at) => pointAt(route, (done * at) / count));
   return points.slice(1).flatMap(({ x, y }, at) => [points[at]!.x, points[at]!.y, x, y]);
 }
 
 /** Draws a route, solid along the part that was travelled and faint along the rest. */
-function drawWay(pen: Pen, way: Lane, done: number, { text }: Palette, opacity: number): void {
-  pen.lines("asked", endsOf(way, 1), { stroke: text, opacity: 0.16 * opacity });
+function drawRoute(pen: Pen, route: Lane, done: number, { text }: Palette, opacity: number): void {
+  pen.lines("asked", endsOf(route, 1), { stroke: text, opacity: 0.16 * opacity });
   if (done === 0) return;
-  const look = { stroke: text, strokeWidth: 1.4, opacity: 0.7 * opacity };
-  pen.lines("asked", endsOf(way, done), look);
+  const style = { stroke: text, strokeWidth: 1.4, opacity: 0.7 * opacity };
+  pen.lines("asked", endsOf(route, done), style);
 }
 
 /** Draws a response or watch event on its way to the client. Like all replies, it is hollow. */
-function drawBack(pen: Pen, part: string, way: Lane, back: number, palette: Palette) {
-  const placement = { ...pointAt(way, 1 - back), angle: angleAt(way, 1 - back) + Math.PI };
-  const look = { fill: palette.ground, stroke: palette.text, strokeWidth: 1.6 };
-  pen.path(part, OUTLINE, look, placement);
+function drawBack(pen: Pen, part: string, route: Lane, back: number, palette: Palette) {
+  const placement = { ...pointAt(route, 1 - back), angle: angleAt(route, 1 - back) + Math.PI };
+  const style = { fill: palette.ground, stroke: palette.text, strokeWidth: 1.6 };
+  pen.path(part, OUTLINE, style, placement);
   return placement;
 }
 
 /** Draws a lease maintenance request like a heartbeat: as a dot that is hollow on the way back. */
-function drawUpkeep(pen: Pen, mark: AskedMark, { text, ground }: Palette): void {
-  const { way, onward, out, on, back } = mark;
+function drawLeaseMaintenance(pen: Pen, mark: ClientRequestMark, { text, ground }: Palette): void {
+  const { route, onward, out, on, back } = mark;
   if (back === 1) return;
   if (back !== null) {
-    pen.circle("kept", pointAt(way, 1 - back), 3, { fill: ground, stroke: text });
+    pen.circle("kept", pointAt(route, 1 - back), 3, { fill: ground, stroke: text });
   } else {
-    const at = onward !== null && out === 1 ? pointAt(onward, on) : pointAt(way, out);
+    const at = onward !== null && out === 1 ? pointAt(onward, on) : pointAt(route, out);
     pen.circle("keeps", at, 3, { fill: text });
   }
 }
 
-function drawAsked(pen: Pen, mark: AskedMark, palette: Palette): void {
-  if (mark.isUpkeep && (mark.back === null || mark.succeeded))
-    return drawUpkeep(pen, mark, palette);
-  const { way, onward, out, on, back, opacity, succeeded } = mark;
-  drawWay(pen, way, out, palette, opacity);
+function drawRequest(pen: Pen, mark: ClientRequestMark, palette: Palette): void {
+  if (mark.isLeaseMaintenance && (mark.back === null || mark.succeeded))
+    return drawLeaseMaintenance(pen, mark, palette);
+  const { route, onward, out, on, back, opacity, succeeded } = mark;
+  drawRoute(pen, route, out, palette, opacity);
   const isOnward = onward !== null && out === 1;
-  if (isOnward) drawWay(pen, onward, on, palette, opacity);
+  if (isOnward) drawRoute(pen, onward, on, palette, opacity);
   if (back === null) {
     // A pending request stays visible in front of the node at which it is waiting.
-    const [where, done] = isOnward ? [onward, on] : [way, out];
+    const [where, done] = isOnward ? [onward, on] : [route, out];
     const placement = { ...pointAt(where, done), angle: angleAt(where, done) };
     pen.path("request", OUTLINE, { fill: palette.text }, placement);
     return;
   }
   if (back === 1) return;
-  const placement = drawBack(pen, "answer", way, back, palette);
+  const placement = drawBack(pen, "answer", route, back, palette);
   if (succeeded) return;
   drawCross(pen, placement, 4, { stroke: palette.text, strokeWidth: 1.6, round: true });
 }
 
-function drawNews(pen: Pen, { way, back }: NewsMark, palette: Palette): void {
-  drawBack(pen, "news", way, back, palette);
+function drawWatchEvent(pen: Pen, { route, back }: WatchEventMark, palette: Palette): void {
+  drawBack(pen, "news", route, back, palette);
 }
 
 export function drawClientMotion(pen: Pen, { asked, news }: ClientMotion, palette: Palette): void {
-  for (const mark of asked) drawAsked(pen, mark, palette);
-  for (const mark of news) drawNews(pen, mark, palette);
+  for (const mark of asked) drawRequest(pen, mark, palette);
+  for (const mark of news) drawWatchEvent(pen, mark, palette);
 }
 
 export function drawClients(pen: Pen, { title, rows }: ClientsMark, palette: Palette): void {

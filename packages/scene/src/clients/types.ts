@@ -14,12 +14,12 @@ export interface ClientMark extends Point {
   /** True if the client has a request in flight or holds a lock. */
   readonly isActive: boolean;
   /** The client's position in a lock's wait queue, or null if the row is not for a lock. */
-  readonly place: PlaceMark | null;
+  readonly lockQueue: LockQueueMark | null;
   /** The routes to the nodes on which the client has watches. */
   readonly watches: readonly Lane[];
 }
 
-export interface PlaceMark {
+export interface LockQueueMark {
   readonly leaseId: string;
   readonly hasLock: boolean;
   /** The remaining fraction of the lease's TTL, from 0 to 1. */
@@ -36,10 +36,10 @@ export interface ClientsMark {
 }
 
 /** A client request on its way to a node and on to the leader, or its response on the way back. */
-export interface AskedMark {
+export interface ClientRequestMark {
   readonly key: string;
   /** The route from the client to the node that received the request. */
-  readonly way: Lane;
+  readonly route: Lane;
   /** The lane from that node to the leader, or null if the request was not forwarded. */
   readonly onward: Lane | null;
   /**
@@ -55,18 +55,18 @@ export interface AskedMark {
    * True if the request only maintains a lease or a lock key, which makes it the client's
    * equivalent of a heartbeat.
    */
-  readonly isUpkeep: boolean;
+  readonly isLeaseMaintenance: boolean;
 }
 
 /** A watch event on its way from a node to a client. */
-export interface NewsMark {
+export interface WatchEventMark {
   readonly key: string;
-  readonly way: Lane;
+  readonly route: Lane;
   /** The event's progress towards the client, from 0 to 1. */
   readonly back: number;
 }
 
 export interface ClientMotion {
-  readonly asked: readonly AskedMark[];
-  readonly news: readonly NewsMark[];
+  readonly asked: readonly ClientRequestMark[];
+  readonly news: readonly WatchEventMark[];
 }

@@ -1,5 +1,5 @@
 /** Finds a route from a client's row to a node that avoids the other nodes. */
-import { moved, wayOf, within } from "../geometry.ts";
+import { translate, vectorBetween, interpolate } from "../geometry.ts";
 import { approach, pointAt } from "../lanes.ts";
 import type { Lane, Layout, NodeId, Point } from "../types.ts";
 
@@ -15,44 +15,45 @@ const CLEARANCE = 10;
 const NAME_AWAY = 28;
 const NAME_RADIUS = 30;
 
-function wayTo(layout: Layout, nodeId: NodeId, from: Point): Lane | null {
-  const place = layout.places.get(nodeId);
-  if (place === undefined) return null;
+function findRoute(layout: Layout, nodeId: NodeId, from: Point): Lane | null {
+  const position = layout.places.get(nodeId);
+  if (position === undefined) return null;
   const { timerRadius, places, size } = layout;
-  const others = [...places.values()].filter((other) => other !== place);
-  const { aside } = wayOf(from, place);
-  const ways = BENDS.flatMap((by) =>
+  const others = [...places.values()].filter((other) => other !== position);
+  const { aside } = vectorBetween(from, position);
+  const routes = BENDS.flatMap((by) =>
     BENT_AT.map((at): Lane => {
-      const bend = by === 0 ? null : moved(within(from, place, at), aside, by * 2);
-      const to = moved(place, wayOf(place, bend ?? from).along, timerRadius + 6);
+      const bend = by === 0 ? null : translate(interpolate(from, position, at), aside, by * 2);
+      const to = translate(position, vectorBetween(position, bend ?? from).along, timerRadius + 6);
       return { from, to, bend };
     }),
   );
-  const isInside = (way: Lane) => {
-    const { y } = pointAt(way, 0.5);
+  const isInside = (route: Lane) => {
+    const { y } = pointAt(route, 0.5);
     return y > 0 && y < size.height;
   };
-  const isFree = (way: Lane) =>
-    isInside(way) &&
-    others.every((other) => approach(way, other, timerRadius + CLEARANCE) === null);
+  const isFree = (route: Lane) =>
+    isInside(route) &&
+    others.every((other) => approach(route, other, timerRadius + CLEARANCE) === null);
   const names = others.flatMap(({ x, y, labelSide }) => {
     const away = { above: -1, below: 1, left: 0, right: 0 }[labelSide];
     return away === 0 ? [] : [{ x, y: y + away * (timerRadius + NAME_AWAY) }];
   });
-  const isClear = (way: Lane) => names.every((name) => approach(way, name, NAME_RADIUS) === null);
-  const free = ways.filter(isFree);
-  return free.find(isClear) ?? free[0] ?? ways[0]!;
+  const isClear = (route: Lane) =>
+    names.every((name) => approach(route, name, NAME_RADIUS) === null);
+  const free = routes.filter(isFree);
+  return free.find(isClear) ?? free[0] ?? routes[0]!;
 }
 
 /** Caches routes for each layout, since nodes do not move while the layout is unchanged. */
-const known = new WeakMap<Layout, Map<string, Lane | null>>();
+const routeCache = new WeakMap<Layout, Map<string, Lane | null>>();
 
 /** Returns the route from a client's row to a node, or null if the node does not exist. */
-export function wayFrom({ x, y }: Point, layout: Layout, nodeId: NodeId): Lane | null {
-  const ways = known.get(layout) ?? new Map<string, Lane | null>();
-  known.set(layout, ways);
+export function routeFrom({ x, y }: Point, layout: Layout, nodeId: NodeId): Lane | null {
+  const routes = routeCache.get(layout) ?? new Map<string, Lane | null>();
+  routeCache.set(layout, routes);
   const key = `${nodeId} ${y}`;
-  const way = ways.get(key) ?? wayTo(layout, nodeId, { x, y });
-  ways.set(key, way);
-  return way;
+  const route = routes.get(key) ?? findRoute(layout, nodeId, { x, y });
+  routes.set(key, route);
+  return route;
 }

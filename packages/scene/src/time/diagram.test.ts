@@ -28,11 +28,11 @@ function createEmitter() {
   return { observations, emit, send };
 }
 
-function stretchesOf(chunks: readonly Chunk[]): readonly Stretch[] {
+function segmentsOf(chunks: readonly Chunk[]): readonly Stretch[] {
   return chunks.map(({ keyframe, observations }) => {
-    const stretch = createStretch(keyframe);
-    for (const observation of observations) stretch.take(observation);
-    return stretch;
+    const segment = createStretch(keyframe);
+    for (const observation of observations) segment.take(observation);
+    return segment;
   });
 }
 
@@ -56,7 +56,7 @@ function diagram(stretches: readonly Stretch[], more: Partial<DiagramInput> = {}
  * Returns a three-node scenario: node 1 leads, replicates entries and crashes, and then node 3
  * becomes leader.
  */
-function story(): readonly Observation[] {
+function scenario(): readonly Observation[] {
   const { observations, emit, send } = createEmitter();
   const lead = (nodeId: number, atUs: number, term: number) =>
     emit(nodeId, atUs, role("leader", term, { leaderId: nodeId }));
@@ -76,31 +76,33 @@ function story(): readonly Observation[] {
 }
 
 test("the diagram does not depend on the chunk boundaries of a recording", () => {
-  const observations = story();
-  const whole = diagram(stretchesOf([{ keyframe: EMPTY_VIEW, observations }]));
+  const observations = scenario();
+  const whole = diagram(segmentsOf([{ keyframe: EMPTY_VIEW, observations }]));
   expect(whole.arrows.length).toBe(42);
   for (const chunkSize of [1, 7, 50]) {
     const chunks: Chunk[] = [];
     const chunker = createChunker({ chunkSize, onChunk: (chunk) => chunks.push(chunk) });
     for (const observation of observations) chunker.append(observation);
-    const parts = diagram(stretchesOf([...chunks, chunker.current()]));
+    const parts = diagram(segmentsOf([...chunks, chunker.current()]));
     expect(parts).toEqual(whole);
   }
 });
 
 test("a message waiting at a crashed node is drawn as lost, and an undelivered message as in flight", () => {
-  const { arrows, bars } = diagram(stretchesOf([{ keyframe: EMPTY_VIEW, observations: story() }]));
+  const { arrows, bars } = diagram(
+    segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]),
+  );
   const fates = arrows.filter(({ fate }) => fate !== "arrived");
   expect(fates.map(({ fate, flight }) => [fate, flight.source, flight.target])).toEqual([
     ["lost", 2, 1],
     ["flying", 3, 2],
   ]);
-  const lives = bars.filter(({ span }) => span.nodeId === 1).map(({ span }) => span.health);
-  expect(lives).toEqual(["running", "running", "crashed"]);
+  const healths = bars.filter(({ span }) => span.nodeId === 1).map(({ span }) => span.health);
+  expect(healths).toEqual(["running", "running", "crashed"]);
 });
 
 test("arrowAt finds the message under a point, and selecting a node hides other nodes' messages", () => {
-  const stretches = stretchesOf([{ keyframe: EMPTY_VIEW, observations: story() }]);
+  const stretches = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
   const all = diagram(stretches);
   const [first] = all.arrows;
   if (first === undefined) throw new Error("expected arrows");
@@ -118,7 +120,7 @@ test("too many messages are aggregated into ticks, and become arrows again when 
     const flight = send(1, 2, atUs, { kind: "append", entryCount: 1 });
     emit(2, atUs + 400, { kind: "message-received", ...flight });
   }
-  const stretches = stretchesOf([{ keyframe: EMPTY_VIEW, observations }]);
+  const stretches = segmentsOf([{ keyframe: EMPTY_VIEW, observations }]);
   const far = diagram(stretches);
   expect(far.arrows).toEqual([]);
   expect(far.ticks.length).toBeLessThanOrEqual(251);
@@ -129,7 +131,7 @@ test("too many messages are aggregated into ticks, and become arrows again when 
 });
 
 test("the diagram shows only leader terms for the time before the first segment", () => {
-  const stretches = stretchesOf([{ keyframe: EMPTY_VIEW, observations: story() }]);
+  const stretches = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
   const bands = [
     { fromUs: -900_000, toUs: -500_000, term: 1, leaderId: 2 },
     { fromUs: -400_000, toUs: null, term: 2, leaderId: 3 },

@@ -5,7 +5,14 @@
 import type { MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point } from "../types.ts";
 import { lowerBound } from "./sorted.ts";
-import { FAMILIES, familyOf, isAlike, type Family, type Flown, type NodeSpan } from "./stretch.ts";
+import {
+  FAMILIES,
+  familyOf,
+  isSameState,
+  type Family,
+  type EndedFlights,
+  type NodeSpan,
+} from "./stretch.ts";
 import type {
   ArrowMark,
   BarMark,
@@ -54,21 +61,21 @@ export function lanesOf(
  */
 function spansOf({ stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const joined: NodeSpan[] = [];
-  let seamUs = -Infinity;
+  let boundaryUs = -Infinity;
   for (const { spans, fromUs, toUs } of stretches) {
     const last = joined.at(-1);
-    const isGap = fromUs > seamUs;
-    if (last?.toUs === null && isGap) joined[joined.length - 1] = { ...last, toUs: seamUs };
+    const isGap = fromUs > boundaryUs;
+    if (last?.toUs === null && isGap) joined[joined.length - 1] = { ...last, toUs: boundaryUs };
     for (const [at, span] of (spans.get(nodeId) ?? []).entries()) {
       const before = joined.at(-1);
       if (at === 0 && before?.toUs === null) {
-        const isSame = isAlike(before, span) && before.reach === span.reach;
+        const isSame = isSameState(before, span) && before.reach === span.reach;
         joined[joined.length - 1] = { ...before, toUs: isSame ? span.toUs : span.fromUs };
         if (isSame) continue;
       }
       joined.push(span);
     }
-    seamUs = toUs;
+    boundaryUs = toUs;
   }
   return joined;
 }
@@ -104,7 +111,7 @@ function barsOf(frame: Frame): readonly BarMark[] {
       if (to < 0 || from > size.width) continue;
       const x = Math.max(OUTSIDE, from);
       const before = bars.at(-1)?.span;
-      const isNew = before?.nodeId !== nodeId || !isAlike(before, span);
+      const isNew = before?.nodeId !== nodeId || !isSameState(before, span);
       bars.push({ span, x, y, width: Math.max(0, to - x), begins: from >= 0, isNew });
     }
   }
@@ -116,7 +123,7 @@ const endOf = ({ endedAtUs }: MessageFlight): number => endedAtUs ?? 0;
 /**
  * Returns the index range of the flights that ended within the window or up to `laterUs` after it.
  */
-function rangeOf({ flights }: Flown, { fromUs, toUs }: TimeWindow, laterUs = 0) {
+function rangeOf({ flights }: EndedFlights, { fromUs, toUs }: TimeWindow, laterUs = 0) {
   const first = lowerBound(flights, fromUs, endOf);
   return [first, lowerBound(flights, toUs + laterUs, endOf, first)] as const;
 }
@@ -133,8 +140,8 @@ function arrowOf(flight: MessageFlight, family: Family, frame: Frame): ArrowMark
   const atUs = endedAtUs ?? Math.max(sentAtUs, nowUs);
   const expectedUs = Math.max(1, (dueAtUs ?? sentAtUs + FLIGHT_US) - sentAtUs);
   const flown = end === null ? Math.min(FLYING_AT_MAX, (atUs - sentAtUs) / expectedUs) : LOST_AT;
-  const way = end === "received" ? 1 : flown;
-  const to = { x: x(atUs), y: from.y + (toY - side * RIM - from.y) * way };
+  const fraction = end === "received" ? 1 : flown;
+  const to = { x: x(atUs), y: from.y + (toY - side * RIM - from.y) * fraction };
   const fate = end === "received" ? "arrived" : end === null ? "flying" : "lost";
   return { flight, family, from, to, fate, faint: isFound !== null && !isFound(flight) };
 }
@@ -167,18 +174,18 @@ function ticksOf<Item>(
   });
 }
 
-const itself = (us: number): number => us;
-const answeredUs = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 0;
+const identity = (us: number): number => us;
+const finishTimeOf = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 0;
 
 /**
  * Returns the requests that finished in the window or are in flight, or null if there are too many
  * to draw individually.
  */
-function requestsInSight({ stretches, window }: Frame): readonly RequestView[] | null {
+function visibleRequests({ stretches, window }: Frame): readonly RequestView[] | null {
   const found: RequestView[] = [];
   for (const { requests } of stretches) {
-    const first = lowerBound(requests, window.fromUs, answeredUs);
-    const after = lowerBound(requests, window.toUs, answeredUs, first);
+    const first = lowerBound(requests, window.fromUs, finishTimeOf);
+    const after = lowerBound(requests, window.toUs, finishTimeOf, first);
     if (found.length + after - first > REQUESTS_MAX) return null;
     // Include some later requests, because they may have started within the window.
     found.push(...requests.slice(first, after + REQUESTS_MAX));
@@ -211,13 +218,13 @@ export function diagramOf(input: DiagramInput): Diagram {
     const arrow = arrowOf(flight, family, frame);
     if (arrow !== null) arrows.push(arrow);
   };
-  let room = ARROWS_MAX;
+  let arrowBudget = ARROWS_MAX;
   for (const family of FAMILIES) {
-    const flown = stretches.map((stretch) => stretch.flown[family]);
+    const flown = stretches.map((segment) => segment.flown[family]);
     const ranges = flown.map((each) => rangeOf(each, window));
     const count = ranges.reduce((sum, [first, after]) => sum + after - first, 0);
-    if (families.has(family) && count <= room) {
-      room -= count;
+    if (families.has(family) && count <= arrowBudget) {
+      arrowBudget -= count;
       drawn.add(family);
       // Include messages that were sent within the window but ended after it.
       for (const each of flown) {
@@ -227,7 +234,7 @@ export function diagramOf(input: DiagramInput): Diagram {
     }
     for (const { nodeId, y } of lanes) {
       const arrivals = flown.map((each) => each.arrivals.get(nodeId) ?? []);
-      ticks.push(...ticksOf(arrivals, itself, { family, y }, frame));
+      ticks.push(...ticksOf(arrivals, identity, { family, y }, frame));
     }
   }
   // Add the messages that are in flight at the end of the last visible segment.
@@ -235,30 +242,30 @@ export function diagramOf(input: DiagramInput): Diagram {
     const family = familyOf(flight);
     if (flight.end === null && drawn.has(family)) add(family)(flight);
   }
-  const asked = requestsInSight(frame);
-  if (asked === null) {
-    const answered = stretches.map((stretch) => stretch.requests);
-    const place = { family: "requests", y: ys.get(0) ?? 0 } as const;
-    ticks.push(...ticksOf(answered, answeredUs, place, frame));
+  const visible = visibleRequests(frame);
+  if (visible === null) {
+    const finished = stretches.map((segment) => segment.requests);
+    const position = { family: "requests", y: ys.get(0) ?? 0 } as const;
+    ticks.push(...ticksOf(finished, finishTimeOf, position, frame));
   }
-  const requests = requestMarks(asked ?? [], frame);
+  const requests = requestMarks(visible ?? [], frame);
   const gap = size.height / Math.max(1, lanes.length);
   return { size, lanes, gap, bars: barsOf(frame), arrows, ticks, requests };
 }
 
 /** The maximum distance in pixels at which a point hits an arrow. */
-const HIT = 7;
+const HIT_DISTANCE_MAX = 7;
 
 /** Returns the arrow nearest to a point, or null if none is close enough. */
 export function arrowAt({ arrows }: Diagram, { x, y }: Point): ArrowMark | null {
   let nearest: ArrowMark | null = null;
-  let distance = HIT;
+  let distance = HIT_DISTANCE_MAX;
   for (const arrow of arrows) {
     const { from, to } = arrow;
     const [alongX, alongY] = [to.x - from.x, to.y - from.y];
     const squared = alongX * alongX + alongY * alongY || 1;
-    const way = ((x - from.x) * alongX + (y - from.y) * alongY) / squared;
-    const at = Math.max(0, Math.min(1, way));
+    const fraction = ((x - from.x) * alongX + (y - from.y) * alongY) / squared;
+    const at = Math.max(0, Math.min(1, fraction));
     const away = Math.hypot(from.x + alongX * at - x, from.y + alongY * at - y);
     if (away < distance) [nearest, distance] = [arrow, away];
   }

@@ -25,7 +25,7 @@ export type Family = (typeof FAMILIES)[number];
  * A node's connectivity: fully connected (`all`), with some links cut (`some`), or partitioned from
  * the majority (`apart`).
  */
-export type Reach = "all" | "some" | "apart";
+export type Connectivity = "all" | "some" | "apart";
 
 /** A time range during which a node's state did not change. */
 export interface NodeSpan {
@@ -36,7 +36,7 @@ export interface NodeSpan {
   readonly role: Role;
   readonly term: Term;
   readonly health: Health;
-  readonly reach: Reach;
+  readonly reach: Connectivity;
 }
 
 export interface Stretch {
@@ -45,7 +45,7 @@ export interface Stretch {
   readonly toUs: number;
   /** Each node's spans, in chronological order. */
   readonly spans: ReadonlyMap<NodeId, readonly NodeSpan[]>;
-  readonly flown: Readonly<Record<Family, Flown>>;
+  readonly flown: Readonly<Record<Family, EndedFlights>>;
   /** The finished requests, sorted by finish time. */
   readonly requests: readonly RequestView[];
   /**
@@ -74,7 +74,7 @@ export function familyOf({ message }: Pick<MessageFlight, "message">): Family {
 }
 
 /** The ended messages of one family, sorted by end time. */
-export class Flown {
+export class EndedFlights {
   readonly flights: MessageFlight[] = [];
   /** The arrival times of messages at each node, in ascending order. */
   readonly arrivals = new Map<NodeId, number[]>();
@@ -92,7 +92,7 @@ export class Flown {
 }
 
 /** Returns a function that gives each node's connectivity, considering only cut links. */
-function reachesOf({ nodes, links }: ClusterView): (nodeId: NodeId) => Reach {
+function reachesOf({ nodes, links }: ClusterView): (nodeId: NodeId) => Connectivity {
   const cuts = [...links.values()].filter(isCut);
   if (cuts.length === 0) return () => "all";
   const groups = partitionGroups(
@@ -112,7 +112,7 @@ function reachesOf({ nodes, links }: ClusterView): (nodeId: NodeId) => Reach {
 type State = Pick<ClusterNode, "role" | "term" | "health">;
 
 /** Returns true if two states have the same role, term and health. Connectivity is ignored. */
-export function isAlike(a: State, b: State): boolean {
+export function isSameState(a: State, b: State): boolean {
   return a.role === b.role && a.term === b.term && a.health === b.health;
 }
 
@@ -125,7 +125,7 @@ class Spans {
     if (last?.toUs === null) spans[spans.length - 1] = { ...last, toUs: atUs };
   }
 
-  look(view: ClusterView, atUs: number): void {
+  update(view: ClusterView, atUs: number): void {
     const reachOf = reachesOf(view);
     const present = new Set<NodeId>();
     for (const node of view.nodes) {
@@ -135,7 +135,7 @@ class Spans {
       this.byNode.set(nodeId, spans);
       const last = spans.at(-1);
       const reach = reachOf(nodeId);
-      if (last?.toUs === null && isAlike(last, node) && last.reach === reach) continue;
+      if (last?.toUs === null && isSameState(last, node) && last.reach === reach) continue;
       // Timestamps from different nodes may be slightly out of order.
       const fromUs = Math.max(atUs, last?.fromUs ?? 0);
       if (last?.fromUs === fromUs) spans.pop();
@@ -155,7 +155,7 @@ function endedBy({ body, timeUs }: Observation): MessageFlight | null {
 }
 
 /** The observation kinds that can change a node's role, term, health or connectivity. */
-const TURNS: ReadonlySet<string> = new Set([
+const STATE_CHANGE_KINDS: ReadonlySet<string> = new Set([
   "role-changed",
   "node-view",
   "health-changed",
@@ -169,12 +169,16 @@ const TURNS: ReadonlySet<string> = new Set([
  */
 export function createStretch(start: ClusterView): StretchBuilder {
   const folding = createFold(start);
-  const flown = { votes: new Flown(), entries: new Flown(), heartbeats: new Flown() };
+  const flown = {
+    votes: new EndedFlights(),
+    entries: new EndedFlights(),
+    heartbeats: new EndedFlights(),
+  };
   const spans = new Spans();
   const requests: RequestView[] = [];
   let fromUs = start.timeUs;
   let toUs = start.timeUs;
-  if (start.nodes.length > 0) spans.look(start, start.timeUs);
+  if (start.nodes.length > 0) spans.update(start, start.timeUs);
 
   function add(flight: MessageFlight): void {
     flown[familyOf(flight)].add(flight, flight.endedAtUs ?? flight.sentAtUs);
@@ -202,8 +206,8 @@ export function createStretch(start: ClusterView): StretchBuilder {
         const request = folding.glance().requests.get(body.requestId);
         if (request !== undefined) requests.push(request);
       }
-      if (!TURNS.has(body.kind)) return undefined;
-      spans.look(folding.glance(), timeUs);
+      if (!STATE_CHANGE_KINDS.has(body.kind)) return undefined;
+      spans.update(folding.glance(), timeUs);
       if (body.kind !== "health-changed" || body.health === "paused") return undefined;
       // Messages that were waiting at an exited process are lost at the time of the exit.
       for (const flight of folding.snapshot().messages.values()) {

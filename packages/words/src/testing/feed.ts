@@ -8,7 +8,7 @@ import { createFeed, type FeedLine } from "../index.ts";
  * Creates a feed for five running nodes. Each call of `emit` adds an observation and advances time
  * by 200 ms.
  */
-export function stage(node: Partial<NodeView> = {}) {
+export function createFeedFixture(node: Partial<NodeView> = {}) {
   const feed = createFeed();
   let timeUs = 1_000_000;
   let sequence = 1;
@@ -45,8 +45,8 @@ export function became(
   why: RoleReason | string,
   more: Partial<BodyOf<"role-changed">> = {},
 ): ObservationBody {
-  const said = typeof why === "string" ? { reason: why } : { reason: "unread", why };
-  return role(to, term, { ...said, ...more });
+  const reasonFields = typeof why === "string" ? { reason: why } : { reason: "unread", why };
+  return role(to, term, { ...reasonFields, ...more });
 }
 
 export const started = (requestId: string, description: string, write = true): ObservationBody => ({
