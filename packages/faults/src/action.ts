@@ -5,7 +5,7 @@
  */
 import type { DiskFault } from "@raftarium/observer";
 import type * as z from "zod/mini";
-import type { action } from "./action-shape.ts";
+import type { action } from "./action-schema.ts";
 
 export type { DiskFault, RaftTiming } from "@raftarium/observer";
 

@@ -1,7 +1,7 @@
 /** Validates lists of actions from external sources, such as URLs and files. */
 import type * as z from "zod/mini";
 import type { TimedAction } from "./action.ts";
-import { actions } from "./action-shape.ts";
+import { actions } from "./action-schema.ts";
 import { throwFaultError } from "./fault-error.ts";
 
 type Json = Readonly<Record<PropertyKey, unknown>>;

@@ -4,8 +4,8 @@
  */
 export type { LessonAction } from "./actions.ts";
 export type { Lesson } from "./lesson.ts";
-export { arrangeFrozen, begin, doItForMe, setUp, type Move } from "./do-it.ts";
+export { arrangeFrozen, begin, doItForMe, setUp, type Move } from "./autoplay.ts";
 export { LESSONS } from "./lessons/index.ts";
 export * from "./progress.ts";
 export type { Names } from "./names.ts";
-export { type LessonSpan } from "./words.ts";
+export { type LessonSpan } from "./template.ts";

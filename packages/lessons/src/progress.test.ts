@@ -14,7 +14,7 @@ import {
   stepOf,
   tryQuestion,
 } from "./progress.ts";
-import { plainText } from "./words.ts";
+import { plainText } from "./template.ts";
 
 const HEALTHY_VIEW: ClusterView = { ...EMPTY_VIEW, version: 1 };
 const CUT_VIEW: ClusterView = {

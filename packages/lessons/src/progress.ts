@@ -6,7 +6,7 @@ import type { ClusterView } from "@raftarium/observer";
 import type { ConditionContext } from "./condition.ts";
 import type { Lesson, Step } from "./lesson.ts";
 import type { Names } from "./names.ts";
-import { fillTemplate, type LessonSpan } from "./words.ts";
+import { fillTemplate, type LessonSpan } from "./template.ts";
 
 /** The record of a completed step. */
 export interface StepResult {

@@ -13,7 +13,7 @@ import {
 import { packChunk, decompressChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
 import { createOpener, fromChunk, fromCompressed, type StoredChunk } from "./stored-chunk.ts";
 import { createPlayback, type Playback } from "./playback.ts";
-import { downsampleOnce } from "./thin.ts";
+import { downsampleOnce } from "./downsample.ts";
 
 export interface RecordingOptions extends Pick<ChunkerOptions, "start" | "chunkSize"> {
   /** The chunks that precede `start`. */

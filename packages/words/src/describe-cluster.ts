@@ -1,10 +1,10 @@
 /** Describes observations about processes, disks, clocks, links and cluster time. */
 import { isKnownViolation, linksByKey, listWords, type BodyOf } from "@raftarium/observer";
-import { describeLinkChanges } from "./feed-links.ts";
-import { event, shared, type FeedEvent } from "./feed-words.ts";
-import type { Describers, DescribedEvent } from "./feed-words.ts";
-import { say, strong } from "./pieces.ts";
-import { EXCLUSION_TEXTS, speedText } from "./words.ts";
+import { describeLinkChanges } from "./describe-links.ts";
+import { event, shared, type FeedEvent } from "./feed-event.ts";
+import type { Describers, DescribedEvent } from "./feed-event.ts";
+import { say, strong } from "./spans.ts";
+import { EXCLUSION_TEXTS, speedText } from "./format.ts";
 
 function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
   if (health === "stopped")

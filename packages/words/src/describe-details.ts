@@ -1,7 +1,7 @@
 /** Describes low-level steps that appear only in traces. The feed reports their results instead. */
 import { listWords } from "@raftarium/observer";
-import { detail, type Describers } from "./feed-words.ts";
-import { say, strongTerm } from "./pieces.ts";
+import { detail, type Describers } from "./feed-event.ts";
+import { say, strongTerm } from "./spans.ts";
 
 export const detailDescribers: Describers = {
   "votes-changed"({ nodeId, body: { term, preVote, granted, rejected } }) {

@@ -9,9 +9,9 @@ import {
   type ClusterView,
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-words.ts";
-import { say, strong, strongTerm, type Words } from "./pieces.ts";
-import { copiesWords, membersWords, nodesWords } from "./words.ts";
+import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-event.ts";
+import { say, strong, strongTerm, type Words } from "./spans.ts";
+import { copiesWords, membersWords, nodesWords } from "./format.ts";
 
 /**
  * Returns a suffix such as " of term 3" if the indexes alone are ambiguous, because another

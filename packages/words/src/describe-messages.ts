@@ -3,9 +3,9 @@
  * traces.
  */
 import { linkKey, type MessageSummary } from "@raftarium/observer";
-import { counted, detail, type Describers } from "./feed-words.ts";
-import { say } from "./pieces.ts";
-import { entriesWords } from "./words.ts";
+import { counted, detail, type Describers } from "./feed-event.ts";
+import { say } from "./spans.ts";
+import { entriesWords } from "./format.ts";
 
 const describeHeartbeats = (count: number) =>
   say`sent ${count === 1 ? "a heartbeat" : `${count} heartbeats`}`;

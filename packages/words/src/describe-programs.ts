@@ -1,7 +1,7 @@
 /** Describes observations about clients' watches, leases and lease-based locks. */
 import { locksOf, type LeaseView, type LockContender, type LockView } from "@raftarium/observer";
-import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-words.ts";
-import { say, strong, type Words } from "./pieces.ts";
+import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-event.ts";
+import { say, strong, type Words } from "./spans.ts";
 import { isLockKey, contenderName, programName } from "./programs.ts";
 
 function formatContender(contender: LockContender): Words {

@@ -1,11 +1,11 @@
 /** Describes client requests and their responses. */
 import { shown } from "@raftarium/bytes";
 import { staleReadOf, type RequestView } from "@raftarium/observer";
-import { counted, event, formatDuration } from "./feed-words.ts";
-import type { FeedEvent, Describers, DescribedEvent } from "./feed-words.ts";
-import { say, strong, type Words } from "./pieces.ts";
+import { counted, event, formatDuration } from "./feed-event.ts";
+import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
+import { say, strong, type Words } from "./spans.ts";
 import { isLeaseMaintenance, programName } from "./programs.ts";
-import { withoutServer } from "./words.ts";
+import { withoutServer } from "./format.ts";
 
 type RequestSummary = Pick<RequestView, "description" | "intent">;
 

@@ -1,9 +1,9 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
 import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
-import { detail, event, formatDuration, shared } from "./feed-words.ts";
-import type { FeedEvent, DescribedEvent } from "./feed-words.ts";
-import { say, strong, strongTerm } from "./pieces.ts";
+import { detail, event, formatDuration, shared } from "./feed-event.ts";
+import type { FeedEvent, DescribedEvent } from "./feed-event.ts";
+import { say, strong, strongTerm } from "./spans.ts";
 
 type Change = DescribedEvent<"role-changed">;
 

@@ -16,7 +16,7 @@ import { messageDescribers } from "./describe-messages.ts";
 import { programDescribers } from "./describe-programs.ts";
 import { requestDescribers } from "./describe-requests.ts";
 import { describeRole } from "./describe-roles.ts";
-import type { FeedEvent, Describers, DescribedEvent } from "./feed-words.ts";
+import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
 
 const FEED_DESCRIBERS: Describers = {
   "role-changed": describeRole,

@@ -16,9 +16,9 @@ import {
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { describeObservation, isSilent } from "./describe.ts";
-import type { FeedEvent, FeedTone } from "./feed-words.ts";
-import { say, strong, wordsText, type Words } from "./pieces.ts";
-import { capitalised, nodesWords } from "./words.ts";
+import type { FeedEvent, FeedTone } from "./feed-event.ts";
+import { say, strong, wordsText, type Words } from "./spans.ts";
+import { capitalised, nodesWords } from "./format.ts";
 
 export interface FeedLine {
   /** The line's id, which stays the same when events are merged into the line. */

@@ -6,7 +6,7 @@ import { createFold, type ObservationBody } from "@raftarium/observer";
 import { observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { describeObservation } from "./describe.ts";
-import { wordsText } from "./pieces.ts";
+import { wordsText } from "./spans.ts";
 import { programName, programsOf } from "./programs.ts";
 
 const GO = { address: "127.0.0.1:40000", agent: "grpc-go/1.79.1" };

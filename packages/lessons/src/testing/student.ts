@@ -6,7 +6,7 @@ import { DEFAULT_TIMING, type ClientRequest, type ClusterAction } from "@raftari
 import type { ClusterView } from "@raftarium/observer";
 import { Person } from "@raftarium/simulator/testing";
 import type { LessonAction } from "../actions.ts";
-import { doItForMe, setUp, type Move } from "../do-it.ts";
+import { doItForMe, setUp, type Move } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {
   forward,
@@ -19,7 +19,7 @@ import {
   type Progress,
 } from "../progress.ts";
 import type { Names } from "../names.ts";
-import { plainText } from "../words.ts";
+import { plainText } from "../template.ts";
 
 /** The simulation speed, which is low enough for transient states to be observed. */
 const SPEED = 1 / 5;

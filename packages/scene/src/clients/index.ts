@@ -1,5 +1,5 @@
 /** The client column beside the ring, and the animation of traffic between clients and nodes. */
 export type { ClientMark, ClientMotion, ClientsMark } from "./types.ts";
 export { clientsOf } from "./column.ts";
-export { clientMotionOf, isSameMotion } from "./asked.ts";
+export { clientMotionOf, isSameMotion } from "./motion.ts";
 export { drawClient, drawClientMotion, drawClients, drawClientsTitle } from "./draw.ts";

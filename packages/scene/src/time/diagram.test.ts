@@ -9,7 +9,7 @@ import {
 import { health, message, observer, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { arrowAt, diagramOf } from "./diagram.ts";
-import { FAMILIES, createStretch, type Stretch } from "./stretch.ts";
+import { FAMILIES, createStretch, type Stretch } from "./segment.ts";
 import type { DiagramInput } from "./types.ts";
 
 const SIZE = { width: 1000, height: 200 };

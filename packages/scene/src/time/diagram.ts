@@ -12,7 +12,7 @@ import {
   type Family,
   type EndedFlights,
   type NodeSpan,
-} from "./stretch.ts";
+} from "./segment.ts";
 import type {
   ArrowMark,
   BarMark,

@@ -4,7 +4,7 @@
  */
 import type { Band, MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point, Size } from "../types.ts";
-import type { Family, NodeSpan, Stretch } from "./stretch.ts";
+import type { Family, NodeSpan, Stretch } from "./segment.ts";
 
 export interface TimeWindow {
   readonly fromUs: number;

@@ -1,8 +1,8 @@
 /** Formats a `Diagnosis` as one English sentence without a full stop. */
 import { listWords, type QuorumCount, type RefusedVote, type Why } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { formatDuration } from "./feed-words.ts";
-import { capitalised, EXCLUSION_TEXTS, formatMisplaced, nodesWords } from "./words.ts";
+import { formatDuration } from "./feed-event.ts";
+import { capitalised, EXCLUSION_TEXTS, formatMisplaced, nodesWords } from "./format.ts";
 
 /**
  * Formats a diagnosis, such as "Node 1 reaches 1 of 5 nodes; a write needs 3".

@@ -14,9 +14,9 @@ import {
   type ClusterView,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { say, strongTerm, type Words } from "./pieces.ts";
-import { formatClusterDiagnosis } from "./why-words.ts";
-import { capitalised, entriesWords, nodesWords } from "./words.ts";
+import { say, strongTerm, type Words } from "./spans.ts";
+import { formatClusterDiagnosis } from "./format-diagnosis.ts";
+import { capitalised, entriesWords, nodesWords } from "./format.ts";
 
 /**
  * Returns the outgoing voters during joint consensus (section 6), of whom a majority must also

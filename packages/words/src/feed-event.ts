@@ -1,7 +1,7 @@
 /** Defines feed events, from which feed lines are built, and helpers for creating them. */
 import type { BodyOf, ClusterNode, ClusterView, ObservationKind } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { wordsText, type Words } from "./pieces.ts";
+import { wordsText, type Words } from "./spans.ts";
 
 /**
  * The display style of a feed line: normal (`plain`), less important (`quiet`), hidden by default

@@ -3,7 +3,7 @@
  * from the configuration that applies to the entry.
  */
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { bestInformed, voterSetsOf } from "./reach.ts";
+import { bestInformed, voterSetsOf } from "./reachability.ts";
 import { entryAt, type ClusterNode, type ClusterView } from "./view.ts";
 
 /**

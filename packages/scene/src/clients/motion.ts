@@ -17,7 +17,7 @@ import type {
   LockQueueMark,
   WatchEventMark,
 } from "./types.ts";
-import { routeFrom } from "./ways.ts";
+import { routeFrom } from "./routes.ts";
 
 /**
  * The animated duration of one leg: from the client to a node, from that node to the leader, or

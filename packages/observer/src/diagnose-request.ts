@@ -1,5 +1,5 @@
 /** Diagnoses why a client request has not received a response yet. */
-import { passes } from "./reach.ts";
+import { passes } from "./reachability.ts";
 import {
   entryAt,
   hasProcess,
@@ -8,8 +8,8 @@ import {
   type ClusterView,
   type RequestView,
 } from "./view.ts";
-import { weightOf, type Why } from "./why.ts";
-import { whyOfEntry, whyOfNode } from "./why-node.ts";
+import { weightOf, type Why } from "./diagnosis.ts";
+import { whyOfEntry, whyOfNode } from "./diagnose-node.ts";
 
 /**
  * Returns the reason why a request is still waiting, or null if it has finished or was abandoned.

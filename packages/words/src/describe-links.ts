@@ -1,7 +1,7 @@
 /** Describes the difference between two tables of link faults in one sentence. */
 import { isCut, linkKey, listWords, partitionGroups, type LinkView } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, nodesWords } from "./words.ts";
+import { capitalised, nodesWords } from "./format.ts";
 
 type Links = ReadonlyMap<string, LinkView>;
 
