@@ -9,8 +9,14 @@ const leads = (nodeId: number, term: number): fixtures.Said => [
   nodeId,
   fixtures.role("leader", term, { leaderId: nodeId }),
 ];
-const follows = (nodeId: number, term: number): fixtures.Said => [nodeId, fixtures.role("follower", term)];
-const commits = (nodeId: number, index: number): fixtures.Said => [nodeId, fixtures.committed(index)];
+const follows = (nodeId: number, term: number): fixtures.Said => [
+  nodeId,
+  fixtures.role("follower", term),
+];
+const commits = (nodeId: number, index: number): fixtures.Said => [
+  nodeId,
+  fixtures.committed(index),
+];
 const health = (nodeId: number, state: "running" | "paused" | "starting"): fixtures.Said => [
   nodeId,
   fixtures.health(state),
