@@ -13,8 +13,8 @@ test("an action file parses to the list of actions that was written", () => {
 });
 
 test.each([
-  ["{", "cannot read this list of actions: line 1: it ends in the middle"],
-  ['{"raftariumActions":1,\n"actions":[],\n}', "line 2: a comma after the last one"],
+  ["{", "cannot read this list of actions: line 1: unexpected end of JSON"],
+  ['{"raftariumActions":1,\n"actions":[],\n}', "line 2: JSON does not allow a trailing comma"],
   ["null", "expected a file that the page saved"],
   ['{"raftariumActions":2}', "expected version 1, or a newer Raftarium, got 2"],
   ['{"raftariumActions":1,"actions":[{"atUs":0,"action":{"kind":"explode"}}]}', "cannot read"],
