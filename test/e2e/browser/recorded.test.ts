@@ -297,12 +297,12 @@ test("each node, and nothing else, is a button named Node", async () => {
 
 test("a node that lost its data directory says so: on the stage, in its box and in its name", async () => {
   await on(lostDirectory, DESK, async (page) => {
-    const why = "takes no part: its data directory was lost";
+    const why = "is excluded: its data directory was lost";
     await page.getByRole("button", { name: new RegExp(`^Node \\d, ${why}, term`) }).click();
     await page.keyboard.press("Escape");
     await page.getByText(`It ${why}.`).waitFor();
-    await page.locator(".stage .node.gone", { hasText: "takes no part: data lost" }).waitFor();
-    await page.getByText(/^Node \d takes no part: its data directory was lost$/).waitFor();
+    await page.locator(".stage .node.gone", { hasText: "excluded: data lost" }).waitFor();
+    await page.getByText(/^Node \d is excluded: its data directory was lost$/).waitFor();
   });
 });
 
