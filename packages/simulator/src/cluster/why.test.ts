@@ -320,14 +320,14 @@ describe("requests", () => {
     const world = new Asked();
     const [, b = 0] = world.ids;
     world.cut(b, world.leaderId).put(b).run(0.1).begin({ kind: "pause", nodeId: b }).run(0.1);
-    expect(world.whyRequest()).toBe(`Node ${b} is paused: it neither receives nor sends messages`);
+    expect(world.whyRequest()).toBe(`Node ${b} is paused: it hears nothing and answers nobody`);
   });
 
   test("the leader that it was forwarded to is paused", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.begin({ kind: "pause", nodeId: a }).put(b).run(0.1);
-    expect(world.whyRequest()).toBe(`Node ${a} is paused: it neither receives nor sends messages`);
+    expect(world.whyRequest()).toBe(`Node ${a} is paused: it hears nothing and answers nobody`);
   });
 
   test("it does not get to the leader", () => {
