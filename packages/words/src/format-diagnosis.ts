@@ -194,15 +194,18 @@ function formatRejections({ rejected, refusals }: Extract<Why, { kind: "votes-re
   return groups.join(", ");
 }
 
-function formatRejectionReason({ from, why, heededId }: RefusedVote, count: number): string {
+function formatRejectionReason(
+  { from, why, heededId: blockerId }: RefusedVote,
+  count: number,
+): string {
   const one = count === 1;
   switch (why) {
     case "hears-leader":
-      if (heededId === null) return `${one ? "it" : "they"} heard a leader a moment ago`;
-      if (one && heededId === from) return "it leads";
-      return `${one ? "it hears" : "they hear"} node ${heededId}`;
+      if (blockerId === null) return `${one ? "it" : "they"} heard a leader a moment ago`;
+      if (one && blockerId === from) return "it leads";
+      return `${one ? "it hears" : "they hear"} node ${blockerId}`;
     case "has-voted":
-      return `${one ? "it" : "they"} voted for node ${heededId ?? "?"}`;
+      return `${one ? "it" : "they"} voted for node ${blockerId ?? "?"}`;
     case "longer-log":
       return `its log ends before ${one ? "that node's" : "theirs"}`;
     case "later-term":
