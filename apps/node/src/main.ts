@@ -2,14 +2,14 @@
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { outliveOutput, say } from "@raftarium/launch";
-import { explainEtcdFlags, warningsForEtcdVariables } from "./config-etcd.ts";
-import { describeConfig } from "./config-report.ts";
-import { ConfigError, loadConfig } from "./config.ts";
-import { endOnSignals } from "./leaving.ts";
-import { createLog } from "./log.ts";
-import { startProcess } from "./process.ts";
-import { RESTORE_FLAGS, revisionBumpOf } from "./restore-flags.ts";
-import { checkCertificates } from "./tls/node-certificates.ts";
+import { explainEtcdFlags, warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
+import { describeConfig } from "@raftarium/server/config/report";
+import { ConfigError, loadConfig } from "@raftarium/server/config/load";
+import { endOnSignals } from "@raftarium/server/runtime/shutdown";
+import { createLog } from "@raftarium/server/base/logger";
+import { startProcess } from "@raftarium/server/process";
+import { RESTORE_FLAGS, revisionBumpOf } from "@raftarium/server/commands/restore-flags";
+import { checkCertificates } from "@raftarium/server/net/tls-certificates";
 
 const HELP = `raft-node --config FILE: one Raft node
 
@@ -97,7 +97,7 @@ async function main(): Promise<number | null> {
       autoCompactionMode: args["auto-compaction-mode"],
       autoCompactionRetention: args["auto-compaction-retention"],
     };
-    const pod = args.kubernetes ? await import("./kubernetes/follow.ts") : null;
+    const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/follow") : null;
     const loaded = checkCertificates(loadConfig(args.config, { ...flags, ...pod?.anyMember() }));
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
@@ -108,12 +108,12 @@ async function main(): Promise<number | null> {
     const log = createLog(config.log.level, pod === null ? config.id : undefined);
     for (const warning of warnings) log.warn(warning);
     if (args.recover) {
-      const { recover } = await import("./recover.ts");
+      const { recover } = await import("@raftarium/server/commands/recover");
       process.stdout.write(`${await recover(config, args["accept-data-loss"], log)}\n`);
       return 0;
     }
     if (args.restore !== undefined) {
-      const { restore } = await import("./restore.ts");
+      const { restore } = await import("@raftarium/server/commands/restore");
       const report = await restore(config, args.config, args.restore, log, revisionBumpOf(args));
       process.stdout.write(`${report}\n`);
       return 0;

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { parseConfig } from "@raftarium/app-node/config";
+import { parseConfig } from "@raftarium/server/config/load";
 import { expect, test } from "vitest";
 import { fileOf, fileOfHost, quoted } from "./init-words.ts";
 

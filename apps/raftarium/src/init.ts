@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { visible } from "@raftarium/bytes";
-import { isAddress } from "@raftarium/app-node/address";
+import { isAddress } from "@raftarium/server/base/address";
 import { fileOf, fileOfHost, NODES, quoted, type HostsOptions } from "./init-words.ts";
 import { TYPED } from "./typed.ts";
 

@@ -15,7 +15,7 @@ const known = readFileSync(join(import.meta.dirname, "etcd-errors.txt"), "utf8")
 const UNKNOWN_TO_CLIENTS = ["etcdserver: request timed out, leader transfer took too long"];
 
 test("what a node says in etcd's name is one of etcd's errors, to the letter", () => {
-  const files = globSync("{apps/node,packages/kv}/src/**/*.ts", { cwd: root });
+  const files = globSync("packages/{server,kv}/src/**/*.ts", { cwd: root });
   const sources = files.filter((file) => !file.endsWith(".test.ts"));
   const said = sources.flatMap((file) => {
     const text = readFileSync(join(root, file), "utf8");

@@ -2,8 +2,8 @@
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/launch";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
-import { ConfigError, loadConfig } from "@raftarium/app-node/config";
-import { AGENT_VARIABLE } from "@raftarium/app-node/observer-service";
+import { ConfigError, loadConfig } from "@raftarium/server/config/load";
+import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
 import { parseAgentOptions, type AgentOptions } from "./options.ts";
 import { serve } from "./server.ts";
 

@@ -7,7 +7,7 @@ import { healths } from "@raftarium/protocol";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { CertificateFiles, type TlsFiles } from "@raftarium/protocol/tls";
 import type { Supervisor } from "@raftarium/supervisor";
-import { TCP_KEEP_ALIVE } from "@raftarium/app-node/port";
+import { TCP_KEEP_ALIVE } from "@raftarium/server/net/port";
 import { refusal } from "../http/origin-guard.ts";
 import { listenOnAddress, type Listening } from "../http/localhost.ts";
 import { explainErrors } from "../base/errors.ts";

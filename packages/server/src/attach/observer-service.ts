@@ -1,0 +1,40 @@
+/** ObserverService: a node's observations as a stream. */
+import { unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { ObserverService } from "@raftarium/protocol/observer";
+import { observationToWire } from "@raftarium/protocol";
+import { nowUs } from "../base/clock.ts";
+import type { ObservationHub } from "./observation-hub.ts";
+
+/** In the environment of nodes that an agent started: GetProcessResponse.agent. */
+export const AGENT_VARIABLE = "RAFTARIUM_AGENT";
+
+/** What this process is, for those who watch it from elsewhere. */
+export interface WatchedProcess {
+  readonly nodeId: number;
+  readonly incarnation: number;
+  readonly configFile: string;
+  readonly controlled: boolean;
+}
+
+export function observerService(
+  hub: ObservationHub,
+  { nodeId, incarnation, ...process }: WatchedProcess,
+): ServiceHandlers<typeof ObserverService> {
+  return {
+    observe(call) {
+      const subscription = hub.subscribe({
+        write: (observations) => call.write({ observations: observations.map(observationToWire) }),
+      });
+      call.onDrain(() => subscription.ready());
+      call.onClose(() => subscription.close());
+    },
+    getProcess: unaryHandler(() => ({
+      ...process,
+      nodeId: BigInt(nodeId),
+      incarnation: BigInt(incarnation),
+      pid: globalThis.process.pid,
+      agent: globalThis.process.env[AGENT_VARIABLE] ?? "",
+      nowUs: BigInt(nowUs()),
+    })),
+  };
+}

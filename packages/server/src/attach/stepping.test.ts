@@ -1,0 +1,85 @@
+import type { ObservationBody } from "@raftarium/observer";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { Stepping } from "./stepping.ts";
+import { TickSource } from "../runtime/tick-source.ts";
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** A node whose timer ends after so many ticks, and then after as many again. */
+function scripted(timeoutTicks: number, leaseReads = false) {
+  const observed: ObservationBody[] = [];
+  let left = timeoutTicks;
+  let ended = 0;
+  let campaigns = 0;
+  const node = {
+    tick() {
+      left -= 1;
+      if (left > 0) return;
+      left = timeoutTicks;
+      ended += 1;
+    },
+    campaign: () => (campaigns += 1),
+    waitsFor: () => ({ timerTicks: left, writes: false }),
+    basicStatus: () => ({ role: "follower" }) as never,
+    observe: (body: ObservationBody) => observed.push(body),
+  };
+  const note = (count: number): void => {
+    for (let tick = 0; tick < count; tick += 1) node.tick();
+  };
+  const ticks = new TickSource({
+    tickMs: 10,
+    onTick: note,
+    onElapsed: note,
+    ticksUntilDue: () => left,
+    onTickUs() {},
+  });
+  const gate = { step: () => true, pass() {} };
+  const stepping = new Stepping({ node, ticks, gate, leaseReads, isFrozen: () => true });
+  const leftUs = () => {
+    stepping.reportTimer(true);
+    const last = observed.at(-1);
+    return last?.kind === "timer-held" ? last.leftUs : undefined;
+  };
+  return { stepping, ticks, leftUs, ended: () => ended, campaigns: () => campaigns };
+}
+
+describe("frozen time", () => {
+  test("keeps the part of a tick that had passed, however often it stands", () => {
+    const { ticks, leftUs, ended } = scripted(3);
+    for (let times = 0; times < 4; times += 1) {
+      ticks.set(1, false);
+      vi.advanceTimersByTime(6);
+      ticks.set(1, true);
+      vi.advanceTimersByTime(60_000);
+    }
+    expect(ended()).toBe(0);
+    expect(leftUs()).toBe(6000);
+  });
+
+  test("passes by as much as is asked for, and not a tick more", () => {
+    const { stepping, leftUs, ended } = scripted(3);
+    stepping.pass(29_999);
+    expect([leftUs(), ended()]).toEqual([1, 0]);
+    stepping.pass(1);
+    expect([leftUs(), ended()]).toEqual([30_000, 1]);
+  });
+});
+
+describe("to fire a timer", () => {
+  test("is to let this node's time run up to its end", () => {
+    const { stepping, ended, campaigns } = scripted(7);
+    expect(stepping.fireTimer()).toBe(true);
+    expect([ended(), campaigns()]).toEqual([1, 0]);
+  });
+
+  test("is only to campaign where others rely on this node's clock", () => {
+    const { stepping, ended, campaigns } = scripted(7, true);
+    stepping.fireTimer();
+    expect([ended(), campaigns()]).toEqual([0, 1]);
+  });
+});

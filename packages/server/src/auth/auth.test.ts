@@ -1,0 +1,236 @@
+/**
+ * Every method of every service, asked by nobody, by a user with rights to other keys, and by root. A new
+ * method is in here by itself; one that looks at rights needs a request for what ann may not touch.
+ */
+import { create, fromBinary, type DescMethod } from "@bufbuild/protobuf";
+import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
+import { bytesOf } from "@raftarium/kv";
+import { Permission_Type } from "@raftarium/protocol/auth";
+import { Auth, KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
+import { callBothWays, callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
+import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { failed } from "../base/errors.ts";
+import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
+import { needOf } from "./permissions.ts";
+
+const secret = bytesOf("secret");
+const lease = 7n;
+const leader = { name: secret, key: secret, rev: 2n, lease };
+
+/** By service and method: what ann may not do. */
+const FORBIDDEN: Readonly<Record<string, object>> = {
+  "KV.Range": { key: secret },
+  "KV.RangeStream": { key: secret },
+  "KV.Put": { key: secret },
+  "KV.DeleteRange": { key: secret },
+  "KV.Txn": { compare: [{ key: secret }] },
+  "Watch.Watch": { requestUnion: { case: "createRequest", value: { key: secret } } },
+  "Lease.LeaseRevoke": { ID: lease },
+  "Lease.LeaseKeepAlive": { ID: lease },
+  "Lease.LeaseTimeToLive": { ID: lease, keys: true },
+  "Lease.LeaseLeases": {},
+  "RenewalService.Renew": { ID: lease },
+  "Lock.Lock": { name: secret, lease },
+  "Lock.Unlock": { key: secret },
+  "Election.Campaign": { name: secret, lease },
+  "Election.Proclaim": { leader },
+  "Election.Leader": { name: secret },
+  "Election.Observe": { name: secret },
+  "Election.Resign": { leader },
+  "Auth.UserGet": { name: "root" },
+  "Auth.RoleGet": { role: "root" },
+};
+
+let node: ServedNode;
+const tokens = new Map<string, string>();
+
+async function change(method: string, request: object): Promise<void> {
+  const found = Auth.methods.find(({ name }) => name === method)!;
+  await callUnary(node.client, found as never, request as never, asking("root"));
+}
+
+function asking(user: string) {
+  const metadata = new Metadata();
+  const token = tokens.get(user);
+  if (token !== undefined) metadata.set(TOKEN_HEADER, token);
+  return { metadata };
+}
+
+beforeAll(async () => {
+  node = await serveScriptedNode(1);
+  for (const name of ["root", "ann"]) await change("UserAdd", { name, password: `${name}'s` });
+  await change("UserGrantRole", { user: "root", role: "root" });
+  await change("RoleAdd", { name: "some" });
+  await change("UserGrantRole", { user: "ann", role: "some" });
+  const perm = { permType: Permission_Type.READWRITE, key: bytesOf("a"), rangeEnd: bytesOf("b") };
+  await change("RoleGrantPermission", { name: "some", perm });
+  await callUnary(node.client, Lease.method.leaseGrant, { ID: lease, TTL: 100n });
+  await callUnary(node.client, KV.method.put, { key: secret, lease });
+  await change("AuthEnable", {});
+  for (const name of ["root", "ann"]) {
+    const login = { name, password: `${name}'s` };
+    const { token } = await callUnary(node.client, Auth.method.authenticate, login);
+    tokens.set(name, token);
+  }
+});
+
+afterAll(() => node[Symbol.asyncDispose]());
+
+/** What the user hears: a refusal, or "" for anything else. */
+function answerTo(method: DescMethod, request: object, user: string): Promise<string> {
+  const { client } = node;
+  const settings = asking(user);
+  if (method.methodKind === "unary") {
+    return callUnary(client, method as never, request as never, settings).then(
+      () => "",
+      ({ details }: ServiceError) => details,
+    );
+  }
+  const call =
+    method.methodKind === "server_streaming"
+      ? callServerStream(client, method as never, request as never, settings)
+      : callBothWays(client, method as never, settings);
+  return new Promise((resolve) => {
+    call.on("data", (answer: { readonly cancelReason?: string }) => {
+      resolve(answer.cancelReason ?? "");
+      call.cancel();
+    });
+    call.on("error", ({ details }: ServiceError) => resolve(details));
+    if (method.methodKind === "bidi_streaming")
+      (call as ReturnType<typeof callBothWays>).write(request as never);
+  });
+}
+
+test("each method answers only who may ask", async () => {
+  const denied = "etcdserver: permission denied";
+  const nameless = "etcdserver: user name is empty";
+  const methods = [...node.services.descriptors, RenewalService, TokenService].flatMap(
+    ({ methods }) => methods,
+  );
+  expect(methods.length).toBeGreaterThan(40);
+  for (const method of methods) {
+    const name = `${method.parent.name}.${method.name}`;
+    const request = FORBIDDEN[name] ?? {};
+    const need = needOf(method)(create(method.input, request as never));
+    // Without a request for what is forbidden nothing would be shown.
+    if (need === "rights") expect(Object.keys(FORBIDDEN)).toContain(name);
+    const byNobody = await answerTo(method, request, "");
+    const byAnn = await answerTo(method, request, "ann");
+    expect({ name, need, byNobody, byAnn }).toEqual({
+      name,
+      need,
+      byNobody: need === "nobody" ? byNobody : nameless,
+      byAnn: need === "rights" || need === "root" ? denied : byAnn,
+    });
+    if (need === "user") expect([denied, nameless]).not.toContain(byAnn);
+  }
+  expect(await answerTo(Watch.method.watch, FORBIDDEN["Watch.Watch"]!, "root")).toBe("");
+});
+
+test("followers pass on who asks, also for a client that says it twice", async () => {
+  await using follower = await serveScriptedNode(2);
+  const restoring = follower.machine.restore();
+  for (const piece of node.machine.snapshot()) restoring.write(piece);
+  restoring.end();
+  follower.leaderId = 1;
+  follower.addresses[1] = node.address;
+  const settings = asking("ann");
+  // As Python's etcd3 does.
+  settings.metadata.add(TOKEN_HEADER, tokens.get("ann")!);
+  const put = (key: string) =>
+    callUnary(follower.client, KV.method.put, { key: bytesOf(key) }, settings);
+  expect(await put("a")).toMatchObject({ header: { memberId: 2n } });
+  await expect(put("secret")).rejects.toMatchObject({ details: "etcdserver: permission denied" });
+});
+
+test("who logs in at a node that only checks tokens hears where to", async () => {
+  const sign = (): never => {
+    throw failed(Status.FAILED_PRECONDITION, "only checks tokens");
+  };
+  await using checking = await serveScriptedNode(2, { jwt: { sign, read: () => null } });
+  const restoring = checking.machine.restore();
+  for (const piece of node.machine.snapshot()) restoring.write(piece);
+  restoring.end();
+  const login = { name: "ann", password: "ann's" };
+  const answer = callUnary(checking.client, Auth.method.authenticate, login);
+  await expect(answer).rejects.toMatchObject({ details: "only checks tokens" });
+});
+
+test("a user whose hash nobody can make again can't log in, however often they try", async () => {
+  const name = "eve";
+  const hashedPassword = "$scrypt$N=3,r=8,p=1$c2FsdA$a2V5";
+  const { method } = Auth;
+  await callUnary(node.client, method.userAdd, { name, hashedPassword }, asking("root"));
+  for (let count = 0; count <= 100; count += 1) {
+    const answer = callUnary(node.client, method.authenticate, { name, password: "eve's" });
+    await expect(answer).rejects.toMatchObject({
+      details: expect.stringContaining("invalid user"),
+    });
+  }
+});
+
+test("a password goes no further than the node that was asked", async () => {
+  const passed: Uint8Array[] = [];
+  await using follower = await serveScriptedNode(2, {
+    ask(_target, { message }, onAnswer) {
+      passed.push(message);
+      onAnswer({ id: 1, code: 0, details: "", message: new Uint8Array(0), headers: [] });
+      return true;
+    },
+  });
+  follower.leaderId = 1;
+  follower.addresses[1] = node.address;
+  await callUnary(follower.client, Auth.method.userAdd, { name: "bob", password: "bob's" });
+  const { password, hashedPassword } = fromBinary(Auth.method.userAdd.input, passed[0]!);
+  expect([password, hashedPassword]).toEqual(["", expect.stringContaining("scrypt")]);
+});
+
+test("nobody uses or closes another's session, and no password is ever shown", async () => {
+  const { client } = node;
+  const { session: id } = await callUnary(
+    client,
+    SessionService.method.openSession,
+    {},
+    asking("root"),
+  );
+  const put = (user: string, key: string) => {
+    const settings = asking(user);
+    settings.metadata.set(SESSION_HEADER, String(id));
+    settings.metadata.set(SEQUENCE_HEADER, "1");
+    return callUnary(client, KV.method.put, { key: bytesOf(key), prevKv: true }, settings);
+  };
+  const { prevKv } = await put("root", "secret");
+  expect(prevKv).toBeDefined();
+  expect(await put("root", "secret")).toMatchObject({ prevKv });
+  // For others it is as if there were no such session.
+  await callUnary(client, SessionService.method.closeSession, { session: id }, asking("ann"));
+  await expect(put("ann", "a")).rejects.toMatchObject({ code: Status.FAILED_PRECONDITION });
+  expect(await put("root", "secret")).toMatchObject({ prevKv });
+  expect(node.observed.length).toBeGreaterThan(10);
+  // As in `beforeAll`: "ann's".
+  expect(JSON.stringify(node.observed)).not.toMatch(/'s|scrypt/);
+});
+
+test("a watch ends with the right to it, before it sends what was written since", async () => {
+  const call = callBothWays(node.client, Watch.method.watch, asking("ann"));
+  const heard: object[] = [];
+  call.on("data", ({ created, cancelReason, events }: WatchResponse) => {
+    heard.push({ created, cancelReason, events: events.length });
+  });
+  call.on("error", () => undefined);
+  call.write({ requestUnion: { case: "createRequest", value: { key: bytesOf("a") } } });
+  const put = () => callUnary(node.client, KV.method.put, { key: bytesOf("a") }, asking("root"));
+  await expect.poll(() => heard.length).toBe(1);
+  await put();
+  await change("UserRevokeRole", { name: "ann", role: "some" });
+  await put();
+  await expect.poll(() => heard.length).toBe(3);
+  call.cancel();
+  expect(heard).toEqual([
+    { created: true, cancelReason: "", events: 0 },
+    { created: false, cancelReason: "", events: 1 },
+    { created: false, cancelReason: "etcdserver: permission denied", events: 0 },
+  ]);
+});

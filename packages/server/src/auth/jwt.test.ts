@@ -1,0 +1,47 @@
+import { generateKeyPairSync } from "node:crypto";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ERRORS, createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
+import { expect, test } from "vitest";
+import { Askers } from "./principals.ts";
+import { openJsonTokens } from "./jwt.ts";
+
+test("who has the public key checks tokens; a change of users ends them", () => {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-jwt-"));
+  const [privKeyFile, pubKeyFile, otherFile] = ["private", "public", "other"].map((name) =>
+    join(directory, name),
+  ) as [string, string, string];
+  const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  writeFileSync(privKeyFile, privateKey.export({ type: "pkcs8", format: "pem" }));
+  writeFileSync(pubKeyFile, publicKey.export({ type: "spki", format: "pem" }));
+  const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  writeFileSync(otherFile, rsa.publicKey.export({ type: "spki", format: "pem" }));
+  const common = { signMethod: "ES256", ttlMs: 60_000 } as const;
+  const signing = openJsonTokens({ ...common, privKeyFile });
+  const checking = openJsonTokens({ ...common, pubKeyFile });
+  expect(() => checking.sign({ username: "root", revision: 1 })).toThrow("only checks tokens");
+  expect(() => openJsonTokens({ ...common, privKeyFile, pubKeyFile: otherFile })).toThrow("pair");
+
+  const kv = createKv();
+  const change = (action: UsersRequest["action"], facts: Partial<UsersRequest>): void =>
+    void kv.apply(kv.from("cluster", encodeCommand({ kind: "users", action, ...facts })), 1);
+  change("add-user", { user: "root", secret: "hash" });
+  change("grant-role", { user: "root", role: "root" });
+  change("enable", { secret: "signs" });
+  const token = new Askers(kv, { jwt: signing }).tokenFor(kv.users().get("root")!);
+  const asked = (text: string): unknown => {
+    const header = (name: string) => (name === "token" ? text : undefined);
+    return new Askers(kv, { jwt: checking }).of({
+      caller: { peer: "", certificate: undefined, header },
+    });
+  };
+  expect(asked(token)).toMatchObject({ name: "root" });
+  expect(
+    asked(token.replace(/.$/, (last) => (last === "A" ? "B" : "A")).slice(0, -3)),
+  ).toMatchObject({
+    details: "etcdserver: invalid auth token",
+  });
+  change("add-role", { role: "some" });
+  expect(asked(token)).toMatchObject({ details: ERRORS.oldLogin.message });
+});

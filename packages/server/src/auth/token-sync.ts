@@ -1,0 +1,77 @@
+/**
+ * Keeps a token that is in use at one node from expiring at the others.
+ *
+ * Each node polls its peers for the tokens that they have seen. This stays out of the log, because
+ * it depends on clocks, and a lost update only makes a client log in again.
+ */
+import { fromBinary } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import type { NodeId } from "@raftarium/node";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import { TOKEN_HEADER } from "@raftarium/protocol/headers";
+import { TokenService } from "@raftarium/protocol/machine";
+import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import type { Tokens } from "./tokens.ts";
+
+const POLL_INTERVAL_MS = 10_000;
+/** A node that has just started polls a peer within this time of reaching it. */
+const CHECK_INTERVAL_MS = 250;
+
+const { listTokenUses } = TokenService.method;
+
+type SyncHost = Pick<ServiceHost, "nodeId" | "ask" | "isCut">;
+
+export class TokenSync {
+  readonly handlers: ServiceHandlers<typeof TokenService>;
+  readonly #tokens: Tokens;
+  readonly #hosted: HostedKv;
+  readonly #host: SyncHost;
+  /** The earliest time of the next poll of each peer; Infinity while a poll is in flight. */
+  readonly #nextPollMs = new Map<NodeId, number>();
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(tokens: Tokens, hosted: HostedKv, host: SyncHost) {
+    this.#tokens = tokens;
+    this.#hosted = hosted;
+    this.#host = host;
+    this.handlers = { listTokenUses: (_call, done) => done(null, { uses: tokens.uses() }) };
+    this.#timer = setInterval(() => this.#pollPeers(), CHECK_INTERVAL_MS).unref();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  #pollPeers(): void {
+    const { machine, node } = this.#hosted;
+    if (!machine.users().isEnabled) return;
+    const { voters, learners } = node.configuration();
+    for (const peerId of [...voters, ...learners]) {
+      const isDue = performance.now() >= (this.#nextPollMs.get(peerId) ?? 0);
+      const isPeer = peerId !== this.#host.nodeId && this.#host.isCut?.(peerId) !== true;
+      if (isDue && isPeer) this.#poll(peerId);
+    }
+  }
+
+  #poll(peerId: NodeId): void {
+    const request = {
+      method: `/${TokenService.typeName}/${listTokenUses.name}`,
+      message: new Uint8Array(0),
+      patienceMs: POLL_INTERVAL_MS,
+      headers: [{ name: TOKEN_HEADER, value: this.#tokens.sign("cluster") }],
+    };
+    const sentMs = performance.now();
+    this.#nextPollMs.set(peerId, Infinity);
+    const isSent = this.#host.ask?.(peerId, request, (response) => {
+      this.#nextPollMs.set(peerId, performance.now() + POLL_INTERVAL_MS);
+      // Older versions respond with UNIMPLEMENTED.
+      if (response?.code !== Status.OK) return;
+      // Counting the round trip keeps nodes from extending a token's life by echoing each other.
+      const roundTripMs = performance.now() - sentMs;
+      for (const { digest, idleMs } of fromBinary(listTokenUses.output, response.message).uses) {
+        this.#tokens.recordUse({ digest, idleMs: idleMs + roundTripMs });
+      }
+    });
+    if (isSent !== true) this.#nextPollMs.delete(peerId);
+  }
+}

@@ -1,0 +1,345 @@
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { beforeAll, describe, expect, test } from "vitest";
+import { describeConfig } from "./report.ts";
+import { ConfigError, loadConfig, parseConfig } from "./load.ts";
+
+const good = `
+cluster: demo
+id: 1
+listen: 127.0.0.1:7101
+dataDir: .raftarium/node-1
+peers: [{ id: 1, address: 127.0.0.1:7101 }, { id: 2, address: 127.0.0.1:7102 }]
+`;
+
+function mistakesIn(source: string): string {
+  try {
+    parseConfig(source, "node.yaml");
+  } catch (error) {
+    if (error instanceof ConfigError) return error.message;
+    throw error;
+  }
+  return "none";
+}
+
+describe("a node's configuration", () => {
+  test("what it does not say has a default", () => {
+    const { config } = parseConfig(good, "node.yaml");
+    expect(config.timing.heartbeatMs).toBe(50);
+    expect(config.features).toEqual({
+      preVote: true,
+      checkQuorum: true,
+      leaseReads: false,
+      priority: 0,
+    });
+    expect(config.stateMachine).toBe("kv");
+  });
+
+  test("an unknown key is named, with those that there are", () => {
+    expect(mistakesIn(`${good}tming: {}\n`)).toContain(
+      "tming: unknown key; expected one of cluster,",
+    );
+    expect(mistakesIn(`${good}timing: { heartbeat: 5 }\n`)).toContain(
+      "timing.heartbeat: unknown key; expected one of tickMs, heartbeatMs,",
+    );
+    expect(mistakesIn(good.replace("{ id: 2,", "{ id: 2, zone: a,"))).toContain(
+      "peers[1].zone: unknown key; expected one of id, address",
+    );
+  });
+
+  test("a value of the wrong kind is named with its path, what was expected and what was found", () => {
+    expect(mistakesIn(good.replace("id: 1\n", "id: one\n"))).toContain(
+      'id: expected a whole number from 1 to 2^53 - 1, got "one"',
+    );
+    expect(mistakesIn(good.replace("id: 1\n", "id: 0\n"))).toContain(
+      "id: expected a whole number from 1 to 2^53 - 1, got 0",
+    );
+    expect(mistakesIn(good.replace("listen: 127.0.0.1:7101", "listen: here"))).toContain(
+      'listen: expected an address such as 127.0.0.1:7101, got "here"',
+    );
+    expect(mistakesIn(good.replace("cluster: demo\n", ""))).toContain(
+      "cluster: expected the cluster's name, got nothing",
+    );
+    expect(mistakesIn(`${good}timing: 5\n`)).toContain("timing: expected a mapping, got 5");
+    expect(mistakesIn(`${good}features: { preVote: maybe }\n`)).toContain(
+      'features.preVote: expected true or false, got "maybe"',
+    );
+  });
+
+  test.each([
+    ["127.0.0.1:99999", "an address with a port from 0 to 65535"],
+    ["here", "an address such as 127.0.0.1:7101"],
+    ["%zz:7102", "an address such as 127.0.0.1:7101"],
+    ["300.1.1.1:7102", "an address such as 127.0.0.1:7101"],
+    ["[1::2::3]:7102", "an address such as 127.0.0.1:7101"],
+    ["node-2:7101,:7102", "an address such as 127.0.0.1:7101"],
+  ])("%s is no address, and it is said once", (found, expected) => {
+    const message = mistakesIn(good.replace("127.0.0.1:7102", `"${found}"`));
+    expect(message).toBe(
+      `cannot use node.yaml:\n  peers[1].address: expected ${expected}, got "${found}"`,
+    );
+  });
+
+  test.each(["[::1]:7102", "node-2.example:7102", "localhost:0", "my_node:7102"])(
+    "%s is an address",
+    (address) => {
+      expect(mistakesIn(good.replace("127.0.0.1:7102", `"${address}"`))).toBe("none");
+    },
+  );
+
+  test("no request and no append may be larger than what fits a message between nodes", () => {
+    const limits = "limits: { requestBytesMax: 4194305, bytesPerAppendMax: 4194305 }\n";
+    const expected = "expected a whole number from 1 to 4194304, got 4194305";
+    expect(mistakesIn(good + limits)).toContain(`limits.requestBytesMax: ${expected}`);
+    expect(mistakesIn(good + limits)).toContain(`limits.bytesPerAppendMax: ${expected}`);
+  });
+
+  test("every mistake is named, not only the first", () => {
+    const message = mistakesIn(
+      good.replace("id: 1\n", "id: x\n").replace("cluster: demo", "cluster: 7"),
+    );
+    expect(message).toContain('id: expected a whole number from 1 to 2^53 - 1, got "x"');
+    expect(message).toContain("cluster: expected the cluster's name, got 7");
+  });
+
+  test("contradictions are mistakes", () => {
+    expect(mistakesIn(`${good}timing: { heartbeatMs: 200 }\n`)).toContain(
+      "timing.electionTimeoutMinMs: expected at least twice timing.heartbeatMs (400), got 300",
+    );
+    // In ticks of 10 ms these are 2 and 3, and 30 and 30.
+    expect(mistakesIn(`${good}timing: { heartbeatMs: 15, electionTimeoutMinMs: 30 }\n`)).toContain(
+      "timing.electionTimeoutMinMs: expected at least twice timing.heartbeatMs (40), got 30",
+    );
+    expect(mistakesIn(`${good}timing: { electionTimeoutMaxMs: 301 }\n`)).toContain(
+      "timing.electionTimeoutMaxMs: expected at least one timing.tickMs (10) more than " +
+        "timing.electionTimeoutMinMs (300), got 301",
+    );
+    expect(mistakesIn(good.replace("{ id: 2,", "{ id: 1,"))).toContain(
+      "peers[1].id: expected one that no other peer has, got 1, which is peers[0]'s",
+    );
+    expect(mistakesIn(good.replace("id: 1\n", "id: 9\n"))).toContain(
+      "peers: expected node 9 itself among them (or join: true), got 1, 2",
+    );
+  });
+
+  test("what is not YAML, not a mapping or not there is refused", () => {
+    expect(mistakesIn("a: [1")).toContain("cannot use node.yaml:\n  not YAML:");
+    expect(mistakesIn("[]")).toContain("the file: expected a mapping, got []");
+    expect(mistakesIn("")).toContain("the file: expected a mapping, got null");
+    expect(() => loadConfig("no-such-file.yaml")).toThrow(
+      "cannot use no-such-file.yaml:\n  expected a readable file",
+    );
+  });
+});
+
+const bomb = Array.from({ length: 12 }, (_, at) => {
+  return `a${at}: &a${at} [${
+    at === 0
+      ? "x"
+      : Array(9)
+          .fill(`*a${at - 1}`)
+          .join(", ")
+  }]\n`;
+}).join("");
+
+describe("as people write it", () => {
+  const surroundings = {
+    home: "/users/ann",
+    variables: { HOME: "/users/ann", POD: "raft-0" },
+    exists: (path: string): boolean => path === "~/old" || path === "$OLD",
+  };
+  const read = (source: string) => parseConfig(source, "node.yaml", surroundings);
+  const withDataDir = (dataDir: string): string => good.replace(".raftarium/node-1", dataDir);
+
+  test("a key with nothing under it, or nothing after it, leaves its default", () => {
+    const gaps = "timing:\n  # heartbeatMs: 20\nmetrics:\nlimits:\n  segmentBytes:\n";
+    expect(read(good + gaps).config).toEqual(read(good).config);
+    expect(mistakesIn(`${good}tming:\n`)).toContain("tming: unknown key");
+    expect(mistakesIn(good.replace("id: 1\n", "id:\n"))).toContain("to 2^53 - 1, got nothing");
+  });
+
+  test.each([
+    ["~/raft", "/users/ann/raft"],
+    ["$HOME/raft", "/users/ann/raft"],
+    ["${HOME}/raft", "/users/ann/raft"],
+    ["data/$POD", "data/raft-0"],
+    ["./~/raft", "./~/raft"],
+    ["cost$/a~b", "cost$/a~b"],
+    [String.raw`a\$HOME/b\$`, "a$HOME/b$"],
+  ])("dataDir: %s is %s", (written, meant) => {
+    expect(read(withDataDir(written))).toMatchObject({ config: { dataDir: meant }, warnings: [] });
+  });
+
+  test("a variable that is not set, and somebody's home, are refused", () => {
+    expect(() => read(withDataDir("${NONE}/raft"))).toThrow(
+      "dataDir: expected ${NONE} to be set, got nothing",
+    );
+    expect(() => read(withDataDir("~bob/raft"))).toThrow("dataDir: expected a whole path, or ~/");
+  });
+
+  test("~ is refused where nobody knows a home directory", () => {
+    const homeless = { ...surroundings, home: null };
+    expect(() => parseConfig(withDataDir("~/raft"), "node.yaml", homeless)).toThrow(
+      "dataDir: expected a home directory for ~/raft, found none; set HOME",
+    );
+    expect(parseConfig(good, "node.yaml", homeless).warnings).toEqual([]);
+  });
+
+  test("data in a folder that is really named so stays the node's", () => {
+    for (const name of ["~/old", "$OLD"]) {
+      const { config, warnings } = read(withDataDir(name));
+      expect(config.dataDir).toBe(name);
+      expect(warnings.join()).toContain("a folder of exactly this name exists and is used");
+    }
+  });
+
+  test.each([
+    [
+      "a repeated key",
+      `${good}dataDir: other\n`,
+      "line 7: dataDir stands here for the second time",
+    ],
+    ["tabs", "peers:\n\t- 1\n\t- 2\n", "line 2: a tab at its beginning; YAML indents with spaces"],
+    ["two documents", `---${good}---${good}`, "line 7: a second document begins here"],
+    ["a blank from a web page", good.replace("id: 1", "id:\u00A01"), "line 3: a special blank"],
+    [
+      "a list within itself",
+      good.replace("peers: [", "peers: &p [*p, "),
+      "line 6: *p stands within",
+    ],
+    ["a merge of itself", `a: &a\n  <<: *a\n${good}`, "line 2: *a stands within what it repeats"],
+    ["aliases that multiply", bomb, "not YAML: Excessive alias count"],
+    [
+      "nesting without end",
+      `a: ${"[".repeat(100_000)}`,
+      "line 1: lists or mappings are nested too deeply",
+    ],
+    ["a fence", `\`\`\`yaml${good}\`\`\`\n`, "line 1: ``` marks code in a text"],
+  ])("%s: one sentence with the line", (_what, source, sentence) => {
+    const message = mistakesIn(source);
+    expect(message).toContain(`\n  ${sentence}`);
+    expect(message.split("\n")).toHaveLength(2);
+  });
+
+  test.each([
+    ["datadir", "dataDir"],
+    ["data_dir", "dataDir"],
+    ["heartbeatMs", "timing.heartbeatMs"],
+  ])("%s: did you mean %s?", (written, meant) => {
+    expect(mistakesIn(`${good}${written}: 1\n`)).toContain(`Did you mean ${meant}?`);
+  });
+
+  test("a name like no other gets no suggestion", () => {
+    expect(mistakesIn(`${good}remarks: 1\n`)).not.toContain("Did you mean");
+  });
+
+  test("JSON will do", () => {
+    const json = JSON.stringify(read(good).said, null, "\t");
+    expect(read(json)).toEqual(read(good));
+  });
+
+  test.each([
+    [
+      good.replace("listen: 127.0.0.1:7101", "listen: 127.0.0.1:7111"),
+      "the others dial 127.0.0.1:7101",
+    ],
+    [
+      good.replace("address: 127.0.0.1:7101", "address: 10.0.0.1:7101"),
+      "only this machine reaches",
+    ],
+    [good.replace("cluster: demo", "cluster: “demo”"), "curly quotes"],
+  ])("what works, but looks wrong, is a warning (%#)", (source, warning) => {
+    const { warnings } = read(source);
+    expect(warnings).toEqual([expect.stringContaining(warning)]);
+  });
+
+  test("a state machine that doesn't exist is refused", () => {
+    const missing = (name: string) => () => read(`${good}stateMachine: ${name}\n`);
+    expect(missing("KV")).toThrow(
+      /stateMachine: expected kv, the built-in one, or a module, got KV: .*\/KV: no such file/,
+    );
+    expect(missing("./mine.js")).toThrow("mine.js: no such file");
+    const there = `${good}stateMachine: config.ts\n`;
+    expect(parseConfig(there, import.meta.filename).config.stateMachine).toBe("config.ts");
+  });
+
+  test("to listen on every interface is fine", () => {
+    expect(read(good.replace("listen: 127.0.0.1", "listen: 0.0.0.0")).warnings).toEqual([]);
+  });
+});
+
+describe("a file's bytes", () => {
+  let directory = "";
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), "raftarium-config-"));
+  });
+
+  const source = good.replace(".raftarium/node-1", "data/café");
+  const swapped = (bytes: Buffer): Buffer => Buffer.from(bytes).swap16();
+  const load = (bytes: Uint8Array | string) => {
+    const file = join(directory, "node.yaml");
+    writeFileSync(file, bytes);
+    return loadConfig(file);
+  };
+
+  test.each([
+    ["UTF-8 with a mark", Buffer.from(`\uFEFF${source}`)],
+    ["UTF-16 with a mark", Buffer.from(`\uFEFF${source}`, "utf16le")],
+    ["UTF-16 without a mark", Buffer.from(source, "utf16le")],
+    ["big-endian UTF-16 with a mark", swapped(Buffer.from(`\uFEFF${source}`, "utf16le"))],
+    ["big-endian UTF-16 without a mark", swapped(Buffer.from(source, "utf16le"))],
+    ["Windows' line ends", Buffer.from(source.replaceAll("\n", "\r\n"))],
+    ["an old Mac's line ends", Buffer.from(source.replaceAll("\n", "\r"))],
+  ])("%s is read", (_what, bytes) => {
+    expect(load(bytes).config.dataDir).toBe("data/café");
+  });
+
+  test("a file that is no configuration by its size is refused unread", () => {
+    expect(() => load(`${source}#${" ".repeat(256 * 1024)}`)).toThrow(
+      "expected at most 256 KiB, got more",
+    );
+  });
+
+  test("another code page is refused with its line", () => {
+    expect(() => load(Buffer.from(source, "latin1"))).toThrow(
+      "line 5: expected UTF-8, got other bytes; save the file as UTF-8 " +
+        "(in Windows-1252 it says dataDir: data/café)",
+    );
+  });
+
+  test.each([
+    [{ autoCompactionRetention: "8h" }, 1, 28_800_000],
+    [{ autoCompactionRetention: 1 }, 1, 3_600_000],
+    [{ autoCompactionMode: "periodic", autoCompactionRetention: "1h30m10s" }, 1, 5_410_000],
+    [{ autoCompactionMode: "revision", autoCompactionRetention: 1000 }, 1000, 0],
+    [{ autoCompactionMode: "revision", autoCompactionRetention: "0" }, 1, Infinity],
+  ])("history as etcd has it: %o", (asked, revisions, ms) => {
+    const lines = Object.entries(asked).map(([key, value]) => `${key}: ${value}\n`);
+    const { limits } = load(`${source}${lines.join("")}`).config;
+    const { historyRevisionsMax, historyMsMin } = limits;
+    expect([historyRevisionsMax, Math.min(historyMsMin, 1e15)]).toEqual([
+      revisions,
+      Math.min(ms, 1e15),
+    ]);
+  });
+
+  test("the command line wins over the file; what makes no sense is refused", () => {
+    const file = join(directory, "node.yaml");
+    writeFileSync(file, `${source}autoCompactionRetention: 1h\n`);
+    const { config } = loadConfig(file, { autoCompactionRetention: "2h" });
+    expect(config.limits.historyMsMin).toBe(7_200_000);
+    const refused = (flags: Record<string, string>) => () => loadConfig(file, flags);
+    expect(refused({ autoCompactionRetention: "soon" })).toThrow("expected a time such as 8h");
+    expect(refused({ autoCompactionMode: "revision" })).toThrow("expected a number of revisions");
+  });
+
+  test("--check says what the file means", () => {
+    const text = describeConfig("node.yaml", load(`${good}timing: { heartbeatMs: 40 }\n`));
+    expect(text).toMatch(/^node.yaml is in order: node 1 of cluster demo\n/);
+    expect(text).toContain(`${resolve(".raftarium/node-1")} (a first start)`);
+    expect(text).toMatch(/dials +node 2 at 127\.0\.0\.1:7102\n/);
+    expect(text).toMatch(/Set in the file:\n {2}timing\.heartbeatMs: 40\n\nBy default:\n/);
+    expect(text).toContain("  timing.tickMs: 10\n");
+  });
+});

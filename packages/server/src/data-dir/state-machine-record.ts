@@ -1,0 +1,91 @@
+/** Records which state machine a data directory belongs to, and refuses to run another one on it. */
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { canShareState, type MachineIdentity } from "@raftarium/node";
+import type { NodeConfig } from "../config/load.ts";
+import { writeDurably } from "../base/durable-file.ts";
+import type { Log } from "../base/logger.ts";
+import { hasMachineData, inferMachineKind } from "./state-machine-format.ts";
+import type { FormatCheck, StoredData } from "./state-machine-format.ts";
+
+const FILE = "state-machine";
+const RECORD = /^(?:kv|custom(?::\S+)?)$/;
+
+const keep = (): void => undefined;
+
+export function writeMachineRecord(dataDir: string, identity: MachineIdentity): void {
+  writeDurably(join(dataDir, FILE), `${identity}\n`);
+}
+
+/**
+ * Checks that the configured state machine may open the data directory.
+ *
+ * @returns a function that brings the record up to date. Call it after the state machine has
+ *   restored the directory's snapshot, so that one that fails to do so is never recorded.
+ * @throws Error if the directory belongs to another state machine
+ */
+export async function checkMachineRecord(
+  { dataDir, stateMachine }: Pick<NodeConfig, "dataDir" | "stateMachine">,
+  identity: MachineIdentity,
+  mayHaveWritten: FormatCheck,
+  storage: StoredData,
+  log: Pick<Log, "warn">,
+): Promise<() => void> {
+  const file = resolve(dataDir, FILE);
+  const recorded = readRecord(file, log);
+  const write = (record: MachineIdentity) => (): void => {
+    if (record !== recorded) writeMachineRecord(dataDir, record);
+  };
+  if (recorded === identity) return keep;
+  // Nothing can be lost yet. This lets a new member start again after its configuration is corrected.
+  if (!hasMachineData(storage)) return write(identity);
+
+  // Every module accepts every command, so only a restored snapshot confirms a module's name.
+  const kind = identity === "kv" ? "kv" : "custom";
+  const confirmed = storage.recovered.snapshot === null ? kind : identity;
+  const mismatch = (found: string, advice: string): Error =>
+    new Error(
+      `cannot start: expected ${resolve(dataDir)} to hold data of the state machine "${identity}" ` +
+        `(stateMachine: ${stateMachine}), found ${found}; ${advice}, or use another dataDir. ` +
+        `If "${identity}" can read this data, write the line ${identity} to ${file}`,
+    );
+  if (recorded !== null) {
+    // The record may gain a name but never loses one: an unnamed module is probably another module.
+    if (recorded === "custom" && canShareState(recorded, identity)) return write(confirmed);
+    throw mismatch(`data of "${recorded}"`, adviceFor(recorded));
+  }
+  const inferred = await inferMachineKind(storage);
+  if (inferred === null) {
+    log.warn(
+      `cannot tell which state machine wrote ${resolve(dataDir)}; running "${identity}" as ` +
+        "configured, without recording it",
+    );
+    return keep;
+  }
+  if (inferred === kind) return write(confirmed);
+  if (mayHaveWritten(inferred)) return keep;
+  throw mismatch(`data in the format of "${inferred}"`, adviceFor(inferred));
+}
+
+function adviceFor(owner: MachineIdentity): string {
+  if (owner === "kv") return "set stateMachine to kv";
+  if (owner === "custom") return "set stateMachine to the module that wrote the data";
+  const name = owner.slice("custom:".length);
+  return `set stateMachine to the module that exports stateMachineName = "${name}"`;
+}
+
+/** Returns null if the record is missing or damaged. The data itself decides then. */
+function readRecord(file: string, log: Pick<Log, "warn">): MachineIdentity | null {
+  let text: string;
+  try {
+    text = readFileSync(file, "utf8").trim();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+    throw error;
+  }
+  if (RECORD.test(text)) return text;
+  log.warn(
+    `ignoring ${file}: expected kv, custom or custom:NAME, got ${JSON.stringify(text.slice(0, 80))}`,
+  );
+  return null;
+}

@@ -1,0 +1,124 @@
+/** What the node answers to HTTP: etcd's JSON gateway, and the pages that etcd has beside it. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { status as Status } from "@grpc/grpc-js";
+import type { JsonCalls } from "@raftarium/protocol/grpc";
+import { FRAME_BYTES_MAX } from "@raftarium/transport";
+import { API_VERSION } from "../services/maintenance.ts";
+import type { Metrics } from "../telemetry/metrics.ts";
+import { refusal } from "./origin-guard.ts";
+import { checkHealth, type HealthParts } from "./health.ts";
+
+/** A request's message, its bytes as base64. */
+const BODY_BYTES_MAX = (FRAME_BYTES_MAX * 4) / 3;
+
+const NO_PAGE = "404 page not found\n";
+
+const MONITORING_PATH = /^\/(metrics|health|livez|readyz)(\/|$)/;
+
+export interface GatewayOptions extends HealthParts {
+  readonly calls: JsonCalls;
+  readonly metrics: () => Promise<Pick<Metrics, "text">>;
+  /** Whether a name is known to stand for a node of this cluster. */
+  readonly isOwnName: (name: string) => boolean;
+}
+
+export class Gateway {
+  readonly #options: GatewayOptions;
+
+  constructor(options: GatewayOptions) {
+    this.#options = options;
+  }
+
+  readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
+    if (!this.#admit(request, response)) return;
+    const pieces: Buffer[] = [];
+    let length = 0;
+    request.on("data", (piece: Buffer) => {
+      length += piece.length;
+      if (length <= BODY_BYTES_MAX) pieces.push(piece);
+    });
+    request.on("end", () => {
+      // Over HTTP/2, "end" is also emitted for a request that the client cancelled halfway.
+      if (request.aborted) return;
+      const url = URL.parse(request.url ?? "/", "http://node");
+      if (url === null) return sendText(response, 404, NO_PAGE);
+      // etcd's own name for it before version 3.4, which it still answers to.
+      const pathname = url.pathname.replace(/^\/v3beta\//, "/v3/");
+      if (!pathname.startsWith("/v3/")) this.#sendPage(url, request, response);
+      else if (length > BODY_BYTES_MAX) {
+        const text = `raftarium: expected a request of at most ${BODY_BYTES_MAX} bytes, got ${length}`;
+        sendError(response, 429, Status.RESOURCE_EXHAUSTED, text);
+      } else this.#call(pathname, Buffer.concat(pieces).toString(), request, response);
+    });
+  };
+
+  /** Serves the metrics port. That port has no TLS or authentication, so it must not expose the API. */
+  readonly answerMonitoring = (request: IncomingMessage, response: ServerResponse): void => {
+    if (!this.#admit(request, response)) return;
+    request.resume();
+    const url = URL.parse(request.url ?? "/", "http://node");
+    if (url !== null && MONITORING_PATH.test(url.pathname)) this.#sendPage(url, request, response);
+    else sendText(response, 404, "expected GET /metrics, /health, /livez or /readyz\n");
+  };
+
+  /** Returns false, after responding with 403, if the request comes from a web page. */
+  #admit(request: IncomingMessage, response: ServerResponse): boolean {
+    response.setHeader("x-content-type-options", "nosniff");
+    // By TLS, the certificate says whether a name is ours.
+    const isOwnName = "encrypted" in request.socket ? () => true : this.#options.isOwnName;
+    const reason = refusal(request, isOwnName);
+    if (reason === null) return true;
+    request.resume();
+    sendError(response, 403, Status.PERMISSION_DENIED, reason);
+    return false;
+  }
+
+  #sendPage(url: URL, request: IncomingMessage, response: ServerResponse): void {
+    this.#page(url.pathname, url.searchParams, request, response).catch((error: unknown) =>
+      sendText(response, 500, `${String(error)}\n`),
+    );
+  }
+
+  #call(path: string, body: string, request: IncomingMessage, response: ServerResponse): void {
+    const { calls } = this.#options;
+    if (!calls.has(path)) sendError(response, 404, Status.NOT_FOUND, "Not Found");
+    else if (request.method === "POST") calls.answer(path, body, request, response);
+    else sendError(response, 501, Status.UNIMPLEMENTED, "Method Not Allowed");
+  }
+
+  async #page(
+    path: string,
+    query: URLSearchParams,
+    { method }: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
+    const versions = { etcdserver: API_VERSION, etcdcluster: API_VERSION, storage: API_VERSION };
+    const health = method === "GET" ? await checkHealth(path, query, this.#options) : null;
+    if (method !== "GET") {
+      response.setHeader("allow", "GET");
+      sendText(response, 405, "Method Not Allowed\n");
+    } else if (path === "/version") sendJson(response, 200, versions);
+    else if (path === "/metrics") {
+      const { type, text } = await (await this.#options.metrics()).text();
+      send(response, 200, type, text);
+    } else if (health === null) sendText(response, 404, NO_PAGE);
+    else sendText(response, health.healthy ? 200 : 503, health.text);
+  }
+}
+
+function sendError(response: ServerResponse, status: number, code: Status, message: string): void {
+  sendJson(response, status, { code, message });
+}
+
+function sendJson(response: ServerResponse, status: number, value: object): void {
+  send(response, status, "application/json", JSON.stringify(value));
+}
+
+function sendText(response: ServerResponse, status: number, text: string): void {
+  send(response, status, "text/plain; charset=utf-8", text);
+}
+
+function send(response: ServerResponse, status: number, type: string, text: string): void {
+  const length = Buffer.byteLength(text);
+  response.writeHead(status, { "content-type": type, "content-length": length }).end(text);
+}

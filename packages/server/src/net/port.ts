@@ -1,0 +1,110 @@
+/**
+ * The node's one port: gRPC and HTTP/1.1 both come to it, and a connection's first bytes show which it is.
+ *
+ *     const { port } = await listenForConnections("127.0.0.1:7101", (connection) => {
+ *       splitByProtocol(connection, { http1, http2 });
+ *     });
+ *
+ * Whatever unwraps connections (TLS) goes between the two.
+ */
+import { lookup } from "node:dns/promises";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { splitAddress } from "../base/address.ts";
+
+type Take = (connection: Duplex) => void;
+
+/** How HTTP/2 begins (RFC 9113, section 3.4), and no request of HTTP/1.1. */
+const HTTP2_START = Buffer.from("PRI ");
+
+/**
+ * TCP keep-alive frees the watches and lock requests of a client whose host vanished without closing its
+ * connection. The first probe is sent after 30 idle seconds, as in etcd.
+ */
+export const TCP_KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
+
+const ignore = (): void => undefined;
+
+/** Hands a connection on by its protocol, once the client has said enough. */
+export function splitByProtocol(
+  connection: Duplex,
+  { http1, http2 }: { readonly http1: Take; readonly http2: Take },
+): void {
+  handOn(connection, (start) => {
+    const length = Math.min(start.length, HTTP2_START.length);
+    if (!start.subarray(0, length).equals(HTTP2_START.subarray(0, length))) return http1;
+    return length < HTTP2_START.length ? null : http2;
+  });
+}
+
+/**
+ * Hands a connection on with all that came.
+ *
+ * @param choose who takes it, by its first bytes; null: there must be more of them
+ */
+export function handOn<Connection extends Duplex>(
+  connection: Connection,
+  choose: (start: Buffer) => ((connection: Connection) => void) | null,
+): void {
+  let start: Buffer = Buffer.alloc(0);
+  const look = (): void => {
+    const bytes = connection.read() as Buffer | null;
+    if (bytes === null) return;
+    start = Buffer.concat([start, bytes]);
+    const take = choose(start);
+    if (take === null) return;
+    connection.off("readable", look);
+    connection.unshift(start);
+    take(connection);
+  };
+  // It closes after an error, and whoever has it by then learns of that.
+  connection.on("error", ignore);
+  connection.on("readable", look);
+}
+
+export interface ListeningPort {
+  readonly port: number;
+  /** Takes no more connections; those that there are go on. */
+  close(): void;
+}
+
+/**
+ * Listens on all that the address stands for: `localhost` is 127.0.0.1 and ::1.
+ *
+ * @throws what the first one failed with, if it can listen on none.
+ */
+export async function listenForConnections(
+  address: string,
+  take: (connection: Socket) => void,
+): Promise<ListeningPort> {
+  const { host, port: wanted } = splitAddress(address);
+  const servers: Server[] = [];
+  const problems: unknown[] = [];
+  let port = wanted;
+  for (const { address: ip } of await lookup(host, { all: true })) {
+    try {
+      const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, take);
+      port = await listen(server, port, ip);
+      servers.push(server);
+    } catch (error) {
+      problems.push(error);
+    }
+  }
+  if (servers.length === 0) throw problems[0];
+  return {
+    port,
+    close() {
+      for (const server of servers) server.close();
+    },
+  };
+}
+
+function listen(server: Server, port: number, host: string): Promise<number> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(port, host, () => {
+      server.off("error", reject);
+      resolve((server.address() as AddressInfo).port);
+    });
+  });
+}

@@ -1,0 +1,141 @@
+/** The certificates that a node's configuration names: one for clients, and one for the other nodes. */
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { placesOf } from "@raftarium/node";
+import {
+  CLIENT_AUTH,
+  CertificateFiles,
+  SERVER_AUTH,
+  TlsFileError,
+  allowsUsage,
+  hasExtendedKeyUsage,
+  type TlsFiles,
+} from "@raftarium/protocol/tls";
+import { splitAddress } from "../base/address.ts";
+import { startsAlone } from "../config/rules.ts";
+import type { LoadedConfig, NodeConfig } from "../config/load.ts";
+
+export interface NodeCertificates {
+  readonly clients: CertificateFiles;
+  readonly peers: CertificateFiles;
+}
+
+/**
+ * @param onNews is called when files were read again, and what is wrong with them
+ * @returns null: the configuration has no TLS.
+ * @throws Error that names the key, if a file can't be used.
+ */
+export function openCertificates(
+  config: NodeConfig,
+  onNews?: (text: string) => void,
+): NodeCertificates | null {
+  const { tls } = config;
+  if (tls === undefined) return null;
+  const peerFiles = peerFilesOf(config);
+  const open = (section: string, files: ConstructorParameters<typeof CertificateFiles>[0]) => {
+    try {
+      return new CertificateFiles(files, onNews);
+    } catch (error) {
+      throw error instanceof TlsFileError ? new Error(`${section}: ${error.message}`) : error;
+    }
+  };
+  const clients = open("tls", tls);
+  const peers = open(config.peerTls === undefined ? "tls" : "peerTls", peerFiles);
+  const certificate = certificateOf(peers);
+  // A node presents its certificate as a client only when it dials a peer.
+  const usages = startsAlone(config) ? [SERVER_AUTH] : [SERVER_AUTH, CLIENT_AUTH];
+  if (!usages.every((usage) => allowsUsage(certificate, usage))) {
+    throw new Error(
+      `${peerFiles.certFile}: expected a node's certificate, for servers and clients ` +
+        `(extendedKeyUsage=serverAuth,clientAuth), found ${usesOf(certificate)}`,
+    );
+  }
+  return { clients, peers };
+}
+
+/**
+ * Adds what looks wrong in the files, but may be used.
+ *
+ * @throws Error as `openCertificates` does.
+ */
+export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
+  const { config, warnings } = loaded;
+  const opened = openCertificates(config);
+  if (opened === null) return loaded;
+  const { certFile } = peerFilesOf(config);
+  const own = config.peers.find(({ id }) => id === config.id);
+  const found = new Set([...warnings, ...opened.clients.warnings, ...opened.peers.warnings]);
+  const certificate = certificateOf(opened.peers);
+  if (!allowsUsage(certificate, CLIENT_AUTH)) {
+    found.add(
+      `${certFile}: this certificate is for servers only, which is enough for a single node; ` +
+        "before you add a member, replace it by one with extendedKeyUsage=serverAuth,clientAuth",
+    );
+  }
+  if (own !== undefined && !names(certificate, own.address)) {
+    found.add(
+      `${certFile}: expected it to name ${splitAddress(own.address).host}, where the others dial this ` +
+        "node, found other names: they will refuse it (subjectAltName)",
+    );
+  }
+  return { ...loaded, warnings: [...found] };
+}
+
+/**
+ * Decides whether a verified certificate belongs to a node. A node may act for any user, so a client's
+ * certificate from the same CA must not pass.
+ *
+ * @param own this node's files for connections between nodes
+ */
+export function isOfNode(
+  certificate: X509Certificate,
+  config: NodeConfig,
+  own: CertificateFiles,
+): boolean {
+  if (hasExtendedKeyUsage(certificate)) {
+    return allowsUsage(certificate, SERVER_AUTH) && allowsUsage(certificate, CLIENT_AUTH);
+  }
+  // Clients' certificates often lack the extension too, but only a node needs a name to be dialled by.
+  if (!/(^|, )(DNS|IP Address):/.test(certificate.subjectAltName ?? "")) return false;
+  const sharesCaWithClients = peerFilesOf(config).trustedCaFile === config.tls?.trustedCaFile;
+  if (!sharesCaWithClients || !hasExtendedKeyUsage(certificateOf(own))) return true;
+  // This CA marks its nodes' certificates, so an unmarked one must name a configured peer.
+  const addresses = config.peers.flatMap(({ address }) => placesOf(address));
+  return addresses.some((address) => names(certificate, address));
+}
+
+/** Without a CA for peers the node accepts none: Node.js would otherwise trust every public CA. */
+export function acceptsPeers(config: NodeConfig): boolean {
+  return peerFilesOf(config).trustedCaFile !== undefined;
+}
+
+/** Returns the files with which the node calls the client API. It presents no server-only certificate. */
+export function clientFilesOf({ tls }: Pick<NodeConfig, "tls">): TlsFiles | undefined {
+  if (tls === undefined) return undefined;
+  const isForClients = allowsUsage(certificateOf(new CertificateFiles(tls)), CLIENT_AUTH);
+  return isForClients ? tls : { trustedCaFile: tls.trustedCaFile };
+}
+
+function certificateOf(files: CertificateFiles): X509Certificate {
+  return new X509Certificate(files.texts.cert as string);
+}
+
+function usesOf(certificate: X509Certificate): string {
+  if (allowsUsage(certificate, SERVER_AUTH)) return "one for servers only";
+  return allowsUsage(certificate, CLIENT_AUTH) ? "one for clients only" : "one that names neither";
+}
+
+function names(certificate: X509Certificate, address: string): boolean {
+  const { host } = splitAddress(address);
+  const found = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
+  return found !== undefined;
+}
+
+/** What `peerTls` leaves out is as for clients. */
+function peerFilesOf({ tls, peerTls }: NodeConfig) {
+  return {
+    certFile: peerTls?.certFile ?? tls?.certFile ?? "",
+    keyFile: peerTls?.keyFile ?? tls?.keyFile ?? "",
+    trustedCaFile: peerTls?.trustedCaFile ?? tls?.trustedCaFile,
+  };
+}

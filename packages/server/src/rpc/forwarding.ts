@@ -1,0 +1,198 @@
+/**
+ * Carries a client's write to the leader. It is sent once at most: over a connection that is
+ * known to stand, and never again unless the leader itself said that nothing was done.
+ */
+import type { DescMethodUnary } from "@bufbuild/protobuf";
+import { status as Status, type ServiceError } from "@grpc/grpc-js";
+import { placesOf, type LogIndex, type NodeId, type Unanswered } from "@raftarium/node";
+import type { StatusError } from "@raftarium/protocol/grpc";
+import { encodeRequest, viewAsBuffer } from "@raftarium/protocol/grpc";
+import {
+  adviceOf,
+  doubtOf,
+  failed,
+  failureOf,
+  outcomeOf,
+  reasonOf,
+  unknown,
+} from "../base/errors.ts";
+import type { ServiceHost } from "./host.ts";
+import { metadataOf } from "./forwarded-calls.ts";
+import { FORWARDED_HEADER, LOG_INDEX_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";
+import { PeerConnection, type PeerResult } from "./peer-connection.ts";
+import type { Request, ServedWrite } from "./request.ts";
+
+/**
+ * How long a connection may take before the request looks for the leader again, milliseconds. TCP
+ * itself retries with growing pauses, so the next request begins with a new connection.
+ */
+const CONNECT_MS_MAX = 1000;
+
+type Ended = (how: Unanswered<StatusError>) => void;
+type Refused = Pick<ServiceError, "code" | "details" | "metadata">;
+
+/** How long an answer is waited for, milliseconds. */
+function patienceOf({ deadlineMs }: Request): number {
+  return Math.max(1, Math.ceil(deadlineMs - performance.now()));
+}
+
+/** By method: a text that is made anew each time would have to be encoded anew, too. */
+const paths = new Map<DescMethodUnary, string>();
+
+function pathOf(method: DescMethodUnary): string {
+  let path = paths.get(method);
+  if (path === undefined) {
+    path = `/${method.parent.typeName}/${method.name}`;
+    paths.set(method, path);
+  }
+  return path;
+}
+
+export class Forwarder {
+  readonly #host: ServiceHost;
+  readonly #addressOf: (nodeId: NodeId) => string | undefined;
+  readonly #onAcknowledged: (index: LogIndex) => void;
+  /** By address. */
+  readonly #links = new Map<string, PeerConnection>();
+
+  /** @param onAcknowledged receives the log index of each successful write, or 0 if the leader sent none */
+  constructor(
+    host: ServiceHost,
+    addressOf: (nodeId: NodeId) => string | undefined,
+    onAcknowledged: (index: LogIndex) => void,
+  ) {
+    this.#onAcknowledged = onAcknowledged;
+    this.#host = host;
+    this.#addressOf = addressOf;
+  }
+
+  /** `ended` is called, at most once, if there is no answer. */
+  forward(write: ServedWrite, leaderId: NodeId, ended: Ended): void {
+    if (!write.ownCall && this.#passOn(write, leaderId, ended)) return;
+    const address = this.#addressOf(leaderId);
+    if (address === undefined) ended(notSent());
+    else this.#callAt(placesOf(address), write, leaderId, ended);
+  }
+
+  /** At the first of these places that answers. */
+  #callAt([place, ...others]: string[], write: ServedWrite, leaderId: NodeId, ended: Ended): void {
+    if (place === undefined) return ended(notSent());
+    const link = this.#linkTo(leaderId, place);
+    if (link === null) return this.#callAt(others, write, leaderId, ended);
+    link.whenReady((isReady) => {
+      if (write.request.over) return;
+      if (isReady) this.#send(link, write, leaderId, ended);
+      else this.#callAt(others, write, leaderId, ended);
+    });
+  }
+
+  /** A connection to that node broke, or fell silent: what comes next goes out on a new one. */
+  unreachable(nodeId: NodeId): void {
+    for (const place of placesOf(this.#addressOf(nodeId) ?? "")) {
+      // Requests in progress on the old connection may still be answered.
+      this.#links.get(place)?.close();
+    }
+  }
+
+  close(): void {
+    for (const link of this.#links.values()) link.close();
+  }
+
+  /** On the stream that is there anyway. False: it was not sent. */
+  #passOn({ request, method, message }: ServedWrite, leaderId: NodeId, ended: Ended): boolean {
+    const { ask, isCut } = this.#host;
+    if (ask === undefined) return false;
+    const asked = {
+      method: pathOf(method),
+      message: encodeRequest(method.input, message),
+      patienceMs: patienceOf(request),
+      headers: request.headersToPassOn(),
+    };
+    const sent = ask(leaderId, asked, (answer) => {
+      // Over a cut link no answer arrives: the time limit ends the request.
+      if (request.finished || isCut?.(leaderId) === true) return;
+      if (answer === null) return ended(inDoubt(doubtOf("connection-lost")));
+      const { details, headers } = answer;
+      const code = Status[Status[answer.code] as keyof typeof Status];
+      if (code !== Status.OK)
+        return ended(unansweredOf({ code, details, metadata: metadataOf(headers) }));
+      this.#onAcknowledged(answer.logIndex ?? 0);
+      request.succeed(viewAsBuffer(answer.message));
+    });
+    if (sent) request.forwarded(leaderId);
+    return sent;
+  }
+
+  #send(
+    link: PeerConnection,
+    { request, method, message }: ServedWrite,
+    leaderId: NodeId,
+    ended: Ended,
+  ): void {
+    const headers: Record<string, string> = { [FORWARDED_HEADER]: String(this.#host.nodeId) };
+    for (const { name, value } of request.headersToPassOn()) headers[name] = value;
+    const leftMs = patienceOf(request);
+    // A deadline would pass while time stands still.
+    const mayFreeze = this.#host.frozen !== undefined;
+    if (mayFreeze) headers[PATIENCE_HEADER] = String(leftMs);
+    request.forwarded(leaderId);
+    const call = {
+      path: pathOf(method),
+      message: encodeRequest(method.input, message),
+      headers,
+      timeoutMs: mayFreeze ? undefined : leftMs,
+    };
+    link.call(call, (result) => {
+      // Over a cut link no answer arrives: the time limit ends the request.
+      if (request.finished || this.#host.isCut?.(leaderId) === true) return;
+      if (result.kind !== "response") return ended(unansweredCallOf(result));
+      this.#onAcknowledged(Number(result.metadata.get(LOG_INDEX_HEADER)[0]) || 0);
+      // The leader has named this node in the answer: nobody has to read it here.
+      request.succeed(result.message);
+    });
+  }
+
+  /** Returns null if the address is malformed, which a member's entry in the log can be. */
+  #linkTo(leaderId: NodeId, address: string): PeerConnection | null {
+    let link = this.#links.get(address);
+    if (link === undefined || link.isClosed) {
+      if (!URL.canParse(`http://${address}`)) return null;
+      const { timeouts, secureFor } = this.#host;
+      link = new PeerConnection(address, {
+        connectMs: timeouts?.connectMs ?? CONNECT_MS_MAX,
+        silenceMs: timeouts?.silenceMs,
+        secure: secureFor?.(leaderId),
+      });
+      this.#links.set(address, link);
+    }
+    return link;
+  }
+}
+
+function unansweredCallOf(
+  result: Exclude<PeerResult, { kind: "response" }>,
+): Unanswered<StatusError> {
+  if (result.kind === "error") return unansweredOf(result);
+  return result.kind === "unprocessed" ? notSent() : inDoubt(doubtOf(result.kind));
+}
+
+/** What an error says of the write that it answers. */
+function unansweredOf(error: Refused): Unanswered<StatusError> {
+  const { code, details } = error;
+  const outcome = outcomeOf(error);
+  const reason = reasonOf(error);
+  if (outcome === "failed") {
+    const failure = failed(code, details, reason, adviceOf(error));
+    return { outcome, failure, isPassing: code === Status.UNAVAILABLE };
+  }
+  if (code === Status.DEADLINE_EXCEEDED) return inDoubt(doubtOf("timed-out"));
+  return inDoubt(outcome === null ? doubtOf("connection-lost") : unknown(details, code, reason));
+}
+
+function inDoubt(failure: StatusError): Unanswered<StatusError> {
+  return { outcome: "unknown", failure, isPassing: false };
+}
+
+function notSent(): Unanswered<StatusError> {
+  return { outcome: "failed", failure: failureOf("no-leader"), isPassing: true };
+}

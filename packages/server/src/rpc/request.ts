@@ -1,0 +1,277 @@
+/** What clients' calls add to requests: gRPC, answers that wait to be read, and steps. */
+import type { DescMethodUnary, Message } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { ANSWER_BYTES_MAX, type Asked, type Asker } from "@raftarium/kv";
+import { LongReads, OpenRequest, OpenRequests, Turns, isSteps } from "@raftarium/node";
+import type {
+  Attempts,
+  Write,
+  DoubtReason,
+  FailureReason,
+  NodeId,
+  RequestEnd,
+  RequestTerms,
+} from "@raftarium/node";
+import type { ClientView, ObservationBody } from "@raftarium/observer";
+import type { Header } from "@raftarium/protocol";
+import {
+  Pieces,
+  StatusError,
+  encodeAnswer,
+  toStatusError,
+  type Call,
+  type Respond,
+} from "@raftarium/protocol/grpc";
+import { KV } from "@raftarium/protocol/etcd";
+import {
+  CLIENT_HEADER,
+  FORWARDED_HEADER,
+  MEMBER_ID_HEADER,
+  PATIENCE_HEADER,
+  PLAYGROUND_AGENT,
+  REQUEST_ID_HEADER,
+  SESSION_HEADERS,
+  TOKEN_HEADER,
+  isRequestId,
+} from "@raftarium/protocol/headers";
+import { clientOf, writtenClient } from "./client-info.ts";
+import { doubtOf, endOf, failed, failureOf, unknown } from "../base/errors.ts";
+import type { Askers } from "../auth/principals.ts";
+import type { ServiceHost } from "./host.ts";
+import { UnsentAnswers } from "./backpressure.ts";
+
+/** How often waiting requests are checked for their time limit, milliseconds. */
+const SWEEP_MS = 100;
+
+export class Requests extends OpenRequests<StatusError> {
+  declare readonly host: ServiceHost;
+  readonly unsent: UnsentAnswers;
+  readonly turns = new Turns({
+    nowMs: () => performance.now(),
+    soon: (task) => void setImmediate(task),
+  });
+  readonly longReads = new LongReads(this.turns);
+  readonly observe: (body: ObservationBody) => void;
+  readonly askers: Askers;
+  /** null: there is nothing to check. */
+  #sweeping: NodeJS.Timeout | null = null;
+
+  constructor(host: ServiceHost, askers: Askers, observe: (body: ObservationBody) => void) {
+    super(host, performance.now());
+    this.askers = askers;
+    this.observe = observe;
+    this.unsent = new UnsentAnswers(host.unsentLimits);
+  }
+
+  override add(request: Request): void {
+    super.add(request);
+    this.#sweepSoon();
+  }
+
+  nowMs(): number {
+    return performance.now();
+  }
+
+  failed(reason: FailureReason): StatusError {
+    return failureOf(reason);
+  }
+
+  unknown(reason: DoubtReason): StatusError {
+    return doubtOf(reason);
+  }
+
+  endOf(failure: StatusError): RequestEnd {
+    return endOf(failure);
+  }
+
+  override close(): void {
+    if (this.#sweeping !== null) clearTimeout(this.#sweeping);
+    super.close();
+  }
+
+  #sweepSoon(): void {
+    this.#sweeping ??= setTimeout(() => {
+      this.#sweeping = null;
+      this.sweep(this.nowMs());
+      this.unsent.sweep();
+      if (this.openCount > 0 || this.unsent.size > 0) this.#sweepSoon();
+    }, SWEEP_MS).unref();
+  }
+}
+
+/** The header names the node that the client asked, as etcd's does. */
+export function nameAnswerer(response: unknown, nodeId: NodeId): void {
+  const { header } = response as { header?: { memberId?: bigint } };
+  if (header?.memberId !== undefined) header.memberId = BigInt(nodeId);
+}
+
+function termsOf(call: Call): RequestTerms {
+  const { caller } = call;
+  const source = Number(caller.header(FORWARDED_HEADER) ?? 0);
+  const headerMs = Number(caller.header(PATIENCE_HEADER) ?? Number.NaN);
+  const name = caller.header(REQUEST_ID_HEADER) ?? "";
+  const hasPatience = headerMs > 0;
+  return {
+    // Anybody can send a header: what is no node's id counts for nothing.
+    forwardedBy: Number.isSafeInteger(source) && source > 0 ? source : null,
+    name: isRequestId(name) ? name : null,
+    patienceMs: hasPatience ? headerMs : call.deadlineMs - Date.now(),
+    hasPatience,
+  };
+}
+
+/** One client's call, from its arrival to its one answer. */
+export class Request extends OpenRequest<StatusError> {
+  declare readonly requests: Requests;
+  readonly #method: DescMethodUnary;
+  readonly #call: Call;
+  readonly #done: Respond<never>;
+  #waitsForRoom = false;
+
+  constructor(requests: Requests, method: DescMethodUnary, call: Call, done: Respond<never>) {
+    super(requests, termsOf(call));
+    this.#method = method;
+    this.#call = call;
+    this.#done = done;
+  }
+
+  /** Its connection. */
+  get client(): string {
+    return this.#call.caller.peer;
+  }
+
+  get over(): boolean {
+    return this.finished || this.#call.cancelled;
+  }
+
+  protected override askedBy(): ClientView | undefined {
+    const client = clientOf(this.#call);
+    return client.agent === PLAYGROUND_AGENT ? undefined : client;
+  }
+
+  /** Who asks; an error: they say so wrongly. */
+  get asker(): Asker | StatusError {
+    return this.requests.askers.of(this.#call);
+  }
+
+  /** Why its client may not do this now; null: they may. */
+  refusal(asked: Asked): StatusError | null {
+    return this.requests.askers.refusal(this.#call, asked);
+  }
+
+  /** Of the call's metadata, what must be forwarded. */
+  headersToPassOn(): Header[] {
+    const headers: Header[] = [];
+    const token = this.requests.askers.tokenOf(this.#call);
+    if (token !== undefined) headers.push({ name: TOKEN_HEADER, value: token });
+    if (this.observedId !== null) headers.push({ name: REQUEST_ID_HEADER, value: this.observedId });
+    for (const name of [MEMBER_ID_HEADER, ...SESSION_HEADERS]) {
+      const value = this.#call.caller.header(name);
+      if (value !== undefined) headers.push({ name, value });
+    }
+    // Whose lease it is matters for as long as that lives. Puts are too many.
+    if (this.#method.parent !== KV) {
+      headers.push({ name: CLIENT_HEADER, value: writtenClient(clientOf(this.#call)) });
+    }
+    return headers;
+  }
+
+  /**
+   * Continues once this client has read enough of its earlier answers: at once, unless the client
+   * is slow. While it waits, only the client's own deadline applies.
+   */
+  whenRoom(go: () => void): void {
+    const { unsent, host } = this.requests;
+    const resume = (): void => {
+      if (this.#waitsForRoom) {
+        this.#waitsForRoom = false;
+        this.deadlineMs = performance.now() + host.requestTimeoutMs();
+      }
+      go();
+    };
+    if (unsent.whenRoom(this.#call, () => this.over, resume)) return;
+    this.#waitsForRoom = true;
+    this.deadlineMs = Infinity;
+  }
+
+  override expire(reason: "timed-out" | "stopped"): void {
+    if (this.underWay || !this.#waitsForRoom || reason === "stopped") return super.expire(reason);
+    const text = this.requests.unsent.reason(this.#call);
+    this.fail(failed(Status.RESOURCE_EXHAUSTED, text));
+  }
+
+  /** Whatever it is: an answer, an error, or steps or a promise that lead to one of them. */
+  answer(given: unknown): void {
+    if (given instanceof StatusError) this.fail(given);
+    else if (given instanceof Promise) {
+      const refuse = (error: unknown): void => this.fail(toStatusError(error));
+      void given.then((made) => this.answer(made), refuse);
+    } else if (isSteps(given)) {
+      // Its outcome is known.
+      this.deadlineMs = Infinity;
+      this.requests.turns.run(
+        given,
+        () => this.over,
+        (made) => made !== null && this.answer(made),
+      );
+    } else this.succeed(given);
+  }
+
+  succeed(response: unknown): void {
+    if (this.finished) return;
+    if (this.forwardedBy !== null && !(response instanceof Pieces)) {
+      nameAnswerer(response, this.forwardedBy);
+    }
+    let bytes: Buffer | Pieces;
+    try {
+      bytes =
+        response instanceof Pieces
+          ? response
+          : encodeAnswer(this.#method.output, response as Record<string, unknown>);
+    } catch (error) {
+      const text = `cannot send the answer: ${toStatusError(error).details}`;
+      this.fail(this.underWay ? unknown(text, Status.INTERNAL) : failed(Status.INTERNAL, text));
+      return;
+    }
+    if (bytes.length > ANSWER_BYTES_MAX) {
+      const text =
+        `cannot send the answer: expected at most ${ANSWER_BYTES_MAX} bytes, got ${bytes.length}; ` +
+        "ask for less at a time";
+      const code = Status.RESOURCE_EXHAUSTED;
+      this.fail(this.underWay ? unknown(text, code) : failed(code, text));
+      return;
+    }
+    const { unsent } = this.requests;
+    if (!unsent.add(this.#call, bytes.length)) {
+      const text = unsent.reason(this.#call);
+      const code = Status.RESOURCE_EXHAUSTED;
+      this.fail(
+        this.underWay ? unknown(`${text}; the write took effect`, code) : failed(code, text),
+      );
+      return;
+    }
+    this.finish();
+    this.#done(null, bytes as never);
+    this.#ended("OK");
+    this.observeEnd({ outcome: "ok", detail: "" });
+  }
+
+  protected refuse(error: StatusError): void {
+    this.#done(error);
+    this.#ended(Status[error.code] ?? "UNKNOWN");
+  }
+
+  #ended(code: string): void {
+    const { requestEnded } = this.requests.host;
+    requestEnded?.(this.#method.name, code, (performance.now() - this.startedMs) / 1000, this);
+  }
+}
+
+/** A write that came as a call: it can be sent on as it is. */
+export interface ServedWrite extends Write<StatusError> {
+  readonly request: Request;
+  readonly method: DescMethodUnary;
+  readonly message: Message;
+}
+
+export type ServedAttempts = Attempts<ServedWrite, StatusError>;

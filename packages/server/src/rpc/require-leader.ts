@@ -1,0 +1,88 @@
+/**
+ * Clients that would rather go elsewhere than wait at a node that knows no leader: they send `hasleader: true`.
+ * As in etcd a request is refused at once. A stream lasts through the gap between two leaders.
+ */
+import type { DescService } from "@bufbuild/protobuf";
+import { Leaderless } from "@raftarium/node";
+import type { NodeApi } from "@raftarium/node";
+import { Auth } from "@raftarium/protocol/etcd";
+import { withCheck } from "@raftarium/protocol/grpc";
+import type {
+  Call,
+  ServerStreamCall,
+  ServiceHandlers,
+  StatusError,
+} from "@raftarium/protocol/grpc";
+import { failureOf, removalOf } from "../base/errors.ts";
+import type { ServiceHost } from "./host.ts";
+
+/** How often to look for a leader. */
+const LOOK_MS = 500;
+
+export class LeaderDemand {
+  readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
+  readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
+  readonly #streams = new Set<ServerStreamCall>();
+  readonly #leaderless = new Leaderless();
+  readonly #looking: NodeJS.Timeout;
+  #isTooLong = false;
+  /** True once this node has known a leader since it started. */
+  #hadLeader = false;
+
+  constructor(
+    node: Pick<NodeApi<unknown>, "basicStatus" | "status">,
+    host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">,
+  ) {
+    this.#node = node;
+    this.#host = host;
+    this.#looking = setInterval(() => this.#look(), LOOK_MS).unref();
+  }
+
+  guarded<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
+    return withCheck(service, handlers, (method) => (call) => {
+      if (call.caller.header("hasleader") !== "true") return;
+      if (method === Auth.method.authenticate) this.#admitLogin();
+      else this.#admit(call, method.methodKind !== "unary");
+    });
+  }
+
+  close(): void {
+    clearInterval(this.#looking);
+  }
+
+  /** @throws StatusError if it has to go elsewhere */
+  #admit(call: Call, isStream: boolean): void {
+    const isMissing = this.#node.basicStatus().leaderId === null && (!isStream || this.#isTooLong);
+    if (isMissing && this.#host.frozen?.() !== true) throw this.#refusal();
+    if (!isStream) return;
+    const stream = call as ServerStreamCall;
+    this.#streams.add(stream);
+    call.onClose(() => this.#streams.delete(stream));
+  }
+
+  /**
+   * etcd's Go client logs in before it reopens a stream, with that stream's headers, and ends its
+   * watches if the login keeps failing. A login therefore waits through an election, as a stream
+   * does, and through a restart, during which etcd would not accept the connection yet.
+   *
+   * @throws StatusError if this node lost its leader too long ago
+   */
+  #admitLogin(): void {
+    const isMissing = this.#isTooLong && this.#node.basicStatus().leaderId === null;
+    if (isMissing && this.#hadLeader && this.#host.frozen?.() !== true) throw this.#refusal();
+  }
+
+  #look(): void {
+    if (this.#host.frozen?.() === true) return;
+    const { leaderId } = this.#node.basicStatus();
+    this.#hadLeader ||= leaderId !== null;
+    this.#isTooLong = this.#leaderless.look(leaderId, LOOK_MS, this.#host.requestTimeoutMs());
+    if (!this.#isTooLong) return;
+    for (const call of this.#streams) call.end(this.#refusal());
+    this.#streams.clear();
+  }
+
+  #refusal(): StatusError {
+    return removalOf(this.#node) ?? failureOf("no-leader");
+  }
+}

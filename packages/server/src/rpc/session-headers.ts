@@ -1,0 +1,43 @@
+/** Sessions as clients see them: headers on a write, and what their refusals mean. */
+import { status as Status } from "@grpc/grpc-js";
+import type { SessionNotice, SessionPosition } from "@raftarium/node";
+import type { StatusError, Caller } from "@raftarium/protocol/grpc";
+import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
+import { TEXT, failed, unknown } from "../base/errors.ts";
+
+/** null: the write belongs to no session. An error: the headers make no sense. */
+export function positionOf(caller: Caller): SessionPosition | StatusError | null {
+  if (caller.header(SESSION_HEADER) === undefined) return null;
+  const session = numberOf(caller, SESSION_HEADER, 1);
+  const sequence = numberOf(caller, SEQUENCE_HEADER, 1);
+  const answeredThrough = numberOf(caller, ANSWERED_HEADER, 0);
+  if (typeof session === "string") return failed(Status.INVALID_ARGUMENT, session);
+  if (typeof sequence === "string") return failed(Status.INVALID_ARGUMENT, sequence);
+  if (typeof answeredThrough === "string") return failed(Status.INVALID_ARGUMENT, answeredThrough);
+  return { session, sequence, answeredThrough };
+}
+
+/**
+ * A string is an error: what was expected and what was found. Without the header: 0, if it is
+ * optional.
+ */
+function numberOf(caller: Caller, header: string, min: number): number | string {
+  const text = caller.header(header);
+  const value = text === undefined && min === 0 ? 0 : Number(text ?? Number.NaN);
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  return `${header}: expected a whole number from ${min} up, got ${text ?? "nothing"}`;
+}
+
+/** Why the sessions refused a write; an earlier attempt of the same one may have been carried out. */
+export function refusalBySession(notice: SessionNotice): StatusError {
+  switch (notice.session) {
+    case "expired":
+      return unknown(TEXT.sessionExpired, Status.FAILED_PRECONDITION, "session-not-open");
+    case "forgotten":
+      return unknown(TEXT.answerForgotten, Status.ALREADY_EXISTS);
+    case "malformed":
+    case "opened":
+    case "closed":
+      return failed(Status.INTERNAL, `expected an answer to a write, got ${notice.session}`);
+  }
+}

@@ -1,0 +1,42 @@
+import { connect as connectSession } from "node:http2";
+import { readFile } from "node:fs/promises";
+import { connect } from "node:net";
+import { once } from "node:events";
+import { expect, test } from "vitest";
+import { isOfTheNetwork } from "./fatal-errors.ts";
+
+const errorOf = async (attempt: () => unknown): Promise<unknown> => {
+  try {
+    await attempt();
+  } catch (error) {
+    return error;
+  }
+  return expect.fail("expected an error");
+};
+
+test("errors of connections differ from those of the disk and of the node itself", async () => {
+  const session = connectSession("http://127.0.0.1:1");
+  session.on("error", () => undefined).destroy();
+  const ofTheNetwork = [
+    () => session.setLocalWindowSize(1),
+    () => once(connect(1, "127.0.0.1"), "connect"),
+    () => {
+      throw Object.assign(new Error("getaddrinfo"), { code: "EAI_AGAIN", syscall: "getaddrinfo" });
+    },
+    () => {
+      throw Object.assign(new Error("accept EMFILE"), { code: "EMFILE", syscall: "accept" });
+    },
+  ];
+  for (const attempt of ofTheNetwork) expect(isOfTheNetwork(await errorOf(attempt))).toBe(true);
+  const others = [
+    () => readFile("/no/such/file"),
+    () => {
+      throw Object.assign(new Error("write EIO"), { code: "EIO", syscall: "write" });
+    },
+    () => {
+      throw new Error("nextIndex out of bounds");
+    },
+    () => Promise.reject("a word"),
+  ];
+  for (const attempt of others) expect(isOfTheNetwork(await errorOf(attempt))).toBe(false);
+});

@@ -1,0 +1,53 @@
+/**
+ * Alarms, which `etcdctl endpoint health` and `alarm list` ask for: members whose disks are full. The leader
+ * knows of all; another node of its own.
+ */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import type { NodeId, RaftStatus } from "@raftarium/node";
+import { AlarmRequest_AlarmAction as Action, AlarmType } from "@raftarium/protocol/etcd";
+import type { AlarmMemberSchema, AlarmRequest } from "@raftarium/protocol/etcd";
+import type { StatusError } from "@raftarium/protocol/grpc";
+import { failed } from "../base/errors.ts";
+import type { ServiceHost } from "../rpc/host.ts";
+
+type Alarm = MessageInitShape<typeof AlarmMemberSchema>;
+
+/** Whose disks are full, as far as this node knows. */
+export function fullDisks(
+  { nodeId: ownId, diskFull }: Pick<ServiceHost, "nodeId" | "diskFull">,
+  { progress }: Pick<RaftStatus, "progress">,
+): NodeId[] {
+  const others = progress.filter((peer) => peer.diskFull === true).map(({ nodeId }) => nodeId);
+  return [...(diskFull() ? [ownId] : []), ...others].toSorted((left, right) => left - right);
+}
+
+/** The alarms that the request is about, as they are now. */
+export function alarmsOf(full: readonly NodeId[], request: AlarmRequest): Alarm[] | StatusError {
+  const { action, memberID, alarm } = request;
+  if (
+    !Object.values<number>(Action).includes(action) ||
+    !Object.values<number>(AlarmType).includes(alarm)
+  ) {
+    const text = `raftarium: expected an alarm action and type of 0 to 2, got ${action} and ${alarm}`;
+    return failed(Status.INVALID_ARGUMENT, text);
+  }
+  if (action === Action.ACTIVATE) {
+    const text = "cannot raise an alarm: a node raises its own, and ends it when the cause is gone";
+    return failed(Status.UNIMPLEMENTED, text);
+  }
+  const isOfDisks = alarm === AlarmType.NONE || alarm === AlarmType.NOSPACE;
+  const asked = full.filter((id) => isOfDisks && (memberID === 0n || memberID === BigInt(id)));
+  if (action === Action.DEACTIVATE && asked.length > 0) {
+    const text =
+      `cannot end the alarm: the disk of node ${asked.join(", ")} is still full; ` +
+      "free some space there, or delete keys and compact: then it ends by itself";
+    return failed(Status.FAILED_PRECONDITION, text);
+  }
+  return asked.map((id) => ({ memberID: BigInt(id), alarm: AlarmType.NOSPACE }));
+}
+
+/** The same for Status, in etcd's words. */
+export function alarmTexts(full: readonly NodeId[]): string[] {
+  return full.map((id) => `memberID:${id} alarm:NOSPACE`);
+}

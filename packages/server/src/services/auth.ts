@@ -1,0 +1,215 @@
+/** etcdserverpb.Auth: users and their rights, which are a part of the replicated state, and logging in. */
+import {
+  create,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
+} from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { ERRORS, encodeCommand, type Asked, type KvResult } from "@raftarium/kv";
+import { Auth } from "@raftarium/protocol/etcd";
+import {
+  StatusError,
+  toStatusError,
+  type ServiceHandlers,
+  type Respond,
+  type UnaryHandler,
+} from "@raftarium/protocol/grpc";
+import { headerToWire } from "@raftarium/protocol/kv";
+import { Passwords, isHash, unmatchableHash } from "../auth/passwords.ts";
+import { COMMANDS, permissionToWire, type Asking, type Change } from "./auth-commands.ts";
+import { failed, kvFailure } from "../base/errors.ts";
+import { InnerCall } from "../rpc/inner-call.ts";
+import type { KvServiceParts } from "./kv.ts";
+import { refusalWithoutLeases } from "./lease.ts";
+import { notServed } from "./not-served.ts";
+import { Request } from "../rpc/request.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { WriteKind } from "../rpc/writes.ts";
+
+const NOT_ENABLED = failed(Status.FAILED_PRECONDITION, "etcdserver: authentication is not enabled");
+const WRONG_PASSWORD = failed(
+  Status.INVALID_ARGUMENT,
+  "etcdserver: authentication failed, invalid user ID or password",
+);
+const UNSUPPORTED_HASH = failed(
+  Status.INVALID_ARGUMENT,
+  "raftarium: expected hashedPassword to be a scrypt hash made by a node, got another format " +
+    "(bcrypt is not supported); send the password in the password field instead",
+);
+
+const ROOT: Asked = { kind: "root" };
+
+type Implementation = ServiceHandlers<typeof Auth>;
+
+export class AuthService {
+  readonly handlers: Implementation;
+  readonly #parts: KvServiceParts;
+  readonly #passwords = new Passwords();
+
+  constructor(parts: KvServiceParts) {
+    this.#parts = parts;
+    const { method } = Auth;
+    const changes = Object.fromEntries(
+      (Object.keys(COMMANDS) as Change[]).map((name) => [name, this.#change(name)]),
+    ) as unknown as Pick<Implementation, Change>;
+    this.handlers = {
+      ...changes,
+      userAdd: this.#hashing(method.userAdd, changes.userAdd),
+      userChangePassword: this.#hashing(method.userChangePassword, changes.userChangePassword),
+      authStatus: this.#read(method.authStatus, { kind: "anybody" }, () => {
+        const { isEnabled: enabled, revision } = this.#users;
+        return { enabled, authRevision: BigInt(revision) };
+      }),
+      authenticate: this.#authenticate(),
+      userList: this.#read(method.userList, ROOT, () => ({ users: this.#users.names() })),
+      roleList: this.#read(method.roleList, ROOT, () => ({ roles: this.#users.roles() })),
+      userGet: this.#read(
+        method.userGet,
+        ({ name }) => ({ kind: "user-roles", name }),
+        ({ name }) => {
+          const user = this.#users.get(name);
+          return user === undefined ? kvFailure(ERRORS.userNotFound) : { roles: [...user.roles] };
+        },
+      ),
+      roleGet: this.#read(
+        method.roleGet,
+        ({ role }) => ({ kind: "role-rights", name: role }),
+        ({ role }) => {
+          const permissions = this.#users.permissionsOf(role);
+          if (permissions === undefined) return kvFailure(ERRORS.roleNotFound);
+          return { perm: permissions.map(permissionToWire) };
+        },
+      ),
+    };
+  }
+
+  get #users() {
+    return this.#parts.hosted.machine.users();
+  }
+
+  #change(name: Change): UnaryHandler<never, object> {
+    const { hosted, host, headers, writes } = this.#parts;
+    const kind: WriteKind<DescMessage, DescMessage, KvResult> = {
+      method: Auth.method[name],
+      describe: (command) => hosted.machine.describe(command),
+      refusal: () => refusalWithoutLeases(hosted, host),
+      answer(result, _index, term, askedId) {
+        if (!result.ok) return kvFailure(result);
+        return { header: headerToWire(result.response.revision, headers.inTerm(term, askedId)) };
+      },
+    };
+    const commandOf = COMMANDS[name] as (request: never) => ReturnType<(typeof COMMANDS)[Change]>;
+    return (call, done) => {
+      const command = encodeCommand({ kind: "users", ...commandOf(call.request) });
+      const isTooLarge = command.length > hosted.limits.requestBytesMax;
+      if (isTooLarge) return done(kvFailure(ERRORS.requestTooLarge));
+      writes.write(kind, command, call, done);
+    };
+  }
+
+  #read<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    asks: Asked | ((request: MessageShape<I>) => Asked),
+    answer: (request: MessageShape<I>) => object,
+  ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
+    const { reads } = this.#parts;
+    const describe = (): string => "look up users and roles";
+    return (call, done) => {
+      const { request } = call;
+      const look = () => this.#withHeader(answer(request));
+      const asked = typeof asks === "function" ? asks(request) : asks;
+      const read = { method, asks: asked, serializable: false, describe, look };
+      reads.read(read, call, done as Respond<object>);
+    };
+  }
+
+  #withHeader(found: object): object {
+    const { headers, hosted } = this.#parts;
+    if (found instanceof StatusError) return found;
+    return { header: headerToWire(hosted.machine.stats().revision, headers.now()), ...found };
+  }
+
+  /** A login is a linearizable read. Its own token is not checked, because it may have expired. */
+  #authenticate(): Implementation["authenticate"] {
+    const { requests, writes } = this.#parts;
+    return (call, done) => {
+      const request = new Request(requests, Auth.method.authenticate, call, done);
+      request.start(() => ({ description: "log in", write: false, serializable: false }));
+      if (request.finished) return;
+      writes.attempts.read(request, () => {
+        // The request timeout limits the wait for a leader. In the password queue only the client's
+        // deadline applies: a retry would start again at the end of the queue.
+        request.deadlineMs = Infinity;
+        request.lastFailure = null;
+        request.answer(this.#logIn(call.request, () => request.over));
+      });
+    };
+  }
+
+  /** Verifies the password again if it was changed in the meantime. */
+  async #logIn(
+    { name, password }: Asking<"authenticate">,
+    isAbandoned: () => boolean,
+  ): Promise<object> {
+    for (;;) {
+      if (!this.#users.isEnabled) return NOT_ENABLED;
+      const user = this.#users.get(name);
+      const isValid = await this.#passwords.verify(password, user, isAbandoned);
+      if (this.#users.get(name)?.since !== user?.since || !this.#users.isEnabled) continue;
+      if (!isValid || user === undefined) return WRONG_PASSWORD;
+      return this.#withHeader({ token: this.#parts.requests.askers.tokenFor(user) });
+    }
+  }
+
+  /** What is passed on, replicated and kept is the hash: the password itself goes no further. */
+  #hashing<I extends DescMessage, O>(
+    { input }: DescMethodUnary<I>,
+    handle: UnaryHandler<MessageShape<I>, O>,
+  ): UnaryHandler<MessageShape<I>, O> {
+    return (call, done) => {
+      // A new message, or the one that came would be passed on.
+      const request = call.request as unknown as WithPassword;
+      const { $typeName: _, password, hashedPassword, ...facts } = request;
+      if (password === "" && hashedPassword !== "") {
+        // A follower forwards the hash that it has made.
+        return isHash(hashedPassword) ? handle(call, done) : done(UNSUPPORTED_HASH);
+      }
+      const goOn = (hash: string): void => {
+        const hashed = create(input, { ...facts, hashedPassword: hash } as never);
+        const inner = new InnerCall(hashed, call);
+        handle(inner, (error, answer) => {
+          done(error, answer);
+          inner.end();
+        });
+      };
+      // As in etcd, a change without a new password disables logins by password.
+      const isChange = input.typeName === Auth.method.userChangePassword.input.typeName;
+      if (isChange && password === "") return goOn(unmatchableHash());
+      void this.#passwords
+        .hash(password, () => call.cancelled)
+        .then(goOn, (error: unknown) => done(toStatusError(error)));
+    };
+  }
+}
+
+/** What a client hears of a cluster that can't have users: it goes on without logging in. */
+export function withoutUsers(
+  headers: ResponseHeaders,
+  reason: string,
+): ServiceHandlers<typeof Auth> {
+  return {
+    ...notServed(Auth, reason),
+    authStatus(_call, done) {
+      done(null, { header: headerToWire(0, headers.now()), enabled: false, authRevision: 1n });
+    },
+    authenticate: (_call, done) => done(NOT_ENABLED),
+  };
+}
+
+interface WithPassword {
+  readonly $typeName: string;
+  readonly password: string;
+  readonly hashedPassword: string;
+}

@@ -1,0 +1,42 @@
+import { bytesOf, createKv, encodePut } from "@raftarium/kv";
+import { expect, test } from "vitest";
+import { HistoryKeeper } from "./auto-compaction.ts";
+
+function put(kv: ReturnType<typeof createKv>, count: number, value = "1"): void {
+  for (let at = 0; at < count; at += 1) kv.apply(encodePut(bytesOf("a"), bytesOf(value)), 1);
+}
+
+function maintain(kv: ReturnType<typeof createKv>): number {
+  const command = kv.maintenance();
+  if (command !== null) kv.apply(command, 1);
+  return kv.stats().compactedRevision;
+}
+
+test("what was written in the last five minutes is kept, however much that is", () => {
+  const kv = createKv({ historyRevisionsMax: 10 });
+  const keeper = new HistoryKeeper(kv, 300_000);
+  const compactedAt: number[] = [];
+  for (let minute = 0; minute < 12; minute += 1) {
+    keeper.look(minute * 60_000);
+    put(kv, 100);
+    keeper.look(minute * 60_000 + 59_000);
+    compactedAt.push(maintain(kv));
+  }
+  // At the end of each minute the five before it are there, and little more.
+  expect(compactedAt.slice(0, 5)).toEqual([-1, -1, -1, -1, -1]);
+  for (const [minute, revision] of compactedAt.entries()) {
+    expect(revision).toBeLessThanOrEqual(Math.max(-1, (minute - 4) * 100 + 1));
+    if (minute > 5) expect(revision).toBeGreaterThan((minute - 6) * 100);
+  }
+});
+
+test("within its memory: then the older half goes", () => {
+  const kv = createKv({ historyRevisionsMax: 10, historyBytesMax: 200_000 });
+  new HistoryKeeper(kv, 300_000).look(0);
+  put(kv, 100, "x".repeat(1000));
+  expect(maintain(kv)).toBe(-1);
+  put(kv, 100, "x".repeat(1000));
+  expect(maintain(kv)).toBe(101);
+  for (let tick = 0; tick < 10; tick += 1) kv.snapshotBytes();
+  expect(maintain(kv)).toBe(101);
+});

@@ -1,0 +1,59 @@
+/** v3electionpb.Election: whoever is first in line leads, and its value says who that is. */
+import { status as Status } from "@grpc/grpc-js";
+import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { Election, LeaderKey } from "@raftarium/protocol/election";
+import type { KeyValue } from "@raftarium/protocol/mvcc";
+import { lineOf, putAt } from "@raftarium/kv";
+import { failed } from "../base/errors.ts";
+import type { Lines } from "./wait-queues.ts";
+
+export function electionService(lines: Lines): ServiceHandlers<typeof Election> {
+  return {
+    campaign: unaryHandler(async ({ name, lease: given, value }, call) => {
+      const place = await lines.join(name, given, value, call);
+      const { header, key, createRevision, lease } = place;
+      return { header, leader: { name, key, rev: BigInt(createRevision), lease } as LeaderKey };
+    }),
+    proclaim: unaryHandler(async ({ leader, value }, call) => {
+      if (leader === undefined) throw NO_KEY;
+      const { key, rev, lease } = leader;
+      const place = { key, createRevision: Number(rev), lease };
+      const { succeeded, header } = await lines.txn(putAt(place, value), call);
+      if (!succeeded) throw failed(Status.UNKNOWN, "election: not leader");
+      return { header };
+    }),
+    leader: unaryHandler(async ({ name }, call) => {
+      const { kvs, header } = await lines.first(name, call);
+      if (kvs.length === 0) throw failed(Status.UNKNOWN, "election: no leader");
+      return { header, kv: kvs[0] };
+    }),
+    observe(call) {
+      const { name } = call.request;
+      const observe = async (): Promise<void> => {
+        let sent: KeyValue | undefined;
+        for (;;) {
+          const { kvs, header } = await lines.first(name, call);
+          const [kv] = kvs;
+          if (kv !== undefined && kv.modRevision !== sent?.modRevision) {
+            // Who reads slowly hears next who leads then: what was said meanwhile would pile up here.
+            await new Promise<void>((resolve) => call.write({ header, kv }, resolve));
+            sent = kv;
+          }
+          const fromRevision = Number(header?.revision ?? 0n) + 1;
+          await lines.change({ watched: [lineOf(name)], fromRevision }, call);
+        }
+      };
+      observe().catch((error: unknown) => {
+        if (!call.cancelled) call.end(toStatusError(error));
+      });
+    },
+    resign: unaryHandler(async ({ leader }, call) => {
+      if (leader === undefined) throw NO_KEY;
+      const place = { key: leader.key, createRevision: Number(leader.rev) };
+      const { header } = await lines.leave(place, call);
+      return { header };
+    }),
+  };
+}
+
+const NO_KEY = failed(Status.INVALID_ARGUMENT, '"leader" field must be provided');

@@ -1,0 +1,222 @@
+/** etcdserverpb.KV over the key-value machine. */
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import {
+  describeRequest,
+  encodeCommand,
+  encodePut,
+  isReadOnly,
+  putsDeletedKey,
+  textOf,
+  validate,
+} from "@raftarium/kv";
+import type {
+  Command,
+  KvFailure,
+  KvResponse,
+  KvResult,
+  Operation,
+  RangeRequest,
+  Steps,
+  TxnRequest as TxnOfRanges,
+} from "@raftarium/kv";
+import type { Pieces, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/protocol/grpc";
+import { KV } from "@raftarium/protocol/etcd";
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@raftarium/protocol/etcd";
+import type { Answerer } from "@raftarium/protocol/kv";
+import {
+  compactFromWire,
+  compactToWire,
+  deleteRangeFromWire,
+  putFromWire,
+  putToWire,
+  rangeFromWire,
+  rangeToWire,
+  txnFromWire,
+} from "@raftarium/protocol/kv";
+import { SEQUENCE_HEADER } from "@raftarium/protocol/headers";
+import { RangeAnswer, answerInSteps } from "@raftarium/protocol/kv-steps";
+import { failed, kvFailure } from "../base/errors.ts";
+import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import { refusalWithoutLeases } from "./lease.ts";
+import { rangeStream } from "./range-stream.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { Reads } from "../rpc/reads.ts";
+import { Request, type Requests } from "../rpc/request.ts";
+import type { WriteKind, Writes } from "../rpc/writes.ts";
+
+export interface KvServiceParts {
+  readonly hosted: HostedKv;
+  readonly host: Pick<ServiceHost, "withoutLeases">;
+  readonly headers: ResponseHeaders;
+  readonly requests: Requests;
+  readonly reads: Reads;
+  readonly writes: Writes;
+}
+
+export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
+  const { hosted, headers, requests, reads, writes } = parts;
+  const { machine, limits } = hosted;
+  const put = {
+    ...writeKind(parts, KV.method.put, "put", putToWire),
+    isAnswerLarge: ({ prevKv }: PutRequest) => prevKv,
+    refusal: ({ lease }: PutRequest) =>
+      lease === 0n ? null : refusalWithoutLeases(hosted, parts.host),
+  };
+  const deleteRange = {
+    ...writeKind(parts, KV.method.deleteRange, "delete-range", answerInSteps),
+    isAnswerLarge: ({ prevKv }: DeleteRangeRequest) => prevKv,
+  };
+  const txn = {
+    ...writeKind(parts, KV.method.txn, "txn", answerInSteps),
+    isAnswerLarge: () => true,
+    refusal(request: TxnRequest) {
+      const refusal = refusalWithoutLeases(hosted, parts.host);
+      if (refusal === null || hasLease(request)) return refusal;
+      const parsed = txnFromWire(request);
+      return !("ok" in parsed) && putsDeletedKey(parsed) ? refusal : null;
+    },
+  };
+  const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
+
+  /** Requests that `apply` would refuse in any state are refused here, without a log entry. */
+  const accepted = <Asked extends Operation | Exclude<Command, Operation>>(
+    method: DescMethodUnary,
+    request: Asked | KvFailure,
+    call: Call,
+    done: Respond<never>,
+  ): request is Asked => {
+    const failure = "ok" in request ? request : validate(request, limits);
+    if (failure === null) return true;
+    const refused = new Request(requests, method, call, done);
+    refused.start(() => ({
+      description: "ok" in request ? method.name : describeRequest(request),
+      write: method !== KV.method.range,
+    }));
+    refused.fail(kvFailure(failure));
+    return false;
+  };
+
+  const handlers: ServiceHandlers<typeof KV> = {
+    rangeStream: rangeStream((call, done) => handlers.range(call, done)),
+    range(call, done) {
+      const request = rangeFromWire(call.request);
+      if (!accepted(KV.method.range, request, call, done)) return;
+      const isOne = (request.rangeEnd?.length ?? 0) === 0;
+      const look = () =>
+        isOne
+          ? answerOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
+          : rangeInSteps(parts, request);
+      const describe = (): string => describeRequest(request);
+      const { method } = KV;
+      const { serializable } = call.request;
+      const key = isOne ? { key: (): string => textOf(request.key) } : {};
+      const read = { method: method.range, asks: request, serializable, describe, ...key, look };
+      reads.read(read, call, done);
+    },
+    put(call, done) {
+      const request = putFromWire(call.request);
+      if (!accepted(KV.method.put, request, call, done)) return;
+      const { key, value, prevKv, ignoreValue, ignoreLease, lease = 0n } = request;
+      const command =
+        lease === 0n
+          ? encodePut(key, value, prevKv, ignoreValue, ignoreLease)
+          : encodeCommand(request);
+      writes.write(put, command, call, done);
+    },
+    deleteRange(call, done) {
+      const request = deleteRangeFromWire(call.request);
+      if (accepted(KV.method.deleteRange, request, call, done))
+        writes.write(deleteRange, encodeCommand(request), call, done);
+    },
+    txn(call, done) {
+      const request = txnFromWire(call.request);
+      if (!accepted(KV.method.txn, request, call, done)) return;
+      if (!isReadOnly(request)) return writes.write(txn, encodeCommand(request), call, done);
+      const look = () => readTxnInSteps(parts, request);
+      const describe = (): string => describeRequest(request);
+      const serializable = isSerializable(call.request);
+      const read = { method: KV.method.txn, asks: request, serializable, describe, look };
+      reads.read(read, call, done);
+    },
+    compact(call, done) {
+      const request = compactFromWire(call.request);
+      if (accepted(KV.method.compact, request, call, done))
+        writes.write(compact, encodeCommand(request), call, done);
+    },
+  };
+  return handlers;
+}
+
+function* rangeInSteps(
+  { hosted, headers }: KvServiceParts,
+  request: RangeRequest,
+): Steps<Pieces | StatusError> {
+  const answer = new RangeAnswer();
+  const found = yield* hosted.machine.rangeInSteps(request, answer.take);
+  return found.ok ? answer.finish(found.response, headers.now()) : kvFailure(found);
+}
+
+function* readTxnInSteps(
+  { hosted, headers }: KvServiceParts,
+  request: TxnOfRanges,
+): Steps<Pieces | StatusError> {
+  const result = yield* hosted.machine.readTxnInSteps(request);
+  return result.ok ? yield* answerInSteps(result.response, headers.now()) : kvFailure(result);
+}
+
+function writeKind<I extends DescMessage, O extends DescMessage, Kind extends KvResponse["kind"]>(
+  { hosted, headers }: KvServiceParts,
+  method: DescMethodUnary<I, O>,
+  kind: Kind,
+  toWire: (
+    response: Extract<KvResponse, { readonly kind: Kind }>,
+    answerer: Answerer,
+  ) => MessageInitShape<O> | Steps<Pieces>,
+): WriteKind<I, O, KvResult> {
+  return {
+    method,
+    takesSession: true,
+    describe: (command) => hosted.machine.describe(command),
+    intent: (command) => hosted.machine.intent(command),
+    answer: (result, _index, term, askedId) =>
+      answerOf(result, (response) => {
+        if (response.kind !== kind) {
+          // The answer of an earlier write, which had this number in the session.
+          const text =
+            `${SEQUENCE_HEADER}: expected a number of its own for each write of a session, got that ` +
+            `of an earlier ${response.kind}`;
+          return failed(Status.INVALID_ARGUMENT, text);
+        }
+        const expected = response as Extract<KvResponse, { readonly kind: Kind }>;
+        return toWire(expected, headers.inTerm(term, askedId));
+      }),
+  };
+}
+
+function answerOf<Response extends KvResponse, Wire>(
+  result: KvResult<Response>,
+  toWire: (response: Response) => Wire,
+): Wire | StatusError {
+  return result.ok ? toWire(result.response) : kvFailure(result);
+}
+
+/** A member without leases would make something else of it. */
+function hasLease({ compare, success, failure }: TxnRequest): boolean {
+  return (
+    compare.some(
+      ({ targetUnion: { case: target, value } }) => target === "lease" && value !== 0n,
+    ) ||
+    [...success, ...failure].some(({ request }) => {
+      if (request.case === "requestPut") return request.value.lease !== 0n;
+      return request.case === "requestTxn" && hasLease(request.value);
+    })
+  );
+}
+
+/** As in etcd, a transaction is serializable if every range in both branches is. */
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].every(
+    ({ request }) => request.case === "requestRange" && request.value.serializable,
+  );
+}

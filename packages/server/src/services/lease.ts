@@ -1,0 +1,246 @@
+/**
+ * etcdserverpb.Lease. Leases come and go through the log, like everything; how long each has left only the
+ * leader knows, so other nodes ask it.
+ */
+import { randomBytes } from "node:crypto";
+import { create, type DescMessage, type DescMethodUnary } from "@bufbuild/protobuf";
+import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { Lessor, type Asked, encodeCommand, validate, type KvResult } from "@raftarium/kv";
+import { askAsLeader } from "@raftarium/node";
+import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
+import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
+import type { ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/protocol/grpc";
+import { headerToWire } from "@raftarium/protocol/kv";
+import { RenewalService } from "@raftarium/protocol/machine";
+import { clientOf } from "../rpc/client-info.ts";
+import { failed, kvFailure } from "../base/errors.ts";
+import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import { InnerCall } from "../rpc/inner-call.ts";
+import type { Reads } from "../rpc/reads.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { WriteKind, Writes } from "../rpc/writes.ts";
+
+/** Seconds. Nothing shorter outlives a change of leader, whatever was asked for; as of etcd. */
+const TTL_MIN = 2;
+const LISTING = (): string => "list the leases";
+const NO_COMMAND = new Uint8Array(0);
+
+export interface LeaseServiceParts {
+  readonly hosted: HostedKv;
+  readonly host: ServiceHost;
+  readonly headers: ResponseHeaders;
+  readonly reads: Reads;
+  readonly writes: Writes;
+}
+
+export class LeaseService {
+  readonly handlers: ServiceHandlers<typeof Lease>;
+  readonly renewals: ServiceHandlers<typeof RenewalService>;
+  readonly #parts: LeaseServiceParts;
+  readonly lessor: Lessor;
+  readonly #stopLooking: () => void;
+
+  constructor(parts: LeaseServiceParts) {
+    this.#parts = parts;
+    const { machine } = parts.hosted;
+    this.lessor = new Lessor(() => machine.leases());
+    this.#stopLooking = parts.host.whileTimePasses(() => this.#look());
+    const { writes, reads } = parts;
+    const { method } = Lease;
+    const timeToLive = this.#byLeader(
+      method.leaseTimeToLive,
+      "how long is left of",
+      ({ ID, keys }) => (keys ? { kind: "lease-keys", id: ID } : { kind: "user" }),
+      (request) => this.#timeToLive(request.ID, request.keys),
+    );
+    const renew = this.#byLeader(
+      RenewalService.method.renew,
+      "renew",
+      // Who may not end it may not keep it either.
+      ({ ID }) => ({ kind: "lease-revoke", id: ID }),
+      ({ ID }, call) => {
+        this.lessor.heldBy(ID, clientOf(call));
+        return { header: this.#header(), ID, TTL: BigInt(this.lessor.renew(ID)) };
+      },
+    );
+    this.handlers = {
+      leaseGrant: (call, done) => {
+        const { ID, TTL } = call.request;
+        const id = ID === 0n ? newId() : ID;
+        const ttl = Math.max(TTL_MIN, Number(TTL));
+        const command = { kind: "lease-grant", id, ttl } as const;
+        const refused = validate(command);
+        if (refused !== null) return done(kvFailure(refused));
+        const kind = this.#kind(method.leaseGrant, (header) => {
+          this.lessor.heldBy(id, clientOf(call));
+          return { header, ID: id, TTL: BigInt(ttl) };
+        });
+        const refusal = (): StatusError | null =>
+          refusalWithoutLeases(parts.hosted, parts.host) ??
+          (id < 0n ? refusalOfNegativeId(parts.hosted, parts.host) : null);
+        writes.write({ ...kind, refusal }, encodeCommand(command), call, done);
+      },
+      leaseRevoke: (call, done) => {
+        const command = { kind: "lease-revoke", id: call.request.ID } as const;
+        const kind = this.#kind(method.leaseRevoke, (header) => ({ header }));
+        writes.write(kind, encodeCommand(command), call, done);
+      },
+      leaseTimeToLive: (call, done) => writes.write(timeToLive(call), NO_COMMAND, call, done),
+      leaseLeases: (call, done) => {
+        const look = () => ({
+          header: this.#header(),
+          leases: [...machine.leases().all()].map(({ id }) => ({ ID: id })),
+        });
+        reads.read(
+          {
+            method: method.leaseLeases,
+            asks: { kind: "leases" },
+            serializable: false,
+            describe: LISTING,
+            look,
+          },
+          call,
+          done,
+        );
+      },
+      leaseKeepAlive: (call) => this.#keepAlive(call),
+    };
+    this.renewals = {
+      renew: (call, done) => writes.write(renew(call), NO_COMMAND, call, done),
+    };
+  }
+
+  close(): void {
+    this.#stopLooking();
+  }
+
+  #header(): ReturnType<typeof headerToWire> {
+    const { hosted, headers } = this.#parts;
+    return headerToWire(hosted.machine.stats().revision, headers.now());
+  }
+
+  #look(): void {
+    const { host, hosted } = this.#parts;
+    const { node, machine } = hosted;
+    this.lessor.keepTime(host.clusterMs(), {
+      basicStatus: () => node.basicStatus(),
+      propose: (command, done) => node.propose(machine.from("cluster", command), done),
+    });
+  }
+
+  #kind<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    answer: (header: ReturnType<typeof headerToWire>) => MessageInitShape<O>,
+  ): WriteKind<I, O, KvResult> {
+    const { hosted, headers, host } = this.#parts;
+    return {
+      method,
+      describe: (command) => hosted.machine.describe(command),
+      intent: (command) => hosted.machine.intent(command),
+      refusal: () => refusalWithoutLeases(hosted, host),
+      answer: (result, _index, term, askedId) =>
+        result.ok
+          ? answer(headerToWire(result.response.revision, headers.inTerm(term, askedId)))
+          : kvFailure(result),
+    };
+  }
+
+  /** What only the leader can answer, once it knows that it still leads. */
+  #byLeader<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    words: string,
+    asks: (request: MessageShape<I>) => Asked,
+    answer: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
+  ) {
+    const { node } = this.#parts.hosted;
+    return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
+      method,
+      asks,
+      describe: () => `${words} lease ${leaseIdOf(call)}`,
+      intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
+      isIdempotent: true,
+      propose: (done) => askAsLeader(node, done),
+      answer: () => {
+        this.#look();
+        return answer(call.request, call);
+      },
+    });
+  }
+
+  #timeToLive(id: bigint, withKeys: boolean) {
+    const left = this.lessor.left(id);
+    const lease = this.#parts.hosted.machine.leases().get(id);
+    if (left === null || lease === undefined) return { header: this.#header(), ID: id, TTL: -1n };
+    return {
+      header: this.#header(),
+      ID: id,
+      TTL: BigInt(Math.floor(left)),
+      grantedTTL: BigInt(lease.ttl),
+      keys: withKeys ? [...lease.keys].toSorted().map((name) => Buffer.from(name, "latin1")) : [],
+    };
+  }
+
+  #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest>): void {
+    let openCount = 0;
+    let isOver = false;
+    const endIfDone = (): void => {
+      if (isOver && openCount === 0) call.end();
+    };
+    call.onRequest(({ ID }) => {
+      openCount += 1;
+      const request = create(LeaseKeepAliveRequestSchema, { ID });
+      const inner = new InnerCall(request, call);
+      this.renewals.renew(inner, (error, answer) => {
+        openCount -= 1;
+        inner.end();
+        if (call.cancelled) return;
+        if (error === null) call.write(answer as never);
+        else call.end(error);
+        endIfDone();
+      });
+    });
+    call.onRequestsEnd(() => {
+      isOver = true;
+      endIfDone();
+    });
+  }
+}
+
+/**
+ * Members of a version without leases and users, or one that refuses txns that put what they delete, would
+ * have another state than the rest after such commands.
+ */
+export function refusalWithoutLeases(
+  { machine }: HostedKv,
+  host: Pick<ServiceHost, "withoutLeases">,
+): StatusError | null {
+  if (machine.leases().wereUsed || machine.users().wereUsed) return null;
+  const missing = host.withoutLeases();
+  if (missing.length === 0) return null;
+  const nodes = missing.length === 1 ? `node ${missing[0]}` : `nodes ${missing.join(", ")}`;
+  const text =
+    "raftarium: the first lease, user or txn that puts what it deletes needs all members in this " +
+    `version, and ${nodes} may have another: start what is missing, or remove it from the cluster`;
+  return failed(Status.UNAVAILABLE, text);
+}
+
+/** Older versions reject a negative id when they apply the grant, so their state would diverge. */
+function refusalOfNegativeId({ machine }: HostedKv, host: ServiceHost): StatusError | null {
+  if (machine.leases().hadNegativeId) return null;
+  const unsupported = host.withoutNegativeLeaseIds();
+  if (unsupported.length === 0) return null;
+  const nodes = unsupported.map((nodeId) => `node ${nodeId}`).join(", ");
+  const text =
+    "raftarium: the first lease with a negative id needs the support of every member, which is " +
+    `not confirmed for ${nodes}: start or upgrade each of these members, or use a positive id`;
+  return failed(Status.UNAVAILABLE, text);
+}
+
+function leaseIdOf({ request }: Call): string {
+  return (request as { ID: bigint }).ID.toString(16);
+}
+
+function newId(): bigint {
+  return BigInt.asUintN(63, randomBytes(8).readBigUInt64BE()) || 1n;
+}

@@ -1,0 +1,25 @@
+/** v3lockpb.Lock, for clients that leave the waiting in line to the node. */
+import { unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import { KV } from "@raftarium/protocol/etcd";
+import type { Lock } from "@raftarium/protocol/lock";
+import { askWithin } from "../rpc/inner-call.ts";
+import type { Lines } from "./wait-queues.ts";
+
+const NO_VALUE = new Uint8Array(0);
+
+export function lockService(
+  lines: Lines,
+  kv: ServiceHandlers<typeof KV>,
+): ServiceHandlers<typeof Lock> {
+  return {
+    lock: unaryHandler(async ({ name, lease }, call) => {
+      const { header, key } = await lines.join(name, lease, NO_VALUE, call);
+      return { header, key };
+    }),
+    unlock: unaryHandler(async ({ key }, call) => {
+      const { method } = KV;
+      const { header } = await askWithin(method.deleteRange, kv.deleteRange, { key }, call);
+      return { header };
+    }),
+  };
+}

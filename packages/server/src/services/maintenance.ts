@@ -1,0 +1,194 @@
+/** etcdserverpb.Maintenance: what operators ask of a node. */
+import type { DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { askAsLeader, type NodeApi } from "@raftarium/node";
+import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
+import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
+import { headerToWire } from "@raftarium/protocol/kv";
+import { nowUs } from "../base/clock.ts";
+import { alarmTexts, alarmsOf, fullDisks } from "./alarms.ts";
+import { TEXT, failed, kvFailure } from "../base/errors.ts";
+import type { Hosted, ServiceHost } from "../rpc/host.ts";
+import type { Reads } from "../rpc/reads.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import { misplacedText } from "../telemetry/membership-log.ts";
+import { streamSnapshot } from "./snapshot-stream.ts";
+import { whyHere } from "./diagnosis.ts";
+import type { WriteKind, Writes } from "../rpc/writes.ts";
+
+/** The version of etcd's API that is served: its clients refuse a server that is much older. */
+export const API_VERSION = "3.7.0";
+const CLUSTER_VERSION = API_VERSION.replace(/\.\d+$/, "");
+
+const BAD_TRANSFEREE = "etcdserver: bad leader transferee";
+const TRANSFER_POLL_MS = 10;
+
+const { alarm, hash, hashKV } = Maintenance.method;
+const NO_COMMAND = new Uint8Array(0);
+
+export interface MaintenanceParts {
+  readonly host: ServiceHost;
+  readonly hosted: Hosted;
+  readonly headers: ResponseHeaders;
+  readonly reads: Reads;
+  readonly writes: Writes;
+}
+
+export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typeof Maintenance> {
+  const { host, hosted, headers, reads, writes } = parts;
+  const node: MaintainedNode = hosted.node;
+  const header = () => headerToWire(revisionOf(hosted), headers.now());
+  return {
+    alarm(call, done) {
+      const answer = () => {
+        const alarms = alarmsOf(fullDisks(host, node.status()), call.request);
+        return Array.isArray(alarms) ? { header: header(), alarms } : alarms;
+      };
+      const kind = {
+        method: alarm,
+        describe: () => "ask for alarms",
+        isIdempotent: true,
+        propose: (outcome) => askAsLeader(node, outcome),
+        // The stream between nodes has no such question in earlier versions.
+        ownCall: true,
+        answer,
+      } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
+      writes.write(kind, NO_COMMAND, call, done);
+    },
+    status: (_call, done) =>
+      writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
+    // Space is given back all the time.
+    defragment: (_call, done) => done(null, { header: header() }),
+    hash: (call, done) => reads.read(hashing(parts, hash, 0), call, done),
+    hashKV(call, done) {
+      reads.read(hashing(parts, hashKV, Number(call.request.revision)), call, done);
+    },
+    snapshot(call) {
+      const { clusterName } = host;
+      streamSnapshot(call, { clusterName, hosted, headers, version: API_VERSION });
+    },
+    downgrade(call, done) {
+      const { action, version } = call.request;
+      // There is never one under way.
+      const isDone = action === DowngradeRequest_DowngradeAction.CANCEL;
+      if (isDone) done(null, { header: header(), version: CLUSTER_VERSION });
+      else done(refusalOfDowngrade(version));
+    },
+    moveLeader(call, done) {
+      const { role, configuration, progress } = node.status();
+      const target = Number(call.request.targetID);
+      const isFull = progress.some(({ nodeId, diskFull }) => nodeId === target && diskFull);
+      if (role !== "leader") {
+        done(failed(Status.FAILED_PRECONDITION, TEXT.notLeader));
+      } else if (!configuration.voters.includes(target)) {
+        done(failed(Status.FAILED_PRECONDITION, BAD_TRANSFEREE));
+      } else if (isFull) {
+        const why = `the disk of node ${target} is full; free some space there first`;
+        done(failed(Status.FAILED_PRECONDITION, BAD_TRANSFEREE, undefined, why));
+      } else {
+        if (target !== host.nodeId) node.transferLeadership(target);
+        awaitLeader(target, call, done);
+      }
+    },
+  };
+
+  function awaitLeader(
+    target: number,
+    call: { readonly cancelled: boolean },
+    done: (error: StatusError | null, response?: object) => void,
+  ): void {
+    const deadlineMs = performance.now() + host.requestTimeoutMs();
+    const look = (): void => {
+      if (call.cancelled) return;
+      if (node.basicStatus().leaderId === target) done(null, {});
+      else if (performance.now() < deadlineMs) setTimeout(look, TRANSFER_POLL_MS);
+      else {
+        const text = "etcdserver: request timed out, leader transfer took too long";
+        done(failed(Status.UNAVAILABLE, text));
+      }
+    };
+    look();
+  }
+}
+
+type MaintainedNode = Pick<
+  NodeApi<unknown>,
+  "basicStatus" | "read" | "status" | "transferLeadership" | "view"
+>;
+
+function revisionOf(hosted: Hosted): number {
+  return hosted.kind === "kv" ? hosted.machine.stats().revision : 0;
+}
+
+function statusOf(
+  { host, hosted, headers }: MaintenanceParts,
+  node: MaintainedNode,
+): MessageInitShape<typeof Maintenance.method.status.output> {
+  const status = node.status();
+  const { id, term, leaderId, commitIndex, appliedIndex, configuration, progress } = status;
+  const silent = progress.filter((peer) => !peer.recentlyActive).map(({ nodeId }) => nodeId);
+  const misplaced = misplacedText(status);
+  const why =
+    misplaced === null ? whyHere(node.view(true), silent, nowUs()) : `Node ${id} ${misplaced}`;
+  const dbSize = host.diskBytes();
+  return {
+    header: headerToWire(revisionOf(hosted), headers.inTerm(term)),
+    version: API_VERSION,
+    // Clients parse this as a semantic version and compare it with the server's.
+    storageVersion: API_VERSION,
+    dbSize: BigInt(dbSize),
+    // Nobody sets a quota: the disk is the limit.
+    dbSizeQuota: BigInt(dbSize + host.diskFreeBytes()),
+    dbSizeInUse: BigInt(hosted.kind === "kv" ? hosted.machine.stats().byteCount : 0),
+    leader: BigInt(leaderId ?? 0),
+    raftIndex: BigInt(commitIndex),
+    raftTerm: BigInt(term),
+    raftAppliedIndex: BigInt(appliedIndex),
+    errors: [
+      ...(leaderId === null ? [TEXT.noLeader] : []),
+      ...alarmTexts(fullDisks(host, status)),
+      ...(why === null ? [] : [why]),
+    ],
+    // A node that was removed, or waits to be added, is no member.
+    isLearner: configuration.learners.includes(id),
+    downgradeInfo: { enabled: false },
+  };
+}
+
+/** What this node has, however old: to be compared with what others have. */
+function hashing(parts: MaintenanceParts, method: DescMethodUnary, revision: number) {
+  const describe = (): string => `hash all keys${revision > 0 ? ` at revision ${revision}` : ""}`;
+  return {
+    method,
+    asks: { kind: "root" } as const,
+    serializable: true,
+    describe,
+    look: () => hashInSteps(parts, revision),
+  };
+}
+
+function* hashInSteps({ hosted, headers }: MaintenanceParts, asked: number) {
+  if (hosted.kind !== "kv") {
+    const text =
+      "this cluster runs a state machine of its own: only the key-value machine has hashes";
+    return failed(Status.UNIMPLEMENTED, text);
+  }
+  const found = yield* hosted.machine.hashInSteps(asked);
+  if (!found.ok) return kvFailure(found);
+  return {
+    header: headerToWire(found.currentRevision, headers.now()),
+    hash: found.hash,
+    compactRevision: BigInt(found.compactedRevision),
+    hashRevision: BigInt(found.revision),
+  };
+}
+
+const VERSION_PATTERN = /^v?\d+\.\d+(\.\d+.*)?$/;
+
+/** As etcd answers where no version may follow: nodes of earlier versions take part node by node. */
+function refusalOfDowngrade(version: string): StatusError {
+  const text = VERSION_PATTERN.test(version)
+    ? "etcdserver: invalid downgrade target version"
+    : "etcdserver: wrong downgrade target version format";
+  return failed(Status.INVALID_ARGUMENT, text);
+}

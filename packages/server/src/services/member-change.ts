@@ -1,0 +1,225 @@
+/**
+ * A change of the members on its way to the log. It may have to wait for a leader or for another
+ * change, and the members may differ by then: so it is computed and checked anew each time it is
+ * proposed.
+ */
+import type {
+  DescMessage,
+  DescMethodUnary,
+  MessageInitShape,
+  MessageShape,
+} from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { RETRY_MS } from "@raftarium/node";
+import type {
+  Configuration,
+  ConfigurationChange,
+  LogIndex,
+  NodeApi,
+  NodeId,
+  PeerProgress,
+  ProposalOutcome,
+  Term,
+} from "@raftarium/node";
+import {
+  toStatusError,
+  type StatusError,
+  type Call,
+  type UnaryHandler,
+} from "@raftarium/protocol/grpc";
+import { failed } from "../base/errors.ts";
+import type { Writes } from "../rpc/writes.ts";
+
+export type MembershipApi = Pick<
+  NodeApi<unknown>,
+  "configuration" | "changeConfiguration" | "status"
+>;
+
+export const NOT_IN_SYNC =
+  "etcdserver: can only promote a learner member which is in sync with leader";
+
+/** Each change must leave a running majority: otherwise it could never be committed or undone. */
+const NOT_ENOUGH = "etcdserver: re-configuration failed due to not enough started members";
+
+const NO_COMMAND = new Uint8Array(0);
+
+/** The advice if too few voters would be running. */
+export const BRING_BACK = "bring others back first";
+
+export interface Planned {
+  readonly change: ConfigurationChange;
+  /** The voters after the change, if a majority of them must be running. */
+  readonly voters?: readonly NodeId[];
+  /** What to do if it does not. */
+  readonly advice?: string;
+}
+
+/** The requested change, computed from the present members. @throws StatusError if it makes no sense. */
+type Plan = (configuration: Configuration) => Planned;
+
+/** Answers calls of a method that changes the members. `plan` gets what was asked, too. */
+export function changing<I extends DescMessage, O extends DescMessage>(
+  node: MembershipApi,
+  writes: Writes,
+  method: DescMethodUnary<I, O>,
+  plan: (configuration: Configuration, call: Call<MessageShape<I>>) => Planned,
+  answer: (change: ConfigurationChange) => MessageInitShape<O>,
+): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
+  return (call, done) => {
+    const change = new MemberChange(node, (configuration) => plan(configuration, call));
+    const kind = {
+      method,
+      propose: change.propose,
+      ownCall: true,
+      describe: () => describeChange(change.made),
+      invalid: () => change.refusal ?? refusalByCore(change.made),
+      answer: () => answer(change.made),
+    } as const;
+    writes.write(kind, NO_COMMAND, call, done);
+  };
+}
+
+class MemberChange {
+  readonly #node: MembershipApi;
+  readonly #plan: Plan;
+  /** The change as last proposed, or as it would have been when the request came. */
+  made: ConfigurationChange;
+  /** Why it makes no sense any more. */
+  refusal: StatusError | null = null;
+  /** When this node, in this term, had last heard each voter by the time it first looked. */
+  readonly #heardBefore = new Map<NodeId, number>();
+  #term: Term = 0;
+
+  /** @throws StatusError at once if it makes no sense by what this node knows. */
+  constructor(node: MembershipApi, plan: Plan) {
+    this.#node = node;
+    this.#plan = plan;
+    const planned = plan(node.configuration());
+    this.made = planned.change;
+    this.#canCommit(planned);
+  }
+
+  readonly propose = (
+    done: (outcome: ProposalOutcome<null>) => void,
+    onAccepted: (index: LogIndex, term: Term) => void,
+    isOver: () => boolean,
+  ): void => {
+    if (isOver()) return;
+    try {
+      const planned = this.#plan(this.#node.configuration());
+      if (!this.#canCommit(planned)) {
+        // These voters will answer the next heartbeat, or soon count as silent.
+        setTimeout(() => this.propose(done, onAccepted, isOver), RETRY_MS);
+        return;
+      }
+      this.made = planned.change;
+    } catch (error) {
+      this.refusal = toStatusError(error);
+      done({ kind: "refused", reason: "invalid", leaderId: null });
+      return;
+    }
+    const change = this.made;
+    this.#node.changeConfiguration(change, (answer) => {
+      const outcome = isDoneAlready(answer, change, this.#node) ?? answer;
+      if (outcome.kind === "applied") onAccepted(outcome.index, outcome.term);
+      done(outcome);
+    });
+  };
+
+  /**
+   * Whether these voters could commit anything, as far as the leader knows. A voter that was heard
+   * a moment ago may hang since then: only an answer after the request counts. A new voter counts
+   * as not started. Another node than the leader can't know, so it leaves the question to the
+   * leader.
+   *
+   * @throws StatusError if too few of them run.
+   */
+  #canCommit({ voters, advice }: Planned): boolean {
+    const { role, id, term, progress } = this.#node.status();
+    if (voters === undefined || role !== "leader") return true;
+    if (term !== this.#term) this.#heardBefore.clear();
+    this.#term = term;
+    const own = Number(voters.includes(id));
+    const running = progress.filter(
+      ({ nodeId, recentlyActive }) => recentlyActive && voters.includes(nodeId),
+    );
+    const count = own + running.length;
+    if (count * 2 <= voters.length) {
+      const why = `${count} of the ${voters.length} voters would run; ${advice}`;
+      throw failed(Status.FAILED_PRECONDITION, NOT_ENOUGH, "members-silent", why);
+    }
+    const heard = running.filter((peer) => this.#hasAnswered(peer)).length;
+    return (own + heard) * 2 > voters.length;
+  }
+
+  #hasAnswered({ nodeId, lastHeardTick }: PeerProgress): boolean {
+    if (lastHeardTick === undefined) return true;
+    const before = this.#heardBefore.get(nodeId);
+    if (before === undefined) this.#heardBefore.set(nodeId, lastHeardTick);
+    return before !== undefined && lastHeardTick > before;
+  }
+}
+
+/** The core refuses a change that changes nothing; for the client it is done. */
+function isDoneAlready(
+  outcome: ProposalOutcome<null>,
+  change: ConfigurationChange,
+  node: MembershipApi,
+): ProposalOutcome<null> | null {
+  if (outcome.kind !== "refused" || outcome.reason !== "invalid") return null;
+  const { configuration, configurationIndex: index, term } = node.status();
+  const isAt = (nodeId: NodeId, address: string): boolean =>
+    configuration.addresses[nodeId] === address;
+  const isSame =
+    (change.kind === "move" && isAt(change.nodeId, change.address)) ||
+    (change.kind === "replace" &&
+      isSameSet(change.voters, configuration.voters) &&
+      isSameSet(change.learners, configuration.learners) &&
+      Object.entries(change.addresses).every(([nodeId, at]) => isAt(Number(nodeId), at)));
+  return isSame ? { kind: "applied", index, term, result: null } : null;
+}
+
+function isSameSet(left: readonly NodeId[], right: readonly NodeId[]): boolean {
+  return left.length === right.length && left.every((nodeId) => right.includes(nodeId));
+}
+
+/** Why the core refused a change that was valid for the members known here. */
+function refusalByCore(change: ConfigurationChange): StatusError {
+  switch (change.kind) {
+    case "promote":
+      return failed(Status.FAILED_PRECONDITION, NOT_IN_SYNC);
+    case "remove": {
+      const why = `node ${change.nodeId} is the only voter; add another first`;
+      return failed(Status.FAILED_PRECONDITION, NOT_ENOUGH, undefined, why);
+    }
+    case "move": {
+      const { nodeId, address } = change;
+      const text =
+        `cannot move node ${nodeId} to ${address}: either it leads (hand over first: raft-client ` +
+        "move-leader), or another member is there";
+      return failed(Status.FAILED_PRECONDITION, text);
+    }
+    case "add-learner":
+    case "replace":
+      return failed(
+        Status.FAILED_PRECONDITION,
+        "cannot change the membership: expected a change that fits the members as they are now; " +
+          "look at them, and ask again",
+      );
+  }
+}
+
+function describeChange(change: ConfigurationChange): string {
+  switch (change.kind) {
+    case "add-learner":
+      return `add learner ${change.nodeId}`;
+    case "promote":
+      return `promote ${change.nodeId}`;
+    case "remove":
+      return `remove ${change.nodeId}`;
+    case "move":
+      return `move ${change.nodeId} to ${change.address}`;
+    case "replace":
+      return `make ${change.voters.join(", ")} the voters`;
+  }
+}

@@ -1,0 +1,81 @@
+/** KV.RangeStream: what Range answers, in parts that need little memory, all of one revision. */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import {
+  KV,
+  RangeRequest_SortOrder as Order,
+  RangeRequest_SortTarget as Target,
+  type RangeRequest,
+  type RangeResponse,
+  type RangeStreamResponseSchema,
+} from "@raftarium/protocol/etcd";
+import {
+  toStatusError,
+  type MethodHandler,
+  type StatusError,
+  type ServerStreamCall,
+} from "@raftarium/protocol/grpc";
+import { failed } from "../base/errors.ts";
+import { askWithin } from "../rpc/inner-call.ts";
+
+/** About so many bytes a part; the first one has few keys, since nobody knows yet how long they are. */
+const PART_BYTES = 1024 * 1024;
+const FIRST_KEYS = 100;
+
+type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
+
+/** @param range answers the parts: each is a range of its own. */
+export function rangeStream(
+  range: MethodHandler<typeof KV.method.range>,
+): MethodHandler<typeof KV.method.rangeStream> {
+  return (call) => {
+    const refused = refusalOf(call.request);
+    if (refused !== null) return call.end(refused);
+    send(call, range).then(
+      () => call.end(),
+      (error: unknown) => call.end(toStatusError(error)),
+    );
+  };
+}
+
+/** Each part starts after the last key of the part before, so only key order gives a correct result. */
+function refusalOf(request: RangeRequest): StatusError | null {
+  const { sortOrder, sortTarget, minModRevision, maxModRevision } = request;
+  const isByKey =
+    sortTarget === Target.KEY && (sortOrder === Order.NONE || sortOrder === Order.ASCEND);
+  const filters = [
+    minModRevision,
+    maxModRevision,
+    request.minCreateRevision,
+    request.maxCreateRevision,
+  ];
+  const what = isByKey ? "revision filters" : "custom sort orders";
+  if (isByKey && filters.every((revision) => revision === 0n)) return null;
+  return failed(Status.UNIMPLEMENTED, `RangeStream does not support ${what}`);
+}
+
+async function send(call: Call, range: MethodHandler<typeof KV.method.range>): Promise<void> {
+  const wanted = call.request.limit > 0n ? Number(call.request.limit) : Infinity;
+  let { key, revision, serializable } = call.request;
+  let header: RangeResponse["header"];
+  let sent = 0;
+  let keys = Math.min(FIRST_KEYS, wanted);
+  while (!call.cancelled) {
+    const part = { ...call.request, key, revision, serializable, limit: BigInt(keys) };
+    const found = await askWithin(KV.method.range, range, part, call);
+    header ??= found.header;
+    const { kvs, more, count } = found;
+    const total = BigInt(sent) + count;
+    sent += kvs.length;
+    const isLast = !more || sent >= wanted;
+    const rangeResponse = isLast ? { header, kvs, more, count: total } : { kvs };
+    await new Promise<void>((resolve) => call.write({ rangeResponse }, resolve));
+    if (isLast) return;
+    // The rest is of the same revision, which this node has.
+    serializable = true;
+    if (revision <= 0n) revision = header?.revision ?? 0n;
+    key = Buffer.concat([kvs.at(-1)!.key, Buffer.alloc(1)]);
+    const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1);
+    keys = Math.min(Math.ceil((kvs.length * PART_BYTES) / bytes), 100 * kvs.length, wanted - sent);
+  }
+}

@@ -1,0 +1,44 @@
+/** raftarium.machine.v1.SessionService: sessions come and go through the log, like everything. */
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { closeSession, isSessionNotice, openSession, type SessionNotice } from "@raftarium/node";
+import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import { SessionService } from "@raftarium/protocol/machine";
+import { failed } from "../base/errors.ts";
+import type { WriteKind, Writes } from "../rpc/writes.ts";
+
+export function sessionService(writes: Writes): ServiceHandlers<typeof SessionService> {
+  const open = kindOf(SessionService.method.openSession, "open a session", (notice) =>
+    notice.session === "opened" ? { session: BigInt(notice.id) } : null,
+  );
+  const close = kindOf(SessionService.method.closeSession, "close a session", (notice) =>
+    notice.session === "closed" ? {} : null,
+  );
+  return {
+    openSession: (call, done) => writes.write(open, openSession(), call, done),
+    closeSession(call, done) {
+      const session = Number(call.request.session);
+      if (Number.isSafeInteger(session)) {
+        writes.write(close, closeSession(session), call, done);
+        return;
+      }
+      const text = `session: expected a whole number up to 2^53 - 1, got ${call.request.session}`;
+      done(failed(Status.INVALID_ARGUMENT, text));
+    },
+  };
+}
+
+function kindOf<I extends DescMessage, O extends DescMessage>(
+  method: DescMethodUnary<I, O>,
+  description: string,
+  answer: (notice: SessionNotice) => MessageInitShape<O> | null,
+): WriteKind<I, O> {
+  return {
+    method,
+    isForSessions: true,
+    describe: () => description,
+    answer: (result) =>
+      (isSessionNotice(result) ? answer(result) : null) ??
+      failed(Status.INTERNAL, `${method.name}: expected an answer of the sessions, got another`),
+  };
+}

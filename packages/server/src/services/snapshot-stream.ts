@@ -1,0 +1,70 @@
+/** etcdserverpb.Maintenance.Snapshot: the state of this node as a stream, drawn as the client reads. */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
+import { headerToWire } from "@raftarium/protocol/kv";
+import type { ServerStreamCall } from "@raftarium/protocol/grpc";
+import { backupOf } from "../data-dir/backup-file.ts";
+import { failed } from "../base/errors.ts";
+import type { Hosted } from "../rpc/host.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+
+type SnapshotCall = ServerStreamCall<
+  SnapshotRequest,
+  MessageInitShape<typeof SnapshotResponseSchema>
+>;
+
+/** While a snapshot is drawn, the store keeps all that it needs: nobody may hold it for ever. */
+const UNREAD_MS_MAX = 60_000;
+
+export interface SnapshotSource {
+  readonly clusterName: string;
+  readonly hosted: Hosted;
+  readonly headers: ResponseHeaders;
+  readonly version: string;
+}
+
+export function streamSnapshot(call: SnapshotCall, source: SnapshotSource): void {
+  const { hosted } = source;
+  hosted.node.atRest(() => {
+    if (!call.cancelled) send(call, source);
+  });
+}
+
+function send(call: SnapshotCall, { clusterName, hosted, headers, version }: SnapshotSource): void {
+  const { kind, machine } = hosted;
+  const revision = kind === "kv" ? machine.stats().revision : 0;
+  const header = headerToWire(revision, headers.now());
+  let leftBytes = machine.snapshotBytes?.() ?? 0;
+  const pieces = backupOf(
+    {
+      cluster: clusterName,
+      stateMachine: kind,
+      ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
+      ...(kind === "kv" && { revision }),
+      takenAt: new Date().toISOString(),
+    },
+    machine.snapshot(),
+  );
+  let waiting: NodeJS.Timeout | undefined;
+  const next = (): void => {
+    clearTimeout(waiting);
+    if (call.cancelled) return;
+    const { value: piece } = pieces.next();
+    if (piece === undefined) return call.end();
+    const { bytes: blob, isLast } = piece;
+    leftBytes = Math.max(1, leftBytes - blob.length);
+    waiting = setTimeout(() => {
+      const text = "raftarium: the snapshot was given up, since nobody has read on for a minute";
+      call.end(failed(Status.DEADLINE_EXCEEDED, text));
+    }, UNREAD_MS_MAX).unref();
+    // Others have their turn before the next one.
+    const remainingBytes = BigInt(isLast ? 0 : leftBytes);
+    call.write({ header, remainingBytes, blob, version }, () => void setImmediate(next));
+  };
+  call.onClose(() => {
+    clearTimeout(waiting);
+    pieces.return(undefined);
+  });
+  next();
+}

@@ -1,0 +1,83 @@
+/** A state machine of a user's own, and clients that send it what it does not expect. */
+import { fromBinary } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
+import { StateMachineService } from "@raftarium/protocol/machine";
+import { expect, test } from "vitest";
+import { describingAnything } from "../runtime/state-machine-loader.ts";
+import { machineService } from "./state-machine.ts";
+import { Reads } from "../rpc/reads.ts";
+import { Requests } from "../rpc/request.ts";
+import { Askers } from "../auth/principals.ts";
+import type { ServiceHost } from "../rpc/host.ts";
+import { Writes } from "../rpc/writes.ts";
+
+/** Throws at whatever is empty. */
+const touchy: StateMachine = {
+  apply: (command) => ({ result: command, changes: [] }),
+  query(question) {
+    if (question.length === 0) throw new Error("expected a question, got nothing");
+    return question;
+  },
+  snapshot: () => [].values(),
+  restore: () => ({ write() {}, end() {} }),
+  describe: (command) => command.join(" "),
+  rows: () => [],
+};
+
+/** The answer, or the code, text and outcome of the error. */
+function query(question: Uint8Array, serializable: boolean): unknown {
+  const host = { requestTimeoutMs: () => 1000, observing: () => false } as Partial<ServiceHost>;
+  const requests = new Requests(host as ServiceHost, new Askers(null), () => undefined);
+  const node = {
+    read: (done) => done({ kind: "ready", index: 1 }),
+    basicStatus: () => ({ appliedIndex: 1 }),
+  } as NodeApi<Uint8Array | SessionNotice>;
+  const hosted = { kind: "custom", machine: touchy, node, commandBytesMax: 10 } as unknown;
+  const writes = new Writes(requests, node);
+  const service = machineService(
+    hosted as Parameters<typeof machineService>[0],
+    new Reads(requests, writes),
+    writes,
+  );
+  const call = {
+    request: { question, serializable },
+    caller: { peer: "test", header: () => undefined },
+    deadlineMs: Infinity,
+    onClose: () => () => undefined,
+    cancelled: false,
+  };
+  let received: unknown = "nothing";
+  service.query(call as never, (error, answer) => {
+    received =
+      error === null
+        ? fromBinary(StateMachineService.method.query.output, new Uint8Array(answer as never))
+        : [error.code, error.details, error.metadata?.get("raftarium-outcome")];
+  });
+  requests.close();
+  return received;
+}
+
+test.each([true, false])(
+  "a question that it throws at is refused, and the node goes on (serializable: %s)",
+  (serializable) => {
+    expect(query(new Uint8Array(0), serializable)).toEqual([
+      Status.INVALID_ARGUMENT,
+      "the state machine has no answer: expected a question, got nothing",
+      ["failed"],
+    ]);
+    expect(query(Uint8Array.of(7), serializable)).toMatchObject({ answer: Uint8Array.of(7) });
+  },
+);
+
+test("a command that it can't describe is described by its length", () => {
+  const machine = describingAnything({
+    ...touchy,
+    describe(this: StateMachine, command) {
+      if (command.length === 0) throw new Error("nothing to describe");
+      return `${this.rows(1).length} rows, ${command.join(" ")}`;
+    },
+  });
+  expect(machine.describe(Uint8Array.of(1, 2))).toBe("0 rows, 1 2");
+  expect(machine.describe(new Uint8Array(0))).toBe("0 bytes");
+});

@@ -1,0 +1,62 @@
+/** raftarium.machine.v1.StateMachineService: opaque bytes for a state machine of a user's own. */
+import { status as Status } from "@grpc/grpc-js";
+import type { Steps } from "@raftarium/node";
+import { StateMachineService } from "@raftarium/protocol/machine";
+import { toStatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
+import { failed } from "../base/errors.ts";
+import type { HostedCustom } from "../rpc/host.ts";
+import type { Reads } from "../rpc/reads.ts";
+import type { WriteKind, Writes } from "../rpc/writes.ts";
+
+type Propose = typeof StateMachineService.method.propose;
+
+export function machineService(
+  { machine, commandBytesMax }: HostedCustom,
+  reads: Reads,
+  writes: Writes,
+): ServiceHandlers<typeof StateMachineService> {
+  const propose: WriteKind<Propose["input"], Propose["output"], Uint8Array> = {
+    method: StateMachineService.method.propose,
+    takesSession: true,
+    describe: (command) => machine.describe(command),
+    isAnswerLarge: () => true,
+    answer: (result, index, term) => ({ result, index: BigInt(index), term: BigInt(term) }),
+  };
+  return {
+    propose(call, done) {
+      const { command } = call.request;
+      if (command.length > commandBytesMax) {
+        const text = `cannot propose: expected at most ${commandBytesMax} bytes, got ${command.length}`;
+        done(failed(Status.INVALID_ARGUMENT, text));
+        return;
+      }
+      writes.write(propose, command, call, done);
+    },
+    query(call, done) {
+      const { question, serializable } = call.request;
+      const describe = (): string => `answer a query of ${question.length} bytes`;
+      const look = function* (): Steps<{ answer: Uint8Array } | StatusError> {
+        try {
+          const steps = machine.queryInSteps?.(question) ?? null;
+          return { answer: steps === null ? machine.query(question) : yield* steps };
+        } catch (error) {
+          // A machine that throws on a client's question must not end the node.
+          const text = `the state machine has no answer: ${toStatusError(error).details}`;
+          return failed(Status.INVALID_ARGUMENT, text);
+        }
+      };
+      reads.read(
+        {
+          method: StateMachineService.method.query,
+          asks: { kind: "root" },
+          serializable,
+          describe,
+          look,
+        },
+        call,
+        done,
+      );
+    },
+  };
+}

@@ -1,0 +1,126 @@
+/** One client's stream of watches, by gRPC. What it is sent is the key-value machine's to say. */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import {
+  WatchStream,
+  type KeyRange,
+  type WatchNotice,
+  type Watches,
+  type WatchSender,
+} from "@raftarium/kv";
+import {
+  WatchCreateRequest_FilterType as Filter,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponseSchema,
+} from "@raftarium/protocol/etcd";
+import type { StatusError, BidiStreamCall } from "@raftarium/protocol/grpc";
+import { headerToWire } from "@raftarium/protocol/kv";
+import type { WatchAnswer, WatchAnswers } from "@raftarium/protocol/kv-steps";
+import { clientOf } from "../rpc/client-info.ts";
+import { failed } from "../base/errors.ts";
+import type { Askers } from "../auth/principals.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { Writes } from "../rpc/writes.ts";
+
+export type WatchAnswerInit = MessageInitShape<typeof WatchResponseSchema>;
+export type WatchCall = BidiStreamCall<WatchRequest, WatchAnswerInit>;
+
+interface StreamParts {
+  readonly headers: ResponseHeaders;
+  readonly writes: Pick<Writes, "acknowledged">;
+  readonly requests: { readonly askers: Askers };
+}
+
+/** After UNAVAILABLE, clients log in again and resume their watches. A cancellation would be final. */
+const LOGIN_REQUIRED = failed(
+  Status.UNAVAILABLE,
+  "raftarium: this watch stream has no valid login; authenticate and open it again",
+);
+
+export class WatchCallStream extends WatchStream<WatchAnswer> {
+  readonly #call: WatchCall;
+  readonly #askers: Askers;
+  #isClosed = false;
+
+  constructor(
+    call: WatchCall,
+    watches: Watches,
+    answers: WatchAnswers,
+    { headers, writes, requests: { askers } }: StreamParts,
+  ) {
+    const sender = {
+      ...senderTo(call, headers, answers),
+      refusal: (range: KeyRange) =>
+        askers.refusal(call, { kind: "range", ...range })?.details ?? null,
+    };
+    super(watches, sender, clientOf(call));
+    this.#call = call;
+    this.#askers = askers;
+    // A watch that starts now must not report a write that this node has already acknowledged.
+    call.onRequest((request) => writes.acknowledged.whenApplied(() => this.#handle(request)));
+  }
+
+  #handle({ requestUnion: { case: kind, value } }: WatchRequest): void {
+    if (this.#isClosed) return;
+    if (kind === "createRequest") this.#createFromWire(value);
+    else if (kind === "cancelRequest") this.cancel(value.watchId);
+    else if (kind === "progressRequest") this.requestProgress();
+  }
+
+  override close(): void {
+    this.#isClosed = true;
+    super.close();
+  }
+
+  /** Applies a change of users, roles or the auth status to the open watches. */
+  checkRights(): void {
+    const askers = this.#askers;
+    const asker = askers.ofOpenWatches(this.#call);
+    if (asker === null) return this.end(LOGIN_REQUIRED);
+    this.cancelDenied(
+      (range) => askers.refusalFor(asker, { kind: "range", ...range })?.details ?? null,
+    );
+  }
+
+  #createFromWire(request: WatchCreateRequest): void {
+    const unknown = request.filters.find(
+      (filter) => !Object.values<number>(Filter).includes(filter),
+    );
+    if (unknown === undefined) return this.create(creationFromWire(request));
+    const cancelReason = `raftarium: expected the filter NOPUT or NODELETE, got ${unknown}`;
+    const { revision } = this.watches;
+    this.send({ revision, watchId: -1n, created: true, canceled: true, cancelReason });
+  }
+
+  end(reason: StatusError): void {
+    this.close();
+    this.#call.end(reason);
+  }
+}
+
+function senderTo(
+  call: WatchCall,
+  headers: ResponseHeaders,
+  answers: WatchAnswers,
+): WatchSender<WatchAnswer> {
+  return {
+    begin: (withPrevious) => answers.begin(withPrevious),
+    send({ revision, ...facts }: WatchNotice, taken) {
+      call.write({ header: headerToWire(revision, headers.now()), ...facts }, taken);
+    },
+    sendEvents(watchId, events, isPart, taken) {
+      const answer = answers.finish(events, watchId, headers.now(), isPart);
+      call.write(answer as unknown as WatchAnswerInit, taken);
+    },
+  };
+}
+
+function creationFromWire({ filters, startRevision, ...creation }: WatchCreateRequest) {
+  return {
+    ...creation,
+    startRevision: Number(startRevision),
+    noPut: filters.includes(Filter.NOPUT),
+    noDelete: filters.includes(Filter.NODELETE),
+  };
+}

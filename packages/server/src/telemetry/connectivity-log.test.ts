@@ -1,0 +1,99 @@
+import type { NodeId, RaftStatus } from "@raftarium/node";
+import { beforeEach, expect, test } from "vitest";
+import { createReachLog, whatIsMissing } from "./connectivity-log.ts";
+import { createScriptedNode } from "../testing/scripted-node.ts";
+
+const LOOK_MS = 50;
+const REFUSED = "connection refused";
+
+let lines: string[];
+let troubles: Map<NodeId, string | null>;
+let status: RaftStatus;
+let nowMs: number;
+let look: ReturnType<typeof createReachLog>;
+
+beforeEach(() => {
+  lines = [];
+  troubles = new Map([2, 3].map((id) => [id, null]));
+  status = createScriptedNode(1).api.status();
+  const write = (first: unknown, text?: string): void =>
+    void lines.push(text === undefined ? String(first) : `${text} ${JSON.stringify(first)}`);
+  const log = { info: write, warn: write };
+  nowMs = 0;
+  look = createReachLog(log, { electionTimeoutMaxMs: 600 }, () => troubles);
+});
+
+/** What is written meanwhile. */
+function pass(seconds: number): string[] {
+  const before = lines.length;
+  for (let ms = 0; ms < seconds * 1000; ms += LOOK_MS) look(status, (nowMs += LOOK_MS));
+  return lines.slice(before);
+}
+
+test("a peer out of reach is logged once it lasts, once a minute, when the reason changes, and at the end", () => {
+  expect(pass(5)).toEqual([]);
+  troubles.set(2, REFUSED);
+  expect(pass(1)).toEqual([]);
+  troubles.set(2, null);
+  expect(pass(5)).toEqual([]);
+  troubles.set(2, REFUSED);
+  expect(pass(30)).toEqual([`cannot reach a peer {"peerId":2,"reason":"${REFUSED}"}`]);
+  expect(pass(60)).toHaveLength(1);
+  troubles.set(2, "no answer");
+  expect(pass(30)).toEqual(['cannot reach a peer {"peerId":2,"reason":"no answer"}']);
+  troubles.set(2, null);
+  expect(pass(30)).toEqual(['reaches a peer again {"peerId":2}']);
+});
+
+test("reasons that change all the time don't fill the log", () => {
+  for (let second = 0; second < 60; second += 1) {
+    troubles.set(2, second % 2 === 0 ? REFUSED : "no answer");
+    pass(1);
+  }
+  expect(lines.length).toBeGreaterThan(1);
+  expect(lines.length).toBeLessThanOrEqual(7);
+});
+
+test("a peer that was removed is no longer logged", () => {
+  troubles.set(2, REFUSED);
+  pass(5);
+  troubles.delete(2);
+  expect(pass(70)).toEqual([]);
+});
+
+test("without a leader for long, it is logged what is missing, now and then", () => {
+  troubles.set(2, REFUSED).set(3, "no answer");
+  const noLeader = (): string[] => lines.filter((line) => line.startsWith("no leader"));
+  pass(20);
+  expect(noLeader()).toEqual([]);
+  status = { ...status, role: "follower", leaderId: null };
+  pass(4);
+  expect(noLeader()).toEqual([]);
+  pass(3);
+  expect(noLeader()).toEqual([
+    `no leader for 5 s: reaches 1 of 3 voters (itself); 2 are needed; node 2: ${REFUSED}; node 3: no answer`,
+  ]);
+  pass(60);
+  expect(noLeader()).toHaveLength(2);
+  expect(noLeader()[1]).toContain(
+    "2 are needed (if they are lost for good, see --recover); node 2",
+  );
+  const learner = { ...status.configuration, voters: [2, 3], learners: [1] };
+  status = { ...status, configuration: learner };
+  pass(120);
+  expect(noLeader()).toHaveLength(2);
+});
+
+test("of two majorities the one that lacks somebody counts; if none does, that is said", () => {
+  const troubled = new Map([2, 3, 4, 5].map((id) => [id, id > 3 ? REFUSED : null]));
+  const joint = { voters: [1, 2, 3], votersOutgoing: [1, 4, 5] };
+  expect(whatIsMissing(1, joint, troubled)).toBe(
+    `reaches 1 of 3 voters (itself); 2 are needed; node 4: ${REFUSED}; node 5: ${REFUSED}`,
+  );
+  const one = { voters: [1, 2, 4, 6], votersOutgoing: [] };
+  expect(whatIsMissing(1, one, troubled)).toBe(
+    `reaches 2 of 4 voters (itself, node 2); 3 are needed; node 4: ${REFUSED}; node 6: not known here`,
+  );
+  const enough = { voters: [1, 2, 4], votersOutgoing: [] };
+  expect(whatIsMissing(1, enough, troubled)).toMatch(/^reaches 2 of 3 .* may follow a leader/);
+});

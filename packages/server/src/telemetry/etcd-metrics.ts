@@ -1,0 +1,143 @@
+/** What etcd measures and so do we, by etcd's names: its dashboards and alerts go on working. */
+import type { DescService } from "@bufbuild/protobuf";
+import type { NodeId } from "@raftarium/node";
+import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
+import { Counter, Gauge, Histogram, exponentialBuckets, type Registry } from "prom-client";
+import { addCounter, addGauge, type Measured, type RequestListener } from "./measuring.ts";
+import { API_VERSION } from "../services/maintenance.ts";
+
+const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];
+
+/** Returns what is to be called for each request that ended. */
+export function addEtcdMetrics(registry: Registry, measured: Measured): RequestListener {
+  const { node, storage, hosted } = measured;
+  const registers = [registry];
+  const gauges: Readonly<Record<string, readonly [help: string, read: () => number]>> = {
+    server_has_leader: [
+      "1 while this node knows a leader",
+      () => Number(node.status().leaderId !== null),
+    ],
+    server_is_leader: ["1 while this node leads", () => Number(node.status().role === "leader")],
+    server_is_learner: ["1 while this node has no vote", () => Number(isLearner(node.status()))],
+    server_proposals_committed_total: ["Entries committed", () => node.status().commitIndex],
+    server_proposals_applied_total: ["Entries applied", () => node.status().appliedIndex],
+    mvcc_db_total_size_in_bytes: ["Log and snapshots on disk", () => storage.stats().diskBytes],
+    server_quota_backend_bytes: [
+      "Size of log and snapshots at which the disk counts as full",
+      () => storage.stats().diskBytes + measured.freeBytes(),
+    ],
+    ...(hosted.kind === "kv" && {
+      mvcc_db_total_size_in_use_in_bytes: [
+        "Keys, values and their history",
+        () => hosted.machine.stats().byteCount,
+      ],
+      debugging_mvcc_current_revision: ["Newest revision", () => hosted.machine.stats().revision],
+    }),
+  };
+  for (const [name, [help, read]] of Object.entries(gauges)) {
+    addGauge(registry, `etcd_${name}`, help, read);
+  }
+  const version = { name: "etcd_server_version", help: "1 for the version of etcd's API" };
+  new Gauge({ ...version, labelNames: ["server_version"], registers }).set(
+    { server_version: API_VERSION },
+    1,
+  );
+  addCounter(
+    registry,
+    "etcd_server_leader_changes_seen_total",
+    "Leaders that this node has learned of since it started",
+    () => measured.leaderChanges.count,
+  );
+  addDiskMetrics(registry, measured);
+  addPeerMetrics(registry, measured);
+  return addRequestMetrics(registry);
+}
+
+function addDiskMetrics(registry: Registry, { storage }: Measured): void {
+  const shared = { buckets: exponentialBuckets(0.001, 2, 14), registers: [registry] };
+  const durations = {
+    log: new Histogram({
+      name: "etcd_disk_wal_fsync_duration_seconds",
+      help: "Duration of each fsync of the write-ahead log",
+      ...shared,
+    }),
+    // etcd makes its applied state durable with backend commits. Here snapshots do that.
+    snapshot: new Histogram({
+      name: "etcd_disk_backend_commit_duration_seconds",
+      help: "Duration of each fsync of a snapshot file",
+      ...shared,
+    }),
+  };
+  storage.observeSyncs((file, durationUs) => durations[file].observe(durationUs / 1e6));
+}
+
+function addPeerMetrics(registry: Registry, { transport }: Measured): void {
+  const shared = { labelNames: ["To"], registers: [registry] };
+  const roundTrips = new Histogram({
+    name: "etcd_network_peer_round_trip_time_seconds",
+    help: "Round-trip time of pings on the connection to a peer",
+    buckets: exponentialBuckets(0.0001, 2, 16),
+    ...shared,
+  });
+  transport.observeRoundTrips((peerId, ms) => roundTrips.observe(peerLabel(peerId), ms / 1000));
+  void new Counter({
+    name: "etcd_network_peer_sent_failures_total",
+    help: "Messages to a peer that were dropped instead of sent",
+    ...shared,
+    collect() {
+      this.reset();
+      for (const [peerId, count] of transport.sendFailures()) this.inc(peerLabel(peerId), count);
+    },
+  });
+}
+
+/** etcd writes member ids in hexadecimal. */
+function peerLabel(peerId: NodeId): { To: string } {
+  return { To: peerId.toString(16) };
+}
+
+function addRequestMetrics(registry: Registry): RequestListener {
+  const registers = [registry];
+  const labelNames = ["grpc_type", "grpc_service", "grpc_method"];
+  const handled = new Counter({
+    name: "grpc_server_handled_total",
+    help: "Requests that ended, refused ones included",
+    labelNames: [...labelNames, "grpc_code"],
+    registers,
+  });
+  const handling = new Histogram({
+    name: "grpc_server_handling_seconds",
+    help: "Time from the arrival of a request to its response",
+    labelNames,
+    registers,
+  });
+  const failedProposals = new Counter({
+    name: "etcd_server_proposals_failed_total",
+    help: "Writes that failed because they could not be committed in time",
+    registers,
+  });
+  const serviceOf = new Map(
+    SERVICES.flatMap(({ typeName, methods }) => methods.map(({ name }) => [name, typeName])),
+  );
+  return (method, code, seconds, { isWrite, forwardedBy }) => {
+    // As in etcd, only the node that the client contacted counts a request.
+    if (forwardedBy !== null) return;
+    if (isWrite && (code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED")) failedProposals.inc();
+    const grpc_service = serviceOf.get(method);
+    if (grpc_service === undefined) return;
+    const labels = { grpc_type: "unary", grpc_service, grpc_method: method };
+    handled.inc({ ...labels, grpc_code: goName(code) });
+    handling.observe(labels, seconds);
+  };
+}
+
+function isLearner({ id, configuration }: ReturnType<Measured["node"]["status"]>): boolean {
+  return configuration.learners.includes(id);
+}
+
+/** Go has `NotFound` where others have `NOT_FOUND`. */
+function goName(code: string): string {
+  if (code === "OK") return code;
+  if (code === "CANCELLED") return "Canceled";
+  return code.toLowerCase().replace(/(?:^|_)([a-z])/g, (_, first: string) => first.toUpperCase());
+}

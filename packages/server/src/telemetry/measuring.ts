@@ -1,0 +1,53 @@
+/** What metrics are made of. */
+import type { KvMachine } from "@raftarium/kv";
+import type { NodeApi } from "@raftarium/node";
+import type { OpenedStorage } from "@raftarium/storage";
+import type { PeerTransport } from "@raftarium/transport";
+import { Counter, Gauge, type Registry } from "prom-client";
+import type { ServiceHost } from "../rpc/host.ts";
+
+/** Records a finished request. `method` is the RPC's name and `code` gRPC's, such as `NOT_FOUND`. */
+export type RequestListener = NonNullable<ServiceHost["requestEnded"]>;
+
+export interface Measured {
+  readonly node: Pick<NodeApi<never>, "status">;
+  readonly storage: Pick<OpenedStorage, "stats" | "observeSyncs">;
+  /** Returns by how many bytes the data can grow before writes are refused. */
+  readonly freeBytes: () => number;
+  readonly leaderChanges: { readonly count: number };
+  readonly transport: Pick<PeerTransport, "stats" | "sendFailures" | "observeRoundTrips">;
+  readonly hosted:
+    | { readonly kind: "kv"; readonly machine: Pick<KvMachine, "stats"> }
+    | { readonly kind: "custom" };
+}
+
+/** A metric that is read when somebody asks for it. */
+export function addGauge(registry: Registry, name: string, help: string, read: () => number): void {
+  // The registry keeps it.
+  void new Gauge({
+    name,
+    help,
+    registers: [registry],
+    collect() {
+      this.set(read());
+    },
+  });
+}
+
+/** Adds a counter whose value is kept elsewhere and read at each scrape. */
+export function addCounter(
+  registry: Registry,
+  name: string,
+  help: string,
+  read: () => number,
+): void {
+  void new Counter({
+    name,
+    help,
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(read());
+    },
+  });
+}
