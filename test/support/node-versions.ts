@@ -12,7 +12,7 @@ const FETCH_MS_MAX = 600_000;
 const FOLDER = "node_modules/.cache/node";
 
 export const VERSION_TESTS = [
-  "packages/protocol/src/grpc/",
+  "packages/grpc/src/",
   "packages/transport/src/peer-stream.test.ts",
   "packages/transport/src/passing.test.ts",
   "packages/disk/src/disk.test.ts",

@@ -10,7 +10,7 @@ import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
 import { NO_TOKEN } from "@raftarium/client/login";
-import { printed } from "@raftarium/launch";
+import { printed } from "@raftarium/system";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Io } from "./io.ts";
 

@@ -1,5 +1,5 @@
 /** `recording FILE`: what happened in a recording, in words, oldest first. */
-import { TooLongError } from "@raftarium/protocol/bounded-files";
+import { TooLongError } from "@raftarium/system/bounded-files";
 import { createFold } from "@raftarium/observer";
 import { createFeed, wordsText, type FeedLine } from "@raftarium/words";
 import { RecordingError, openRecording, type SavedRecording } from "@raftarium/recording/file";

@@ -1,5 +1,5 @@
 /** raft-client: the command-line client. `pnpm raft-client --help` */
-import { keepCompiled } from "@raftarium/launch";
+import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();
 const [{ processIo }, { main, reportUnexpected }] = await Promise.all([

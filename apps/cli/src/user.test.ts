@@ -1,8 +1,8 @@
 /** Tests how raft-client finds its credentials, and its exit code when something unexpected happens. */
 import { Server, status as Status } from "@grpc/grpc-js";
 import { Auth, KV } from "@raftarium/protocol/etcd";
-import { StatusError, addService } from "@raftarium/protocol/grpc";
-import { bind } from "@raftarium/protocol/testing/servers";
+import { StatusError, addService } from "@raftarium/grpc";
+import { bind } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
 import { run, type World } from "./testing/run.ts";

@@ -1,7 +1,7 @@
 /** raft-node: one process, one Raft node. `pnpm raft-node --config FILE`. */
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
-import { outliveOutput, say } from "@raftarium/launch";
+import { outliveOutput, say } from "@raftarium/system";
 import { explainEtcdFlags, warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import { describeConfig } from "@raftarium/server/config/report";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";

@@ -5,8 +5,8 @@ import { get } from "node:https";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority } from "@raftarium/protocol/testing";
-import { CertificateFiles } from "@raftarium/protocol/tls";
+import { createAuthority } from "@raftarium/grpc/testing";
+import { CertificateFiles } from "@raftarium/grpc/tls";
 import { expect, onTestFinished, test } from "vitest";
 import { listenGateway } from "./gateway.ts";
 

@@ -3,7 +3,7 @@
  * `pnpm dev` and `pnpm start` run this; `--help` lists the flags.
  */
 import { fileURLToPath } from "node:url";
-import { keepCompiled } from "@raftarium/launch";
+import { keepCompiled } from "@raftarium/system";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 

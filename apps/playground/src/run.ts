@@ -1,7 +1,7 @@
 /** From the command line to a running playground, and to its end. */
 import { ConnectError } from "@connectrpc/connect";
 import { CommanderError } from "commander";
-import { onLaunchersEnd, outliveOutput, say } from "@raftarium/launch";
+import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { parseAttachOptions } from "./attached/options.ts";
 import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
 import { isEverywhere } from "./http/page-address.ts";

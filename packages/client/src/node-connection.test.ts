@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer as createHttp2Server, type ServerHttp2Session } from "node:http2";
 import { createServer, type Socket } from "node:net";
-import { listen, servePuts } from "@raftarium/protocol/testing/servers";
+import { listen, servePuts } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectNodes, type ConnectOptions } from "./connect.ts";
 

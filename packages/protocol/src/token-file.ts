@@ -1,5 +1,5 @@
 /** Reads tokens. No error message contains any part of a token. */
-import { readSmallFile } from "./bounded-files.ts";
+import { readSmallFile } from "@raftarium/system/bounded-files";
 import { encodingOf } from "./file-text.ts";
 
 /** Matches a character that gRPC metadata cannot carry. */

@@ -1,5 +1,5 @@
 /** `pnpm simulate`: see `options.ts` for what it takes. */
-import { keepCompiled } from "@raftarium/launch";
+import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();
 const { main } = await import("./program.ts");

@@ -1,6 +1,6 @@
 /** One thread of several: runs one seed after the other, until none is left. */
 import { parentPort, workerData } from "node:worker_threads";
-import { keepCompiled } from "@raftarium/launch";
+import { keepCompiled } from "@raftarium/system";
 import type { Shared } from "./runner.ts";
 
 keepCompiled();

@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { SERVER_OPTIONS } from "./index.ts";
 import { encodeHello, readFrame } from "./exchange.ts";
 import { append, envelope, heartbeat, snapshotChunk, voteResponse } from "@raftarium/node/testing";
-import { bind } from "@raftarium/protocol/testing/servers";
+import { bind } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
 import { exchange, frameOf, greet, hello, send } from "./testing/raw.ts";
 

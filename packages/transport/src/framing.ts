@@ -1,6 +1,6 @@
 /** gRPC's messages on one HTTP/2 stream, both ways, whichever end it is. */
 import type { Http2Stream } from "node:http2";
-import { PREFIX_BYTES } from "@raftarium/protocol/grpc";
+import { PREFIX_BYTES } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
 import type { Sink } from "./outbound-stream.ts";
 

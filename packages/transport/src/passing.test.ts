@@ -7,7 +7,7 @@ import type { Peer } from "./testing/peers.ts";
 import { greet } from "./testing/raw.ts";
 import { readFrame } from "./exchange.ts";
 import { encodeFrame } from "@raftarium/protocol";
-import { viewAsBuffer } from "@raftarium/protocol/grpc";
+import { viewAsBuffer } from "@raftarium/grpc";
 
 const request = (text: string): NewRequest => ({
   method: "/a.B/C",

@@ -5,7 +5,7 @@
  */
 import { status as Status } from "@grpc/grpc-js";
 import { encodeFrame, type PassedAnswer, type PassedRequest } from "@raftarium/protocol";
-import { OUTCOME_HEADER, viewAsBuffer } from "@raftarium/protocol/grpc";
+import { OUTCOME_HEADER, viewAsBuffer } from "@raftarium/grpc";
 import type { Sink } from "./outbound-stream.ts";
 
 /** Larger requests would hold up Raft's messages. */

@@ -1,8 +1,8 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority } from "@raftarium/protocol/testing";
-import { CertificateFiles } from "@raftarium/protocol/tls";
+import { createAuthority } from "@raftarium/grpc/testing";
+import { CertificateFiles } from "@raftarium/grpc/tls";
 import { expect, test } from "vitest";
 import { createPeerSecurity } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";

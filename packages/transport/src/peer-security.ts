@@ -2,7 +2,7 @@
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
-import { identityOf, type CertificateFiles } from "@raftarium/protocol/tls";
+import { identityOf, type CertificateFiles } from "@raftarium/grpc/tls";
 
 /**
  * The server name by which a node asks for another: clients and nodes come to the same port, and each

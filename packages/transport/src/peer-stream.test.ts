@@ -2,7 +2,7 @@
 import { createServer } from "node:http2";
 import type { Http2Server, ServerHttp2Stream } from "node:http2";
 import { status } from "@grpc/grpc-js";
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
 import { PeerStream } from "./peer-stream.ts";

@@ -15,7 +15,7 @@ import {
   vote,
   voteResponse,
 } from "@raftarium/node/testing";
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { dialRaw, frameOf, greet, hello, send } from "./testing/raw.ts";

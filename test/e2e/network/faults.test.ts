@@ -3,7 +3,7 @@
  * deterministic, as all that runs for real.
  */
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
 import type { Member } from "../processes/cluster.ts";
 import { eventually } from "../processes/spawn.ts";

@@ -1,6 +1,6 @@
 /** How soon a host is of use again whose packets vanished for long. */
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
 import type { Member } from "../processes/cluster.ts";
 import { eventually } from "../processes/spawn.ts";

@@ -18,7 +18,7 @@ import {
   RangeRequest_SortTarget,
 } from "@raftarium/protocol/etcd";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
-import { callUnary, httpPathsOf } from "@raftarium/protocol/grpc";
+import { callUnary, httpPathsOf } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 
 /** How a server is asked: as its gRPC clients do, or by HTTP and JSON on the same port. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished, test } from "vitest";
 import { base64Of, playgroundOf } from "../processes/playground.ts";
 import { eventually, run } from "../processes/spawn.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { beforeAll } from "vitest";
 import { startCluster } from "../processes/cluster.ts";
 import { freePorts } from "../processes/ports.ts";

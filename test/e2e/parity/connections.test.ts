@@ -5,8 +5,8 @@ import { Server } from "@grpc/grpc-js";
 import { watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
-import { addService } from "@raftarium/protocol/grpc";
-import { bind, listen } from "@raftarium/protocol/testing/servers";
+import { addService } from "@raftarium/grpc";
+import { bind, listen } from "@raftarium/grpc/testing/servers";
 import { SERVER_OPTIONS } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 

@@ -9,7 +9,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
 import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { eventually, run } from "../processes/spawn.ts";
 import { answerOf, ask, endsEtcd, type Way } from "./ask.ts";
 import { both, installed, useBoth } from "./both.ts";

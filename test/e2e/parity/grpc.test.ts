@@ -17,8 +17,8 @@ import {
   callUnary,
   createHealth,
   unary,
-} from "@raftarium/protocol/grpc";
-import type { HealthService } from "@raftarium/protocol/grpc";
+} from "@raftarium/grpc";
+import type { HealthService } from "@raftarium/grpc";
 import type { HealthCheckResponse } from "@raftarium/protocol/health";
 import {
   Health,
@@ -27,7 +27,7 @@ import {
 import { KV } from "@raftarium/protocol/etcd";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { ServerReflection } from "@raftarium/protocol/reflection";
-import { bind } from "@raftarium/protocol/testing/servers";
+import { bind } from "@raftarium/grpc/testing/servers";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 let server: Server;

@@ -1,6 +1,6 @@
 /** Our client at real nodes' ports, one of which leaves while requests are on their way to it. */
 import { connectNodes } from "@raftarium/client/connect";
-import { servePuts, type Put } from "@raftarium/protocol/testing/servers";
+import { servePuts, type Put } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));

@@ -5,7 +5,7 @@
 import type { Client } from "@grpc/grpc-js";
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { answerOf, type Way } from "./ask.ts";

@@ -8,7 +8,7 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { bytesOf } from "@raftarium/kv";
 import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { answerOf, type Way } from "./ask.ts";
 import { both, installed, useBoth } from "./both.ts";

@@ -13,7 +13,7 @@ import {
   type WatchResponse,
 } from "@raftarium/protocol/etcd";
 import { EventSchema } from "@raftarium/protocol/mvcc";
-import { callBothWays, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { commandArbitrary, keyArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { ServiceError } from "@grpc/grpc-js";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { afterEach, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { startCluster, type Member, type TestCluster } from "./cluster.ts";

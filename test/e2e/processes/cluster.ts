@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { credentials, Client } from "@grpc/grpc-js";
 import { stringify } from "yaml";
 import { Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { bundleNode } from "../../../apps/playground/src/local/bundle.ts";
 import { freePorts } from "./ports.ts";
 import { end, eventually, run, type Running } from "./spawn.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import { AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { ADVICE_HEADER } from "@raftarium/protocol/refusal";
 import { afterEach, expect } from "vitest";
 import { startCluster, type Member, type TestCluster } from "./cluster.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { expectShortWindows } from "./leaderless.ts";

@@ -1,6 +1,6 @@
 /** Tests that the series of etcd's alert rules follow what happens to a cluster of real nodes. */
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { beforeAll, expect, test } from "vitest";
 import { startCluster, type Member, type TestCluster } from "./cluster.ts";
 import { eventually } from "./spawn.ts";

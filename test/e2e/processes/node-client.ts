@@ -3,7 +3,7 @@ import { fromJson, toJson } from "@bufbuild/protobuf";
 import type { DescMethodUnary, JsonValue } from "@bufbuild/protobuf";
 import { Client, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { Refusal, type AskOptions, type KeyValueClient } from "./playground.ts";
 
 const { rangeStream: _, ...UNARY } = KV.method;

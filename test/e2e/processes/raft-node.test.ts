@@ -4,7 +4,7 @@ import { homedir, setPriority } from "node:os";
 import { join } from "node:path";
 import { Client, Metadata, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { beforeAll, describe, expect, test } from "vitest";
 import { nodeProgram, startCluster, type Member, type TestCluster } from "./cluster.ts";
 import { freePorts } from "./ports.ts";

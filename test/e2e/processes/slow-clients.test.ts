@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { beforeAll, expect, test } from "vitest";
 import { startCluster, type Member } from "./cluster.ts";
 import { end, eventually, run, type Running } from "./spawn.ts";

@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
-import { callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callServerStream, callUnary } from "@raftarium/grpc";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { ObserverService, type NodeView } from "@raftarium/protocol/observer";
 import { beforeAll, expect, test } from "vitest";

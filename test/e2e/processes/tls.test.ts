@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { bytesOf } from "@raftarium/bytes";
 import { openSession, type Outcome } from "@raftarium/client";
 import { connectNodes, type ConnectOptions } from "@raftarium/client/connect";
-import { createAuthority, type TestAuthority } from "@raftarium/protocol/testing";
+import { createAuthority, type TestAuthority } from "@raftarium/grpc/testing";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { startCluster, type TestCluster } from "./cluster.ts";

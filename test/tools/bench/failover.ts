@@ -1,7 +1,7 @@
 /** From SIGKILL of the leader to the next acknowledged write. */
 import type { Client } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { ELECTION_TIMEOUT_MS_MAX, type TestCluster } from "../../e2e/processes/cluster.ts";
 
 export interface Failover {

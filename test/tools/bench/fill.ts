@@ -1,7 +1,7 @@
 /** Fills a store for a measurement. */
 import type { Client } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { eventually } from "../../e2e/processes/spawn.ts";
 
 export const VALUE_BYTES = 256;

@@ -1,7 +1,7 @@
 /** Closed-loop load: each client sends its next request when the last one is answered. */
 import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 
 export type Operation = "put" | "get";
 

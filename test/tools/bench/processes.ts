@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import type { Client } from "@grpc/grpc-js";
 import { Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 
 /** Linux counts in hundredths of a second, whatever the kernel's own tick is: proc(5), times(2). */
 const US_PER_TICK = 10_000;

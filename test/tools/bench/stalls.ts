@@ -12,7 +12,7 @@ import {
   RangeRequest_SortOrder as Order,
   RangeRequest_SortTarget as Target,
 } from "@raftarium/protocol/etcd";
-import { callForBytes, callUnary } from "@raftarium/protocol/grpc";
+import { callForBytes, callUnary } from "@raftarium/grpc";
 import { startCluster, type Member, type TestCluster } from "../../e2e/processes/cluster.ts";
 import { freePorts } from "../../e2e/processes/ports.ts";
 import { eventually } from "../../e2e/processes/spawn.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
-import { createAuthority } from "@raftarium/protocol/testing";
+import { createAuthority } from "@raftarium/grpc/testing";
 import { startCluster } from "../../e2e/processes/cluster.ts";
 import { BESIDE, compare, contenders, type Row } from "./against.ts";
 

@@ -1,7 +1,7 @@
 /** What watchers cost a node: its processor time for a put with many of them, to that without any. */
 import { Client, credentials } from "@grpc/grpc-js";
 import { KV, Watch } from "@raftarium/protocol/etcd";
-import { callUnary, toMethodDefinition } from "@raftarium/protocol/grpc";
+import { callUnary, toMethodDefinition } from "@raftarium/grpc";
 import { startCluster, type Member } from "../../e2e/processes/cluster.ts";
 import { eventually } from "../../e2e/processes/spawn.ts";
 import { processorUs } from "./processes.ts";

@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { EXIT } from "../exit-code.ts";
 import { run } from "../testing/run.ts";

@@ -3,9 +3,9 @@ import type { DescService } from "@bufbuild/protobuf";
 import { Server, status as Status } from "@grpc/grpc-js";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { MembershipService } from "@raftarium/protocol/machine";
-import { StatusError, addService, type ServiceImplementation } from "@raftarium/protocol/grpc";
+import { StatusError, addService, type ServiceImplementation } from "@raftarium/grpc";
 import { Metadata } from "@grpc/grpc-js";
-import { bind } from "@raftarium/protocol/testing/servers";
+import { bind } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
 import { run, type Run, type World } from "./run.ts";
 

@@ -1,5 +1,5 @@
 /** `raftarium agent`: from its files to running nodes, and to their end. */
-import { onLaunchersEnd, outliveOutput, say } from "@raftarium/launch";
+import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";

@@ -1,6 +1,6 @@
 /** `pnpm agent`. */
 import { fileURLToPath } from "node:url";
-import { keepCompiled } from "@raftarium/launch";
+import { keepCompiled } from "@raftarium/system";
 
 // The nodes, processes of ours, share it.
 process.env["NODE_COMPILE_CACHE"] = keepCompiled();

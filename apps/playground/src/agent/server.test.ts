@@ -4,7 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { createAuthority } from "@raftarium/protocol/testing";
+import { createAuthority } from "@raftarium/grpc/testing";
 import { createSupervisor } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { serve } from "./server.ts";

@@ -2,10 +2,10 @@
 import { createServer as createPlainServer, type IncomingMessage } from "node:http";
 import { createServer as createTlsServer, type Server } from "node:https";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { say } from "@raftarium/launch";
+import { say } from "@raftarium/system";
 import { healths } from "@raftarium/protocol";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { CertificateFiles, type TlsFiles } from "@raftarium/protocol/tls";
+import { CertificateFiles, type TlsFiles } from "@raftarium/grpc/tls";
 import type { Supervisor } from "@raftarium/supervisor";
 import { TCP_KEEP_ALIVE } from "@raftarium/server/net/port";
 import { refusal } from "../http/origin-guard.ts";

@@ -3,7 +3,7 @@ import { ConnectError, createClient, type Client, type Interceptor } from "@conn
 import { createConnectTransport } from "@connectrpc/connect-node";
 import type { Health } from "@raftarium/observer";
 import { healths } from "@raftarium/protocol";
-import { readCertificates } from "@raftarium/protocol/bounded-files";
+import { readCertificates } from "@raftarium/system/bounded-files";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { failed } from "../base/errors.ts";
 import type { HandAction } from "./hand-commands.ts";

@@ -5,7 +5,7 @@
 import { createClient } from "@connectrpc/connect";
 import { bestInformed, leaderOf, nodeById, type ClusterNode } from "@raftarium/observer";
 import { Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
-import { CertificateFiles } from "@raftarium/protocol/tls";
+import { CertificateFiles } from "@raftarium/grpc/tls";
 import { sleep } from "../base/clock.ts";
 import { createCluster, type Cluster } from "../cluster/cluster.ts";
 import { createMemberChanges } from "../local/member-changes.ts";

@@ -10,11 +10,11 @@ import {
 } from "@grpc/grpc-js";
 import { NO_TOKEN } from "@raftarium/client/login";
 import { Auth, Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { ATTACH_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
 import { nowUs, sleep } from "../base/clock.ts";
-import { hostIn, identityOf, type CertificateFiles } from "@raftarium/protocol/tls";
+import { hostIn, identityOf, type CertificateFiles } from "@raftarium/grpc/tls";
 import { lookAtEtcd, type EtcdSight, type Query } from "./etcd.ts";
 import type { LinkOptions } from "../cluster/node-link.ts";
 

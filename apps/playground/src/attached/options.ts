@@ -2,7 +2,7 @@
 import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
 import { parseToken, readTokenFile } from "@raftarium/protocol/token-file";
 import { Command, InvalidArgumentError } from "commander";
-import { saidErrors } from "@raftarium/launch";
+import { saidErrors } from "@raftarium/system";
 import {
   PORT_MAX,
   beyondHere,

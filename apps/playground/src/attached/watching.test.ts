@@ -1,7 +1,7 @@
 import { Server, status as Status } from "@grpc/grpc-js";
-import { StatusError, addService } from "@raftarium/protocol/grpc";
+import { StatusError, addService } from "@raftarium/grpc";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
-import { bind } from "@raftarium/protocol/testing/servers";
+import { bind } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AttachedProcesses } from "./attached-processes.ts";
 import { Watching, type WatchingOptions } from "./watching.ts";

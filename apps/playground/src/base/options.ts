@@ -1,7 +1,7 @@
 /** The playground's command line. */
 import { isIP } from "node:net";
 import { Command, InvalidArgumentError } from "commander";
-import { saidErrors } from "@raftarium/launch";
+import { saidErrors } from "@raftarium/system";
 import { NODES_MAX, SPEED_MAX, SPEED_MIN } from "@raftarium/faults";
 import { originOf } from "../http/origin-guard.ts";
 

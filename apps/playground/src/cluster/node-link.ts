@@ -11,7 +11,7 @@ import { NodeControlService } from "@raftarium/protocol/control";
 import { Auth } from "@raftarium/protocol/etcd";
 import { ATTACH_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { ObserverService } from "@raftarium/protocol/observer";
-import type { CertificateFiles } from "@raftarium/protocol/tls";
+import type { CertificateFiles } from "@raftarium/grpc/tls";
 import type { UserLogin } from "../attached/user-login.ts";
 import { sleep } from "../base/clock.ts";
 import { asOperator } from "../base/operator.ts";

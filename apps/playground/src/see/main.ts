@@ -1,6 +1,6 @@
 /** `pnpm see`: the page is built from its sources if they are newer. */
 import { fileURLToPath } from "node:url";
-import { keepCompiled } from "@raftarium/launch";
+import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();
 const root = fileURLToPath(new URL("../../../..", import.meta.url));

@@ -1,6 +1,6 @@
 /** The command line of `raftarium see`. */
 import { Command } from "commander";
-import { saidErrors } from "@raftarium/launch";
+import { saidErrors } from "@raftarium/system";
 import { PORT_MAX, whole } from "../base/options.ts";
 
 export interface SeeOptions {

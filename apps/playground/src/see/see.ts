@@ -11,7 +11,7 @@ import {
   type Reader,
   type Run,
 } from "@raftarium/any-raft";
-import { onLaunchersEnd, outliveOutput, say } from "@raftarium/launch";
+import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { CommanderError } from "commander";
 import type { Page } from "../gateway.ts";
 import { keepOutput } from "./kept-output.ts";

@@ -1,7 +1,7 @@
 /** The runs, as a table for a terminal: what each test says of itself, and what broke in it. */
 import { styleText } from "node:util";
 import type { Finding, Run, Skipped } from "@raftarium/any-raft";
-import { printed } from "@raftarium/launch";
+import { printed } from "@raftarium/system";
 import { wordsText } from "@raftarium/words";
 
 export interface TableOptions {

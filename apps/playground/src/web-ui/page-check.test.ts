@@ -1,4 +1,4 @@
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { createServer } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
 import { askForPage, type Asked } from "./page-check.ts";

@@ -1,5 +1,5 @@
 /** ObserverService: a node's observations as a stream. */
-import { unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import type { ObserverService } from "@raftarium/protocol/observer";
 import { observationToWire } from "@raftarium/protocol";
 import { nowUs } from "../base/clock.ts";

@@ -7,7 +7,7 @@ import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callServerStream, callUnary } from "@raftarium/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, test } from "vitest";

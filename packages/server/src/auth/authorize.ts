@@ -1,6 +1,6 @@
 /** Handlers that answer only who may ask. */
 import type { DescService } from "@bufbuild/protobuf";
-import { withCheck, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import { withCheck, type ServiceHandlers } from "@raftarium/grpc";
 import type { Askers } from "./principals.ts";
 import { needOf } from "./permissions.ts";
 

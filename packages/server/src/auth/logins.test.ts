@@ -1,7 +1,7 @@
 /** Tests password changes, and logins under load or without a leader. */
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { refusalOf } from "../testing/scripted-node.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";

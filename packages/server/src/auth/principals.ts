@@ -3,7 +3,7 @@ import { timingSafeEqual } from "node:crypto";
 import { status as Status } from "@grpc/grpc-js";
 import { ERRORS, type Asked, type Asker, type KvMachine, type User } from "@raftarium/kv";
 import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
-import { StatusError, type Call, type Caller } from "@raftarium/protocol/grpc";
+import { StatusError, type Call, type Caller } from "@raftarium/grpc";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { JsonTokens } from "./jwt.ts";
 import { Tokens } from "./tokens.ts";

@@ -1,6 +1,6 @@
 /** Tests that nodes share the use of tokens. */
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import type { Answering } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";

@@ -7,7 +7,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { NodeId } from "@raftarium/node";
-import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { TokenService } from "@raftarium/protocol/machine";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";

@@ -20,10 +20,10 @@ import {
 import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary, httpPathsOf } from "@raftarium/protocol/grpc";
+import { callBothWays, callServerStream, callUnary, httpPathsOf } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, TokenService } from "@raftarium/protocol/machine";
-import { createAuthority } from "@raftarium/protocol/testing";
+import { createAuthority } from "@raftarium/grpc/testing";
 import { SERVER_OPTIONS, createPeerSecurity } from "@raftarium/transport";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseConfig } from "../config/load.ts";

@@ -2,7 +2,7 @@
 import { status as Status, type Metadata, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf, encodeCommand, textOf, type UsersRequest } from "@raftarium/kv";
 import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { ROOT_LOGIN, addRoot, serveWithAuth, withToken } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";

@@ -6,7 +6,7 @@
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { ADVICE, REFUSALS, type KvErrorCode, type KvFailure } from "@raftarium/kv";
 import type { DoubtReason, FailureReason, NodeApi, RequestEnd } from "@raftarium/node";
-import { StatusError } from "@raftarium/protocol/grpc";
+import { StatusError } from "@raftarium/grpc";
 import { ADVICE_HEADER, OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
 import type { RefusalReason } from "@raftarium/protocol/refusal";
 import { exclusionText, membershipOf, misplacedText } from "../telemetry/membership-log.ts";

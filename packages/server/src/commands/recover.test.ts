@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { createLog } from "../base/logger.ts";

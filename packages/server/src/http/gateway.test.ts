@@ -1,5 +1,5 @@
 /** By HTTP and JSON; test/e2e/parity holds the answers to requests of a kind against etcd's own. */
-import { bind, listen } from "@raftarium/protocol/testing/servers";
+import { bind, listen } from "@raftarium/grpc/testing/servers";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, request as send } from "node:http";

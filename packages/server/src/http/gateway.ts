@@ -1,7 +1,7 @@
 /** What the node answers to HTTP: etcd's JSON gateway, and the pages that etcd has beside it. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { status as Status } from "@grpc/grpc-js";
-import type { JsonCalls } from "@raftarium/protocol/grpc";
+import type { JsonCalls } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "@raftarium/transport";
 import { API_VERSION } from "../services/maintenance.ts";
 import type { Metrics } from "../telemetry/metrics.ts";

@@ -5,7 +5,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { constants, createServer } from "node:http2";
 import type { Server } from "@grpc/grpc-js";
-import { takeNonGrpcStreams } from "@raftarium/protocol/grpc";
+import { takeNonGrpcStreams } from "@raftarium/grpc";
 import { REQUEST_MS_MAX } from "./connections.ts";
 
 /** Passes the server's non-gRPC requests to `listener`. Call this before the server accepts connections. */

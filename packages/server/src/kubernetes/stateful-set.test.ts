@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority } from "@raftarium/protocol/testing";
-import { listen } from "@raftarium/protocol/testing/servers";
+import { createAuthority } from "@raftarium/grpc/testing";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isWanted, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 

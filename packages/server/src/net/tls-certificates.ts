@@ -10,7 +10,7 @@ import {
   allowsUsage,
   hasExtendedKeyUsage,
   type TlsFiles,
-} from "@raftarium/protocol/tls";
+} from "@raftarium/grpc/tls";
 import { splitAddress } from "../base/address.ts";
 import { startsAlone } from "../config/rules.ts";
 import type { LoadedConfig, NodeConfig } from "../config/load.ts";

@@ -1,5 +1,5 @@
 /** The user that a client's certificate names, by its common name, as in etcd. */
-import type { Call } from "@raftarium/protocol/grpc";
+import type { Call } from "@raftarium/grpc";
 import { PEER_NAME } from "@raftarium/transport";
 
 export function certifiedName({ caller }: Pick<Call, "caller">): string | undefined {

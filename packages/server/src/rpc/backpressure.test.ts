@@ -1,4 +1,4 @@
-import { CloseListeners, type Caller } from "@raftarium/protocol/grpc";
+import { CloseListeners, type Caller } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import {
   BYTES_PER_TURN_MAX,

@@ -3,7 +3,7 @@
  * so answers for a client that asks for much and reads nothing must not all be made: beyond a limit
  * its requests wait, while those of others go on.
  */
-import type { Call } from "@raftarium/protocol/grpc";
+import type { Call } from "@raftarium/grpc";
 
 export interface UnsentLimits {
   /** The limit for one connection. */

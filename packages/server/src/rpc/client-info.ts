@@ -1,6 +1,6 @@
 /** Who asks, for people: what a call says of the program that made it. */
 import type { ClientView } from "@raftarium/observer";
-import type { Call } from "@raftarium/protocol/grpc";
+import type { Call } from "@raftarium/grpc";
 import { CLIENT_HEADER } from "@raftarium/protocol/headers";
 
 const AGENT_LENGTH_MAX = 120;

@@ -6,7 +6,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { NodeId } from "@raftarium/node";
 import type { PassedRequest } from "@raftarium/protocol";
-import { CloseListeners, unaryMethods, viewAsBuffer } from "@raftarium/protocol/grpc";
+import { CloseListeners, unaryMethods, viewAsBuffer } from "@raftarium/grpc";
 import type {
   Call,
   Caller,
@@ -14,7 +14,7 @@ import type {
   ServiceHandlers,
   StatusError,
   UnaryMethod,
-} from "@raftarium/protocol/grpc";
+} from "@raftarium/grpc";
 import type { Answering } from "@raftarium/transport";
 import { failed } from "../base/errors.ts";
 import { FORWARDED_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";

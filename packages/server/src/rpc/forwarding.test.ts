@@ -2,9 +2,9 @@ import { constants, createServer, type ServerHttp2Stream } from "node:http2";
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 

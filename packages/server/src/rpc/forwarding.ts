@@ -5,8 +5,8 @@
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import { placesOf, type LogIndex, type NodeId, type Unanswered } from "@raftarium/node";
-import type { StatusError } from "@raftarium/protocol/grpc";
-import { encodeRequest, viewAsBuffer } from "@raftarium/protocol/grpc";
+import type { StatusError } from "@raftarium/grpc";
+import { encodeRequest, viewAsBuffer } from "@raftarium/grpc";
 import {
   adviceOf,
   doubtOf,

@@ -6,8 +6,8 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { CloseListeners, encodeAnswer } from "@raftarium/protocol/grpc";
-import type { Call, Caller, UnaryHandler } from "@raftarium/protocol/grpc";
+import { CloseListeners, encodeAnswer } from "@raftarium/grpc";
+import type { Call, Caller, UnaryHandler } from "@raftarium/grpc";
 
 /** The parts of the client's call that an inner call inherits. */
 export type OuterCall = Pick<Call, "caller" | "cancelled">;

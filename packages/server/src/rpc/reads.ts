@@ -2,7 +2,7 @@
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import type { Asked } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
-import type { Pieces, StatusError, Call, Respond } from "@raftarium/protocol/grpc";
+import type { Pieces, StatusError, Call, Respond } from "@raftarium/grpc";
 import { Request, type Requests } from "./request.ts";
 import type { Writes } from "./writes.ts";
 

@@ -21,7 +21,7 @@ import {
   toStatusError,
   type Call,
   type Respond,
-} from "@raftarium/protocol/grpc";
+} from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import {
   CLIENT_HEADER,

@@ -1,7 +1,7 @@
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
-import { callBothWays, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 

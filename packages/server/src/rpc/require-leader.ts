@@ -6,13 +6,8 @@ import type { DescService } from "@bufbuild/protobuf";
 import { Leaderless } from "@raftarium/node";
 import type { NodeApi } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
-import { withCheck } from "@raftarium/protocol/grpc";
-import type {
-  Call,
-  ServerStreamCall,
-  ServiceHandlers,
-  StatusError,
-} from "@raftarium/protocol/grpc";
+import { withCheck } from "@raftarium/grpc";
+import type { Call, ServerStreamCall, ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { failureOf, removalOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 

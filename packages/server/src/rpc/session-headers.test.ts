@@ -3,7 +3,7 @@ import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
 import { TEXT } from "../base/errors.ts";

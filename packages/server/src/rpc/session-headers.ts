@@ -1,7 +1,7 @@
 /** Sessions as clients see them: headers on a write, and what their refusals mean. */
 import { status as Status } from "@grpc/grpc-js";
 import type { SessionNotice, SessionPosition } from "@raftarium/node";
-import type { StatusError, Caller } from "@raftarium/protocol/grpc";
+import type { StatusError, Caller } from "@raftarium/grpc";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { TEXT, failed, unknown } from "../base/errors.ts";
 

@@ -10,7 +10,7 @@ import { ERRORS, type Asked, type Asker } from "@raftarium/kv";
 import { Attempts, RETRY_MS, isSessionNotice, loggedCommand, ownedBy } from "@raftarium/node";
 import type { LogIndex, NodeApi, NodeId, ProposalOutcome, Steps, Term } from "@raftarium/node";
 import type { CommandIntent } from "@raftarium/observer";
-import { StatusError, type Pieces, type Call, type Respond } from "@raftarium/protocol/grpc";
+import { StatusError, type Pieces, type Call, type Respond } from "@raftarium/grpc";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
 import { failed, failureOf, kvFailure, removalOf } from "../base/errors.ts";
 import { Forwarder } from "./forwarding.ts";

@@ -1,4 +1,4 @@
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { createConnection, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TickSource } from "./tick-source.ts";

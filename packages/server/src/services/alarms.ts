@@ -7,7 +7,7 @@ import { status as Status } from "@grpc/grpc-js";
 import type { NodeId, RaftStatus } from "@raftarium/node";
 import { AlarmRequest_AlarmAction as Action, AlarmType } from "@raftarium/protocol/etcd";
 import type { AlarmMemberSchema, AlarmRequest } from "@raftarium/protocol/etcd";
-import type { StatusError } from "@raftarium/protocol/grpc";
+import type { StatusError } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 import type { ServiceHost } from "../rpc/host.ts";
 

@@ -3,7 +3,7 @@ import { ScalarType, type DescField, type DescMessage, type DescMethod } from "@
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callServerStream, callUnary } from "@raftarium/grpc";
 import { FORWARDED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService } from "@raftarium/protocol/machine";
 import * as fc from "fast-check";

@@ -15,7 +15,7 @@ import {
   type ServiceHandlers,
   type Respond,
   type UnaryHandler,
-} from "@raftarium/protocol/grpc";
+} from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { Passwords, isHash, unmatchableHash } from "../auth/passwords.ts";
 import { COMMANDS, permissionToWire, type Asking, type Change } from "./auth-commands.ts";

@@ -1,7 +1,7 @@
 /** Who takes part: etcd's Cluster service, and MembershipService beside it. */
 import { Metadata } from "@grpc/grpc-js";
 import { Cluster } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";

@@ -9,7 +9,7 @@ import {
   type NodeId,
 } from "@raftarium/node";
 import { Cluster, type MemberAddRequest, type MemberSchema } from "@raftarium/protocol/etcd";
-import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { isAddress } from "../base/address.ts";
 import { failed } from "../base/errors.ts";

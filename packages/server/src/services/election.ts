@@ -1,6 +1,6 @@
 /** v3electionpb.Election: whoever is first in line leads, and its value says who that is. */
 import { status as Status } from "@grpc/grpc-js";
-import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import type { Election, LeaderKey } from "@raftarium/protocol/election";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { lineOf, putAt } from "@raftarium/kv";

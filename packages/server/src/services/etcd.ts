@@ -3,7 +3,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import { Standing } from "@raftarium/kv";
 import { Auth, KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { Election } from "@raftarium/protocol/election";
-import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/grpc";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService, TokenService } from "@raftarium/protocol/machine";
 import { TokenSync } from "../auth/token-sync.ts";

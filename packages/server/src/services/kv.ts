@@ -20,7 +20,7 @@ import type {
   Steps,
   TxnRequest as TxnOfRanges,
 } from "@raftarium/kv";
-import type { Pieces, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/protocol/grpc";
+import type { Pieces, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@raftarium/protocol/etcd";
 import type { Answerer } from "@raftarium/protocol/kv";

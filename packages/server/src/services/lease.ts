@@ -10,7 +10,7 @@ import { Lessor, type Asked, encodeCommand, validate, type KvResult } from "@raf
 import { askAsLeader } from "@raftarium/node";
 import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
-import type { ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { RenewalService } from "@raftarium/protocol/machine";
 import { clientOf } from "../rpc/client-info.ts";

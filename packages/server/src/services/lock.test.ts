@@ -1,7 +1,7 @@
 import { bytesOf, textOf } from "@raftarium/kv";
 import { Election, type LeaderResponse } from "@raftarium/protocol/election";
 import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
-import { callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callServerStream, callUnary } from "@raftarium/grpc";
 import { Lock } from "@raftarium/protocol/lock";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";

@@ -1,5 +1,5 @@
 /** v3lockpb.Lock, for clients that leave the waiting in line to the node. */
-import { unaryHandler, type ServiceHandlers } from "@raftarium/protocol/grpc";
+import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { Lock } from "@raftarium/protocol/lock";
 import { askWithin } from "../rpc/inner-call.ts";

@@ -2,7 +2,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, encodePut } from "@raftarium/kv";
 import { AlarmRequest_AlarmAction, AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
 import type { SnapshotResponse } from "@raftarium/protocol/etcd";
-import { callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 

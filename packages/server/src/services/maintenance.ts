@@ -3,7 +3,7 @@ import type { DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { askAsLeader, type NodeApi } from "@raftarium/node";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
-import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { nowUs } from "../base/clock.ts";
 import { alarmTexts, alarmsOf, fullDisks } from "./alarms.ts";

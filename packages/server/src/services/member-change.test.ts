@@ -1,7 +1,7 @@
 /** A change of the members that had to wait is made of those of the moment, and checked anew. */
 import type { ConfigurationChange } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";

@@ -21,12 +21,7 @@ import type {
   ProposalOutcome,
   Term,
 } from "@raftarium/node";
-import {
-  toStatusError,
-  type StatusError,
-  type Call,
-  type UnaryHandler,
-} from "@raftarium/protocol/grpc";
+import { toStatusError, type StatusError, type Call, type UnaryHandler } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 import type { Writes } from "../rpc/writes.ts";
 

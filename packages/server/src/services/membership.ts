@@ -2,7 +2,7 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { Configuration, NodeId } from "@raftarium/node";
-import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { memberOf } from "./cluster.ts";
 import { failed } from "../base/errors.ts";

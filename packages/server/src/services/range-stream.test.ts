@@ -1,6 +1,6 @@
 import { bytesOf } from "@raftarium/kv";
 import { KV, type RangeResponse, type RangeStreamResponse } from "@raftarium/protocol/etcd";
-import { callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 

@@ -14,7 +14,7 @@ import {
   type MethodHandler,
   type StatusError,
   type ServerStreamCall,
-} from "@raftarium/protocol/grpc";
+} from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 import { askWithin } from "../rpc/inner-call.ts";
 

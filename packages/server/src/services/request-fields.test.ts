@@ -9,7 +9,7 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf, encodeCommand, textOf, type Command } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { Cluster, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callServerStream, callUnary } from "@raftarium/grpc";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Passwords } from "../auth/passwords.ts";
 import { DECISIONS, type Decision, type Setup } from "../testing/request-fields.ts";

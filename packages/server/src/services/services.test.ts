@@ -1,6 +1,6 @@
 import { bytesOf, prefixEnd } from "@raftarium/kv";
 import { Compare_CompareResult, Compare_CompareTarget, KV } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { describe, expect, test, vi } from "vitest";
 import { clusterIdOf } from "./index.ts";

@@ -2,7 +2,7 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { closeSession, isSessionNotice, openSession, type SessionNotice } from "@raftarium/node";
-import type { ServiceHandlers } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers } from "@raftarium/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { failed } from "../base/errors.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";

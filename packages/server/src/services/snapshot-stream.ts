@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
-import type { ServerStreamCall } from "@raftarium/protocol/grpc";
+import type { ServerStreamCall } from "@raftarium/grpc";
 import { backupOf } from "../data-dir/backup-file.ts";
 import { failed } from "../base/errors.ts";
 import type { Hosted } from "../rpc/host.ts";

@@ -2,8 +2,8 @@
 import { status as Status } from "@grpc/grpc-js";
 import type { Steps } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
-import { toStatusError } from "@raftarium/protocol/grpc";
-import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
+import { toStatusError } from "@raftarium/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 import type { HostedCustom } from "../rpc/host.ts";
 import type { Reads } from "../rpc/reads.ts";

@@ -17,7 +17,7 @@ import {
 } from "@raftarium/kv";
 import { KV, Lease } from "@raftarium/protocol/etcd";
 import type { RangeResponse, ResponseHeader } from "@raftarium/protocol/etcd";
-import type { ServiceHandlers, StatusError, Call } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError, Call } from "@raftarium/grpc";
 import { failed, failureOf } from "../base/errors.ts";
 import { askWithin, type OuterCall } from "../rpc/inner-call.ts";
 import { rangeAnswer, rangeCall, txnAnswer, txnCall } from "./wait-queue-calls.ts";

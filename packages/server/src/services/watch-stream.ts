@@ -14,7 +14,7 @@ import {
   type WatchRequest,
   type WatchResponseSchema,
 } from "@raftarium/protocol/etcd";
-import type { StatusError, BidiStreamCall } from "@raftarium/protocol/grpc";
+import type { StatusError, BidiStreamCall } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import type { WatchAnswer, WatchAnswers } from "@raftarium/protocol/kv-steps";
 import { clientOf } from "../rpc/client-info.ts";

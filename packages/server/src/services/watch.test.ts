@@ -2,7 +2,7 @@ import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, textOf } from "@raftarium/kv";
 import { KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callUnary } from "@raftarium/protocol/grpc";
+import { callBothWays, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 

@@ -2,7 +2,7 @@
 import type { Watches } from "@raftarium/kv";
 import type { Watch } from "@raftarium/protocol/etcd";
 import { WatchAnswers } from "@raftarium/protocol/kv-steps";
-import type { ServiceHandlers, StatusError } from "@raftarium/protocol/grpc";
+import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { failureOf, removalOf } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { Requests } from "../rpc/request.ts";

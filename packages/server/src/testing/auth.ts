@@ -1,7 +1,7 @@
 /** Test helpers for scripted nodes with authentication. */
 import { Metadata } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/protocol/grpc";
+import { callUnary } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode, type ServedNode } from "./scripted-node.ts";

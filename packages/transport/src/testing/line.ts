@@ -1,5 +1,5 @@
 /** A line between two nodes, of TCP connections that can fall silent without being told to end. */
-import { listen } from "@raftarium/protocol/testing/servers";
+import { listen } from "@raftarium/grpc/testing/servers";
 import { connect, createServer } from "node:net";
 import type { Socket } from "node:net";
 import { onTestFinished } from "vitest";

@@ -1,7 +1,7 @@
 /** Nodes for tests: a transport and its server, in this process, on real sockets. */
 import { Server } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
-import { bind } from "@raftarium/protocol/testing/servers";
+import { bind } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
 import { SERVER_OPTIONS, createTransport } from "../index.ts";
 import type { PeerTransport, Refusal, TransportOptions } from "../index.ts";

@@ -3,7 +3,7 @@ import { Client, credentials } from "@grpc/grpc-js";
 import type { ClientDuplexStream, MethodDefinition, ServiceError } from "@grpc/grpc-js";
 import type { Envelope, Message } from "@raftarium/node";
 import { PROTOCOL_VERSION, encodeFrame, type Hello } from "@raftarium/protocol";
-import { toMethodDefinition, viewAsBuffer } from "@raftarium/protocol/grpc";
+import { toMethodDefinition, viewAsBuffer } from "@raftarium/grpc";
 import { RaftService } from "@raftarium/protocol/raft";
 import { encodeHello, readFrame } from "../exchange.ts";
 import { envelope } from "@raftarium/node/testing";

@@ -1,0 +1,39 @@
+import { create, toBinary, toJson } from "@bufbuild/protobuf";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
+import { messageOf } from "@raftarium/protocol/testing/wire";
+import { httpPathsOf } from "./json-calls.ts";
+import { writeJson } from "./json-writer.ts";
+
+const methods = [KV, Watch, Lease, Cluster, Maintenance, Auth].flatMap((service) => [
+  ...service.methods,
+]);
+
+test("each of etcd's methods has a path, but the one that has none in etcd", () => {
+  const without = methods.filter((method) => httpPathsOf(method).length === 0);
+  expect(without.map(({ name }) => name)).toEqual(["RangeStream"]);
+});
+
+// Transactions have themselves in them: test/e2e/parity asks for such.
+const outputs = new Map(methods.map(({ output }) => [output.typeName.replace(/.*\./, ""), output]));
+outputs.delete("TxnResponse");
+
+test.each([...outputs])("%s is written as the library writes it", (_name, output) => {
+  fc.assert(
+    fc.property(messageOf(output), (fields) => {
+      const message = create(output, fields as never);
+      const text = [...writeJson(output, toBinary(output, message))].join("");
+      expect(JSON.parse(text)).toEqual(toJson(output, message, { useProtoFieldName: true }));
+    }),
+    { numRuns: 20 },
+  );
+});
+
+test("a long answer comes in pieces", () => {
+  const { output } = KV.method.range;
+  const kvs = Array.from({ length: 1000 }, () => ({ value: new Uint8Array(1000) }));
+  const pieces = [...writeJson(output, toBinary(output, create(output, { kvs })))];
+  expect(pieces.length).toBeGreaterThan(10);
+  expect(JSON.parse(pieces.join(""))).toMatchObject({ kvs: { length: 1000 } });
+});

@@ -1,0 +1,192 @@
+/** Calls that are handled without grpc-js, as grpc-js's client sees them. */
+import { once } from "node:events";
+import { connect, constants, type ClientHttp2Session } from "node:http2";
+import { connect as connectSocket, createServer } from "node:net";
+import { Client, Metadata, credentials, status } from "@grpc/grpc-js";
+import type { ServerOptions, ServiceError } from "@grpc/grpc-js";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { KV } from "@raftarium/protocol/etcd";
+import { listen, servePuts, type Put } from "./testing/servers.ts";
+import { StatusError, callUnary } from "./index.ts";
+
+const key = new TextEncoder().encode("fruit");
+/** A server whose puts are handled by `put`; `dial` with a client's options makes a client. */
+async function serve(put: Put, options: ServerOptions = {}) {
+  const { address } = await servePuts(put, options);
+  const dial = (options = {}): Client => {
+    const client = new Client(address, credentials.createInsecure(), options);
+    onTestFinished(() => client.close());
+    return client;
+  };
+  return { address, dial };
+}
+
+const PUT = {
+  ":method": "POST",
+  ":path": "/etcdserverpb.KV/Put",
+  "content-type": "application/grpc",
+};
+
+/** For what grpc-js's client doesn't do. */
+function openSession(address: string): ClientHttp2Session {
+  const session = connect(`http://${address}`);
+  onTestFinished(() => session.destroy());
+  return session;
+}
+
+const errorOf = (call: Promise<unknown>): Promise<ServiceError> =>
+  call.then(
+    () => Promise.reject(new Error("expected the call to fail")),
+    (error: unknown) => error as ServiceError,
+  );
+
+test("plain calls are handled here, compressed ones by grpc-js, and the answers are the same", async () => {
+  const byLibrary: boolean[] = [];
+  const { dial } = await serve((call, done) => {
+    byLibrary.push(call.constructor.name === "GrpcJsCall");
+    expect(call.caller.header("raftarium-session")).toBe("7");
+    expect(call.caller.peer).toMatch(/^127\.0\.0\.1:\d+$/);
+    expect(Math.abs(call.deadlineMs - Date.now() - 60_000)).toBeLessThan(30_000);
+    done(null, { header: { revision: BigInt(call.request.value.length) } });
+  });
+  const metadata = new Metadata();
+  metadata.set("raftarium-session", "7");
+  for (const options of [{}, { "grpc.default_compression_algorithm": 2 }]) {
+    const settings = { metadata, deadline: Date.now() + 60_000 };
+    const request = { key, value: new Uint8Array(500) };
+    const answer = await callUnary(dial(options), KV.method.put, request, settings);
+    expect(answer.header?.revision).toBe(500n);
+  }
+  expect(byLibrary).toEqual([false, true]);
+});
+
+test("a call whose answer nobody reads is not over", async () => {
+  const over = vi.fn();
+  const asked = vi.fn();
+  const { address, dial } = await serve((call, done) => {
+    if (call.request.key.length > 0) return done(null, {});
+    asked();
+    call.onClose(over);
+    done(null, { prevKv: { value: new Uint8Array(32 * 1024 * 1024) } });
+  });
+  // A line that can be stopped: more is on its way then than the system keeps.
+  const line = createServer((client) => {
+    const server = connectSocket(Number(address.split(":")[1]), "127.0.0.1");
+    client.pipe(server).on("error", () => undefined);
+    server.on("readable", () => undefined);
+    resume = () =>
+      server
+        .removeAllListeners("readable")
+        .pipe(client)
+        .on("error", () => undefined);
+  });
+  let resume = (): unknown => undefined;
+  const port = await listen(line);
+  const settings = { initialWindowSize: 2 ** 31 - 1 };
+  const session = connect(`http://127.0.0.1:${port}`, { settings });
+  onTestFinished(() => {
+    session.destroy();
+    line.close();
+  });
+  session.on("connect", () => session.setLocalWindowSize(2 ** 31 - 1));
+  const stream = session.request(PUT);
+  stream.resume().end(Buffer.alloc(5));
+  await expect.poll(() => asked).toHaveBeenCalledOnce();
+  // The server has had its turn with whatever can be sent.
+  const other = dial();
+  for (let count = 0; count < 10; count += 1) await callUnary(other, KV.method.put, { key });
+  expect(over).not.toHaveBeenCalled();
+  resume();
+  await expect.poll(() => over).toHaveBeenCalledOnce();
+});
+
+test("an error arrives with its code, text and metadata", async () => {
+  const metadata = new Metadata();
+  metadata.set("raftarium-outcome", "failed");
+  const { dial } = await serve((_call, done) =>
+    done(new StatusError(status.NOT_FOUND, "no such thing: ä\n%", metadata)),
+  );
+  const error = await errorOf(callUnary(dial(), KV.method.put, { key }));
+  expect(error).toMatchObject({ code: status.NOT_FOUND, details: "no such thing: ä\n%" });
+  expect(error.metadata.get("raftarium-outcome")).toEqual(["failed"]);
+});
+
+test("a message that is too large, or none, never reaches the handler", async () => {
+  const put = vi.fn();
+  const { address, dial } = await serve(put);
+  const large = errorOf(callUnary(dial(), KV.method.put, { key, value: new Uint8Array(1e6) }));
+  expect((await large).code).toBe(status.RESOURCE_EXHAUSTED);
+  const session = openSession(address);
+  const send = (bytes: number[]) => {
+    const stream = session.request(PUT);
+    const headers = new Promise((resolve) => stream.once("response", resolve));
+    stream.write(Buffer.from(bytes));
+    return { stream, headers };
+  };
+  const refused = { "grpc-status": String(status.INTERNAL) };
+  const short = send([0, 0, 0, 0, 9, 1]);
+  short.stream.end();
+  expect(await short.headers).toMatchObject(refused);
+  // More than was announced is refused at once, not gathered until the client ends.
+  expect(await send([0, 0, 0, 0, 1, 1, 2]).headers).toMatchObject(refused);
+  expect(put).not.toHaveBeenCalled();
+});
+
+test("a refused message leaves its stream to others, though the client never ends it", async () => {
+  const { address, dial } = await serve((_call, done) => done(null, {}), {
+    "grpc.max_concurrent_streams": 2,
+  });
+  const session = openSession(address);
+  const ask = (bytes: Buffer) => {
+    const stream = session.request(PUT);
+    stream.write(bytes);
+    return stream;
+  };
+  await once(session, "remoteSettings");
+  const large = Buffer.from([0, 0, 1, 0, 0, 7]);
+  for (let count = 0; count < 5; count += 1) {
+    const stream = ask(large);
+    const [headers] = (await once(stream, "response")) as [Record<string, string>];
+    expect(headers["grpc-status"]).toBe(String(status.RESOURCE_EXHAUSTED));
+    await once(stream.resume(), "close");
+    expect(stream.rstCode).toBe(0);
+  }
+  // What gRPC's own clients make of it.
+  const error = await errorOf(callUnary(dial(), KV.method.put, { value: new Uint8Array(1e6) }));
+  expect(error.details).toMatch(/^Received message larger than max/);
+});
+
+test("a client that cancels thousands of calls keeps its connection, and what else is on it", async () => {
+  const asked: (() => void)[] = [];
+  const { address } = await serve((_call, done) => asked.push(() => done(null, {})));
+  const session = openSession(address);
+  const ask = () => {
+    const stream = session.request(PUT);
+    return stream.on("error", () => undefined).end(Buffer.alloc(5));
+  };
+  const other = once(ask(), "trailers");
+  for (let round = 1; round <= 4; round += 1) {
+    const calls = Array.from({ length: 500 }, ask);
+    await expect.poll(() => asked.length).toBe(1 + round * 500);
+    for (const call of calls) call.close(constants.NGHTTP2_CANCEL);
+  }
+  asked[0]?.();
+  expect((await other)[0]).toMatchObject({ "grpc-status": "0" });
+});
+
+test("a handler learns that the client gave up", async () => {
+  const cancelled = vi.fn();
+  const client = new AbortController();
+  const { dial } = await serve((call, done) => {
+    call.onClose(() => {
+      cancelled(call.cancelled);
+      // Nobody is there to read it.
+      done(null, {});
+    });
+    client.abort();
+  });
+  const { signal } = client;
+  const error = await errorOf(callUnary(dial(), KV.method.put, { key }, { signal }));
+  expect(error.code).toBe(status.CANCELLED);
+  await expect.poll(() => cancelled).toHaveBeenCalledWith(true);
+});

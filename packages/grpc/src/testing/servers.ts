@@ -1,0 +1,39 @@
+/** Servers for tests, on whatever port is free. */
+import { once } from "node:events";
+import type { AddressInfo, Server as NetServer } from "node:net";
+import { promisify } from "node:util";
+import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
+import { onTestFinished } from "vitest";
+import { KV } from "@raftarium/protocol/etcd";
+import { addHandlers, servePlainCalls, unaryMethods } from "../index.ts";
+import type { ServiceHandlers } from "../index.ts";
+
+/** Returns the port. */
+export async function listen(server: NetServer): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** The same for gRPC. Returns the address. */
+export async function bind(server: Server, address = "127.0.0.1:0"): Promise<string> {
+  const bindTo = promisify(server.bindAsync.bind(server));
+  return `127.0.0.1:${await bindTo(address, ServerCredentials.createInsecure())}`;
+}
+
+export type Put = ServiceHandlers<typeof KV>["put"];
+
+/** Until the test ends: a server that is asked for puts, and handles them without grpc-js. */
+export async function servePuts(
+  put: Put,
+  options: ServerOptions = {},
+): Promise<{ readonly server: Server; readonly address: string }> {
+  const other = put as never;
+  const others = { range: other, rangeStream: other, deleteRange: other, txn: other };
+  const handlers = { put, ...others, compact: other };
+  const server = new Server({ "grpc.enable_channelz": 0, ...options });
+  addHandlers(server, KV, handlers);
+  const methods = unaryMethods(KV, handlers).map((method) => [method.path, method] as const);
+  servePlainCalls(server, new Map(methods), 1000);
+  onTestFinished(() => server.forceShutdown());
+  return { server, address: await bind(server) };
+}

@@ -1,0 +1,172 @@
+/**
+ * Frames of appends and of their answers, by hand: a leader writes each entry once for each peer,
+ * and each peer reads it. `node test/tools/bench/codec.ts` compares with the generated code, which does
+ * everything else; the bytes are the same.
+ */
+import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
+import type { Envelope } from "./envelope.ts";
+import { EntryKind as WireKind } from "../gen/raftarium/raft/v1/raft_pb.ts";
+import { WireReader, WireWriter, lengthTag, numberFields, varintTag } from "../base/wire.ts";
+
+const ENVELOPE = lengthTag(2);
+const APPEND = lengthTag(12);
+const RESPONSE = lengthTag(13);
+const ENTRY = lengthTag(4);
+const DATA = lengthTag(4);
+
+const ENVELOPE_NUMBERS = numberFields(1, 2, 3, 4, 5);
+const APPEND_NUMBERS = numberFields(1, 2, 3, 5, 6);
+const RESPONSE_NUMBERS = numberFields(1, 2, 3, 4, 5, 6, 7, 8, 9);
+
+/** By field, of the message of each kind that is being read: to make them anew costs more than to read. */
+const ENVELOPE_VALUES = new Float64Array(10);
+const APPEND_VALUES = new Float64Array(10);
+const RESPONSE_VALUES = new Float64Array(10);
+
+const KIND_NUMBERS: Readonly<Record<EntryKind, number>> = {
+  command: WireKind.COMMAND,
+  "no-op": WireKind.NO_OP,
+  configuration: WireKind.CONFIGURATION,
+};
+const KINDS: readonly (EntryKind | undefined)[] = [undefined, "command", "no-op", "configuration"];
+
+/** All but its data: an entry, and an envelope with its message. */
+const ENTRY_BYTES_MAX = 40;
+const FRAME_BYTES_MAX = 160;
+
+/** Null: not one of these, or with values that only the generated code knows how to refuse. */
+export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> | null {
+  const { message } = envelope;
+  let writer: WireWriter;
+  if (message.type === "append-entries") {
+    if (!Array.isArray(message.entries)) return null;
+    writer = writeAppend(message);
+    writer.message(12, 0);
+  } else if (message.type === "append-entries-response" && message.diskFull === undefined) {
+    writer = writeResponse(message);
+    writer.message(13, 0);
+  } else return null;
+  writer.number(5, envelope.sentAtUs);
+  writer.number(4, envelope.sequence);
+  writer.number(3, envelope.incarnation);
+  writer.number(2, envelope.target);
+  writer.number(1, envelope.source);
+  writer.message(2, 0);
+  return writer.finish();
+}
+
+/** Null, and left to the generated code: another kind of frame, an unusual one, or a bad one. */
+export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
+  const reader = new WireReader(bytes);
+  const end = bytes.length;
+  if (reader.varint() !== ENVELOPE || reader.lengthEnd(end) !== end) return null;
+  const values = ENVELOPE_VALUES.fill(0);
+  const tag = reader.numbers(end, ENVELOPE_NUMBERS, values);
+  if (tag !== APPEND && tag !== RESPONSE) return null;
+  const message = tag === APPEND ? readAppend(reader, end) : readResponse(reader, end);
+  // Another message would take its place.
+  if (reader.numbers(end, ENVELOPE_NUMBERS, values) !== 0 || !reader.ok) return null;
+  return {
+    source: values[1]!,
+    target: values[2]!,
+    incarnation: values[3]!,
+    sequence: values[4]!,
+    sentAtUs: values[5]!,
+    message,
+  };
+}
+
+function writeAppend(message: AppendEntries): WireWriter {
+  const { entries } = message;
+  let capacity = FRAME_BYTES_MAX;
+  for (const { data } of entries) capacity += data.length + ENTRY_BYTES_MAX;
+  const writer = new WireWriter(capacity);
+  writer.number(6, message.readRound);
+  writer.number(5, message.leaderCommit);
+  for (let at = entries.length - 1; at >= 0; at -= 1) {
+    const { index, term, kind, data } = entries[at] as Entry;
+    const { length } = writer;
+    writer.data(4, data);
+    writer.number(3, KIND_NUMBERS[kind]);
+    writer.number(2, term);
+    writer.number(1, index);
+    writer.message(4, length);
+  }
+  writer.number(3, message.prevLogTerm);
+  writer.number(2, message.prevLogIndex);
+  writer.number(1, message.term);
+  return writer;
+}
+
+function readAppend(reader: WireReader, within: number): AppendEntries {
+  const end = reader.lengthEnd(within);
+  const entries: Entry[] = [];
+  const values = APPEND_VALUES.fill(0);
+  for (;;) {
+    const tag = reader.numbers(end, APPEND_NUMBERS, values);
+    if (tag === 0) break;
+    if (tag === ENTRY) entries.push(readEntry(reader, end));
+    else reader.ok = false;
+  }
+  return {
+    type: "append-entries",
+    term: values[1]!,
+    prevLogIndex: values[2]!,
+    prevLogTerm: values[3]!,
+    entries,
+    leaderCommit: values[5]!,
+    readRound: values[6]!,
+  };
+}
+
+const NO_DATA = new Uint8Array(0);
+
+/** There are many: one by one it is quicker than by `numbers`. */
+function readEntry(reader: WireReader, within: number): Entry {
+  const end = reader.lengthEnd(within);
+  let [index, term] = [0, 0];
+  let kind: EntryKind | undefined;
+  let data: Uint8Array = NO_DATA;
+  while (reader.at < end && reader.ok) {
+    const tag = reader.varint();
+    if (tag === varintTag(1)) index = reader.varint();
+    else if (tag === varintTag(2)) term = reader.varint();
+    else if (tag === varintTag(3)) kind = KINDS[reader.varint()];
+    else if (tag === DATA) data = reader.data(end);
+    else reader.ok = false;
+  }
+  if (reader.at !== end || kind === undefined) reader.ok = false;
+  return { index, term, kind: kind ?? "no-op", data };
+}
+
+function writeResponse(message: AppendEntriesResponse): WireWriter {
+  const writer = new WireWriter(FRAME_BYTES_MAX);
+  writer.number(9, message.priority);
+  writer.bool(8, message.heartbeat);
+  writer.number(7, message.readRound);
+  writer.number(6, message.rejectedIndex);
+  writer.number(5, message.hintTerm);
+  writer.number(4, message.hintIndex);
+  writer.number(3, message.matchIndex);
+  writer.bool(2, message.success);
+  writer.number(1, message.term);
+  return writer;
+}
+
+function readResponse(reader: WireReader, within: number): AppendEntriesResponse {
+  const values = RESPONSE_VALUES.fill(0);
+  const other = reader.numbers(reader.lengthEnd(within), RESPONSE_NUMBERS, values);
+  if (other !== 0) reader.ok = false;
+  return {
+    type: "append-entries-response",
+    term: values[1]!,
+    success: values[2] !== 0,
+    matchIndex: values[3]!,
+    hintIndex: values[4]!,
+    hintTerm: values[5]!,
+    rejectedIndex: values[6]!,
+    readRound: values[7]!,
+    heartbeat: values[8] !== 0,
+    priority: values[9]!,
+  };
+}

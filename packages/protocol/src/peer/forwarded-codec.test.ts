@@ -1,0 +1,57 @@
+/** The codec by hand against the generated one. */
+import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { decodeFrame, encodeFrame, frameFromWire, frameToWire } from "./frame.ts";
+import { FrameSchema } from "../gen/raftarium/raft/v1/raft_pb.ts";
+import { decodePassed } from "./forwarded-codec.ts";
+
+const number = fc.oneof(fc.nat(300), fc.maxSafeNat());
+const logIndex = number.filter((index) => index > 0);
+const text = fc.string({ unit: "grapheme", maxLength: 20 });
+const headers = fc.array(fc.record({ name: text, value: text }), { maxLength: 3 });
+const message = fc.uint8Array({ maxLength: 300 });
+const frames = fc.oneof(
+  fc.record({
+    kind: fc.constant("requests" as const),
+    requests: fc.array(
+      fc.record({ id: number, method: text, message, patienceMs: number, headers }),
+      { maxLength: 5 },
+    ),
+  }),
+  fc.record({
+    kind: fc.constant("answers" as const),
+    answers: fc.array(
+      fc.record(
+        { id: number, code: fc.nat(16), details: text, message, headers, logIndex },
+        { requiredKeys: ["id", "code", "details", "message", "headers"] },
+      ),
+      { maxLength: 5 },
+    ),
+  }),
+);
+
+test("writes the bytes that the generated code writes, and reads them", () => {
+  fc.assert(
+    fc.property(frames, (frame) => {
+      const bytes = encodeFrame(frame);
+      expect(bytes).toEqual(toBinary(FrameSchema, frameToWire(frame)));
+      expect(decodePassed(bytes)).toEqual(frame);
+      expect(frameFromWire(fromBinary(FrameSchema, bytes))).toEqual(frame);
+    }),
+  );
+});
+
+test("a later version's fields are passed over", () => {
+  const frame = {
+    kind: "requests",
+    requests: [{ id: 1, method: "/a/B", message: new Uint8Array(2), patienceMs: 5, headers: [] }],
+  } as const;
+  const bytes = encodeFrame(frame);
+  // Field 15 of the request: a number.
+  const later = Uint8Array.of(...bytes, 0x78, 7);
+  later[1] = (later[1] as number) + 2;
+  later[3] = (later[3] as number) + 2;
+  expect(decodePassed(later)).toBeNull();
+  expect(decodeFrame(later)).toEqual(frame);
+});

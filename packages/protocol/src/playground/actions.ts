@@ -1,0 +1,54 @@
+/** Actions as calls of a live cluster: for the page and the client tool. */
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { callNameOf, type CalledAction, type StayingClient } from "@raftarium/faults";
+import type { RunCondition } from "@raftarium/observer";
+import { MembershipService } from "../gen/raftarium/machine/v1/machine_pb.ts";
+import {
+  PlaygroundService,
+  RunUntilRequestSchema,
+  SetClientRequestSchema,
+  type RunUntilRequest,
+  type SetClientRequest,
+} from "../gen/raftarium/playground/v1/playground_pb.ts";
+import { Mirror } from "../base/mirror.ts";
+
+export interface ActionCall {
+  readonly method: DescMethodUnary;
+  readonly request: MessageInitShape<DescMessage>;
+}
+
+const mirror = new Mirror("kind");
+const METHODS = { ...PlaygroundService.method, ...MembershipService.method };
+
+export function callOf(action: CalledAction): ActionCall {
+  const method = METHODS[callNameOf(action.kind)];
+  const request = mirror.toWire(method.input, fieldsOf(action)) as ActionCall["request"];
+  return { method, request };
+}
+
+/** Those of the request: the action's own, and those of what it is named after. */
+function fieldsOf(action: CalledAction): object {
+  switch (action.kind) {
+    case "partition":
+      return { groups: action.groups.map((nodeIds) => ({ nodeIds })) };
+    case "client":
+      return { ...action.client, nodeId: action.client.nodeId ?? 0 };
+    case "step":
+      return { nodeId: 0, ...action.step, action: action.step.what };
+    default: {
+      const fields: Readonly<Record<string, unknown>> = action;
+      return { ...fields, ...(fields[action.kind] as object | undefined) };
+    }
+  }
+}
+
+/** Throws CodecError if it says nothing that there is. */
+export function clientFromWire(wire: SetClientRequest): StayingClient {
+  const client = mirror.toPlain(SetClientRequestSchema, wire) as StayingClient;
+  return { ...client, nodeId: client.nodeId || null };
+}
+
+export const [runUntilToWire, runUntilFromWire] = mirror.both<
+  { readonly condition: RunCondition },
+  RunUntilRequest
+>(RunUntilRequestSchema);

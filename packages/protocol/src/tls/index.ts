@@ -1,6 +1,0 @@
-/** `@raftarium/protocol/tls` (Node.js): certificates from files, and what goes wrong with them, in words. */
-export { CertificateFiles, TlsFileError } from "./certificate-files.ts";
-export type { TlsFiles } from "./certificate-files.ts";
-export { mayLackTls, tlsReasonOf } from "./reasons.ts";
-export { hostIn, identityOf } from "./host.ts";
-export { CLIENT_AUTH, SERVER_AUTH, allowsUsage, hasExtendedKeyUsage } from "./key-usage.ts";
