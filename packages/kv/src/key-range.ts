@@ -1,6 +1,6 @@
 /** What etcd's ranges of keys amount to. */
 import { nameOf } from "@raftarium/bytes";
-import { countOf } from "./search.ts";
+import { countOf } from "./mvcc/search.ts";
 import type { KeyRange } from "./types.ts";
 
 /** From the lowest key on, without an end. */

@@ -1,7 +1,13 @@
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { decodeResult } from "./result.ts";
-import { decodeCommand, decodeRange, encodeCommand, encodePut, encodeRange } from "./command.ts";
+import { decodeResult } from "./codec/result.ts";
+import {
+  decodeCommand,
+  decodeRange,
+  encodeCommand,
+  encodePut,
+  encodeRange,
+} from "./codec/command.ts";
 import { createKv } from "./machine.ts";
 import type { KvMachine } from "./machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";

@@ -2,10 +2,10 @@
 import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { bytesOf, compareBytes, decodedText, nameOf } from "@raftarium/bytes";
-import { decodeCommand, encodeCommand, encodePut } from "./command.ts";
+import { decodeCommand, encodeCommand, encodePut } from "./codec/command.ts";
 import { NameRanges, endNameOf } from "./key-range.ts";
 import { createKv } from "./machine.ts";
-import { decodeResult, encodeResult } from "./result.ts";
+import { decodeResult, encodeResult } from "./codec/result.ts";
 import type { KvMachine } from "./machine.ts";
 import { commandArbitrary } from "./testing/arbitrary.ts";
 import { plain } from "./testing/model.ts";

@@ -2,7 +2,7 @@
 import { bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeCommand, encodePut } from "./command.ts";
+import { encodeCommand, encodePut } from "./codec/command.ts";
 import { createKv, type KvMachine } from "./machine.ts";
 import { Pace, finish, orderOf, type Steps } from "./steps.ts";
 import { plain } from "./testing/model.ts";

@@ -1,7 +1,7 @@
 /** etcd's rules, one test each. Revisions: a fresh store is at 1, so the first write makes 2. */
 import { describe, expect, test } from "vitest";
 import { bytesOf, nameOf, textOf } from "@raftarium/bytes";
-import { encodeCommand, encodePut } from "./command.ts";
+import { encodeCommand, encodePut } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
 import { createKv } from "./machine.ts";
 import type { KvMachine } from "./machine.ts";

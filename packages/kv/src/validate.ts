@@ -3,7 +3,7 @@
  * etcd's rules (server/etcdserver/api/v3rpc/key.go), with its codes and texts.
  */
 import { nameOf } from "@raftarium/bytes";
-import { NUMBERS, isNumbered } from "./command.ts";
+import { NUMBERS, isNumbered } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
 import { NameRanges, endNameOf, isEndless } from "./key-range.ts";
 import type {

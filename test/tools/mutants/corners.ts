@@ -74,7 +74,7 @@ export const CORNERS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "snapshot.ts",
+        file: "codec/snapshot.ts",
         from: "    if (version.modRevision > revision) continue;\n",
         to: "",
       },
@@ -86,7 +86,7 @@ export const CORNERS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "range.ts",
+        file: "mvcc/range.ts",
         from: "revision < store.compactedRevision ?",
         to: "revision + 2 < store.compactedRevision ?",
       },
@@ -98,7 +98,7 @@ export const CORNERS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "store.ts",
+        file: "mvcc/store.ts",
         from: "const unread = this.#unreadRevision();",
         to: "const unread = this.#unreadRevision() + 1;",
       },
@@ -146,7 +146,7 @@ export const CORNERS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "snapshot.ts",
+        file: "codec/snapshot.ts",
         from: "restoreAt(revision, compacted - 1)",
         to: "restoreAt(compacted - 1 === revision ? revision - 1 : revision, compacted - 1)",
       },

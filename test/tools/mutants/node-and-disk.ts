@@ -86,7 +86,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "write.ts",
+        file: "mvcc/write.ts",
         from: "this.#decisions[this.#decided] === true;",
         to: "this.#decisions[this.#decided] === true || this.#store.revision < 10;",
       },

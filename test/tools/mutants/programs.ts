@@ -9,7 +9,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "watches.ts",
+        file: "watch/watches.ts",
         from: "this.isSynced = this.next >= coming;",
         to: "this.isSynced = this.next >= coming - 1;",
       },
@@ -21,7 +21,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "watch-stream.ts",
+        file: "watch/watch-stream.ts",
         from: "      if (!isSynced) return;\n",
         to: "",
       },
@@ -33,7 +33,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "watch-stream.ts",
+        file: "watch/watch-stream.ts",
         from: "return this.#stream.watches.revision >= (this.#creation.startRevision ?? 0);",
         to: "return true;",
       },
@@ -45,7 +45,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "watches.ts",
+        file: "watch/watches.ts",
         from: "      this.fallBehind(revision, null);",
         to: "      this.fallBehind(revision + 1, null);",
       },
@@ -57,7 +57,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "lessor.ts",
+        file: "lease/lessor.ts",
         from: "if (lease === undefined || this.#ending.has(lease) || this.#leftMs(lease) <= 0) return 0;",
         to: "if (lease === undefined) return 0;",
       },
@@ -69,7 +69,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "lessor.ts",
+        file: "lease/lessor.ts",
         from: "      this.#endsAt = new WeakMap();\n",
         to: "",
       },
@@ -81,7 +81,7 @@ export const PROGRAMS: readonly Mutant[] = [
     packageName: "kv",
     patches: [
       {
-        file: "line.ts",
+        file: "lease/wait-queue.ts",
         from: '    yield { kind: "change", watched, fromRevision: revision + 1 };',
         to: '    yield { kind: "change", watched, fromRevision: revision + 1 };\n    return true;',
       },

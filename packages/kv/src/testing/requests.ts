@@ -1,6 +1,6 @@
 /** Requests and answers as tests write and read them. */
 import { bytesOf, nameOf } from "@raftarium/bytes";
-import { encodeCommand } from "../command.ts";
+import { encodeCommand } from "../codec/command.ts";
 import type { KvMachine } from "../machine.ts";
 import type {
   Command,

@@ -1,0 +1,163 @@
+/** The rules are etcd's: test/e2e/parity/users.test.ts holds them against it. */
+import { bytesOf } from "@raftarium/bytes";
+import { expect, test } from "vitest";
+import type { Asker } from "./principal.ts";
+import { encodeCommand } from "../codec/command.ts";
+import { ERRORS } from "../errors.ts";
+import { createKv, type KvMachine } from "../machine.ts";
+import { decodeResult, encodeResult } from "../codec/result.ts";
+import { NO_END, del, put, range, txn } from "../testing/requests.ts";
+import type { Command, KvResult, Operation, Permission, UsersRequest } from "../types.ts";
+
+type Access = Permission["access"];
+
+function change(kv: KvMachine, action: UsersRequest["action"], facts: Partial<UsersRequest> = {}) {
+  return ask(kv, "cluster", { kind: "users", action, ...facts });
+}
+
+function ask(kv: KvMachine, asker: Asker, command: Command | Operation): KvResult {
+  return kv.apply(kv.from(asker, encodeCommand(command as Command)), 1).result;
+}
+
+function permission(access: Access, key: string, rangeEnd: Uint8Array | string = ""): Permission {
+  const end = typeof rangeEnd === "string" ? bytesOf(rangeEnd) : rangeEnd;
+  return { access, key: bytesOf(key), rangeEnd: end };
+}
+
+/** ann may read b to d, and write c; root may do everything. */
+function guarded(): { kv: KvMachine; ann: Asker; root: Asker } {
+  const kv = createKv();
+  for (const user of ["root", "ann"]) change(kv, "add-user", { user, secret: `hash of ${user}` });
+  change(kv, "grant-role", { user: "root", role: "root" });
+  change(kv, "add-role", { role: "some" });
+  change(kv, "grant-role", { user: "ann", role: "some" });
+  for (const granted of [
+    permission("read", "b", "c"),
+    permission("read", "c", "d"),
+    permission("write", "c"),
+  ]) {
+    change(kv, "grant-permission", { role: "some", permission: granted });
+  }
+  expect(change(kv, "enable", { secret: "signs" })).toMatchObject({ ok: true });
+  const asker = (name: string): Asker => ({ name, since: kv.users().get(name)!.since });
+  return { kv, ann: asker("ann"), root: asker("root") };
+}
+
+test("a user may do what the roles allow, and nothing beside it", () => {
+  const { kv, ann, root } = guarded();
+  const lease = { kind: "lease-grant", id: 7n, ttl: 100 } as const;
+  expect(ask(kv, ann, lease).ok).toBe(true);
+  for (const key of ["a", "b", "c", "d"]) expect(ask(kv, root, put(key, "1")).ok).toBe(true);
+  const end = (key: string | Uint8Array) => ({
+    rangeEnd: typeof key === "string" ? bytesOf(key) : key,
+  });
+  const compare = (key: string) =>
+    ({ key: bytesOf(key), target: "version", result: "equal", operand: 9 }) as const;
+  const allowed: (Command | Operation)[] = [
+    range("b"),
+    range("b", end("d")),
+    range("bb", end("cc")),
+    put("c", "2", { prevKv: true, lease: 7n }),
+    txn({ compare: [compare("b")], failure: [txn({ success: [put("c", "3")] })] }),
+    del("c"),
+  ];
+  const denied: (Command | Operation)[] = [
+    range("a"),
+    range("d"),
+    range("b", end("d\0")),
+    range("a", end("c")),
+    range("b", end(NO_END)),
+    { kind: "range", key: NO_END, rangeEnd: NO_END },
+    put("b", "2"),
+    del("b", "d"),
+    del("c", "d"),
+    // What is read only, or not taken this time, needs rights as well.
+    txn({ compare: [compare("a")] }),
+    txn({ success: [txn({ failure: [put("b", "3")] })] }),
+    txn({ success: [txn({ compare: [compare("d")] })] }),
+    { kind: "compact", revision: 2 },
+    { kind: "users", action: "disable" },
+    { kind: "users", action: "grant-role", user: "ann", role: "root" },
+  ];
+  for (const asked of allowed)
+    expect({ asked, refused: kv.refusal(ann, asked) }).toEqual({ asked, refused: null });
+  for (const asked of denied) {
+    expect({ asked, refused: kv.refusal(ann, asked) }).toEqual({
+      asked,
+      refused: ERRORS.permissionDenied,
+    });
+    expect(kv.refusal(root, asked)).toBe(null);
+    expect(kv.refusal("nobody", asked)).toBe(ERRORS.emptyUser);
+  }
+  // A put answers with what was there only to those who may read it; one more key makes the lease another's.
+  change(kv, "revoke-permission", { role: "some", permission: permission("read", "c", "d") });
+  expect(kv.refusal(ann, put("c", "1"))).toBe(null);
+  expect(kv.refusal(ann, put("c", "1", { prevKv: true }))).toBe(ERRORS.permissionDenied);
+  expect(kv.refusal(ann, { kind: "lease-revoke", id: 7n })).toBe(null);
+  ask(kv, root, put("d", "1", { lease: 7n }));
+  for (const asked of [
+    put("c", "1", { lease: 7n }),
+    { kind: "lease-revoke", id: 7n } as const,
+    { kind: "lease-keys", id: 7n } as const,
+  ]) {
+    expect(kv.refusal(ann, asked)).toBe(ERRORS.permissionDenied);
+  }
+});
+
+test("rights are those of the place in the log, whatever held when the command was proposed", () => {
+  const { kv, ann } = guarded();
+  const written = kv.from(ann, encodeCommand(put("c", "late") as Command));
+  change(kv, "revoke-role", { user: "ann", role: "some" });
+  expect(kv.apply(written, 1).result).toMatchObject(ERRORS.permissionDenied);
+  // Another ann of the same name is not the one who asked.
+  change(kv, "delete-user", { user: "ann" });
+  change(kv, "add-user", { user: "ann", secret: "another" });
+  change(kv, "grant-role", { user: "ann", role: "root" });
+  expect(kv.apply(written, 1).result).toMatchObject(ERRORS.oldLogin);
+  // It was proposed by a node that didn't know yet that there are rights.
+  expect(kv.apply(encodeCommand(put("c", "late") as Command), 1).result).toBe(ERRORS.emptyUser);
+  expect(kv.rows(9)).toEqual([]);
+});
+
+test("in a copy whoever doesn't say who they are may do everything; others may what they might", () => {
+  const { kv, ann } = guarded();
+  const copy = createKv({ trustsStrangers: true });
+  const restore = copy.restore();
+  for (const piece of kv.snapshot()) restore.write(piece);
+  restore.end();
+  expect(ask(copy, "nobody", put("a", "1")).ok).toBe(true);
+  expect(ask(copy, ann, put("a", "1"))).toMatchObject(ERRORS.permissionDenied);
+});
+
+test("users, roles and rights are in the snapshot; without them it is as it always was", () => {
+  const { kv, ann } = guarded();
+  const copy = createKv();
+  const restore = copy.restore();
+  for (const piece of kv.snapshot()) for (const byte of piece) restore.write(Uint8Array.of(byte));
+  restore.end();
+  expect([...copy.snapshot()]).toEqual([...kv.snapshot()]);
+  expect(copy.refusal(ann, range("b"))).toBe(null);
+  expect(copy.refusal(ann, range("a"))).toBe(ERRORS.permissionDenied);
+  expect(copy.users().secret).toBe("signs");
+  const [plain] = createKv().snapshot();
+  expect(plain?.[3]).toBe(1);
+});
+
+test("an answer says whose it is, also when it is given again; what is secret is not described", () => {
+  const { kv, ann } = guarded();
+  const { result } = kv.apply(kv.from(ann, encodeCommand(put("c", "1") as Command)), 1);
+  expect(result.askedBy).toBe("ann");
+  expect(decodeResult(encodeResult(result))).toEqual(result);
+  const refused = ask(kv, ann, put("a", "1"));
+  expect(decodeResult(encodeResult(refused))).toEqual({
+    ...ERRORS.permissionDenied,
+    askedBy: "ann",
+  });
+  const command = {
+    kind: "users",
+    action: "add-user",
+    user: "eve\x1b[2J",
+    secret: "hash",
+  } as const;
+  expect(kv.describe(kv.from(ann, encodeCommand(command)))).toBe("add user 0x6576651b5b324a");
+});

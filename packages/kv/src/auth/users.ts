@@ -1,0 +1,286 @@
+/**
+ * Who may do what: users have roles, and roles have permissions for ranges of keys. Rules, order of checks
+ * and words are etcd's (server/auth). A user with the role `root` may do everything.
+ */
+import { compareBytes, bytesOf, nameOf, type ByteReader, type ByteWriter } from "@raftarium/bytes";
+import type { LoggedIn } from "./principal.ts";
+import { ERRORS } from "../errors.ts";
+import { NameRanges, endNameOf, isEndless } from "../key-range.ts";
+import type { KvFailure, Permission, UsersRequest } from "../types.ts";
+
+/** The user that there must be, and the role that may do everything. */
+export const ROOT = "root";
+
+export const ACCESSES = ["read", "write", "readwrite"] as const;
+
+export interface User {
+  readonly name: string;
+  /** A hash of the password; "": there is none to log in with. */
+  readonly password: string;
+  /** The revision of the users at which this user got that password: a login of before is over. */
+  readonly since: number;
+  /** In the order of their names. */
+  readonly roles: readonly string[];
+}
+
+/** What all roles of a user allow together. */
+export interface Rights {
+  readonly isRoot: boolean;
+  readonly read: NameRanges;
+  readonly write: NameRanges;
+}
+
+export class Users {
+  /** Without it everybody may do everything. */
+  isEnabled = false;
+  /** Goes up with every change of users and roles. */
+  revision = 1;
+  /** What all nodes sign tokens with; another one each time that rights are turned on. */
+  secret = "";
+  /** There has been one. From then on snapshots have them, which versions before them can't read. */
+  wereUsed = false;
+  readonly #users = new Map<string, User>();
+  readonly #roles = new Map<string, readonly Permission[]>();
+  /** By user; what was asked for since the last change. */
+  readonly #rights = new Map<string, Rights>();
+  /**
+   * The `since` of the earliest password that this node has seen for each user who has changed it. It is
+   * not in snapshots, so it differs between nodes and must not affect the result of a command.
+   */
+  readonly #firstSince = new Map<string, number>();
+
+  /**
+   * Returns the user who made this login, even if the password has changed since. Returns undefined if
+   * the name may now belong to another user.
+   */
+  ownerOf({ name, since }: LoggedIn): User | undefined {
+    const user = this.#users.get(name);
+    return user !== undefined && since >= (this.#firstSince.get(name) ?? user.since)
+      ? user
+      : undefined;
+  }
+
+  get(name: string): User | undefined {
+    return this.#users.get(name);
+  }
+
+  /** Undefined: there is no such role. */
+  permissionsOf(role: string): readonly Permission[] | undefined {
+    const permissions = this.#roles.get(role);
+    return permissions !== undefined && role === ROOT ? [ALL_KEYS] : permissions;
+  }
+
+  names(): string[] {
+    return sorted(this.#users.keys());
+  }
+
+  roles(): string[] {
+    return sorted(this.#roles.keys());
+  }
+
+  rightsOf(user: User): Rights {
+    let rights = this.#rights.get(user.name);
+    if (rights === undefined) {
+      rights = {
+        isRoot: user.roles.includes(ROOT),
+        read: new NameRanges(),
+        write: new NameRanges(),
+      };
+      for (const { access, key, rangeEnd } of user.roles.flatMap(
+        (role) => this.#roles.get(role) ?? [],
+      )) {
+        const start = nameOf(key);
+        const end = endNameOf(start, rangeEnd);
+        if (access !== "write") rights.read.add(start, end);
+        if (access !== "read") rights.write.add(start, end);
+      }
+      this.#rights.set(user.name, rights);
+    }
+    return rights;
+  }
+
+  /** null: done. */
+  change(request: UsersRequest): KvFailure | null {
+    const changed = this.#change(request);
+    if (typeof changed !== "boolean") return changed;
+    this.wereUsed = true;
+    this.#rights.clear();
+    return null;
+  }
+
+  write(writer: ByteWriter): void {
+    writer
+      .byte(this.isEnabled ? 1 : 0)
+      .varint(this.revision)
+      .text(this.secret);
+    writer.varint(this.#roles.size);
+    for (const [role, permissions] of this.#roles) {
+      writer.text(role).varint(permissions.length);
+      for (const { access, key, rangeEnd } of permissions) {
+        writer.byte(ACCESSES.indexOf(access)).bytes(key).bytes(rangeEnd);
+      }
+    }
+    writer.varint(this.#users.size);
+    for (const { name, password, since, roles } of this.#users.values()) {
+      writer.text(name).text(password).varint(since).varint(roles.length);
+      for (const role of roles) writer.text(role);
+    }
+  }
+
+  /** Whatever was written, or nothing: see `reader.failed`. */
+  static read(reader: ByteReader): Users {
+    const users = new Users();
+    users.wereUsed = true;
+    users.isEnabled = reader.flag();
+    users.revision = reader.varint();
+    users.secret = reader.text();
+    reader.list(reader.varint(), () => {
+      const role = reader.text();
+      const permissions = reader.list(reader.varint(), () => {
+        const access = ACCESSES[reader.byte()];
+        if (access === undefined) reader.fail();
+        return { access: access ?? "read", key: reader.bytes(true), rangeEnd: reader.bytes(true) };
+      });
+      users.#roles.set(role, permissions);
+    });
+    reader.list(reader.varint(), () => {
+      const facts = { name: reader.text(), password: reader.text(), since: reader.varint() };
+      const roles = reader.list(reader.varint(), () => reader.text());
+      users.#users.set(facts.name, { ...facts, roles });
+    });
+    return users;
+  }
+
+  #change(request: UsersRequest): KvFailure | boolean {
+    const { action, user = "", role = "" } = request;
+    switch (action) {
+      case "enable":
+        return this.#enable(request);
+      case "disable":
+        if (this.isEnabled) this.revision += 1;
+        this.isEnabled = false;
+        return true;
+      case "add-role":
+        if (role === "") return ERRORS.emptyRole;
+        if (this.#roles.has(role)) return ERRORS.roleExists;
+        return this.#setRole(role, []);
+      case "delete-role":
+        return this.#deleteRole(role);
+      case "grant-permission":
+      case "revoke-permission":
+        return this.#changePermission(request, role);
+      case "add-user":
+        if (user === "") return ERRORS.emptyUser;
+        if (this.#users.has(user)) return ERRORS.userExists;
+        return this.#setPassword({ name: user, roles: [] }, request);
+      case "delete-user":
+      case "set-password":
+      case "grant-role":
+      case "revoke-role":
+        return this.#changeUser(request, user, role);
+    }
+  }
+
+  #enable({ secret = "" }: UsersRequest): KvFailure | boolean {
+    if (this.isEnabled) return true;
+    const root = this.#users.get(ROOT);
+    if (root === undefined) return ERRORS.noRootUser;
+    if (!root.roles.includes(ROOT)) return ERRORS.noRootRole;
+    this.isEnabled = true;
+    this.secret = secret;
+    return true;
+  }
+
+  #changeUser(request: UsersRequest, name: string, role: string): KvFailure | boolean {
+    const { action } = request;
+    const isRoot = this.isEnabled && name === ROOT;
+    // Nobody would be left who may undo it.
+    if (isRoot && (action === "delete-user" || (action === "revoke-role" && role === ROOT))) {
+      return ERRORS.invalidManagement;
+    }
+    const user = this.#users.get(name);
+    if (user === undefined) return ERRORS.userNotFound;
+    switch (action) {
+      case "delete-user":
+        this.#users.delete(name);
+        this.#firstSince.delete(name);
+        this.revision += 1;
+        return true;
+      case "set-password":
+        if (!this.#firstSince.has(name)) this.#firstSince.set(name, user.since);
+        // A user who was made without one gets none.
+        return this.#setPassword(user, user.password === "" ? {} : request);
+      case "grant-role":
+        if (role !== ROOT && !this.#roles.has(role)) return ERRORS.roleNotFound;
+        if (user.roles.includes(role)) return true;
+        return this.#setUser({ ...user, roles: sorted([...user.roles, role]) });
+      default:
+        if (!user.roles.includes(role)) return ERRORS.roleNotGranted;
+        return this.#setUser({ ...user, roles: user.roles.filter((other) => other !== role) });
+    }
+  }
+
+  #setPassword(user: Omit<User, "password" | "since">, { secret = "" }: Partial<UsersRequest>) {
+    return this.#setUser({ ...user, password: secret, since: this.revision + 1 });
+  }
+
+  #setUser(user: User): true {
+    this.#users.set(user.name, user);
+    this.revision += 1;
+    return true;
+  }
+
+  #setRole(role: string, permissions: readonly Permission[]): true {
+    this.#roles.set(role, permissions);
+    this.revision += 1;
+    return true;
+  }
+
+  #deleteRole(role: string): KvFailure | boolean {
+    if (this.isEnabled && role === ROOT) return ERRORS.invalidManagement;
+    if (!this.#roles.delete(role)) return ERRORS.roleNotFound;
+    for (const user of this.#users.values()) {
+      const roles = user.roles.filter((other) => other !== role);
+      this.#users.set(user.name, { ...user, roles });
+    }
+    this.revision += 1;
+    return true;
+  }
+
+  #changePermission({ action, permission }: UsersRequest, role: string): KvFailure | boolean {
+    if (permission === undefined) return ERRORS.permissionNotGiven;
+    const isGranted = action === "grant-permission";
+    if (isGranted && !isRange(permission)) return ERRORS.invalidManagement;
+    const before = this.#roles.get(role);
+    if (before === undefined) return ERRORS.roleNotFound;
+    const at = before.findIndex((other) => isSameRange(other, permission));
+    if (!isGranted) {
+      return at < 0 ? ERRORS.permissionNotGranted : this.#setRole(role, before.toSpliced(at, 1));
+    }
+    if (at >= 0) return this.#setRole(role, before.with(at, permission));
+    return this.#setRole(role, [...before, permission].toSorted(compareKeys));
+  }
+}
+
+const ALL_KEYS: Permission = {
+  access: "readwrite",
+  key: new Uint8Array(0),
+  rangeEnd: new Uint8Array(1),
+};
+
+function sorted(names: Iterable<string>): string[] {
+  return [...names].toSorted((left, right) => compareBytes(bytesOf(left), bytesOf(right)));
+}
+
+function compareKeys(left: Permission, right: Permission): number {
+  return compareBytes(left.key, right.key);
+}
+
+function isSameRange(left: Permission, right: Permission): boolean {
+  return compareKeys(left, right) === 0 && compareBytes(left.rangeEnd, right.rangeEnd) === 0;
+}
+
+function isRange({ key, rangeEnd }: Permission): boolean {
+  if (key.length === 0) return false;
+  return rangeEnd.length === 0 || isEndless(rangeEnd) || compareBytes(key, rangeEnd) < 0;
+}

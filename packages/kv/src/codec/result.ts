@@ -1,0 +1,198 @@
+/**
+ * What `apply` answers, as bytes: for those who keep an answer to give it again. First which
+ * response it is, then its fields; a failure begins with zero.
+ */
+import { ByteReader, ByteWriter, bytesOf, textOf } from "@raftarium/bytes";
+import { readId, writeId } from "../mvcc/entry-bytes.ts";
+import { malformed } from "../errors.ts";
+import type {
+  KeyValue,
+  KvErrorCode,
+  KvFailure,
+  KvResponse,
+  KvResult,
+  Listed,
+  OperationResponse,
+} from "../types.ts";
+
+const FAILED = 0;
+const KINDS = [
+  "put",
+  "delete-range",
+  "txn",
+  "compact",
+  "range",
+  "lease-grant",
+  "lease-revoke",
+  "users",
+] as const;
+/** Added to the kind: each key has the id of its lease, or 0. */
+const WITH_LEASES = 0x40;
+/** In place of the kind: a user's name follows, and then the result, which is for them alone. */
+const FOR_USER = 0x80;
+const CODES: readonly KvErrorCode[] = [
+  "invalid-argument",
+  "out-of-range",
+  "not-found",
+  "resource-exhausted",
+  "failed-precondition",
+  "permission-denied",
+];
+
+/** null: it would take more than `bytesMax`. */
+export function encodeResultWithin(result: KvResult, bytesMax: number): Uint8Array | null {
+  const writer = new ByteWriter();
+  if (result.askedBy !== undefined) writer.byte(FOR_USER).text(result.askedBy);
+  if (result.ok) {
+    if (!writeResponse(writer, result.response, bytesMax)) return null;
+  } else {
+    writer.byte(FAILED).byte(CODES.indexOf(result.code)).bytes(bytesOf(result.message));
+  }
+  return writer.take();
+}
+
+export function encodeResult(result: KvResult): Uint8Array {
+  return encodeResultWithin(result, Infinity)!;
+}
+
+/** Bytes that are no result give a failure, not a throw. */
+export function decodeResult(bytes: Uint8Array): KvResult {
+  const reader = new ByteReader(bytes);
+  const first = reader.byte();
+  const user = first === FOR_USER ? { askedBy: reader.text() } : {};
+  const kind = first === FOR_USER ? reader.byte() : first;
+  const result: KvResult =
+    kind === FAILED
+      ? { ...readFailure(reader), ...user }
+      : { ok: true, response: readResponse(reader, kind), ...user };
+  return reader.failed || reader.remaining > 0 ? malformed("result", bytes) : result;
+}
+
+function readFailure(reader: ByteReader): KvFailure {
+  const code = CODES[reader.byte()];
+  if (code === undefined) reader.fail();
+  const message = reader.bytes();
+  return { ok: false, code: code ?? "invalid-argument", message: textOf(message, message.length) };
+}
+
+/** False: it gave up, as there is more than `bytesMax`. */
+function writeResponse(writer: ByteWriter, response: KvResponse, bytesMax: number): boolean {
+  const listed = listOf(response);
+  const isLeased = hasLeases(listed);
+  writer.byte((KINDS.indexOf(response.kind) + 1) | (isLeased ? WITH_LEASES : 0));
+  writer.varint(response.revision);
+  switch (response.kind) {
+    case "put":
+      return writeKeyValues(writer, listed, isLeased, bytesMax);
+    case "delete-range":
+      writer.varint(response.deleted);
+      return writeKeyValues(writer, listed, isLeased, bytesMax);
+    case "txn":
+      writer.byte(response.succeeded ? 1 : 0).varint(response.responses.length);
+      return response.responses.every((inner) => writeResponse(writer, inner, bytesMax));
+    case "range":
+      writer.byte(response.more ? 1 : 0).varint(response.count);
+      return writeKeyValues(writer, listed, isLeased, bytesMax);
+    case "compact":
+    case "lease-grant":
+    case "lease-revoke":
+    case "users":
+      return true;
+  }
+}
+
+const NONE: readonly KeyValue[] = [];
+
+function listOf(response: KvResponse): Listed {
+  switch (response.kind) {
+    case "put":
+      return response.prevKv === null ? NONE : [response.prevKv];
+    case "delete-range":
+      return response.packed ?? response.prevKvs;
+    case "range":
+      return response.packed ?? response.kvs;
+    default:
+      return NONE;
+  }
+}
+
+function hasLeases(kvs: Listed): boolean {
+  for (const { lease } of kvs) if (lease !== undefined) return true;
+  return false;
+}
+
+function readResponse(reader: ByteReader, kindByte: number): KvResponse {
+  const isLeased = (kindByte & WITH_LEASES) !== 0;
+  const response = readKind(reader, KINDS[(kindByte & ~WITH_LEASES) - 1], isLeased);
+  // There is one way to write each.
+  if (isLeased && !hasLeases(listOf(response))) reader.fail();
+  return response;
+}
+
+function readKind(
+  reader: ByteReader,
+  kind: (typeof KINDS)[number] | undefined,
+  isLeased: boolean,
+): KvResponse {
+  const revision = reader.varint();
+  switch (kind) {
+    case "put": {
+      const [prevKv = null, ...others] = readKeyValues(reader, isLeased);
+      if (others.length > 0) reader.fail();
+      return { kind, revision, prevKv };
+    }
+    case "delete-range":
+      return { kind, revision, deleted: reader.varint(), prevKvs: readKeyValues(reader, isLeased) };
+    case "txn": {
+      const succeeded = reader.flag();
+      const responses = reader.list(
+        reader.count(),
+        () => readResponse(reader, reader.byte()) as OperationResponse,
+      );
+      return { kind, revision, succeeded, responses };
+    }
+    case "range": {
+      const more = reader.flag();
+      return { kind, revision, more, count: reader.varint(), kvs: readKeyValues(reader, isLeased) };
+    }
+    case "compact":
+    case "lease-grant":
+    case "lease-revoke":
+    case "users":
+      return { kind, revision };
+    default:
+      kind satisfies undefined;
+      reader.fail();
+      return { kind: "compact", revision };
+  }
+}
+
+function writeKeyValues(
+  writer: ByteWriter,
+  kvs: Listed,
+  isLeased: boolean,
+  bytesMax: number,
+): boolean {
+  writer.varint(kvs.length);
+  for (const { key, value, createRevision, modRevision, version, lease = 0n } of kvs) {
+    writer.bytes(key).bytes(value);
+    writer.varint(createRevision).varint(modRevision).varint(version);
+    if (isLeased) writeId(writer, lease);
+    if (writer.length > bytesMax) return false;
+  }
+  return true;
+}
+
+function readKeyValues(reader: ByteReader, isLeased: boolean): KeyValue[] {
+  return reader.list(reader.count(), () => {
+    const kv = {
+      key: reader.bytes(),
+      value: reader.bytes(),
+      createRevision: reader.varint(),
+      modRevision: reader.varint(),
+      version: reader.varint(),
+    };
+    const lease = isLeased ? readId(reader) : 0n;
+    return lease === 0n ? kv : { ...kv, lease };
+  });
+}

@@ -1,0 +1,119 @@
+/** Commands in a few words, for the log table. */
+import { bytesOf, textOf } from "@raftarium/bytes";
+import { decodeCommand } from "../codec/command.ts";
+import { isEndless, isPrefixRange, isWholeStore } from "../key-range.ts";
+import type { Command, Compare, KeyRange, Operation, TxnRequest, UsersRequest } from "../types.ts";
+
+const TEXT_LENGTH_MAX = 96;
+
+/** `fruit=pear`, `del fruit`, `txn if fruit=pear: …`: never longer than about 100 characters. */
+export function describeCommand(bytes: Uint8Array): string {
+  const command = decodeCommand(bytes);
+  if ("ok" in command) return `unreadable command, ${bytes.length} bytes`;
+  return describeRequest(command);
+}
+
+/** The same for a request that is not bytes yet, or never will be: `get fruit`. */
+export function describeRequest(request: Command | Operation): string {
+  return shorten(describe(request));
+}
+
+function describe(command: Command | Operation): string {
+  switch (command.kind) {
+    case "put": {
+      const value = command.ignoreValue === true ? "(same)" : textOf(command.value);
+      return `${textOf(command.key)}=${value}`;
+    }
+    case "delete-range":
+      return `del ${describeRange(command)}`;
+    case "range":
+      return `get ${describeRange(command)}`;
+    case "compact":
+      return `compact ${command.revision}`;
+    case "lease-grant":
+      return `grant lease ${command.id.toString(16)} for ${command.ttl} s`;
+    case "lease-revoke":
+      return `end lease ${command.id.toString(16)}`;
+    case "users":
+      return describeUsers(command);
+    case "txn":
+      return describeTxn(command);
+  }
+}
+
+/** Never what is secret. */
+function describeUsers(request: UsersRequest): string {
+  const { action, permission } = request;
+  const user = textOf(bytesOf(request.user ?? ""));
+  const role = textOf(bytesOf(request.role ?? ""));
+  const keys = permission === undefined ? "" : describeRange(permission);
+  switch (action) {
+    case "enable":
+      return "turn rights on";
+    case "disable":
+      return "turn rights off";
+    case "grant-role":
+      return `grant role ${role} to ${user}`;
+    case "revoke-role":
+      return `revoke role ${role} from ${user}`;
+    case "grant-permission":
+      return `let role ${role} ${ACCESS_WORDS[permission?.access ?? "read"]} ${keys}`;
+    case "revoke-permission":
+      return `revoke ${keys} from role ${role}`;
+    default:
+      return `${action.replace("-", " ")} ${user}${role}`;
+  }
+}
+
+const ACCESS_WORDS = { read: "read", write: "write", readwrite: "read and write" } as const;
+
+function describeTxn({ compare, success, failure }: TxnRequest): string {
+  const condition = joined(compare, describeCompare, " & ");
+  const then = joined(success, describe, ", ");
+  const otherwise = joined(failure, describe, ", ");
+  if (condition === "") return `txn ${then}`;
+  return `txn if ${condition}: ${then || "·"}${otherwise === "" ? "" : `; else ${otherwise}`}`;
+}
+
+/** Whoever is shortened anyway is not described to the end: a transaction may do thousands of things. */
+function joined<Item>(
+  items: readonly Item[],
+  text: (item: Item) => string,
+  separator: string,
+): string {
+  let all = "";
+  for (const item of items) {
+    // A character takes two code units at most.
+    if (all.length > 2 * TEXT_LENGTH_MAX) break;
+    all += all === "" ? text(item) : separator + text(item);
+  }
+  return all;
+}
+
+const SIGNS = { equal: "=", greater: ">", less: "<", "not-equal": "≠" } as const;
+
+function describeCompare(compare: Compare): string {
+  const what = describeRange(compare);
+  const sign = SIGNS[compare.result];
+  if (compare.target === "value") return `${what}${sign}${textOf(compare.operand)}`;
+  return `${compare.target}(${what})${sign}${compare.operand}`;
+}
+
+/** `fruit`, `order/*`: never longer than about 100 characters. */
+export function describeKeys(range: KeyRange): string {
+  return shorten(describeRange(range));
+}
+
+function describeRange(range: KeyRange): string {
+  const { key, rangeEnd } = range;
+  if (rangeEnd === undefined || rangeEnd.length === 0) return textOf(key);
+  if (isWholeStore(range)) return "all keys";
+  if (isEndless(rangeEnd)) return `${textOf(key)} and after`;
+  return isPrefixRange(range) ? `${textOf(key)}*` : `${textOf(key)} to ${textOf(rangeEnd)}`;
+}
+
+function shorten(text: string): string {
+  const characters = Array.from(text);
+  if (characters.length <= TEXT_LENGTH_MAX) return text;
+  return `${characters.slice(0, TEXT_LENGTH_MAX).join("")}…`;
+}

@@ -1,0 +1,73 @@
+import { expect, test } from "vitest";
+import { bytesOf, encodeCommand, prefixEnd } from "../index.ts";
+import type { Command, Compare, Operation } from "../index.ts";
+import { intentOf, intentOfCommand } from "./intent.ts";
+
+const put = (key: string, value: string, ignoreValue = false): Operation => ({
+  kind: "put",
+  key: bytesOf(key),
+  value: bytesOf(value),
+  ignoreValue,
+});
+const del = (key: string, rangeEnd?: Uint8Array): Operation => ({
+  kind: "delete-range",
+  key: bytesOf(key),
+  ...(rangeEnd !== undefined && { rangeEnd }),
+});
+const one = (key: string, value: string | null, deletes = false) => ({
+  key,
+  scope: "one",
+  deletes,
+  value,
+});
+const isThere: Compare = { key: bytesOf("a"), result: "greater", target: "version", operand: 0 };
+const txn = (compare: readonly Compare[], success: Operation[], failure: Operation[] = []) =>
+  intentOf({ kind: "txn", compare, success, failure });
+
+test("a put and a delete say which key, and what it will hold", () => {
+  expect(intentOf(put("a=b", "c"))).toEqual({
+    writes: [one("a=b", "c")],
+    conditional: false,
+  });
+  expect(intentOf(put("a", "", true))?.writes).toEqual([one("a", null)]);
+  expect(intentOf(del("a"))?.writes).toEqual([one("a", null, true)]);
+});
+
+test("a delete of many keys says which, as far as that can be said", () => {
+  const scopes = [
+    del("ab", prefixEnd(bytesOf("ab"))),
+    del("\0", new Uint8Array(1)),
+    del("a", bytesOf("x")),
+    del("a", new Uint8Array(1)),
+  ].map((operation) => intentOf(operation)?.writes[0]);
+  expect(scopes).toMatchObject([
+    { key: "ab", scope: "prefix" },
+    { key: "", scope: "prefix" },
+    { key: "a", scope: "range" },
+    { key: "a", scope: "range" },
+  ]);
+});
+
+test("the intent of a transaction has all that it may do, and whether it depends", () => {
+  const [x, y] = [one("x", "1"), one("y", "2")];
+  expect(txn([], [put("x", "1"), put("y", "2")])).toEqual({ writes: [x, y], conditional: false });
+  expect(txn([isThere], [put("x", "1")], [put("y", "2")])).toEqual({
+    writes: [x, y],
+    conditional: true,
+  });
+  const inner: Operation = {
+    kind: "txn",
+    compare: [isThere],
+    success: [put("x", "1")],
+    failure: [],
+  };
+  expect(txn([], [inner])).toEqual({ writes: [x], conditional: true });
+  const many = Array.from({ length: 17 }, (_, at) => put(`k${at}`, "v"));
+  expect(txn([], many)).toBe(undefined);
+});
+
+test("what can't be read has no intent; what writes nothing says so", () => {
+  expect(intentOfCommand(Uint8Array.of(255))).toBe(undefined);
+  const compact: Command = { kind: "compact", revision: 7 };
+  expect(intentOfCommand(encodeCommand(compact))).toEqual({ writes: [], conditional: false });
+});

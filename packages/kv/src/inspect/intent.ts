@@ -1,0 +1,80 @@
+/** What a command is to do to keys, as data, for whoever shows or judges the log. */
+import { textOf } from "@raftarium/bytes";
+import type { CommandIntent, KeyWrite } from "@raftarium/observer";
+import { decodeCommand } from "../codec/command.ts";
+import { isPrefixRange, isWholeStore } from "../key-range.ts";
+import type { Command, KeyRange, Operation } from "../types.ts";
+
+/** Of a transaction with more writes than this nothing is reported. */
+const WRITES_MAX = 16;
+
+/** @returns undefined: it can't be read, or does too much to be listed. */
+export function intentOfCommand(bytes: Uint8Array): CommandIntent | undefined {
+  const command = decodeCommand(bytes);
+  return "ok" in command ? undefined : intentOf(command);
+}
+
+/** The same for a request that is not bytes yet. */
+export function intentOf(request: Command | Operation): CommandIntent | undefined {
+  if (writeCount(request) > WRITES_MAX) return undefined;
+  const intent = { writes: writesOf(request), conditional: isConditional(request) };
+  const lease = leaseOf(request);
+  return lease === undefined ? intent : { ...intent, leaseId: lease.toString(16) };
+}
+
+/** The first, of several. */
+function leaseOf(request: Command | Operation): bigint | undefined {
+  switch (request.kind) {
+    case "lease-grant":
+    case "lease-revoke":
+      return request.id;
+    case "put":
+      return request.lease;
+    case "txn":
+      return request.success.map(leaseOf).find((lease) => lease !== undefined);
+    default:
+      return undefined;
+  }
+}
+
+function writeCount(request: Command | Operation): number {
+  if (request.kind !== "txn")
+    return request.kind === "put" || request.kind === "delete-range" ? 1 : 0;
+  return [...request.success, ...request.failure].reduce(
+    (sum, inner) => sum + writeCount(inner),
+    0,
+  );
+}
+
+function writesOf(request: Command | Operation): readonly KeyWrite[] {
+  switch (request.kind) {
+    case "put": {
+      const value = request.ignoreValue === true ? null : textOf(request.value);
+      return [{ key: textOf(request.key), scope: "one", deletes: false, value }];
+    }
+    case "delete-range":
+      return [{ ...scopeOf(request), deletes: true, value: null }];
+    case "txn":
+      return [...request.success, ...request.failure].flatMap(writesOf);
+    case "range":
+    case "compact":
+    case "users":
+    case "lease-grant":
+    // Which keys it has is known only when it ends.
+    case "lease-revoke":
+      return [];
+  }
+}
+
+function isConditional(request: Command | Operation): boolean {
+  if (request.kind !== "txn") return false;
+  return request.compare.length > 0 || request.success.some(isConditional);
+}
+
+function scopeOf(range: KeyRange): Pick<KeyWrite, "key" | "scope"> {
+  if (range.rangeEnd === undefined || range.rangeEnd.length === 0) {
+    return { key: textOf(range.key), scope: "one" };
+  }
+  if (isWholeStore(range)) return { key: "", scope: "prefix" };
+  return { key: textOf(range.key), scope: isPrefixRange(range) ? "prefix" : "range" };
+}

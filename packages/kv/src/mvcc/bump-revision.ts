@@ -1,0 +1,33 @@
+/** Raises the revision of a snapshot while it is restored, for `restore --bump-revision`. */
+import type { KvMachine } from "../machine.ts";
+import { readSnapshot, writeSnapshot } from "../codec/snapshot.ts";
+
+/** Half of the exact integers, which leaves the other half for later writes. */
+const REVISION_MAX = 2 ** 52;
+
+/**
+ * Works like `machine.restore()`, but adds `amount` to the snapshot's revision and compacts the history
+ * before the new revision. Keys keep their own revisions.
+ */
+export function restoreWithBumpedRevision(
+  machine: Pick<KvMachine, "restore">,
+  amount: number,
+): ReturnType<KvMachine["restore"]> {
+  return readSnapshot((store) => {
+    const revision = store.revision + amount;
+    if (revision > REVISION_MAX) {
+      throw new Error(
+        `cannot bump revision ${store.revision}: expected an amount of at most ` +
+          `${REVISION_MAX - store.revision}, got ${amount}`,
+      );
+    }
+    // A store indexes its history by consecutive revisions, so this one is only written out again.
+    store.revision = revision;
+    // A restored store serves watches from the revision after the compacted one. As in etcd, the first
+    // such revision has to be the new revision itself.
+    store.compact(revision - 1);
+    const restoring = machine.restore();
+    for (const piece of writeSnapshot(store)) restoring.write(piece);
+    restoring.end();
+  });
+}

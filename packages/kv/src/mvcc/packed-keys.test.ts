@@ -1,0 +1,70 @@
+/** Pages of keys, beside a map that is sorted whenever it is read. */
+import { ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { newestOf, writeEntry } from "./entry-bytes.ts";
+import { SETTLED_BYTES_MAX, SettledKeys } from "./packed-keys.ts";
+
+function entryOf(name: string, valueLength: number): Uint8Array {
+  const writer = new ByteWriter();
+  const value = new Uint8Array(valueLength).fill(valueLength);
+  const facts = { createRevision: 1, modRevision: 300, version: 2, order: 0 };
+  writeEntry(writer, bytesOf(name), [{ value, ...facts }]);
+  return writer.take();
+}
+
+function bytesOfName(name: string): Uint8Array {
+  return Uint8Array.from(name, (character) => character.charCodeAt(0));
+}
+
+function allFrom(keys: SettledKeys, start: string, end: string | null): string[] {
+  const found: string[] = [];
+  const cursor = keys.from(start);
+  while (cursor.isBefore(end, 0)) found.push(nameOf(cursor.take()));
+  return found;
+}
+
+const step = fc.record({
+  // Few different beginnings, and names of more than one byte's length.
+  name: fc
+    .tuple(fc.constantFrom("a", "b", "x".repeat(200)), fc.nat(400))
+    .map(([prefix, number]) => `${prefix}${number}`),
+  valueLength: fc.oneof(fc.nat(40), fc.nat(SETTLED_BYTES_MAX - 250)),
+});
+
+const someSteps = fc.array(step, { maxLength: 400 });
+
+test("keys are found, and come in order, however they were restored, added and removed", () => {
+  fc.assert(
+    fc.property(someSteps, someSteps, step, step, (restored, steps, from, to) => {
+      const keys = new SettledKeys();
+      const model = new Map<string, string>();
+      for (const { name, valueLength } of restored)
+        model.set(name, nameOf(entryOf(name, valueLength)));
+      for (const name of [...model.keys()].toSorted()) {
+        const entry = bytesOfName(model.get(name)!);
+        // A snapshot's pieces cut some keys in two, which are put together by themselves.
+        if (entry.length % 4 === 0) keys.put(name, entry, Infinity);
+        else keys.append(entry, newestOf(entry), Infinity);
+      }
+      for (const { name, valueLength } of steps) {
+        // Some that are there already get another value.
+        if (valueLength % 3 > 0 && model.delete(name)) keys.remove(name);
+        else {
+          const entry = entryOf(name, valueLength);
+          keys.put(name, entry, Infinity);
+          model.set(name, nameOf(entry));
+        }
+      }
+      const sorted = [...model].toSorted(([left], [right]) => (left < right ? -1 : 1));
+      expect(allFrom(keys, "", null)).toEqual(sorted.map(([, entry]) => entry));
+      const between = sorted.filter(([name]) => name >= from.name && name < to.name);
+      expect(allFrom(keys, from.name, to.name)).toEqual(between.map(([, entry]) => entry));
+      for (const { name } of [...steps, from, to]) {
+        const found = keys.find(name);
+        expect(found && nameOf(found)).toBe(model.get(name) ?? null);
+      }
+    }),
+    { numRuns: 200 },
+  );
+});

@@ -1,0 +1,95 @@
+/** Tests of the responses without events that a watch stream sends: creation and progress. */
+import { bytesOf } from "@raftarium/bytes";
+import { expect, test } from "vitest";
+import { createKv } from "../machine.ts";
+import { finish } from "../steps.ts";
+import { apply, put } from "../testing/requests.ts";
+import { WatchStream, type WatchNotice } from "./watch-stream.ts";
+
+const key = bytesOf("watched");
+
+/** Opens a stream on a store at revision 1. `write` advances the store by one revision. */
+function openStream() {
+  const machine = createKv();
+  const watches = machine.watches((steps) => finish(steps));
+  const notices: WatchNotice[] = [];
+  const order: string[] = [];
+  const stream = new WatchStream(watches, {
+    begin: () => ({ length: 0, add: () => undefined }),
+    send: (notice) => {
+      notices.push(notice);
+      order.push(notice.created === true ? "created" : "progress");
+    },
+    sendEvents: () => void order.push("events"),
+  });
+  const write = (): void => {
+    apply(machine, put("other", "1"));
+    watches.advance();
+  };
+  const progress = (): number[] =>
+    notices
+      .filter(({ created, canceled }) => !created && !canceled)
+      .map(({ revision }) => revision);
+  return { machine, stream, notices, order, write, progress };
+}
+
+test("a progress request is answered once the store reaches the start of every watch", () => {
+  const { stream, write, progress } = openStream();
+  stream.create({ key });
+  stream.create({ key, startRevision: 3 });
+  stream.requestProgress();
+  write();
+  expect(progress()).toEqual([]);
+  write();
+  expect(progress()).toEqual([3]);
+  write();
+  expect(progress()).toEqual([3]);
+});
+
+test("a progress request is answered when the watch that delays it is canceled", () => {
+  const { stream, progress } = openStream();
+  stream.create({ key });
+  stream.create({ key, startRevision: 3, watchId: 7n });
+  stream.requestProgress();
+  stream.cancel(7n);
+  expect(progress()).toEqual([1]);
+});
+
+test("a delayed progress response follows the events of every watch after a long jump", () => {
+  const { machine, stream, order, write } = openStream();
+  stream.create({ key, startRevision: 2 });
+  stream.create({ key, startRevision: 2 });
+  stream.requestProgress();
+  // With this many revisions at once, as after a snapshot, the watches catch up one after the other.
+  for (let count = 0; count < 2000; count += 1) apply(machine, put("watched", "1"));
+  write();
+  expect(order).toEqual(["created", "created", "events", "events", "progress"]);
+});
+
+test("a periodic progress notification skips a watch that starts in the future", () => {
+  const { stream, write, progress } = openStream();
+  stream.create({ key, startRevision: 2, progressNotify: true });
+  stream.notifyProgress();
+  expect(progress()).toEqual([]);
+  write();
+  stream.notifyProgress();
+  expect(progress()).toEqual([2]);
+});
+
+test.each([0, 1, 2, 9])("a watch from revision %i is created at the current revision", (start) => {
+  const { stream, notices, write } = openStream();
+  write();
+  write();
+  stream.create({ key, startRevision: start });
+  expect(notices).toEqual([{ created: true, watchId: 0n, revision: 3 }]);
+});
+
+test("a watch with a negative start revision is canceled as compacted", () => {
+  const { stream, notices } = openStream();
+  stream.create({ key, startRevision: -1 });
+  const cancelReason = "etcdserver: mvcc: required revision has been compacted";
+  expect(notices).toEqual([
+    { created: true, canceled: true, cancelReason, watchId: -1n, revision: 1 },
+  ]);
+  expect(stream.size).toBe(0);
+});
