@@ -28,6 +28,6 @@ export const PROGRAMS: Readonly<Record<CommandName, () => Promise<unknown>>> = {
   import: () => clientCommand("import"),
   "check-history": () => clientCommand("check-history"),
   see: () => import("./see.ts"),
-  simulate: () => import("@raftarium/simulator/bin/simulate"),
+  simulate: () => import("@raftarium/app-simulate/main"),
   completion: () => import("./completion.ts"),
 };

@@ -1,11 +1,11 @@
 /** Lease reads and sessions: kept where they may be demanded, and missed where they are broken. */
 import type { withSessions } from "@raftarium/node";
 import { describe, expect, test } from "vitest";
-import { createChance } from "./chance.ts";
-import type { Sabotage } from "./world.ts";
-import { simulate } from "./simulation.ts";
-import { drawSwarm, withOverrides } from "./swarm.ts";
-import type { FaultKind, FaultPlan, Swarm } from "./swarm-settings.ts";
+import { createChance } from "./base/rng.ts";
+import type { Sabotage } from "./base/environment.ts";
+import { simulate } from "./fuzz/simulation.ts";
+import { drawSwarm, withOverrides } from "./fuzz/swarm.ts";
+import type { FaultKind, FaultPlan, Swarm } from "./base/swarm-settings.ts";
 
 const SECONDS = 8;
 const MS = 1000;

@@ -5,9 +5,7 @@ import { PROMISES } from "@raftarium/checker";
 import type { Invariant } from "@raftarium/checker";
 import { beforeAll, describe, expect, test } from "vitest";
 
-const PROGRAM = fileURLToPath(
-  new URL("../../../packages/simulator/bin/simulate.ts", import.meta.url),
-);
+const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
 const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
 const SEEDS = 100;
 

@@ -1,8 +1,8 @@
 /** Whoever sits before the page, in tests: what they say to a simulated cluster, and what they see. */
 import { createFold } from "@raftarium/observer";
 import type { ClusterView } from "@raftarium/observer";
-import type { FromSession, Moment, SimulatedRun, ToSession } from "../cluster/messages.ts";
-import { Session } from "../cluster/session.ts";
+import type { FromSession, Moment, SimulatedRun, ToSession } from "../interactive/messages.ts";
+import { Session } from "../interactive/session.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 

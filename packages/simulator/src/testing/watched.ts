@@ -2,10 +2,10 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { createFold, leaderOf, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
-import type { RequestAnswer } from "../cluster/client.ts";
-import { SimulatedCluster } from "../cluster/cluster.ts";
-import type { ActionAnswer } from "../cluster/members.ts";
-import type { Sabotage } from "../world.ts";
+import type { RequestAnswer } from "../interactive/client.ts";
+import { SimulatedCluster } from "../interactive/cluster.ts";
+import type { ActionAnswer } from "../interactive/members.ts";
+import type { Sabotage } from "../base/environment.ts";
 
 const SECOND = 1_000_000;
 

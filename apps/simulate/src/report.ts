@@ -1,0 +1,222 @@
+/** What `pnpm simulate` prints. */
+import { explain, listFaults, shrink } from "@raftarium/simulator";
+import type { Shrunk, SimulationOptions } from "@raftarium/simulator";
+import { nodeCountOf } from "./options.ts";
+import type { Options } from "./options.ts";
+import type { SeedResult } from "./run-seed.ts";
+import type { Run } from "./shard.ts";
+
+const FAILURES_REPORTED_MAX = 5;
+
+/** What is printed of a seed that failed. */
+export type Failure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "traceHash"> & {
+  readonly violation: Pick<
+    NonNullable<SeedResult["violation"]>,
+    "invariant" | "explanation"
+  > | null;
+};
+
+/** Of all seeds so far. */
+export type Summary = ReturnType<typeof emptySummary>;
+
+export function emptySummary() {
+  return {
+    seeds: 0,
+    failed: 0,
+    simulatedSeconds: 0,
+    wallSeconds: 0,
+    /** Of all cores together, the compiler's and the collector's threads included. */
+    processorSeconds: 0,
+    events: 0,
+    messages: 0,
+    operations: 0,
+    acknowledged: 0,
+    committed: 0,
+    /** Histories for which the search for a linearization was given up. */
+    linearizabilityUnknown: 0,
+    faults: {} as Record<string, number>,
+  };
+}
+
+export function addTo(summary: Summary, result: SeedResult): void {
+  summary.seeds += 1;
+  if (result.violation !== null) summary.failed += 1;
+  summary.simulatedSeconds += result.simulatedUs / 1_000_000;
+  summary.events += result.eventCount;
+  summary.messages += result.messageCount;
+  summary.operations += result.operationCount;
+  summary.acknowledged += result.acknowledgedCount;
+  summary.committed += result.committedCount;
+  if (result.linearizability === "unknown") summary.linearizabilityUnknown += 1;
+  for (const [kind, count] of result.faults) {
+    summary.faults[kind] = (summary.faults[kind] ?? 0) + count;
+  }
+}
+
+/** One line, for somebody who waits. */
+export function progressText(
+  { seedCount }: Options,
+  { seeds, failed, simulatedSeconds }: Summary,
+  elapsedMs: number,
+): string {
+  const rate = (simulatedSeconds / elapsedMs) * 1000;
+  const leftSeconds = ((seedCount - seeds) / seeds) * (elapsedMs / 1000);
+  return (
+    `${seeds} of ${seedCount} seeds, ${failed} failed, ${rate.toFixed(0)} simulated seconds ` +
+    `a second, about ${leftSeconds.toFixed(0)} s to go`
+  );
+}
+
+/** null: so many have been printed that nobody would read it. */
+export function failureText(
+  options: Options,
+  result: Failure,
+  reportedCount: number,
+): string | null {
+  const { violation, seed, simulatedUs } = result;
+  if (violation === null || reportedCount > FAILURES_REPORTED_MAX) return null;
+  return (
+    `seed ${seed} breaks ${violation.invariant} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
+    `${violation.explanation}\n  replay: ${replayCommand(options, result)}` +
+    `\n  see it: ${pageOf(options, result)}`
+  );
+}
+
+/** Does the same again, wherever it is typed. */
+export function replayCommand({ seconds }: Options, { seed, nodeCount }: Failure): string {
+  return `pnpm simulate --seed ${seed} --nodes ${nodeCount} --seconds ${seconds} --explain`;
+}
+
+/** Opens the page at the moment when the promise broke. */
+export function pageOf(options: Options, { seed, nodeCount }: Failure): string {
+  const address = new URL(options.page);
+  address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
+  return address.href;
+}
+
+export function summaryText(
+  options: Options,
+  summary: Summary,
+  failures: readonly Failure[],
+  traceHash: string,
+): string {
+  const { firstSeed, seedCount } = options;
+  const rate = summary.simulatedSeconds / summary.wallSeconds;
+  const rateOfCore = summary.simulatedSeconds / summary.processorSeconds;
+  const faults = Object.entries(summary.faults)
+    .toSorted(([left], [right]) => (left < right ? -1 : 1))
+    .map(([kind, count]) => `    ${kind.padEnd(48)} ${count}`);
+  const undecided = summary.linearizabilityUnknown;
+  return [
+    `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
+      `${failures.length} failed${listSeeds(failures)}`,
+    `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
+      `(${rate.toFixed(0)} a second; ${rateOfCore.toFixed(0)} for each second of a core)`,
+    `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
+    `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}` +
+      (undecided === 0 ? "" : `; histories too hard to judge in time: ${undecided}`),
+    ...(seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : []),
+    "  faults",
+    ...faults,
+    "",
+  ].join("\n");
+}
+
+function listSeeds(failures: readonly Failure[]): string {
+  if (failures.length === 0) return "";
+  const seeds = failures.slice(0, 20).map(({ seed }) => seed);
+  const more = failures.length - seeds.length;
+  return `: ${seeds.join(", ")}${more === 0 ? "" : ` and ${more} more`}`;
+}
+
+/** Each part that gave no result, or not that of all its seeds, and what makes up for it. */
+export function missingText(run: Run, missing: readonly number[]): string {
+  const { firstSeed, seedCount, nodeCount, seconds, partCount } = run;
+  const nodes = nodeCount === null ? "" : ` --nodes ${nodeCount}`;
+  return (
+    `missing of ${partCount} parts: ${missing.join(", ")}\n  run each of them, like this one: ` +
+    `pnpm simulate --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
+    `--shard ${missing[0]}/${partCount} --json`
+  );
+}
+
+/** Of the first failure, or of the last seed. */
+export interface FailureReport {
+  /** That life, made small if it could be. */
+  readonly run: SimulationOptions;
+  readonly shrunk: Shrunk | null;
+  /** null: nobody asked for it. */
+  readonly story: string | null;
+}
+
+export function reportFailure(options: Options, failure: Failure | null): FailureReport {
+  const { firstSeed, seedCount, seconds } = options;
+  const isTerminal = process.stderr.isTTY;
+  const seed = failure?.seed ?? firstSeed + seedCount - 1;
+  const run: SimulationOptions = {
+    seed,
+    nodeCount: failure?.nodeCount ?? nodeCountOf(options.nodeCount, seed),
+    seconds,
+  };
+  const shrunk =
+    failure === null || options.whole
+      ? null
+      : shrink(run, ({ runCount, faults }) => {
+          if (!isTerminal) return;
+          process.stderr.write(`\rmaking seed ${seed} smaller: run ${runCount}, ${faults} faults `);
+        });
+  if (shrunk !== null && isTerminal) process.stderr.write("\r\u001B[K");
+  const smallest = shrunk?.options ?? run;
+  return { run: smallest, shrunk, story: options.explain ? explain(smallest) : null };
+}
+
+/** The faults themselves are in the story, if there is one. */
+export function shrunkText(shrunk: Shrunk, hasStory: boolean): string {
+  const { options, faultsBefore, needless, isSmallest, runCount } = shrunk;
+  const { seed, schedule = [] } = options;
+  const left = schedule.length;
+  const needed =
+    left === 0
+      ? `none of its ${faultsBefore} faults is needed`
+      : `it needs ${left} of its ${faultsBefore} faults` +
+        (isSmallest ? ", and none of these can be left out" : " or fewer");
+  return [
+    `seed ${seed} made smaller in ${runCount} runs: ${needed}`,
+    ...(needless.length === 0 ? [] : [`  it fails without ${needless.join(", ")}, too`]),
+    ...(hasStory ? [] : ["", listFaults(schedule)]),
+    "",
+  ].join("\n");
+}
+
+export function jsonOf(
+  options: Options,
+  summary: Summary,
+  failures: readonly Failure[],
+  { shrunk, story }: Pick<FailureReport, "shrunk" | "story">,
+): unknown {
+  return {
+    run: options.run,
+    ...summary,
+    failures: failures.map((failure) => ({
+      seed: failure.seed,
+      nodeCount: failure.nodeCount,
+      invariant: failure.violation?.invariant,
+      explanation: failure.violation?.explanation,
+      simulatedUs: failure.simulatedUs,
+      traceHash: failure.traceHash,
+      replay: replayCommand(options, failure),
+      page: pageOf(options, failure),
+    })),
+    smallest:
+      shrunk === null
+        ? null
+        : {
+            seed: shrunk.options.seed,
+            runs: shrunk.runCount,
+            isSmallest: shrunk.isSmallest,
+            needless: shrunk.needless,
+            faults: shrunk.options.schedule,
+          },
+    ...(story === null ? {} : { story: story.split("\n") }),
+  };
+}

@@ -1,0 +1,144 @@
+/** The virtual clients' actions as commands of the key-value machine, and its results as answers. */
+import type { Action, KeyValue, Value } from "@raftarium/linearizability";
+import { encodeCommand, encodePut } from "@raftarium/kv";
+import type {
+  Compare,
+  KvResponse,
+  Operation,
+  OperationResponse,
+  RangeRequest,
+  RangeResponse,
+} from "@raftarium/kv";
+import { isWideWrite, type Answer } from "../checks/model.ts";
+import { asciiOf, bytesOfAscii } from "./text.ts";
+
+/** Of the keys that clients write, the last ones; `~` comes after all that may follow it. */
+export const KEY_PREFIX = "k";
+
+/** The keys that an action only reads; null: it writes. */
+export function keysRead(action: Action): readonly string[] | null {
+  if (action.kind === "get") return [action.key];
+  if (action.kind !== "txn" || action.compare.length + action.writes.length > 0) return null;
+  return action.reads.map(({ key }) => key);
+}
+
+/** A delete of all keys that clients write. */
+export function wideDelete(requestId: number): Uint8Array {
+  const [key, rangeEnd] = [bytesOfAscii(KEY_PREFIX), bytesOfAscii(`${KEY_PREFIX}~${requestId}`)];
+  return encodeCommand({ kind: "delete-range", key, rangeEnd });
+}
+
+/**
+ * The bytes of an action; one that only reads has none. Unique for each request, so that a command in the log
+ * shows whose it is. `again`: it has been asked before, by a request whose bytes it must not share.
+ */
+export function commandOf(action: Action, requestId: number, again: boolean): Uint8Array | null {
+  if (keysRead(action) !== null) return null;
+  // Always true, because no client writes such a key.
+  const mark = again ? [compareOf({ key: `request ${requestId}`, value: null })] : [];
+  switch (action.kind) {
+    case "get":
+      return null;
+    case "put":
+      if (!again) return encodePut(bytesOfAscii(action.key), bytesOfAscii(action.value));
+      return encodeCommand({
+        kind: "txn",
+        compare: mark,
+        success: [writeOf(action)],
+        failure: [],
+      });
+    case "delete":
+      // A range that holds this one key and no other that anybody writes.
+      return encodeCommand({
+        kind: "delete-range",
+        key: bytesOfAscii(action.key),
+        rangeEnd: bytesOfAscii(`${action.key}\0${requestId}`),
+      });
+    case "cas":
+      return encodeCommand({
+        kind: "txn",
+        compare: [...mark, compareOf({ key: action.key, value: action.expected })],
+        success: [writeOf({ key: action.key, value: action.value })],
+        failure: [rangeOf(action.key)],
+      });
+    case "txn":
+      if (isWideWrite(action)) {
+        const put = action.writes.find(({ value }) => value !== null);
+        if (put === undefined) return wideDelete(requestId);
+        const all = { key: bytesOfAscii(KEY_PREFIX), rangeEnd: Uint8Array.of(0) };
+        const success: Operation[] = [{ kind: "delete-range", ...all }, writeOf(put)];
+        return encodeCommand({ kind: "txn", compare: mark, success, failure: [] });
+      }
+      return encodeCommand({
+        kind: "txn",
+        compare: [...mark, ...action.compare.map(compareOf)],
+        success: [...action.writes.map(writeOf), ...action.reads.map(({ key }) => rangeOf(key))],
+        failure: action.reads.map(({ key }) => rangeOf(key)),
+      });
+  }
+}
+
+function compareOf({ key, value }: KeyValue): Compare {
+  const range = { key: bytesOfAscii(key), result: "equal" as const };
+  return value === null
+    ? { ...range, target: "version", operand: 0 }
+    : { ...range, target: "value", operand: bytesOfAscii(value) };
+}
+
+function writeOf({ key, value }: KeyValue): Operation {
+  return value === null
+    ? { kind: "delete-range", key: bytesOfAscii(key) }
+    : { kind: "put", key: bytesOfAscii(key), value: bytesOfAscii(value) };
+}
+
+export function rangeOf(...keys: readonly string[]): RangeRequest {
+  const [key] = keys;
+  if (keys.length === 1) return { kind: "range", key: bytesOfAscii(key!) };
+  const [first, rangeEnd] = [bytesOfAscii(KEY_PREFIX), bytesOfAscii(`${KEY_PREFIX}~`)];
+  return { kind: "range", key: first, rangeEnd };
+}
+
+export function answerOf(response: KvResponse, action: Action): Answer {
+  const { revision } = response;
+  switch (response.kind) {
+    case "range": {
+      const found = new Map(response.kvs.map(({ key, value }) => [asciiOf(key), asciiOf(value)]));
+      const values = (keysRead(action) ?? []).map((key) => found.get(key) ?? null);
+      return { revision, succeeded: true, values };
+    }
+    case "delete-range":
+      return { revision, succeeded: action.kind === "txn" || response.deleted > 0, values: [] };
+    case "txn": {
+      const { succeeded, responses } = response;
+      return { revision, succeeded, values: valuesOf(responses) };
+    }
+    default:
+      return { revision, succeeded: true, values: [] };
+  }
+}
+
+function valuesOf(responses: readonly OperationResponse[]): readonly Value[] {
+  return responses.flatMap((response) => (response.kind === "range" ? [valueOf(response)] : []));
+}
+
+function valueOf(response: RangeResponse): Value {
+  const found = response.kvs[0];
+  return found === undefined ? null : asciiOf(found.value);
+}
+
+/** The action, completed with what the answer says. */
+export function answered(action: Action, answer: Answer): Action {
+  switch (action.kind) {
+    case "get":
+      return { ...action, value: answer.values[0] ?? null };
+    case "cas":
+      return { ...action, swapped: answer.succeeded };
+    case "txn": {
+      const reads = action.reads.map(({ key }, at) => ({ key, value: answer.values[at] ?? null }));
+      return { ...action, reads, succeeded: answer.succeeded };
+    }
+    case "put":
+    case "delete":
+      return action;
+  }
+}

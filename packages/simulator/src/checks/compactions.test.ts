@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { compactionOf, Compactions } from "./compactions.ts";
+import { fingerprintOf } from "../base/trace.ts";
+
+test("a compaction counts from its index on, unless the machine must refuse it", () => {
+  const compactions = new Compactions();
+  const take = (index: number, revision: number, newest: number): void =>
+    compactions.take(index, fingerprintOf(compactionOf(revision)), newest);
+  take(10, 5, 8);
+  take(11, 4, 8);
+  take(12, 9, 8);
+  compactions.take(13, 1234, 20);
+  take(14, 9, 20);
+  expect([9, 10, 13, 14, 15].map((index) => compactions.oldestAt(index))).toEqual([-1, 5, 5, 9, 9]);
+});

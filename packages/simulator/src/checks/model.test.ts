@@ -1,0 +1,46 @@
+import { createKv } from "@raftarium/kv";
+import type { Action } from "@raftarium/linearizability";
+import { expect, test } from "vitest";
+import { createChance } from "../base/rng.ts";
+import { answerOf, commandOf } from "../base/commands.ts";
+import { Model } from "./model.ts";
+import { drawAction } from "../clients/workload.ts";
+
+test("the model and the real machine give the same answers to the same commands", () => {
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const chance = createChance(seed);
+    const kv = createKv();
+    const model = new Model();
+    const lastSeen = new Map<string, string | null>();
+    for (let index = 1; index <= 200; index += 1) {
+      const action: Action = drawAction(
+        chance,
+        { keyCount: 3, valueBytesMax: 8, deleteShare: 0 },
+        index,
+        lastSeen,
+      );
+      const command = commandOf(action, index, index % 3 === 0);
+      model.apply(command === null ? null : action);
+      if (command === null) continue;
+      const { result } = kv.apply(command, index);
+      expect(result.ok && answerOf(result.response, action)).toEqual(model.answerAt(index));
+      for (const key of ["k1", "k2", "k3"]) lastSeen.set(key, model.valueAt(key, index));
+    }
+  }
+});
+
+test("the past can be asked", () => {
+  const model = new Model();
+  model.apply({ kind: "put", key: "a", value: "1" });
+  model.apply(null);
+  model.apply({ kind: "delete", key: "a" });
+  model.apply({ kind: "cas", key: "a", expected: null, value: "2", swapped: null });
+  expect([0, 1, 2, 3, 4].map((index) => model.valueAt("a", index))).toEqual([
+    null,
+    "1",
+    "1",
+    null,
+    "2",
+  ]);
+  expect([0, 1, 2, 3, 4].map((index) => model.revisionAt(index))).toEqual([1, 2, 2, 3, 4]);
+});

@@ -1,0 +1,44 @@
+import { createInvariantChecker } from "@raftarium/checker";
+import type { Configuration, SnapshotMetadata } from "@raftarium/raft";
+import { expect, test } from "vitest";
+import { ConfigurationChain } from "./configuration-chain.ts";
+import { reportOf } from "../base/node-report.ts";
+import { createSnapshotRules } from "./snapshot-rules.ts";
+
+const three: Configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} };
+const four: Configuration = { ...three, learners: [4], addresses: { 4: "node-4" } };
+const nobody: Configuration = { ...three, voters: [] };
+
+/** Index 1 to 4 are committed in term 2, and node 4 learns from index 3 on. */
+function complaintAbout(snapshot: Partial<SnapshotMetadata>): string | null {
+  const checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
+  const chain = new ConfigurationChain(three, checker);
+  for (const index of [1, 2, 3, 4]) checker.entryAppended(1, index, 2, index, index !== 3);
+  chain.appended(3, 2, four);
+  checker.committed(1, 4);
+  const seen = createSnapshotRules(chain, checker, reportOf(checker, 1));
+  const good = { index: 4, term: 2, configuration: four, configurationIndex: 3 };
+  seen({ ...good, ...snapshot }, "writes");
+  return checker.violations[0]?.explanation ?? null;
+}
+
+test("a snapshot has the term and the configuration that are committed at its index", () => {
+  expect(complaintAbout({})).toBeNull();
+  expect(complaintAbout({ configuration: structuredClone(four) })).toBeNull();
+  expect(complaintAbout({ index: 2, configuration: three, configurationIndex: 0 })).toBeNull();
+  expect(complaintAbout({ term: 1 })).toBe(
+    "node 1 writes a snapshot of index 4 that says term 1, but term 2 is committed there",
+  );
+  expect(complaintAbout({ configuration: three, configurationIndex: 0 })).toBe(
+    "node 1 writes a snapshot of index 4 with the configuration of index 0 (of 1 2 3), " +
+      "but from index 3 on it is another (of 1 2 3, learners 4)",
+  );
+  expect(complaintAbout({ configuration: { ...four, addresses: {} } })).toContain("index 3");
+  expect(complaintAbout({ index: 2 })).toContain("but from index 0 on it is another");
+});
+
+test("who never heard of anybody may say so, until the log names them", () => {
+  const unknown = { configuration: nobody, configurationIndex: 0 };
+  expect(complaintAbout({ ...unknown, index: 2 })).toBeNull();
+  expect(complaintAbout(unknown)).toContain("with the configuration of index 0 (of nobody)");
+});

@@ -1,0 +1,329 @@
+/**
+ * Virtual clients at work: each does one thing at a time, by calls as real clients make them. What each
+ * asked and was answered is the history.
+ */
+import type { KvResponse } from "@raftarium/kv";
+import { describeAction } from "@raftarium/linearizability";
+import type { Action, Operation, Outcome } from "@raftarium/linearizability";
+import { loggedCommand, openSession, Retries } from "@raftarium/node";
+import type { SessionPosition } from "@raftarium/node";
+import { answered, answerOf, commandOf, keysRead, rangeOf } from "../base/commands.ts";
+import type { Proposed } from "../checks/oracle.ts";
+import type { Run } from "./run.ts";
+import type { Reply } from "../environment/requests.ts";
+import { fingerprintOf } from "../base/trace.ts";
+import { VirtualClient, linkTimes } from "./virtual-client.ts";
+import type { Call } from "./virtual-client.ts";
+import { drawAction } from "./workload.ts";
+import type { LastSeen } from "./workload.ts";
+import type { Placed } from "../checks/witness.ts";
+
+/** Somebody at work, and what they wait for. */
+interface Worker {
+  /** Changes after every unknown outcome: the old one may still take effect. */
+  identity: number;
+  /** The node that answered last. */
+  preferredId: number;
+  readonly lastSeen: LastSeen;
+  /** Operations until it rests. */
+  burstLeft: number;
+  /** How many requests in a row failed. */
+  failureCount: number;
+  /** Null: it has none (yet). */
+  session: { readonly id: number; sequence: number } | null;
+  /** Under way now; null: nothing is. */
+  request: Request | null;
+}
+
+interface Request {
+  readonly worker: Worker;
+  readonly proposed: Proposed;
+  readonly callUs: number;
+}
+
+/** `index` null: no good answer. */
+type Settled = (outcome: Outcome, index: number | null) => void;
+
+const NOTE_ANSWER = 16;
+/** Of the clients that do not know what became of a request, so many begin another session. */
+const NEW_SESSION_SHARE = 0.3;
+const RETRY_MS = 200;
+/** What may safely be sent again is, for so many times as long as anything else. */
+const PATIENCE_TO_REPEAT = 20;
+/** Before a client tries anything else after it got no good answer; twice as long each time. */
+const BACK_OFF_US = 50_000;
+const BACK_OFF_DOUBLINGS_MAX = 4;
+const PROBE_PAUSE_US = 50_000;
+/** For so many longest election timeouts a probe waits at one node, before it tries the next. */
+const PROBE_ELECTIONS = 5;
+const REST_US = 100_000;
+
+/** A read at an index saw that entry and not the next, so its place is between the two. */
+const AFTER_ITS_ENTRY = 0.5;
+
+export class Clients {
+  readonly #run: Run;
+  readonly #client: VirtualClient;
+  readonly #workers: Worker[] = [];
+  readonly #answered: { operation: Operation; request: Request; readIndex: number | null }[] = [];
+  acknowledgedCount = 0;
+  #identityCount = 0;
+  #requestCount = 0;
+  #stopped = false;
+  #resting = false;
+
+  constructor(run: Run) {
+    const { timeline, fleet, chance, sabotage, swarm } = run;
+    this.#run = run;
+    this.#client = new VirtualClient({
+      timeline,
+      fleet,
+      linkUs: linkTimes(chance),
+      Retries: sabotage.Retries ?? Retries,
+    });
+    for (let count = 0; count < swarm.clientCount; count += 1) this.#goOn(this.#createWorker(), 0);
+  }
+
+  /** What each asked and was answered, and where in the log it took effect. */
+  placed(): readonly Placed[] {
+    // Nobody knows yet what becomes of what is under way.
+    const underWay = this.#workers.flatMap(({ request }) => {
+      if (request === null) return [];
+      const operation = operationOf(request, request.proposed.action, "unknown", null);
+      return [{ operation, request, readIndex: null }];
+    });
+    return [...this.#answered, ...underWay].map(({ operation, request, readIndex }) => {
+      if (readIndex !== null) return { operation, place: readIndex + AFTER_ITS_ENTRY };
+      return { operation, place: request.proposed.committedIndex || null };
+    });
+  }
+
+  /** From now on nobody begins anything new. */
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  /** The same for a while, so that what is queued gets done; probes go on. */
+  rest(resting: boolean): void {
+    this.#resting = resting;
+  }
+
+  /**
+   * Puts a fresh value through one node after the other until it is acknowledged; `valueBytes` long,
+   * or as short as it can be.
+   */
+  probe(nodeIds: readonly number[], acknowledged: (index: number) => void, valueBytes = 0): void {
+    const { swarm, timeline } = this.#run;
+    // A leader that has just left the cluster may never hear what became of its last entries.
+    const turnUs = PROBE_ELECTIONS * swarm.electionTicksMax * swarm.tickUs;
+    const timeoutMs = Math.min(swarm.requestTimeoutUs, turnUs) / 1000;
+    const worker = this.#createWorker();
+    let turn = 0;
+    const next = (): void => {
+      const nodeId = nodeIds[turn % nodeIds.length]!;
+      turn += 1;
+      this.#requestCount += 1;
+      const value = `v${this.#requestCount}`.padEnd(valueBytes, ".");
+      const action: Action = { kind: "put", key: "alive", value };
+      const call = { timeoutMs, nodeOf: () => nodeId, nodeCount: 1, attemptsMax: 1 };
+      this.#begin(worker, action, null, false, call, (_outcome, index) => {
+        if (index === null) timeline.after(PROBE_PAUSE_US, next);
+        else acknowledged(index);
+      });
+    };
+    next();
+  }
+
+  #createWorker(): Worker {
+    const worker: Worker = {
+      identity: this.#newIdentity(),
+      preferredId: this.#run.chance.pick(this.#run.fleet.all).nodeId,
+      lastSeen: new Map(),
+      burstLeft: this.#run.swarm.burstOperations,
+      failureCount: 0,
+      session: null,
+      request: null,
+    };
+    this.#workers.push(worker);
+    return worker;
+  }
+
+  #newIdentity(): number {
+    this.#identityCount += 1;
+    return this.#identityCount;
+  }
+
+  #asksAgain(): boolean {
+    return !this.#stopped && !this.#resting && this.#run.chance.happens(this.#run.swarm.retryRate);
+  }
+
+  #goOn(worker: Worker, pauseUs: number): void {
+    const { timeline, chance, swarm } = this.#run;
+    timeline.after(1 + pauseUs + chance.tail(swarm.thinkUs), () => {
+      if (this.#stopped) return;
+      if (this.#resting) return this.#goOn(worker, REST_US);
+      this.#requestCount += 1;
+      if (swarm.sessions && worker.session === null) return this.#beginSession(worker);
+      const action = drawAction(chance, swarm, this.#requestCount, worker.lastSeen);
+      this.#attempt(worker, action, false);
+    });
+  }
+
+  #beginSession(worker: Worker): void {
+    const id = this.#requestCount;
+    const call = { ...this.#usual(worker, "write"), asked: askedOf(openSession(), null) };
+    this.#client.call(call, (reply) => {
+      const opened = reply.outcome === "ok" ? reply.index : null;
+      this.#run.trace.note(NOTE_ANSWER, id, reply.outcome.length, opened ?? 0);
+      if (opened !== null) {
+        this.#run.counts.add("session begun");
+        worker.session = { id: opened, sequence: 0 };
+      }
+      this.#goOn(worker, opened === null ? this.#backOffUs(worker) : 0);
+    });
+  }
+
+  /** Asks, and perhaps asks the same anew as long as nobody knows what became of it. */
+  #attempt(worker: Worker, action: Action, again: boolean): void {
+    const { swarm, counts } = this.#run;
+    const isRead = keysRead(action) !== null;
+    const position = isRead ? null : nextPosition(worker, swarm.answersUnconfirmed);
+    const isRepeatable = position !== null && this.#asksAgain();
+    const kind = isRead ? "read" : isRepeatable ? "repeatable" : "write";
+    this.#begin(worker, action, position, again, this.#usual(worker, kind), (outcome, index) => {
+      if (position === null && outcome === "unknown" && this.#asksAgain()) {
+        counts.add("client tried again");
+        this.#requestCount += 1;
+        return this.#attempt(worker, action, true);
+      }
+      this.#goOn(worker, index === null ? this.#backOffUs(worker) : this.#restUs(worker));
+    });
+  }
+
+  /** Who answered last is asked first, then the others in turn. */
+  #usual(worker: Worker, kind: Call["kind"]): Omit<Call, "asked"> {
+    const { fleet, swarm } = this.#run;
+    const nodeIds = fleet.all.map(({ nodeId }) => nodeId);
+    const first = nodeIds.indexOf(worker.preferredId);
+    const attemptMs = swarm.requestTimeoutUs / 1000;
+    return {
+      kind,
+      nodeOf: (attempt) => nodeIds[(first + attempt - 1) % nodeIds.length]!,
+      nodeCount: nodeIds.length,
+      timeoutMs: kind === "repeatable" ? attemptMs * PATIENCE_TO_REPEAT : attemptMs,
+      attemptMs,
+      retryMs: RETRY_MS,
+      attemptsMax: Infinity,
+    };
+  }
+
+  #backOffUs(worker: Worker): number {
+    const doublings = Math.min(worker.failureCount, BACK_OFF_DOUBLINGS_MAX);
+    worker.failureCount += 1;
+    return BACK_OFF_US * 2 ** doublings;
+  }
+
+  #restUs(worker: Worker): number {
+    worker.failureCount = 0;
+    worker.burstLeft -= 1;
+    if (worker.burstLeft > 0) return 0;
+    worker.burstLeft = this.#run.swarm.burstOperations;
+    return this.#run.swarm.restUs === 0 ? 0 : this.#run.chance.tail(this.#run.swarm.restUs);
+  }
+
+  #begin(
+    worker: Worker,
+    action: Action,
+    position: SessionPosition | null,
+    again: boolean,
+    call: Partial<Call>,
+    then: Settled,
+  ): void {
+    const id = this.#requestCount;
+    const bare = commandOf(action, id, again);
+    const command = bare === null ? null : loggedCommand(bare, position);
+    const fingerprint = command === null ? 0 : fingerprintOf(command);
+    const proposed = this.#run.oracle.proposed(fingerprint, id, action, position);
+    const request = { worker, proposed, callUs: this.#run.timeline.nowUs() };
+    worker.request = request;
+    const asked = askedOf(command, action);
+    this.#client.call({ ...this.#usual(worker, "write"), ...call, asked }, (reply, ended) => {
+      if (ended.attempts > 1) this.#run.counts.add("client asked again");
+      this.#settle(request, reply, ended.nodeId, then);
+    });
+  }
+
+  #settle(request: Request, reply: Reply, nodeId: number | null, then: Settled): void {
+    const { worker, proposed } = request;
+    const { requestId } = proposed;
+    const { trace, oracle, chance, counts, fleet } = this.#run;
+    const index = reply.outcome === "ok" ? reply.index : null;
+    trace.note(NOTE_ANSWER, requestId, reply.outcome.length, index ?? 0);
+    let { action } = proposed;
+    if (reply.outcome === "ok") {
+      const answer = answerOf(reply.response as KvResponse, action);
+      action = answered(action, answer);
+      this.acknowledgedCount += 1;
+      remember(worker, action);
+      oracle.answered(proposed, reply.index, answer);
+      worker.preferredId = nodeId!;
+    } else if (reply.notice !== undefined) {
+      // The session had to make room for others: the client begins another one.
+      const { session } = reply.notice;
+      counts.add(`session ${session}`);
+      oracle.refused(proposed, reply.notice.index, session);
+      worker.session = null;
+    } else worker.preferredId = chance.pick(fleet.all).nodeId;
+    if (reply.outcome === "failed") oracle.failed(proposed);
+    const outcome = reply.outcome === "failed" ? "fail" : reply.outcome;
+    this.#settled(request, action, outcome, index);
+    if (outcome === "unknown") {
+      worker.identity = this.#newIdentity();
+      if (worker.session !== null && chance.happens(NEW_SESSION_SHARE)) worker.session = null;
+    }
+    then(outcome, index);
+  }
+
+  #settled(request: Request, action: Action, outcome: Outcome, index: number | null): void {
+    const { worker, proposed } = request;
+    worker.request = null;
+    const returnUs = outcome === "unknown" ? null : this.#run.timeline.nowUs();
+    const operation = operationOf(request, action, outcome, returnUs);
+    const isRead = keysRead(action) !== null;
+    this.#answered.push({ operation, request, readIndex: isRead ? index : null });
+    if (this.#run.log === null || (isRead && outcome !== "ok")) return;
+    this.#run.log(
+      `client ${worker.identity}, request ${proposed.requestId} at node ${worker.preferredId}: ` +
+        `${describeAction(action)}: ${outcome}`,
+    );
+  }
+}
+
+function askedOf(command: Uint8Array | null, action: Action | null): Call["asked"] {
+  const keys = action === null ? null : keysRead(action);
+  const range = keys === null ? null : rangeOf(...keys);
+  return { command, range, serializable: false, requestId: null };
+}
+
+function operationOf(
+  { worker, callUs: call }: Request,
+  action: Action,
+  outcome: Outcome,
+  returnUs: number | null,
+): Operation {
+  return { client: worker.identity, action, call, return: returnUs, outcome };
+}
+
+function nextPosition({ session }: Worker, answersUnconfirmed: number): SessionPosition | null {
+  if (session === null) return null;
+  session.sequence += 1;
+  const { id, sequence } = session;
+  return { session: id, sequence, answeredThrough: Math.max(0, sequence - 1 - answersUnconfirmed) };
+}
+
+function remember({ lastSeen }: Worker, action: Action): void {
+  if (action.kind === "get" || action.kind === "put") lastSeen.set(action.key, action.value);
+  else if (action.kind === "txn") {
+    for (const { key, value } of action.reads) lastSeen.set(key, value);
+  } else lastSeen.set(action.key, action.kind === "cas" ? action.value : null);
+}

@@ -1,0 +1,180 @@
+/** A simulated watch client that reconnects to other nodes and resumes exactly as etcd's Go client does. */
+import type {
+  KvEvent,
+  WatchCreation,
+  WatchEvents,
+  WatchNotice,
+  WatchStream,
+  WatchSender,
+} from "@raftarium/kv";
+import { clientOf } from "../environment/requests.ts";
+import type { Fleet } from "../environment/fleet.ts";
+import type { KvServices } from "../environment/kv-services.ts";
+import type { Timeline } from "../base/timeline.ts";
+
+export interface WatcherPorts {
+  readonly timeline: Timeline;
+  readonly fleet: Fleet;
+  /** How long each answer takes to the client. They keep their order. */
+  readonly linkUs: () => number;
+  /** For so long it reads an answer, and only then the next. */
+  readonly readUs: () => number;
+  /** As its node counts them: while many are unread, it is sent nothing more. */
+  readonly eventBytes: number;
+  /** For people. Left out: it has none. */
+  readonly name?: string;
+}
+
+export interface WatcherListener {
+  /** Called for each connection, with the first revision that its watch must deliver. */
+  created(firstRevision: number): void;
+  /** Called for a progress response or a cancellation. */
+  noticed(notice: WatchNotice): void;
+  heard(events: readonly KvEvent[]): void;
+  /** Its node is gone, or sends it elsewhere: `connect` it to another one. */
+  lost(): void;
+}
+
+class Gathered implements WatchEvents {
+  readonly events: KvEvent[] = [];
+  readonly #eventBytes: number;
+
+  constructor(eventBytes: number) {
+    this.#eventBytes = eventBytes;
+  }
+
+  get length(): number {
+    return this.events.length * this.#eventBytes;
+  }
+
+  add(event: KvEvent): void {
+    this.events.push(event);
+  }
+}
+
+interface Connection {
+  isOver: boolean;
+  /** When the last answer so far is read. */
+  readUs: number;
+  stream: WatchStream<Gathered> | null;
+  hangUp: () => void;
+}
+
+export class Watcher {
+  /** The start revision of the next connection, or 0 to start after the node's current revision. */
+  next = 0;
+  /** Whom it asked last. */
+  nodeId = 0;
+  readonly #ports: WatcherPorts;
+  readonly #wanted: WatchCreation;
+  readonly #listener: WatcherListener;
+  #connection: Connection | null = null;
+
+  constructor(ports: WatcherPorts, wanted: WatchCreation, listener: WatcherListener) {
+    this.#ports = ports;
+    this.#wanted = wanted;
+    this.#listener = listener;
+  }
+
+  /** It leaves the node at which it is, if any. */
+  connect(nodeId: number): void {
+    this.leave();
+    const { timeline, fleet, linkUs, name } = this.#ports;
+    const connection: Connection = {
+      isOver: false,
+      readUs: 0,
+      stream: null,
+      hangUp: () => undefined,
+    };
+    this.#connection = connection;
+    this.nodeId = nodeId;
+    const lost = (): void => this.#arrive(connection, () => this.#lost(connection));
+    timeline.after(linkUs(), () => {
+      const process = fleet.find(nodeId);
+      const hangUp = process?.connect(lost) ?? null;
+      if (hangUp === null) return lost();
+      connection.hangUp = hangUp;
+      process?.inside(({ serving }) => {
+        if (connection.isOver) return;
+        const stream = serving.services.watch(this.#senderTo(connection), lost, clientOf(name));
+        connection.stream = stream;
+        stream.create({ ...this.#wanted, startRevision: this.next });
+      });
+    });
+  }
+
+  /** Its stream answers once it has heard of everything. */
+  askProgress(): void {
+    const { stream = null } = this.#connection ?? {};
+    if (stream !== null) this.#inside(() => stream.requestProgress());
+  }
+
+  leave(): void {
+    const connection = this.#connection;
+    this.#connection = null;
+    if (connection === null) return;
+    connection.isOver = true;
+    connection.hangUp();
+    const { stream } = connection;
+    if (stream === null) return;
+    this.#inside((services) => services.leave(stream));
+  }
+
+  #inside(task: (services: KvServices) => void): void {
+    this.#ports.fleet.find(this.nodeId)?.inside(({ serving }) => task(serving.services));
+  }
+
+  #lost(connection: Connection): void {
+    connection.isOver = true;
+    connection.hangUp();
+    this.#connection = null;
+    this.#listener.lost();
+  }
+
+  /**
+   * Follows the Go client, which trusts the server: a progress response sets the resume revision even if that
+   * moves it backwards. A watch without a start revision resumes at the revision of its creation, not after it.
+   */
+  #updateResumeRevision({ created, canceled, compactRevision = 0n, revision }: WatchNotice): void {
+    if (canceled === true) this.next = Number(compactRevision);
+    else if (created !== true) this.next = revision + 1;
+    else if (this.next === 0) this.next = revision;
+  }
+
+  #senderTo(connection: Connection): WatchSender<Gathered> {
+    return {
+      begin: () => new Gathered(this.#ports.eventBytes),
+      send: (notice, taken) =>
+        this.#arrive(connection, () => {
+          const startRevision = this.next;
+          this.#updateResumeRevision(notice);
+          if (notice.created === true) this.#listener.created(startRevision || notice.revision + 1);
+          else this.#listener.noticed(notice);
+          this.#taken(connection, taken);
+        }),
+      sendEvents: (_watchId, { events }, _isPart, taken) =>
+        this.#arrive(connection, () => {
+          this.next = events.at(-1)!.revision + 1;
+          this.#listener.heard(events);
+          this.#taken(connection, taken);
+        }),
+    };
+  }
+
+  /** Its node hears that it has read an answer. */
+  #taken(connection: Connection, taken: () => void): void {
+    if (connection.isOver) return;
+    this.#inside(() => {
+      if (!connection.isOver) taken();
+    });
+  }
+
+  #arrive(connection: Connection, task: () => void): void {
+    const { timeline, linkUs, readUs } = this.#ports;
+    const nowUs = timeline.nowUs();
+    connection.readUs = Math.max(connection.readUs, nowUs + linkUs()) + readUs();
+    timeline.after(connection.readUs - nowUs, () => {
+      if (!connection.isOver) task();
+    });
+  }
+}

@@ -1,0 +1,77 @@
+/** What the virtual clients ask: few keys, unique values, so that every read names its write. */
+import type { Action, KeyValue, Value } from "@raftarium/linearizability";
+import type { Chance } from "../base/rng.ts";
+import { KEY_PREFIX } from "../base/commands.ts";
+
+export interface Workload {
+  readonly keyCount: number;
+  readonly valueBytesMax: number;
+  /** Of the operations, so many are deletes, whatever the others are. */
+  readonly deleteShare: number;
+}
+
+/** What a client last saw of each key: what it expects when it compares. */
+export type LastSeen = Map<string, Value>;
+
+/** The next operation of a client; the parts that only the answer has are null or empty. */
+export function drawAction(
+  chance: Chance,
+  workload: Workload,
+  requestId: number,
+  lastSeen: LastSeen,
+): Action {
+  const key = drawKey(chance, workload);
+  const value = drawValue(chance, workload, requestId);
+  const { deleteShare } = workload;
+  if (deleteShare > 0 && chance.happens(deleteShare)) return { kind: "delete", key };
+  const dice = chance.integer(0, 99);
+  if (dice < 4) return drawWide(chance, workload, requestId % 2 === 0 ? { key, value } : null);
+  if (dice < 40) return { kind: "get", key, value: null };
+  if (dice < 70) return { kind: "put", key, value };
+  if (dice < 78) return { kind: "delete", key };
+  if (dice < 92) {
+    return { kind: "cas", key, expected: expectation(chance, key, lastSeen), value, swapped: null };
+  }
+  return drawTxn(chance, workload, key, value, lastSeen);
+}
+
+/** Reads all keys, or deletes them, and perhaps puts one anew. */
+function drawWide(chance: Chance, { keyCount }: Workload, anew: KeyValue | null): Action {
+  const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
+  const isRead = chance.happens(0.7);
+  const written = all.map((each) => (each.key === anew?.key ? anew : each));
+  const [writes, reads] = isRead ? [[], all] : [written, []];
+  return { kind: "txn", compare: [], writes, reads, succeeded: null };
+}
+
+function drawTxn(
+  chance: Chance,
+  workload: Workload,
+  key: string,
+  value: string,
+  lastSeen: LastSeen,
+): Action {
+  const other = drawKey(chance, workload);
+  const writes: KeyValue[] = [{ key, value }];
+  if (other !== key) writes.push({ key: other, value: chance.happens(0.3) ? null : `${value}b` });
+  const compare = chance.happens(0.7) ? [{ key, value: expectation(chance, key, lastSeen) }] : [];
+  return { kind: "txn", compare, writes, reads: [{ key: other, value: null }], succeeded: null };
+}
+
+function expectation(chance: Chance, key: string, lastSeen: LastSeen): Value {
+  return chance.happens(0.1) ? null : (lastSeen.get(key) ?? null);
+}
+
+function drawKey(chance: Chance, workload: Workload): string {
+  return keyOf(chance.integer(1, workload.keyCount));
+}
+
+function keyOf(number: number): string {
+  return `${KEY_PREFIX}${number}`;
+}
+
+function drawValue(chance: Chance, workload: Workload, requestId: number): string {
+  const value = `v${requestId}`;
+  if (workload.valueBytesMax <= 8) return value;
+  return value.padEnd(chance.integer(value.length, workload.valueBytesMax), ".");
+}

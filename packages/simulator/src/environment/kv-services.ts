@@ -1,0 +1,277 @@
+/**
+ * What a virtual node does for programs that watch keys, hold leases, and wait in line for a lock: what a real
+ * one does, with its decisions (packages/kv).
+ */
+import {
+  encodeCommand,
+  Standing,
+  giveUpPlace,
+  takePlace,
+  type KvResponse,
+  type Lessor,
+  type Line,
+  type LineChange,
+  type LineTxn,
+  type LinePlace,
+  type TakenPlace,
+  type RangeRequest,
+  type Watch,
+  type Watches,
+  type WatchEvents,
+  type WatchStream,
+  type WatchSender,
+  type waitForTurn,
+} from "@raftarium/kv";
+import { Leaderless, type Turns } from "@raftarium/node";
+import type { ClientView } from "@raftarium/observer";
+import { clientOf } from "./requests.ts";
+import type { Asked, Refusal, Reply, ServedNode } from "./requests.ts";
+import type { Timeline } from "../base/timeline.ts";
+
+/** How often a node looks whether it still knows what is going on. */
+const LOOK_MS = 500;
+/** Whoever waits for a lock asks again for a leader, if there is none. */
+const AGAIN_US = 100_000;
+
+/** Ticks that a process has counted, over all its starts. */
+export interface TickCount {
+  count: number;
+}
+
+/** Hears what nodes write on their own account, before they propose it. */
+export interface ServiceWatch {
+  /** For somebody in line. */
+  writes(txn: LineTxn): void;
+  /** The end of a lease. `ledTicks`: for so many ticks this node leads in `term`. */
+  revokes(command: Uint8Array, by: { term: number; ledTicks: number; ticks: TickCount }): void;
+}
+
+export interface KvServicePorts {
+  readonly timeline: Timeline;
+  readonly enter: (task: () => void) => void;
+  readonly turns: Turns;
+  readonly ask: (asked: Asked, forwardedBy: null, heard: (reply: Reply) => void) => void;
+  readonly tickUs: number;
+  readonly ticks: TickCount;
+  readonly requestMs: number;
+  readonly observing: boolean;
+  /** null: nobody. */
+  readonly watch: ServiceWatch | null;
+  readonly Lessor: typeof Lessor;
+  readonly WatchStream: typeof WatchStream;
+  readonly waitForTurn: typeof waitForTurn;
+}
+
+export type LockAnswer = ({ readonly outcome: "ok" } & LinePlace) | Refusal;
+
+/** The client that waits. */
+interface Waiting {
+  isOver: boolean;
+  /** Ends its waiting for a change. */
+  wake: () => void;
+  readonly heard: (answer: LockAnswer) => void;
+  /** Its name, if it has one. */
+  readonly client: string | undefined;
+}
+
+const IGNORE = (): void => undefined;
+
+const EXPIRED: Refusal = {
+  outcome: "failed",
+  message: "mutex: session is expired",
+  isPassing: false,
+  isFinal: true,
+};
+
+export class KvServices {
+  readonly #served: ServedNode;
+  readonly #ports: KvServicePorts;
+  readonly lessor: Lessor;
+  #watches: Watches | null = null;
+  /** What ends each. */
+  readonly #streams = new Map<WatchStream, () => void>();
+  readonly #standing: Standing;
+  readonly #leaderless = new Leaderless();
+  #sinceLookMs = 0;
+  #ticks = 0;
+  readonly #led = { term: 0, sinceTicks: 0 };
+  readonly #leaseNode: Parameters<Lessor["keepTime"]>[1];
+
+  constructor(served: ServedNode, ports: KvServicePorts) {
+    this.#served = served;
+    this.#ports = ports;
+    const { node, kv } = served;
+    this.lessor = new ports.Lessor(() => kv.leases());
+    this.#standing = new Standing({
+      machine: kv,
+      lessor: this.lessor,
+      streams: { [Symbol.iterator]: () => this.#streams.keys() },
+      node,
+      observing: () => ports.observing,
+      // All is sent from the beginning.
+      viewsSent: () => 0,
+    });
+    this.#leaseNode = {
+      basicStatus: () => node.basicStatus(),
+      propose: (command, done) => {
+        const { term, sinceTicks } = this.#led;
+        const ledTicks = this.#ticks - sinceTicks;
+        ports.watch?.revokes(command, { term, ledTicks, ticks: ports.ticks });
+        node.propose(command, done);
+      },
+    };
+  }
+
+  /** After each tick of the node. */
+  tick(): void {
+    this.#ticks += 1;
+    this.#ports.ticks.count += 1;
+    if (this.#ports.observing) this.#standing.look();
+    if (this.#served.kv.leases().wereUsed) this.#keepTime();
+    if (this.#streams.size > 0) this.#look();
+  }
+
+  #keepTime(): void {
+    const { role, term } = this.#served.node.basicStatus();
+    if (role === "leader" && term !== this.#led.term) {
+      this.#led.term = term;
+      this.#led.sinceTicks = this.#ticks;
+    }
+    this.lessor.keepTime((this.#ticks * this.#ports.tickUs) / 1000, this.#leaseNode);
+  }
+
+  #look(): void {
+    const { tickUs, requestMs } = this.#ports;
+    this.#sinceLookMs += tickUs / 1000;
+    if (this.#sinceLookMs < LOOK_MS) return;
+    const { leaderId } = this.#served.node.basicStatus();
+    const isTooLong = this.#leaderless.look(leaderId, this.#sinceLookMs, requestMs);
+    this.#sinceLookMs = 0;
+    if (isTooLong) for (const end of this.#streams.values()) end();
+  }
+
+  /** Gives a lease its whole time, as far as this node leads. Seconds; 0: there is no such lease. */
+  renew(id: bigint, client: string | undefined): number {
+    this.#keepTime();
+    if (client !== undefined) this.lessor.heldBy(id, clientOf(client));
+    return this.lessor.renew(id);
+  }
+
+  /** `end` is called if the client had better go elsewhere. */
+  watch<Events extends WatchEvents>(
+    sender: WatchSender<Events>,
+    end: () => void,
+    client: ClientView,
+  ): WatchStream<Events> {
+    const stream = new this.#ports.WatchStream(this.#followed(), sender, client);
+    if (this.#ports.observing) stream.sent = { count: 0, last: null };
+    this.#streams.set(stream, () => {
+      this.leave(stream);
+      end();
+    });
+    return stream;
+  }
+
+  leave(stream: WatchStream): void {
+    stream.close();
+    this.#streams.delete(stream);
+  }
+
+  #followed(): Watches {
+    if (this.#watches !== null) return this.#watches;
+    const { kv, node } = this.#served;
+    const { turns } = this.#ports;
+    const watches = kv.watches((steps, isOver) => turns.run(steps, isOver, () => undefined));
+    node.follow(() => watches.advance());
+    this.#watches = watches;
+    return watches;
+  }
+
+  /** Waits in line for a lock. Returns what ends that, for a client that has gone. */
+  lock(
+    name: Uint8Array,
+    lease: bigint,
+    heard: (answer: LockAnswer) => void,
+    client?: string,
+  ): () => void {
+    const waiting: Waiting = { isOver: false, wake: IGNORE, heard, client };
+    let place: TakenPlace | null = null;
+    const refused = (answer: LockAnswer): void => {
+      if (!waiting.isOver) heard(answer);
+    };
+    const taking: Waiting = { isOver: false, wake: IGNORE, heard: refused, client };
+    this.#walk(takePlace(name, lease, new Uint8Array(0)), taking, (taken) => {
+      if (waiting.isOver) return this.#giveUp(taken, false);
+      place = taken;
+      this.#walk(this.#ports.waitForTurn(name, taken), waiting, (isFirst) => {
+        waiting.isOver = true;
+        heard(isFirst ? { outcome: "ok", ...taken } : EXPIRED);
+      });
+    });
+    return () => {
+      if (waiting.isOver) return;
+      waiting.isOver = true;
+      waiting.wake();
+      if (place !== null) this.#giveUp(place, true);
+    };
+  }
+
+  #giveUp(place: TakenPlace, wasThere: boolean): void {
+    const leaving = giveUpPlace(place, wasThere);
+    if (leaving !== null) this.#ask(leaving, undefined, IGNORE);
+  }
+
+  #walk<Result>(line: Line<Result>, waiting: Waiting, done: (result: Result) => void): void {
+    const goOn = (answer?: KvResponse): void => {
+      if (waiting.isOver) return;
+      const step = line.next(answer);
+      if (step.done === true) done(step.value);
+      else if (step.value.kind === "change") this.#change(step.value, waiting, goOn);
+      else ask(step.value);
+    };
+    const ask = (asked: LineTxn | RangeRequest): void =>
+      this.#ask(asked, waiting.client, (reply) => {
+        if (reply.outcome === "ok") return goOn(reply.response as KvResponse);
+        const { timeline, enter } = this.#ports;
+        // Nothing changes by a read, and the client may have waited for long.
+        if (asked.kind === "range") {
+          return timeline.after(AGAIN_US, () => enter(() => waiting.isOver || ask(asked)));
+        }
+        waiting.isOver = true;
+        waiting.heard(reply);
+      });
+    goOn();
+  }
+
+  #ask(
+    asked: LineTxn | RangeRequest,
+    client: string | undefined,
+    heard: (reply: Reply) => void,
+  ): void {
+    const { ask, requestMs, watch } = this.#ports;
+    if (asked.kind === "txn") watch?.writes(asked);
+    const command = asked.kind === "txn" ? encodeCommand(asked) : null;
+    const range = asked.kind === "range" ? asked : null;
+    const usual = { serializable: false, requestId: null, patienceMs: requestMs };
+    ask({ command, range, client, ...usual }, null, heard);
+  }
+
+  #change({ watched, fromRevision }: LineChange, waiting: Waiting, changed: () => void): void {
+    const { timeline, enter } = this.#ports;
+    const open: Watch[] = [];
+    const end = (): void => {
+      for (const watch of open) watch.close();
+      changed();
+    };
+    const wake = (): void => {
+      waiting.wake = IGNORE;
+      timeline.soon(() => enter(end));
+    };
+    waiting.wake = wake;
+    const add = (): void => waiting.wake();
+    const listener = { isFull: false, add, flush: IGNORE, compacted: add, synced: IGNORE };
+    for (const request of watched) {
+      open.push(this.#followed().open({ ...request, startRevision: fromRevision }, listener));
+    }
+  }
+}

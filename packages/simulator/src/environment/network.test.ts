@@ -1,0 +1,146 @@
+import { CUT } from "@raftarium/faults";
+import type { Envelope } from "@raftarium/node";
+import { expect, test } from "vitest";
+import { createChance } from "../base/rng.ts";
+import { FaultCounts } from "../base/fault-counts.ts";
+import { Network } from "./network.ts";
+import type { NetworkRules } from "./network.ts";
+import { Timeline } from "../base/timeline.ts";
+
+const CUT_LINK = { ...CUT, source: 1, target: 2 };
+const CALM: NetworkRules = {
+  latencyUs: (chance) => 100 + chance.tail(1000),
+  requestUs: () => 100,
+  queues: { messagesMax: 1000, bytesMax: 1 << 20 },
+  unreadMax: 1000,
+  dropRate: 0,
+  duplicateRate: 0,
+  reorder: false,
+  cutsStopFlying: true,
+};
+
+function createWorld(rules: NetworkRules) {
+  const timeline = new Timeline();
+  const counts = new FaultCounts();
+  const arrived: number[] = [];
+  /** What processes have not read yet. */
+  const unread: (() => void)[] = [];
+  let reads = true;
+  const network = new Network(rules, {
+    timeline,
+    chance: createChance(1),
+    counts,
+    deliver(envelope, taken) {
+      arrived.push(envelope.sequence);
+      if (reads) taken();
+      else unread.push(taken);
+      return true;
+    },
+    observe: null,
+    linksChanged: () => undefined,
+    sabotage: {},
+  });
+  const send = (sequence: number, source = 1, target = 2): void => {
+    const message = { type: "timeout-now", term: 1 } as const;
+    const envelope: Envelope = {
+      source,
+      target,
+      incarnation: 1,
+      sequence,
+      sentAtUs: timeline.nowUs(),
+      message,
+    };
+    network.send(envelope);
+  };
+  const run = (untilUs: number): void => {
+    while (timeline.step(untilUs));
+  };
+  /** The process reads on, or it doesn't. */
+  const setReading = (isReading: boolean): void => {
+    reads = isReading;
+    for (const taken of unread.splice(0)) taken();
+  };
+  return { network, send, run, arrived, counts, setReading };
+}
+
+const SEQUENCES = Array.from({ length: 200 }, (_, at) => at + 1);
+
+test("a link keeps its order unless it is told to reorder", () => {
+  const calm = createWorld(CALM);
+  for (const sequence of SEQUENCES) calm.send(sequence);
+  calm.run(1_000_000);
+  expect(calm.arrived).toEqual(SEQUENCES);
+  const wild = createWorld({ ...CALM, reorder: true });
+  for (const sequence of SEQUENCES) wild.send(sequence);
+  wild.run(1_000_000);
+  expect(wild.arrived).not.toEqual(SEQUENCES);
+  expect(wild.arrived.toSorted((left, right) => left - right)).toEqual(SEQUENCES);
+});
+
+test("a cut stops one direction, and what flies when it begins", () => {
+  const { network, send, run, arrived } = createWorld(CALM);
+  send(1);
+  network.addFaults([CUT_LINK]);
+  send(2);
+  send(3, 2, 1);
+  run(1_000_000);
+  expect(arrived).toEqual([3]);
+  network.endFaults([CUT_LINK]);
+  send(4);
+  run(2_000_000);
+  expect(arrived).toEqual([3, 4]);
+});
+
+test("a cut may spare what flies when it begins", () => {
+  const { network, send, run, arrived } = createWorld({ ...CALM, cutsStopFlying: false });
+  send(1);
+  network.addFaults([CUT_LINK]);
+  send(2);
+  run(1_000_000);
+  expect(arrived).toEqual([1]);
+});
+
+test("overlapping cuts need a mending each; healing mends all and keeps quiet", () => {
+  const { network, send, run, arrived } = createWorld({ ...CALM, dropRate: 1 });
+  const other = { ...CUT_LINK };
+  network.addFaults([CUT_LINK]);
+  network.addFaults([other]);
+  network.endFaults([other]);
+  send(1);
+  network.heal([1, 2]);
+  send(2);
+  send(3, 1, 3);
+  run(1_000_000);
+  expect(arrived).toEqual([2]);
+});
+
+test("loss and duplication happen as often as asked, and are counted", () => {
+  const { send, run, arrived, counts } = createWorld({
+    ...CALM,
+    dropRate: 0.25,
+    duplicateRate: 0.5,
+  });
+  for (const sequence of SEQUENCES) send(sequence);
+  run(1_000_000);
+  const kinds = Object.fromEntries(counts.entries());
+  expect(kinds["message dropped"]).toBeGreaterThan(25);
+  expect(kinds["message dropped"]).toBeLessThan(75);
+  expect(new Set(arrived).size).toBe(200 - kinds["message dropped"]!);
+  expect(arrived.length).toBe(new Set(arrived).size + kinds["message duplicated"]!);
+});
+
+test("who does not read fills the stream; the next one is written to again", () => {
+  const { network, send, run, arrived, setReading } = createWorld({ ...CALM, unreadMax: 2 });
+  setReading(false);
+  for (const sequence of [1, 2, 3]) send(sequence);
+  run(1_000_000);
+  expect(arrived).toEqual([1, 2]);
+  // It ends, and another process takes its place: what waited for the stream is lost with it.
+  network.reconnect(1, 2);
+  for (const sequence of [4, 5, 6]) send(sequence);
+  run(2_000_000);
+  expect(arrived).toEqual([1, 2, 4, 5]);
+  setReading(true);
+  run(3_000_000);
+  expect(arrived).toEqual([1, 2, 4, 5, 6]);
+});

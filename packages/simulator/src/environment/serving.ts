@@ -1,0 +1,322 @@
+/**
+ * What a virtual node does with clients' requests: what a real one does, with its decisions
+ * (packages/node, `requests/`). They come from clients, or from a node that passes them on.
+ */
+import { describeRequest, REFUSALS as TEXT, ADVICE } from "@raftarium/kv";
+import type { KvResult, RangeRequest } from "@raftarium/kv";
+import {
+  askAsLeader,
+  isSessionNotice,
+  LongReads,
+  OpenRequest,
+  OpenRequests,
+  textOf,
+} from "@raftarium/node";
+import type {
+  Attempts,
+  DoubtReason,
+  FailureReason,
+  ProposalOutcome,
+  RequestEnd,
+  RequestFacts,
+  RequestHost,
+  RequestTerms,
+  SessionNotice,
+  Steps,
+  Turns,
+  Unanswered,
+  Write,
+} from "@raftarium/node";
+import type { ObservationBody } from "@raftarium/observer";
+import { clientOf } from "./requests.ts";
+import type { Answer, Asked, Refusal, Reply, ServedNode } from "./requests.ts";
+import type { FaultCounts } from "../base/fault-counts.ts";
+import { KvServices, type KvServicePorts } from "./kv-services.ts";
+import type { Timeline } from "../base/timeline.ts";
+import { inSteps, isWide } from "./work.ts";
+
+const FAILURES: Readonly<Record<FailureReason, string>> = {
+  "no-leader": TEXT.noLeader,
+  "not-leader": TEXT.notLeader,
+  transferring: TEXT.noLeader,
+  "leader-changed": TEXT.leaderChanged,
+  "timed-out": TEXT.timedOut,
+  stopped: TEXT.stopped,
+  overloaded: TEXT.tooManyRequests,
+  "disk-full": TEXT.noSpace,
+  "configuration-pending": TEXT.changing,
+  invalid: TEXT.changing,
+};
+const DOUBTS: Readonly<Record<DoubtReason, string>> = {
+  "leader-failed": TEXT.leaderFailed,
+  "connection-lost": TEXT.connectionLost,
+  "timed-out": TEXT.timedOut,
+  stopped: TEXT.stopped,
+};
+
+const REQUEST_MS_MAX = 5000;
+
+type Result = KvResult | SessionNotice;
+
+export interface ServingPorts extends Pick<
+  KvServicePorts,
+  "tickUs" | "ticks" | "watch" | "Lessor" | "WatchStream" | "waitForTurn"
+> {
+  readonly timeline: Timeline;
+  readonly counts: FaultCounts;
+  /** Every way into the process. */
+  readonly enter: (task: () => void) => void;
+  readonly observing: boolean;
+  /**
+   * To the leader; `heard` gets null if the connection broke with the request on it. False: it was not
+   * sent.
+   */
+  readonly passOn: (
+    leaderId: number,
+    asked: Asked,
+    heard: (reply: Reply | null) => void,
+  ) => boolean;
+  /** Before it looks for a leader again. */
+  readonly retryUs: number;
+  /** Of a read of all keys. */
+  readonly wideSteps: number;
+  readonly occupy: (us: number) => void;
+  readonly clockUs: () => number;
+  readonly Turns: typeof Turns;
+  readonly Attempts: typeof Attempts;
+}
+
+interface Found {
+  readonly index: number;
+  readonly result: KvResult;
+}
+
+interface SentWrite extends Write<Refusal> {
+  readonly asked: Asked;
+  readonly request: Request;
+}
+
+export class Serving extends OpenRequests<Refusal> {
+  readonly #served: ServedNode;
+  readonly #ports: ServingPorts;
+  readonly #attempts: Attempts<SentWrite, Refusal>;
+  readonly #longReads: LongReads;
+  readonly services: KvServices;
+  /** When requests are looked through next for those whose time is up. */
+  #sweepMs = Infinity;
+
+  constructor(
+    host: Pick<RequestHost, "nodeId" | "incarnation">,
+    served: ServedNode,
+    ports: ServingPorts,
+  ) {
+    const always = {
+      requestTimeoutMs: () => REQUEST_MS_MAX,
+      observing: () => ports.observing,
+      showsRequest: () => true,
+    };
+    super({ ...host, ...always }, ports.timeline.nowUs() / 1000);
+    this.#served = served;
+    this.#ports = ports;
+    const turns = new ports.Turns({
+      nowMs: () => ports.clockUs() / 1000,
+      soon: (task) => ports.timeline.soon(() => ports.enter(task)),
+    });
+    this.#longReads = new LongReads(turns);
+    const ask: KvServicePorts["ask"] = (...request) => this.ask(...request);
+    this.services = new KvServices(served, { ...ports, turns, ask, requestMs: REQUEST_MS_MAX });
+    this.#attempts = new ports.Attempts<SentWrite, Refusal>(served.node, {
+      later: (task) => ports.timeline.after(ports.retryUs, () => ports.enter(task)),
+      forward: (write, leaderId, ended) => this.#forward(write, leaderId, ended),
+      exclusion: () =>
+        served.node.status().exclusion === undefined
+          ? null
+          : { ...this.failed("no-leader"), isRemoved: true },
+    });
+  }
+
+  nowMs(): number {
+    return this.#ports.timeline.nowUs() / 1000;
+  }
+
+  observe(body: ObservationBody): void {
+    this.#served.node.observe(body);
+  }
+
+  failed(reason: FailureReason): Refusal {
+    if (reason === "overloaded") this.#ports.counts.add("refused: too much is uncommitted");
+    else if (reason === "disk-full") this.#ports.counts.add("refused: the disk is full");
+    const text = FAILURES[reason];
+    const advice = ADVICE[text];
+    const isPassing = reason !== "overloaded" && reason !== "disk-full" && reason !== "invalid";
+    const message = advice === undefined ? text : `${text}: ${advice}`;
+    return { outcome: "failed", message, isPassing };
+  }
+
+  unknown(reason: DoubtReason): Refusal {
+    return { outcome: "unknown", message: DOUBTS[reason], isPassing: true };
+  }
+
+  endOf({ outcome, message }: Refusal): RequestEnd {
+    return { outcome, detail: message };
+  }
+
+  /** `forwardedBy` null: by a client. */
+  ask(asked: Asked, forwardedBy: number | null, heard: (reply: Reply) => void): void {
+    const { requestId: name, patienceMs, command, range, renews } = asked;
+    const request = new Request(this, { forwardedBy, name, patienceMs, hasPatience: true }, heard);
+    request.start(() => this.#factsOf(asked));
+    this.#sweepAt(Math.min(request.refuseMs, request.deadlineMs));
+    const write = { asked, request, ownCall: false, invalid: () => this.failed("invalid") };
+    const { node, kv } = this.#served;
+    if (renews !== undefined) {
+      return this.#attempts.write({
+        ...write,
+        isIdempotent: true,
+        propose: (done) => askAsLeader(node, done),
+        answer: ({ index }) => {
+          const ttl = this.services.renew(renews, asked.client);
+          request.succeed(index, { kind: "renewed", revision: kv.stats().revision, ttl });
+        },
+      });
+    }
+    if (command !== null) {
+      return this.#attempts.write({
+        ...write,
+        propose: (done) => node.propose(command, done, (...place) => request.proposed(...place)),
+        answer: (outcome) => this.#answer(request, outcome),
+      });
+    }
+    const read = (readIndex: number): void =>
+      this.#longReads.read(
+        request,
+        () => this.#look(range!, readIndex),
+        ({ index, result }) => request.answer(index, result),
+      );
+    if (asked.serializable) read(0);
+    else this.#attempts.read(request, read);
+  }
+
+  /** In steps where it takes long. */
+  #look(range: RangeRequest, readIndex: number): Found | Steps<Found> {
+    const { kv, machine } = this.#served;
+    const { wideSteps, occupy } = this.#ports;
+    // The machine stands at its last command, and no-ops up to the read index change nothing.
+    const look = (): Found => ({
+      index: Math.max(readIndex, machine.appliedIndex),
+      result: kv.range(range),
+    });
+    return wideSteps > 0 && isWide(range) ? inSteps(wideSteps, occupy, look) : look();
+  }
+
+  /** There is one timer, for whoever is due first. */
+  #sweepAt(dueMs: number): void {
+    if (dueMs >= this.#sweepMs) return;
+    this.#sweepMs = dueMs;
+    const { timeline, enter } = this.#ports;
+    timeline.after(Math.ceil((dueMs - this.nowMs()) * 1000), () =>
+      enter(() => {
+        if (this.#sweepMs !== dueMs) return;
+        this.#sweepMs = Infinity;
+        this.#sweepAt(this.sweep(this.nowMs()));
+      }),
+    );
+  }
+
+  #answer(
+    request: Request,
+    { result, index }: Extract<ProposalOutcome<unknown>, { kind: "applied" }>,
+  ): void {
+    const answer = result as Result;
+    if (!isSessionNotice(answer)) return request.answer(index, answer);
+    const { session } = answer;
+    if (session === "opened" || session === "closed") return request.succeed(index, null);
+    const message = session === "forgotten" ? TEXT.answerForgotten : TEXT.sessionExpired;
+    const notice = { index, session };
+    request.fail({ outcome: "unknown", message, isPassing: false, isFinal: true, notice });
+  }
+
+  #forward(
+    { asked, request }: SentWrite,
+    leaderId: number,
+    ended: (how: Unanswered<Refusal>) => void,
+  ): void {
+    const patienceMs = request.deadlineMs - this.nowMs();
+    const passed = { ...asked, requestId: request.name, patienceMs };
+    const isSent = this.#ports.passOn(leaderId, passed, (reply) =>
+      this.#ports.enter(() => {
+        if (request.finished) return;
+        const answer = reply ?? this.unknown("connection-lost");
+        if (answer.outcome === "ok") request.succeed(answer.index, answer.response);
+        else ended({ outcome: answer.outcome, failure: answer, isPassing: answer.isPassing });
+      }),
+    );
+    if (isSent) request.forwarded(leaderId);
+    else ended({ outcome: "failed", failure: this.failed("no-leader"), isPassing: true });
+  }
+
+  #factsOf(asked: Asked): RequestFacts {
+    const { client } = asked;
+    const facts = this.#matterOf(asked);
+    return client === undefined ? facts : { ...facts, client: clientOf(client) };
+  }
+
+  #matterOf({ command, range, serializable, renews }: Asked): RequestFacts {
+    if (renews !== undefined) {
+      const leaseId = renews.toString(16);
+      const intent = { writes: [], conditional: false, leaseId };
+      return { description: `renew lease ${leaseId}`, write: true, intent };
+    }
+    if (command === null) {
+      const key = textOf(range!.key);
+      return { description: describeRequest(range!), write: false, serializable, key };
+    }
+    const { machine } = this.#served;
+    const intent = machine.intent?.(command);
+    const facts = { description: machine.describe(command), write: true };
+    return intent === undefined ? facts : { ...facts, intent };
+  }
+}
+
+class Request extends OpenRequest<Refusal> {
+  readonly #heard: (reply: Reply) => void;
+
+  constructor(serving: Serving, terms: RequestTerms, heard: (reply: Reply) => void) {
+    super(serving, terms);
+    this.#heard = heard;
+  }
+
+  get over(): boolean {
+    return this.finished;
+  }
+
+  /** Each is a client of its own. */
+  get client(): string {
+    return String(this.startedMs);
+  }
+
+  /** Answers leave at once. */
+  whenRoom(go: () => void): void {
+    go();
+  }
+
+  /** By which the leader is to know it. */
+  get name(): string | null {
+    return this.observedId;
+  }
+
+  answer(index: number, result: KvResult): void {
+    if (result.ok) return this.succeed(index, result.response);
+    this.fail({ outcome: "failed", message: result.message, isPassing: false, isFinal: true });
+  }
+
+  succeed(index: number, response: Answer | null): void {
+    if (!this.finish()) return;
+    this.#heard({ outcome: "ok", index, response });
+    this.observeEnd({ outcome: "ok", detail: "" });
+  }
+
+  protected refuse(refusal: Refusal): void {
+    this.#heard(refusal);
+  }
+}

@@ -1,0 +1,230 @@
+/** Chooses what exactly a fault of some kind does, given how the world is now. */
+import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
+import type { FaultTargets } from "../clients/operator.ts";
+import type { Chance } from "../base/rng.ts";
+import type { FaultAction, VirtualDiskFault } from "../base/faults.ts";
+import { chooseMembers, chooseMove } from "./choose-members.ts";
+import type { VirtualProcess } from "../environment/process.ts";
+import type { FaultKind } from "../base/swarm-settings.ts";
+
+const RESTART_US_MAX = 20_000;
+
+type Pair = readonly [source: number, target: number];
+
+/** null: there is nobody to do it to. */
+export function chooseAction(
+  kind: FaultKind,
+  targets: FaultTargets,
+  chance: Chance,
+): FaultAction | null {
+  const processes = targets.fleet.all.filter(({ retired }) => !retired);
+  const nodeIds = processes.map(({ nodeId }) => nodeId);
+  const leader = processes.find((process) => process.isLeader());
+  const leaderId = leader?.health === "running" ? leader.nodeId : null;
+  const anyId = (): number | null => {
+    const running = processes.filter(({ health }) => health === "running");
+    return running.length === 0 ? null : chance.pick(running).nodeId;
+  };
+  switch (kind) {
+    case "crash": {
+      const victimId = anyId();
+      return crash(
+        processes.filter(({ nodeId }) => nodeId === victimId),
+        chance,
+      );
+    }
+    case "crash leader":
+      return crash(
+        processes.filter((one) => one === leader),
+        chance,
+      );
+    case "crash followers":
+      return leader === undefined
+        ? null
+        : crash(
+            processes.filter((one) => one !== leader),
+            chance,
+          );
+    case "crash all":
+      return crash(processes, chance);
+    case "pause":
+      return onOne({ kind }, anyId());
+    case "pause leader":
+      return onOne({ kind: "pause" }, leaderId);
+    case "partition":
+      return cut(partition(nodeIds, chance));
+    case "isolate leader":
+      return leaderId === null ? null : cut(isolate(leaderId, nodeIds));
+    case "ring":
+      return cut(ring(nodeIds, chance));
+    case "bridge":
+      return cut(bridge(nodeIds, chance));
+    case "one-way cut":
+      return cut(oneWay(nodeIds, chance));
+    case "slow link":
+      return slow(oneWay(nodeIds, chance), chance);
+    case "leader hears late":
+      return leaderId === null ? null : slow(linksTo(leaderId, nodeIds), chance);
+    case "slow disk":
+      return disk({ delayMs: chance.integer(1, chance.pick([20, 200, 1000])) }, anyId());
+    case "failing disk":
+      return disk({ fail: true }, anyId());
+    case "hung disk":
+      return disk({ hangs: true }, anyId());
+    case "full disk": {
+      const roomBytes = chance.integer(0, chance.pick([0, 0, 100, 10_000]));
+      return disk({ full: true, roomBytes }, anyId());
+    }
+    case "campaign":
+      return onOne({ kind }, anyId());
+    case "clock rate":
+      return onOne({ kind: "clock", clock: { rate: chance.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
+    case "clock jump": {
+      const ticks = chance.happens(0.5) ? chance.integer(2, 60) : -chance.integer(2, 60);
+      return onOne({ kind, ticks }, anyId());
+    }
+    case "partial cut": {
+      const rate = 0.1 + 0.6 * chance.fraction();
+      return cut(
+        pairs(nodeIds, nodeIds).filter(([from, to]) => from !== to && chance.happens(rate)),
+      );
+    }
+    case "snapshot interrupted":
+    case "segment interrupted": {
+      const step = chance.integer(0, 9);
+      return onOne({ kind, step, restartUs: chance.integer(0, RESTART_US_MAX) }, anyId());
+    }
+    case "bit rot":
+    case "lost directory":
+    case "second founder":
+    case "add member":
+    case "remove member":
+    case "swap members":
+      return chooseMembers(kind, targets, chance);
+    case "copy":
+    case "move":
+      return chooseMove(kind, targets, chance);
+    case "late handover":
+      return handOverLate(leaderId, nodeIds, chance);
+    case "transfer":
+      return leaderId === null
+        ? null
+        : { kind: "transfer-leadership", nodeId: chance.pick(nodeIds) };
+  }
+}
+
+/** What is done to a single node, but for which. */
+type OnOne<Action = FaultAction> = Action extends { readonly nodeId: number }
+  ? Omit<Action, "nodeId">
+  : never;
+
+/** `nodeId` null: there is nobody to do it to. */
+function onOne(what: OnOne, nodeId: number | null): FaultAction | null {
+  return nodeId === null ? null : { nodeId, ...what };
+}
+
+function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAction | null {
+  return onOne({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }, nodeId);
+}
+
+function handOverLate(
+  leaderId: number | null,
+  nodeIds: readonly number[],
+  chance: Chance,
+): FaultAction | null {
+  const others = nodeIds.filter((nodeId) => nodeId !== leaderId);
+  if (leaderId === null || others.length === 0) return null;
+  const [nodeId, delayMs] = [chance.pick(others), chance.integer(500, 1000)];
+  const slow = { ...NO_LINK_FAULT, delayMs };
+  const handover = {
+    ...slow,
+    source: leaderId,
+    target: nodeId,
+    messageKinds: ["transfer"],
+  } as const;
+  const afterwards = linksTo(leaderId, nodeIds).map((link) => ({ ...slow, ...ends(link) }));
+  return { kind: "late handover", nodeId, handover: [handover], afterwards };
+}
+
+function crash(victims: readonly VirtualProcess[], chance: Chance): FaultAction | null {
+  const alive = victims.filter(({ health }) => health !== "crashed");
+  if (alive.length === 0) return null;
+  const restartUs = (): number => chance.integer(0, RESTART_US_MAX);
+  return {
+    kind: "crash",
+    victims: alive.map(({ nodeId }) => ({ nodeId, restartUs: restartUs() })),
+  };
+}
+
+function cut(pairs: readonly Pair[]): FaultAction | null {
+  if (pairs.length === 0) return null;
+  return { kind: "links", links: pairs.map((pair) => ({ ...CUT, ...ends(pair) })) };
+}
+
+function ends([source, target]: Pair) {
+  return { source, target };
+}
+
+/** Two sides that can't hear each other, now and then only in one direction. */
+function partition(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
+  if (nodeIds.length < 2) return [];
+  const shuffled = chance.shuffled(nodeIds);
+  const size = chance.integer(1, nodeIds.length - 1);
+  const left = shuffled.slice(0, size);
+  const right = shuffled.slice(size);
+  const links = pairs(left, right);
+  return chance.happens(0.25) ? links : [...links, ...pairs(right, left)];
+}
+
+function isolate(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
+  const links = linksTo(nodeId, nodeIds);
+  return [...links.map(([other]): Pair => [nodeId, other]), ...links];
+}
+
+function linksTo(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
+  return pairs(
+    nodeIds.filter((other) => other !== nodeId),
+    [nodeId],
+  );
+}
+
+/** Every node hears a majority, and no two the same one (of five; three stay whole). */
+function ring(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
+  const order = chance.shuffled(nodeIds);
+  const count = order.length;
+  return order.flatMap((source, at) =>
+    order.flatMap((target, other): Pair[] => {
+      const distance = (other - at + count) % count;
+      return distance > 1 && distance < count - 1 ? [[source, target]] : [];
+    }),
+  );
+}
+
+/** Two halves that only one node in the middle connects. */
+function bridge(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
+  const order = chance.shuffled(nodeIds);
+  const half = Math.floor(order.length / 2);
+  const left = order.slice(0, half);
+  const right = order.slice(half + (order.length % 2));
+  return [...pairs(left, right), ...pairs(right, left)];
+}
+
+function oneWay(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
+  const [source, target] = chance.shuffled(nodeIds);
+  return source === undefined || target === undefined ? [] : [[source, target]];
+}
+
+function slow(pairs: readonly Pair[], chance: Chance): FaultAction | null {
+  if (pairs.length === 0) return null;
+  const delayMs = chance.integer(1, chance.pick([50, 400, 2000]));
+  return {
+    kind: "links",
+    links: pairs.map((pair) => ({ ...NO_LINK_FAULT, delayMs, ...ends(pair) })),
+  };
+}
+
+function pairs(sources: readonly number[], targets: readonly number[]): Pair[] {
+  const links: Pair[] = [];
+  for (const source of sources) for (const target of targets) links.push([source, target]);
+  return links;
+}

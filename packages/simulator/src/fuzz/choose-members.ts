@@ -1,0 +1,86 @@
+/** Chooses who joins, who leaves, and whose disk rots, so that the cluster can go on. */
+import type { Chance } from "../base/rng.ts";
+import type { FaultTargets } from "../clients/operator.ts";
+import type { FaultAction } from "../base/faults.ts";
+import type { FaultKind } from "../base/swarm-settings.ts";
+
+type MembersKind = Extract<
+  FaultKind,
+  "bit rot" | "lost directory" | "second founder" | "add member" | "remove member" | "swap members"
+>;
+
+/** Smaller clusters are not made smaller still. */
+const VOTERS_MIN = 3;
+const VOTERS_MAX = 9;
+
+/** null: not now. Only one change at a time, because a lost disk already counts as a fault. */
+export function chooseMembers(
+  kind: MembersKind,
+  targets: FaultTargets,
+  chance: Chance,
+): FaultAction | null {
+  const { fleet, operator } = targets;
+  const { nextId } = fleet;
+  if (operator.busy) return null;
+  let newest = fleet.all[0]!.configuration;
+  for (const { configuration } of fleet.all) {
+    if (configuration.index > newest.index) newest = configuration;
+  }
+  const { voters, votersOutgoing } = newest.configuration;
+  const isWhole = votersOutgoing.length === 0 && voters.every((nodeId) => fleet.isUsable(nodeId));
+  if (!isWhole) return null;
+  switch (kind) {
+    case "bit rot": {
+      if (voters.length < VOTERS_MIN || nextId === null) return null;
+      const nodeId = chance.pick(voters);
+      const place = chance.fraction();
+      return { kind, nodeId, place, bit: chance.integer(0, 7), newId: nextId };
+    }
+    case "lost directory": {
+      if (voters.length < VOTERS_MIN || nextId === null) return null;
+      // Only if the others know the directories can they recognise a lost one.
+      const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
+      if (!isGuarded) return null;
+      const [one = 0, other = 0] = chance.shuffled(voters);
+      // Fewer than a majority at once.
+      if (voters.length < 5 || !chance.happens(0.3)) return { kind, nodeId: one, newId: nextId };
+      const newIds = [nextId, nextId + 1] as const;
+      return { kind: "swapped directories", nodeIds: [one, other], newIds };
+    }
+    case "second founder":
+      return nextId === null ? null : { kind, nodeId: nextId };
+    case "add member":
+      if (voters.length >= VOTERS_MAX || nextId === null) return null;
+      return { kind: "members", joining: [nextId], leaving: [], atOnce: chance.happens(0.2) };
+    case "remove member": {
+      if (voters.length <= VOTERS_MIN) return null;
+      const leaving = [chance.pick(voters)];
+      return { kind: "members", joining: [], leaving, atOnce: chance.happens(0.2) };
+    }
+    case "swap members": {
+      if (voters.length < VOTERS_MIN || nextId === null) return null;
+      const count = chance.integer(1, 2);
+      const leaving = chance.shuffled(voters).slice(0, count);
+      const joining = leaving.map((_, at) => nextId + at);
+      return { kind: "members", joining, leaving, atOnce: chance.happens(0.7) };
+    }
+  }
+}
+
+/** null: not now. The nodes must know each other's directories, or a copy would be a new member. */
+export function chooseMove(
+  kind: "copy" | "move",
+  { fleet }: FaultTargets,
+  chance: Chance,
+): FaultAction | null {
+  const { voters } = fleet.all[0]!.configuration.configuration;
+  const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
+  if (voters.length === 0 || !isGuarded) return null;
+  if (kind === "copy") {
+    return { kind, nodeId: chance.pick(voters), laterUs: chance.integer(1, 2_000_000) };
+  }
+  const corrected = chance.pick(["own", "theirs", "all"] as const);
+  const count = corrected === "own" ? 1 : chance.integer(1, voters.length);
+  const nodeIds = corrected === "all" ? voters : chance.shuffled(voters).slice(0, count);
+  return { kind, nodeIds, corrected };
+}

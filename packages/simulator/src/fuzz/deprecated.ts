@@ -1,0 +1,65 @@
+/** Names and words of earlier releases, kept for the programs that use them. */
+import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
+import type { LinkFault, LinkView } from "@raftarium/observer";
+import type { FaultAction, InjectedFault, VirtualDiskFault } from "../base/faults.ts";
+
+/** @deprecated The name is now `FaultAction`. */
+export type Deed = FaultAction;
+
+type Pairs = readonly (readonly [source: number, target: number])[];
+
+/** As schedules had them before packages/faults' words were taken. */
+type EarlierAction = Readonly<
+  | { kind: "cut"; links: Pairs }
+  | { kind: "slow links"; links: Pairs; delayUs: number }
+  | { kind: "slow disk"; nodeId: number; factor: number }
+  | { kind: "failing disk" | "hung disk"; nodeId: number }
+  | { kind: "full disk"; nodeId: number; roomBytes: number }
+  | { kind: "clock rate"; nodeId: number; rate: number }
+  | { kind: "transfer"; nodeId: number; target: number }
+>;
+
+/** A fault in words of today, or of then. */
+export type ScheduledFault = Omit<InjectedFault, "deed"> & {
+  readonly deed: FaultAction | EarlierAction;
+};
+
+/** How much longer a sync took on a disk that was so many times as slow, about. */
+const SLOWNESS_MS = 1;
+
+export function inTodaysWords(fault: ScheduledFault): InjectedFault {
+  return { ...fault, deed: actionOf(fault.deed) };
+}
+
+function actionOf(deed: FaultAction | EarlierAction): FaultAction {
+  switch (deed.kind) {
+    case "cut":
+      return { kind: "links", links: linksOf(deed.links, CUT) };
+    case "slow links": {
+      const delayMs = deed.delayUs / 1000;
+      return { kind: "links", links: linksOf(deed.links, { ...NO_LINK_FAULT, delayMs }) };
+    }
+    case "slow disk":
+      return diskOf(deed.nodeId, { delayMs: deed.factor * SLOWNESS_MS });
+    case "failing disk":
+      return diskOf(deed.nodeId, { fail: true });
+    case "hung disk":
+      return diskOf(deed.nodeId, { hangs: true });
+    case "full disk":
+      return diskOf(deed.nodeId, { full: true, roomBytes: deed.roomBytes });
+    case "clock rate":
+      return { kind: "clock", nodeId: deed.nodeId, clock: { rate: deed.rate } };
+    case "transfer":
+      return { kind: "transfer-leadership", nodeId: deed.target };
+    default:
+      return deed;
+  }
+}
+
+function linksOf(pairs: Pairs, fault: LinkFault): LinkView[] {
+  return pairs.map(([source, target]) => ({ ...fault, source, target }));
+}
+
+function diskOf(nodeId: number, fault: Partial<VirtualDiskFault>): FaultAction {
+  return { kind: "disk", nodeId, disk: { ...NO_DISK_FAULT, ...fault } };
+}

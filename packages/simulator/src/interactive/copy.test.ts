@@ -1,0 +1,83 @@
+/** A copy of a cluster is the cluster: it goes on where that was, and its copy is the same again. */
+import { leaderOf, nodeById } from "@raftarium/observer";
+import { describe, expect, test } from "vitest";
+import { createChance } from "../base/rng.ts";
+import { Person } from "../testing/person.ts";
+import { SimulatedCluster } from "./cluster.ts";
+import { COPY_BEGINS_US } from "./copy.ts";
+import type { ClusterCopy } from "./copy.ts";
+
+/** Sentences about promises that broke. */
+function watched(copy?: ClusterCopy) {
+  const broken: string[] = [];
+  const cluster = new SimulatedCluster({
+    seed: 7,
+    nodeCount: 5,
+    onObservation: ({ body }) => {
+      if (body.kind === "invariant-violated") broken.push(body.explanation);
+    },
+    ...(copy !== undefined && { copy }),
+  });
+  return { cluster, broken };
+}
+
+/** Without the files, which a start writes to, and the moments of sending. */
+function comparable({ nodes, messages }: ClusterCopy) {
+  return {
+    nodes: nodes.map(({ files: _files, ...rest }) => rest),
+    messages: messages.map(({ envelope: { sentAtUs: _sentAtUs, ...envelope }, leftUs }) => ({
+      envelope,
+      leftUs,
+    })),
+  };
+}
+
+function copyOf(cluster: SimulatedCluster): ClusterCopy {
+  for (let tries = 0; tries < 1000; tries += 1) {
+    const copy = cluster.copy();
+    if (copy !== null) return copy;
+    cluster.run(cluster.nowUs + 50);
+  }
+  throw new Error("expected a moment in which nothing is written, found none");
+}
+
+describe("a copied cluster", () => {
+  test(
+    "is the same, field by field, under load, with nodes down and elections on",
+    { timeout: 60_000 },
+    () => {
+      const chance = createChance(1);
+      const { cluster, broken } = watched();
+      cluster.act({ kind: "load", requestsPerSecond: 60 });
+      for (let round = 0; round < 6; round += 1) {
+        const nodeId = chance.integer(1, 5);
+        const kind = chance.happens(0.5) ? "crash" : "campaign";
+        cluster.act({ kind, nodeId });
+        cluster.run(cluster.nowUs + chance.integer(1000, 1_500_000));
+        const copy = copyOf(cluster);
+        const other = watched(copy);
+        other.cluster.run(COPY_BEGINS_US);
+        expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
+        other.cluster.run(1_500_000);
+        expect(other.broken).toEqual([]);
+        if (kind === "crash") cluster.act({ kind: "restart", nodeId });
+      }
+      expect(broken).toEqual([]);
+    },
+  );
+
+  test("is gone on with as any other, and has no past before the copy", () => {
+    const { cluster } = watched();
+    cluster.run(2_000_000);
+    const leaderId = cluster.leaderId!;
+    const run = { seed: 1, nodeCount: 5, actions: [], copy: copyOf(cluster) };
+    const person = new Person().begins(run, 0, { speed: 1, frozen: false });
+    expect(leaderOf(person.view)?.nodeId).toBe(leaderId);
+    person.waits(1);
+    person.says({ kind: "part", shownUs: 0, speed: { speed: 1, frozen: false } });
+    person.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leaderId } }).waits(3);
+    expect(nodeById(person.view, leaderId)?.health).toBe("crashed");
+    expect(leaderOf(person.view)?.nodeId).not.toBe(leaderId);
+    expect(leaderOf(person.view)).toBeDefined();
+  });
+});

@@ -1,0 +1,17 @@
+/** Who watches over a simulated cluster, and whom they know from the start. */
+import { createInvariantChecker } from "@raftarium/checker";
+import { ConfigurationChain } from "../checks/configuration-chain.ts";
+import { firstConfiguration } from "../environment/fleet.ts";
+import { committedIn } from "./copy.ts";
+import type { ClusterCopy } from "./copy.ts";
+
+export function createJudges(nodeCount: number, copy: ClusterCopy | undefined) {
+  const firstIds =
+    copy?.nodes.map(({ nodeId }) => nodeId) ?? Array.from({ length: nodeCount }, (_, at) => at + 1);
+  const first = { index: 0, configuration: firstConfiguration(firstIds) };
+  const { index, configuration } = copy === undefined ? first : committedIn(copy);
+  const { voters } = configuration;
+  // What was durable on the disks of copied nodes that do not run is not known.
+  const checker = createInvariantChecker({ voters, durability: copy === undefined });
+  return { firstIds, checker, chain: new ConfigurationChain(configuration, checker, index) };
+}

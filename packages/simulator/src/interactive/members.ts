@@ -1,0 +1,166 @@
+/**
+ * Members that come and go, as the playground does it (apps/playground, membership.ts): who joins is
+ * a learner until it has caught up; who leaves is out of the configuration before its process ends.
+ */
+import { NODES_MAX } from "@raftarium/faults";
+import type { Configuration, ConfigurationChange } from "@raftarium/raft";
+import { addressOf, leaderOf } from "../environment/fleet.ts";
+import type { ClusterParts } from "./options.ts";
+
+export interface ActionAnswer {
+  readonly ok: boolean;
+  /** Empty if ok; else what was refused, and why. */
+  readonly message: string;
+}
+
+export const DONE: ActionAnswer = { ok: true, message: "" };
+
+export interface MemberPorts extends Pick<ClusterParts, "timeline" | "fleet"> {
+  /** Ends the process of a node that is no member any more, and forgets the node. */
+  readonly forget: (nodeId: number) => void;
+}
+
+export type OnAnswer = (answer: ActionAnswer) => void;
+
+const LOOK_US = 50_000;
+/** The leader is asked for the same at most this often. */
+const RETRY_US = 250_000;
+const CHANGE_US_MAX = 20_000_000;
+const BEHIND_MAX = 1000;
+
+export class Members {
+  readonly #ports: MemberPorts;
+
+  constructor(ports: MemberPorts) {
+    this.#ports = ports;
+  }
+
+  add(done: OnAnswer): void {
+    if (leaderOf(this.#ports.fleet) === null) refuseForLeader("add a node", done);
+    else this.#add(done);
+  }
+
+  #add(done: OnAnswer): void {
+    const { fleet } = this.#ports;
+    const what = "add a node";
+    const count = fleet.all.filter(({ retired }) => !retired).length;
+    const nodeId = fleet.nextId;
+    if (count >= NODES_MAX || nodeId === null) {
+      const found = `there are ${count}; remove one first`;
+      return refuse(what, `expected at most ${NODES_MAX} nodes, and ${found}`, done);
+    }
+    this.#change(what, { kind: "add-learner", nodeId, address: addressOf(nodeId) }, (answer) => {
+      if (!answer.ok) return done(answer);
+      fleet.join(nodeId).start();
+      this.#promote(nodeId, done);
+    });
+  }
+
+  remove(nodeId: number, done: OnAnswer): void {
+    const { timeline, fleet, forget } = this.#ports;
+    const what = `remove node ${nodeId}`;
+    const voters = leaderOf(fleet)?.configuration.configuration.voters;
+    if (voters === undefined) return refuseForLeader(what, done);
+    const left = voters.filter((voter) => voter !== nodeId);
+    if (left.length === 0) {
+      const found = "but it is the only one; add a node first";
+      return refuse(what, `expected another voter to go on without it, ${found}`, done);
+    }
+    const alive = left.filter((voter) => fleet.find(voter)?.health === "running").length;
+    if (alive * 2 <= left.length) {
+      const found = `but only ${alive} of ${left.length} do; bring others back first`;
+      return refuse(what, `expected a majority of the voters that are left to run, ${found}`, done);
+    }
+    this.#change(what, { kind: "remove", nodeId }, (answer) => {
+      if (!answer.ok) return done(answer);
+      // A leader says that it leads no more before its process ends.
+      const untilUs = timeline.nowUs() + 1_000_000;
+      const look = (): void => {
+        const leads = fleet.find(nodeId)?.isLeader() === true;
+        if (leads && timeline.nowUs() <= untilUs) return timeline.after(LOOK_US, look);
+        forget(nodeId);
+        done(DONE);
+      };
+      // Never at once: this may be called by the very node that is to end.
+      timeline.soon(look);
+    });
+  }
+
+  /** Another node, without data, takes its place. */
+  replace(nodeId: number, done: OnAnswer): void {
+    this.remove(nodeId, (answer) => (answer.ok ? this.#add(done) : done(answer)));
+  }
+
+  setVoters(voters: readonly number[], done: OnAnswer): void {
+    const leader = leaderOf(this.#ports.fleet);
+    const what = "change who votes";
+    if (leader === null) return refuseForLeader(what, done);
+    const { configuration } = leader.configuration;
+    const members = [...configuration.voters, ...configuration.learners];
+    const learners = members.filter((nodeId) => !voters.includes(nodeId));
+    const { addresses } = configuration;
+    this.#change(what, { kind: "replace", voters, learners, addresses }, done);
+  }
+
+  /** Asks whoever leads, until it is carried out or refused for good. */
+  #change(what: string, change: ConfigurationChange, done: OnAnswer): void {
+    const { timeline, fleet } = this.#ports;
+    const untilUs = timeline.nowUs() + CHANGE_US_MAX;
+    const attempt = (): void => {
+      if (timeline.nowUs() > untilUs) return refuse(what, "it was not done in time", done);
+      const leading = leaderOf(fleet);
+      if (leading === null) return timeline.after(RETRY_US, attempt);
+      // It was, if the leader that took it could not say so any more.
+      if (isDone(change, leading.configuration.configuration)) return done(DONE);
+      leading.changeMembers(change, (answer) => {
+        if (answer === "done") done(DONE);
+        else if (answer === "not now") timeline.after(RETRY_US, attempt);
+        else refuse(what, "expected a change that fits the members as they are", done);
+      });
+    };
+    attempt();
+  }
+
+  #promote(nodeId: number, done: OnAnswer): void {
+    const { timeline, fleet } = this.#ports;
+    let askedUs = -RETRY_US;
+    const look = (): void => {
+      if (fleet.find(nodeId)?.retired === true) {
+        return refuse("add a node", `node ${nodeId} was removed before it could vote`, done);
+      }
+      const leading = leaderOf(fleet);
+      const status = leading?.running?.node.status();
+      if (status?.configuration.voters.includes(nodeId) === true) return done(DONE);
+      const progress = status?.progress.find((peer) => peer.nodeId === nodeId);
+      const isClose =
+        status !== undefined &&
+        progress?.state === "replicate" &&
+        status.lastIndex - progress.matchIndex <= BEHIND_MAX;
+      if (isClose && timeline.nowUs() - askedUs >= RETRY_US) {
+        askedUs = timeline.nowUs();
+        // Refused: it was not close enough after all, or the leader changed. Again later.
+        leading?.changeMembers({ kind: "promote", nodeId }, () => undefined);
+      }
+      timeline.after(LOOK_US, look);
+    };
+    look();
+  }
+}
+
+function isDone(change: ConfigurationChange, { voters, learners }: Configuration): boolean {
+  if (change.kind === "replace") {
+    const isSame = voters.length === change.voters.length;
+    return isSame && change.voters.every((nodeId) => voters.includes(nodeId));
+  }
+  const isMember = [...voters, ...learners].includes(change.nodeId);
+  return change.kind === "remove" ? !isMember : isMember;
+}
+
+export function refuse(what: string, reason: string, done: OnAnswer): void {
+  done({ ok: false, message: `cannot ${what}: ${reason}` });
+}
+
+function refuseForLeader(what: string, done: OnAnswer): void {
+  const reason = "expected a leader that a majority follows, but there is none";
+  refuse(what, `${reason}; wait for an election, or bring nodes back`, done);
+}

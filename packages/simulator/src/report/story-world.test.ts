@@ -1,0 +1,185 @@
+import { CUT, NO_DISK_FAULT } from "@raftarium/faults";
+import { expect, test } from "vitest";
+import { createChance } from "../base/rng.ts";
+import type { ScheduledFault } from "../fuzz/deprecated.ts";
+import type { InjectedFault } from "../base/faults.ts";
+import { describeWorld, listFaults } from "./story-world.ts";
+import { drawSwarm } from "../fuzz/swarm.ts";
+import type { Swarm } from "../base/swarm-settings.ts";
+
+const SWARM: Swarm = {
+  ...drawSwarm(createChance(1), 3),
+  tickUs: 25_000,
+  heartbeatTicks: 2,
+  electionTicksMin: 12,
+  electionTicksMax: 24,
+  network: {
+    delayUsMin: 500,
+    jitterUs: 2_000,
+    dropRate: 0.02,
+    duplicateRate: 0,
+    reorder: true,
+    cutsStopFlying: false,
+  },
+  syncUsMin: 2_000,
+  syncJitterUs: 0,
+  snapshotEntries: 40,
+  trailingEntries: 5,
+  clientCount: 1,
+  keyCount: 2,
+  requestTimeoutUs: 1_500_000,
+  sessions: false,
+  leaseReads: false,
+  preVote: true,
+  faults: [
+    { kind: "crash", intervalUs: 1, durationUs: 1 },
+    { kind: "ring", intervalUs: 1, durationUs: 1 },
+  ],
+};
+
+test("a world in words, with units, before its story begins", () => {
+  expect(describeWorld(SWARM, null)).toBe(
+    "3 nodes whose clocks tick every 25 ms. A leader is heard every 50 ms; who hears none for " +
+      "300 to 600 ms campaigns.\n" +
+      "Messages take 0.5 ms and more (on average 2 ms more), and may overtake each other. " +
+      "Lost: 2 %. Delivered twice: none.\n" +
+      "A sync takes 2 ms. A snapshot is taken every 40 entries; the log keeps 5 of those before it.\n" +
+      "1 client and 2 keys; a client waits at most 1500 ms for an answer.\n" +
+      "What may be done to the cluster: crash, ring.",
+  );
+});
+
+test("what is special about it is said", () => {
+  const drawn = { sessions: true, leaseReads: true, preVote: false, snapshotEntries: 1_000_000 };
+  const special = { ...SWARM, ...drawn };
+  const words = describeWorld({ ...special, faults: [] }, null);
+  expect(words).toContain("No snapshots are taken.");
+  expect(words).toContain("Writes are numbered in sessions, so that each counts once.");
+  expect(words).toContain("Reads are answered by lease.");
+  expect(words).toContain("600 ms campaigns, without asking first whether it could win.\n");
+  expect(words).toContain("Nothing is done to the cluster.");
+});
+
+test("a schedule is printed fault by fault: when, what, and how long what lasts", () => {
+  const times = { atUs: 1_250_000, untilUs: 3_000_001 };
+  const faults: InjectedFault[] = [
+    {
+      fault: "isolate leader",
+      ...times,
+      deed: {
+        kind: "links",
+        links: [
+          { ...CUT, source: 1, target: 2 },
+          { ...CUT, source: 2, target: 1 },
+        ],
+      },
+    },
+    { fault: "campaign", ...times, deed: { kind: "campaign", nodeId: 3 } },
+  ];
+  const words =
+    "What is done to the cluster:\n" +
+    "  1.250000  isolate leader: cut 1→2 2→1, until 3.000001\n" +
+    "  1.250000  campaign: 3";
+  expect(listFaults(faults)).toBe(words);
+  expect(describeWorld(SWARM, faults).endsWith(`\n${words}`)).toBe(true);
+  expect(listFaults([])).toBe("Nothing is done to the cluster.");
+});
+
+test.each<[InjectedFault["fault"], ScheduledFault["deed"], string, boolean]>([
+  [
+    "crash all",
+    {
+      kind: "crash",
+      victims: [
+        { nodeId: 1, restartUs: 1 },
+        { nodeId: 2, restartUs: 1 },
+      ],
+    },
+    "crash all: 1, 2",
+    true,
+  ],
+  ["pause leader", { kind: "pause", nodeId: 2 }, "pause leader: 2", true],
+  [
+    "slow link",
+    { kind: "slow links", links: [[1, 2]], delayUs: 1_500 },
+    "slow link: 1→2, 1.5 ms more",
+    true,
+  ],
+  [
+    "leader hears late",
+    {
+      kind: "slow links",
+      links: [
+        [1, 2],
+        [3, 2],
+      ],
+      delayUs: 2_000,
+    },
+    "leader hears late: 1→2 3→2, 2 ms more",
+    true,
+  ],
+  [
+    "slow disk",
+    { kind: "disk", nodeId: 2, disk: { ...NO_DISK_FAULT, delayMs: 8 } },
+    "slow disk of 2: 8 ms more",
+    true,
+  ],
+  // As released programs have them in their schedules.
+  ["slow disk", { kind: "slow disk", nodeId: 2, factor: 8 }, "slow disk of 2: 8 ms more", true],
+  ["failing disk", { kind: "failing disk", nodeId: 2 }, "failing disk: 2", true],
+  [
+    "full disk",
+    { kind: "full disk", nodeId: 2, roomBytes: 64 },
+    "full disk of 2: room for 64 bytes",
+    true,
+  ],
+  ["clock rate", { kind: "clock rate", nodeId: 2, rate: 1.5 }, "clock rate of 2: 1.5", true],
+  [
+    "clock jump",
+    { kind: "clock jump", nodeId: 2, ticks: 9 },
+    "clock jump of 2: 9 ticks at once",
+    false,
+  ],
+  [
+    "clock jump",
+    { kind: "clock jump", nodeId: 2, ticks: -9 },
+    "clock jump of 2: it stands still for 9 ticks",
+    false,
+  ],
+  [
+    "bit rot",
+    { kind: "bit rot", nodeId: 2, place: 0, bit: 1, newId: 4 },
+    "bit rot: a durable bit of 2 turns; 4 is to replace it",
+    false,
+  ],
+  [
+    "bit rot",
+    { kind: "bit rot", nodeId: 2, place: 0, bit: 7, newId: 4 },
+    "bit rot: the log of 2 loses its end; 4 is to replace it",
+    false,
+  ],
+  [
+    "snapshot interrupted",
+    { kind: "snapshot interrupted", nodeId: 2, step: 3, restartUs: 1 },
+    "snapshot interrupted: 2 is to crash in step 3 of a snapshot",
+    false,
+  ],
+  [
+    "segment interrupted",
+    { kind: "segment interrupted", nodeId: 2, step: 3, restartUs: 1 },
+    "segment interrupted: 2 is to crash in step 3 of the log's segments",
+    false,
+  ],
+  [
+    "swap members",
+    { kind: "members", joining: [4], leaving: [1], atOnce: true },
+    "swap members: +4 -1, at once",
+    false,
+  ],
+  ["transfer", { kind: "transfer", nodeId: 1, target: 2 }, "transfer to 2", false],
+])("%s: %j", (fault, deed, words, lasts) => {
+  const until = lasts ? ", until 2.000000" : "";
+  expect(listFaults([{ fault, atUs: 1_000_000, untilUs: 2_000_000, deed }])).toBe(
+    `What is done to the cluster:\n  1.000000  ${words}${until}`,
+  );
+});
