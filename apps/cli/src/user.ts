@@ -1,7 +1,7 @@
 /** Resolves the credentials of a command, prompting for a password at most once. */
 import type { ClientOptions } from "@raftarium/client";
 import { CredentialsError, withPassword, type Credentials } from "@raftarium/client/credentials";
-import { parseToken } from "@raftarium/protocol/token-file";
+import { parseToken } from "@raftarium/grpc/token-file";
 import type { Io } from "./io.ts";
 
 export type Authentication = Pick<ClientOptions, "user" | "token">;

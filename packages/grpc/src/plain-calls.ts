@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from
 import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
-import { Pieces } from "@raftarium/protocol/base/chunks";
+import { Pieces } from "@raftarium/protocol/chunks";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
 import { connectionOf, type Connection } from "./connection.ts";
 import { deadlineIn } from "./deadline.ts";

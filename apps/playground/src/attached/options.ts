@@ -1,6 +1,6 @@
 /** The command line of `raftarium attach`. */
 import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
-import { parseToken, readTokenFile } from "@raftarium/protocol/token-file";
+import { parseToken, readTokenFile } from "@raftarium/grpc/token-file";
 import { Command, InvalidArgumentError } from "commander";
 import { saidErrors } from "@raftarium/system";
 import {

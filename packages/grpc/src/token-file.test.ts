@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createAuthority } from "@raftarium/grpc/testing";
-import { CertificateFiles } from "@raftarium/grpc/tls";
+import { createAuthority } from "./testing/certificates.ts";
+import { CertificateFiles } from "./tls/index.ts";
 import { readTokenFile } from "./token-file.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-token-"));
