@@ -1,4 +1,4 @@
-# The page for everybody, on GitHub Pages. Choose once: Settings, Pages, Source: GitHub Actions.
+# Publishes the web UI on GitHub Pages. One-time setup: under Settings > Pages, set Source to GitHub Actions.
 name: Page
 
 on:

@@ -1,11 +1,11 @@
-# Many seeds of the simulator, on twenty machines: packages/simulator/README.md, Many machines.
+# Runs the simulator on many seeds, sharded over 20 runners. See packages/simulator/README.md.
 name: Simulation
 
 on:
   workflow_dispatch:
     inputs:
       seeds:
-        description: How many seeds
+        description: Number of seeds to simulate
         default: "1000000"
 
 permissions:

@@ -1,4 +1,4 @@
-# Every check and every test, as in the README.
+# Runs all checks and tests with the README's test command.
 name: Tests
 
 on:
@@ -21,5 +21,5 @@ jobs:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
-      # Faults of the network and of disks are real there, and only root can make them.
+      # The tests inject real network and disk faults, which requires root.
       - run: sudo --preserve-env=CI .ci/run

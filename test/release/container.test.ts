@@ -1,4 +1,4 @@
-/** The image and compose.yaml: what an engine would do with them. */
+/** Tests the container image and compose.yaml by running them as a container engine would. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ beforeAll(() => {
 const containerTest = (name: string, run: () => Promise<void>): void =>
   test.skipIf(missing !== undefined)(missing === undefined ? name : `${name} (${missing})`, run);
 
-/** What a command in the image says, once it ends well. */
+/** Waits for a container to exit with code 0 and returns its output. */
 async function said(container: Running): Promise<string> {
   expect(await container.ended, container.output()).toBe(0);
   return container.output();
@@ -32,7 +32,7 @@ async function curl(namespace: Namespace, ...args: readonly string[]): Promise<v
 }
 
 containerTest(
-  "the playground: behind its token, healthy, no root, and gone in good order",
+  "the playground container requires its token, passes the health check, runs as non-root and shuts down gracefully",
   async () => {
     const { config } = image;
     const namespace = await openNamespace();
@@ -41,7 +41,7 @@ containerTest(
     const playground = image.start(namespace, config.Cmd, [volume]);
     onTestFinished(async () => void (await image.stop(playground)));
     const address = await eventually(
-      "its address",
+      "the playground's address",
       () => /^Raftarium is ready at (\S+)$/m.exec(playground.output())?.[1],
       120_000,
     );
@@ -61,7 +61,7 @@ interface Compose {
   readonly configs: Readonly<Record<string, { readonly content: string }>>;
 }
 
-containerTest("compose.yaml: its three nodes are one cluster", async () => {
+containerTest("the three nodes of compose.yaml form one cluster", async () => {
   const compose = parse(readFileSync(join(root, "container/compose.yaml"), "utf8")) as Compose;
   const names = Object.keys(compose.configs);
   const network = await openNetwork(names.length);
@@ -84,7 +84,7 @@ containerTest("compose.yaml: its three nodes are one cluster", async () => {
   for (const node of nodes) {
     onTestFinished(async () => void (await image.stop(node)));
     await eventually(
-      "a node that listens",
+      "the node to start listening",
       () => /"event":"listening"/.exec(node.output()),
       120_000,
     );

@@ -1,7 +1,8 @@
 /**
- * container/Containerfile without an engine and without a registry: buildah carries out its steps on a
- * Debian that debootstrap makes, and what an engine would then do with the image is done here, by its own
- * configuration: a process of its own, as the image's user, that sees nothing but the image.
+ * Builds and runs container/Containerfile without a container engine or a registry. buildah builds
+ * the image on a Debian base made by debootstrap. This module then runs it as an engine would:
+ * following the image's configuration, as the image's user, in a chroot with its own mount and PID
+ * namespaces.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { chownSync, copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
@@ -15,7 +16,10 @@ const DEBIAN = "docker.io/library/debian:trixie-slim";
 const NODE = "docker.io/library/node:24-trixie-slim";
 const MIRROR = "http://deb.debian.org/debian";
 
-/** Undefined: images can be built here. Else what is missing, as a sentence. */
+/**
+ * Returns a message that names the missing prerequisite for building an image, or undefined if all
+ * are met.
+ */
 export function whatBuildingLacks(): string | undefined {
   const programs = ["buildah", "debootstrap"];
   const missing = programs.filter((program) => spawnSync(program, ["--version"]).error);
@@ -43,7 +47,7 @@ export class Image {
   readonly config: Config;
   readonly #files: string;
 
-  /** @param directory for all that is made; to be removed by the caller. */
+  /** @param directory holds all build output; the caller must remove it */
   constructor(directory: string) {
     const stores = ["--root", join(directory, "images"), "--runroot", join(directory, "run")];
     const buildah = (...args: readonly string[]): string =>
@@ -69,12 +73,12 @@ export class Image {
     this.#files = buildah("mount", buildah("from", "--pull-never", "localhost/raftarium"));
   }
 
-  /** Starts a container in a network namespace. Absent `args`: as the image says. */
+  /** Starts a container in a network namespace. `args` defaults to the image's CMD. */
   start(namespace: Namespace, args = this.config.Cmd, mounts: readonly Mount[] = []): Running {
     return this.execute(namespace, [...this.config.Entrypoint, ...args], mounts);
   }
 
-  /** Runs any command in the image. It is the first process there, as with an engine. */
+  /** Runs an arbitrary command in the image as PID 1, as a container engine would. */
   execute(
     namespace: Namespace,
     command: readonly string[],
@@ -84,7 +88,7 @@ export class Image {
     const { User, Env, WorkingDir } = this.config;
     for (const { target } of mounts) {
       const path = join(files, target);
-      // A mount needs something to cover.
+      // A bind mount needs an existing mount point.
       if (!existsSync(path)) writeFileSync(path, "");
     }
     const binds = mounts.map(
@@ -103,7 +107,10 @@ export class Image {
     return run(program, args);
   }
 
-  /** A volume, as an engine makes it: its owner is that of the image's folder. */
+  /**
+   * Creates a volume with the same owner as the image's volume directory, as a container engine
+   * would.
+   */
   volume(path: string): Mount {
     const [target = ""] = Object.keys(this.config.Volumes);
     mkdirSync(path, { recursive: true });
@@ -114,7 +121,7 @@ export class Image {
     return { source: path, target };
   }
 
-  /** Sends the image's signal to a container's first process, and gives its exit code. */
+  /** Sends the image's stop signal to the container's PID 1 and returns the exit code. */
   async stop(container: Running): Promise<number | string> {
     if (container.child.exitCode !== null) return container.ended;
     const first = execFileSync("pgrep", ["-P", String(container.pid)], { encoding: "utf8" });
@@ -123,7 +130,7 @@ export class Image {
   }
 }
 
-/** `DEBIAN_ROOT` names one that is there already. */
+/** Returns a Debian root file system: the one that `DEBIAN_ROOT` names, or else a new one. */
 function debianIn(directory: string): string {
   const made = process.env["DEBIAN_ROOT"];
   if (made !== undefined) return made;

@@ -1,6 +1,7 @@
 /**
- * Programs, data and habits that worked with the last release, 0.1.0, go on working. What it offered
- * is in surface/: a promise that is taken back must be taken from there, and stand in the changelog.
+ * Checks that programs, data and commands that worked with the last release, 0.1.0, still work.
+ * surface/ records that release's public API. A breaking change must update surface/ and be listed
+ * in the changelog.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -23,19 +24,22 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 let playground: Playground;
 let endpoints = "";
 
-/** As `pnpm NAME` runs it. */
+/** Returns the command line that `pnpm NAME` runs. */
 function scriptOf(name: string): readonly [program: string, ...args: string[]] {
   const [program = "", ...args] = (scripts[name] ?? "").split(" ");
   expect(program, `the script ${name}`).toBe("node");
   return [process.execPath, ...args];
 }
 
-/** The program's own `main`: a process for each command would take minutes. */
+/**
+ * Calls the client's `main` in this process, because spawning a process per command would take
+ * minutes.
+ */
 async function raftClient(args: readonly string[]): Promise<unknown> {
   const options = ["--endpoints", endpoints, "--playground", playground.url, "--output", "json"];
   const { exitCode, output, complaints } = await client([...options, "--timeout", "60s", ...args]);
   expect(exitCode, `${args.join(" ")}: ${output}${complaints}`).toBe(0);
-  // A link that is set in both directions gives two lines.
+  // Setting a link in both directions prints two lines.
   return JSON.parse(output.trim().split("\n").at(-1) ?? "");
 }
 
@@ -53,14 +57,14 @@ beforeAll(async () => {
 });
 afterAll(() => playground?.close());
 
-test("pnpm's commands", () => {
+test("every released pnpm script still exists", () => {
   const released =
     "dev start raft-node raft-client simulate explore mutants stryker bench generate check format " +
     "test picture";
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(released.split(" ")));
 });
 
-test("raft-client's commands, options and JSON", async () => {
+test("raft-client still accepts the released commands and options, and prints the released JSON fields", async () => {
   for (const [command, fields] of COMMANDS) {
     const answer = await raftClient(command.split(" "));
     for (const field of fields.split(" ")) expect(at(answer, field), command + field).toBeDefined();
@@ -69,10 +73,10 @@ test("raft-client's commands, options and JSON", async () => {
   for (const field of TXN.fields.split(" ")) expect(at(answer, field), field).toBeDefined();
 });
 
-test("the playground's JSON, recordings and files", async () => {
+test("the playground still provides the released JSON fields, recordings and files", async () => {
   const fields =
     "address appliedIndex commitIndex health id incarnation lastIndex leaderId pid role term";
-  await eventually("a node that reports everything", async () => {
+  await eventually("a node that reports every field", async () => {
     const nodes = await playground.nodes();
     return nodes.find((node) => fields.split(" ").every((field) => field in node));
   });
@@ -108,7 +112,7 @@ test("the playground's JSON, recordings and files", async () => {
   expect(files.filter((file) => !existsSync(join(directory, file)))).toEqual([]);
 });
 
-test("a node's configuration, and a state machine of one's own", async () => {
+test("a node still starts with the released configuration keys and a custom state machine", async () => {
   const [port] = await freePorts(1);
   const file = join(directory, "released.yaml");
   const text = readFileSync(join(surface, "node.yaml"), "utf8")
@@ -120,7 +124,7 @@ test("a node's configuration, and a state machine of one's own", async () => {
   const node = run(program, [...script, "--config", file], root);
   onTestFinished(() => end(node));
   const listening = () => /^{"event":"listening".*$/m.exec(node.output())?.[0];
-  const line = await eventually("its first line", listening, 60_000);
+  const line = await eventually("the node's listening event", listening, 60_000);
   expect(JSON.parse(line)).toEqual({
     event: "listening",
     address: `127.0.0.1:${port}`,
@@ -129,7 +133,7 @@ test("a node's configuration, and a state machine of one's own", async () => {
   });
 });
 
-test("what the libraries export, and a program that uses it", () => {
+test("the libraries still export the released names, and a program written against them runs", () => {
   const released = readFileSync(join(surface, "libraries.txt"), "utf8").matchAll(
     /^raftarium\/(\w+)\n((?: .*\n)+)/gm,
   );
@@ -147,7 +151,7 @@ test("what the libraries export, and a program that uses it", () => {
   expect(said).toBe("all as it was\n");
 });
 
-test("messages and services: numbers, types and names", () => {
+test("the protos have no breaking change since the last release", () => {
   const against = ["breaking", "--against", join(surface, "protos.binpb")];
   execFileSync("buf", against, { cwd: root, stdio: "inherit" });
 });

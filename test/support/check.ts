@@ -1,6 +1,6 @@
 /**
- * `pnpm check`: everything that can be checked of the sources without running them. Each step
- * prints one line; a failing one its output and what to do. Exit 0 only if all pass.
+ * `pnpm check`: runs all static checks. Each step prints one line, and a failing step also prints
+ * its output and a hint. The exit code is 0 only if all steps pass.
  */
 import { spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
@@ -14,10 +14,10 @@ interface Step {
 const GENERATED = ":(glob)packages/*/src/gen/**";
 
 const steps: readonly Step[] = [
-  { name: "types", command: ["tsc", "-b"], cure: "fix the types" },
-  { name: "lint", command: ["oxlint", "--type-aware"], cure: "see each rule's help" },
+  { name: "types", command: ["tsc", "-b"], cure: "fix the type errors" },
+  { name: "lint", command: ["oxlint", "--type-aware"], cure: "see the help of each lint rule" },
   { name: "format", command: ["oxfmt", "--check", "."], cure: "run pnpm format" },
-  { name: "buf lint", command: ["buf", "lint"], cure: "see each line" },
+  { name: "buf lint", command: ["buf", "lint"], cure: "fix the problems listed above" },
   {
     name: "buf format",
     command: ["buf", "format", "--diff", "--exit-code"],
@@ -31,18 +31,21 @@ const steps: readonly Step[] = [
   ...breaking(),
   { name: "generate", command: ["buf", "generate"], cure: "fix the protos" },
   {
-    name: "bundle the page of a history",
+    name: "bundle the history viewer",
     command: [process.execPath, "packages/linearizability/bin/bundle-page.ts"],
     cure: "fix packages/linearizability/page",
   },
   {
-    name: "generated code is fresh",
+    name: "generated code is up to date",
     command: ["git", "diff", "--exit-code", "--stat", "--", GENERATED],
     cure: "run pnpm generate and commit the result",
   },
 ];
 
-/** Against the branch main as it was published, where this clone knows it. */
+/**
+ * Returns a step that checks the protos against origin/main, or none if this clone lacks that
+ * branch.
+ */
 function breaking(): Step[] {
   const known = spawnSync("git", ["rev-parse", "--verify", "--quiet", "origin/main:buf.yaml"]);
   if (known.status !== 0) return [];
@@ -50,7 +53,7 @@ function breaking(): Step[] {
     {
       name: "buf breaking",
       command: ["buf", "breaking", "--against", ".git#ref=origin/main"],
-      cure: "keep numbers and names that were published",
+      cure: "keep the field numbers and names that were published",
     },
   ];
 }
@@ -61,7 +64,7 @@ export interface StepResult {
   readonly seconds: number;
 }
 
-/** Runs all steps, even after one failed. */
+/** Runs all steps, even if an earlier one failed. */
 export function runChecks(report: (line: string) => void): StepResult[] {
   return steps.map(({ name, command, cure }) => {
     const started = performance.now();

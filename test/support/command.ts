@@ -1,11 +1,14 @@
-/** How the commands of this folder begin and end: help, bad options, exit codes. */
+/** Shared entry point of the test commands, which handles help, invalid options and exit codes. */
 
-/** As in sysexits: the command line can't be used. */
+/** The exit code for an invalid command line: EX_USAGE of sysexits.h. */
 const BAD_OPTIONS = 64;
 
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** An option's value. @throws Error in words for the user. */
+/**
+ * Parses an option's value as an integer from `min` to `max`.
+ * @throws Error with a message for the user if the value is invalid
+ */
 export function wholeNumber(name: string, text: string, min: number, max = Infinity): number {
   const value = Number(text);
   if (text.trim() !== "" && Number.isSafeInteger(value) && value >= min && value <= max) {
@@ -19,13 +22,16 @@ export function wholeNumber(name: string, text: string, min: number, max = Infin
 
 export interface Command<Options> {
   readonly usage: string;
-  /** @throws Error saying what is wrong with an option. */
+  /** @throws Error that describes an invalid option */
   readonly readOptions: (args: readonly string[]) => Options;
-  /** @returns the exit code. */
+  /** Runs the command and returns its exit code. */
   readonly run: (options: Options) => Promise<number>;
 }
 
-/** Sets the exit code. What is wrong with the options is printed with the usage. */
+/**
+ * Runs a command and sets the process's exit code. An invalid option prints the error and the
+ * usage.
+ */
 export async function runCommand<Options extends { readonly help: boolean }>({
   usage,
   readOptions,

@@ -1,13 +1,13 @@
 /**
- * The newest Node.js of each line that is supported: what the tests below stand on (HTTP/2 streams,
- * files, start-up) has changed its meaning within a line.
+ * Installs the latest version of each supported Node.js release line. The behaviour that
+ * `VERSION_TESTS` depend on (HTTP/2 streams, files, startup) has changed within release lines.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 
 const LINES = ["22", "24", "26"] as const;
-/** While other tests run. */
+/** The download timeout, which is generous because tests run at the same time. */
 const FETCH_MS_MAX = 600_000;
 const FOLDER = "node_modules/.cache/node";
 
@@ -20,13 +20,16 @@ export const VERSION_TESTS = [
 ] as const;
 
 export interface NodeVersion {
-  /** As in `v24.1.0`. */
+  /** The output of `node --version`, such as `v24.1.0`. */
   readonly version: string;
-  /** The folder of its `node`. */
+  /** The directory that contains the `node` executable. */
   readonly path: string;
 }
 
-/** Fetches them, while others work. Resolves with those that could be had: elsewhere than on Linux none. */
+/**
+ * Installs the Node.js versions in the background and returns those that are available. Returns
+ * none except on Linux x64.
+ */
 export async function bringNodes(): Promise<readonly NodeVersion[]> {
   if (process.platform !== "linux" || process.arch !== "x64") return [];
   const found = await Promise.all(

@@ -1,15 +1,16 @@
+/** Locates the test reports and extracts counts and failures from vitest's JSON report. */
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 
-/** Where tests leave what a person wants to look at afterwards; below the repository's root. */
+/** The directory in which tests leave logs and artifacts, relative to the repository root. */
 export const REPORTS = ".test-reports";
-/** What failed, and the counts: the last lines of `pnpm test`. */
+/** The file with the failures and counts, which are also the last lines of `pnpm test`. */
 export const SUMMARY = `${REPORTS}/summary.txt`;
 
 const REASON_LENGTH_MAX = 300;
 
-/** What vitest's JSON reporter writes. */
+/** The output of vitest's JSON reporter. */
 export interface Report {
   readonly numTotalTests: number;
   readonly numPassedTests: number;
@@ -28,7 +29,10 @@ export interface Report {
   }[];
 }
 
-/** @param where follows the name of each failure */
+/**
+ * Returns the counts and failures in a report, or zero counts if it cannot be read.
+ * @param suffix appended to the name of each failure
+ */
 export function readReport(
   file: string,
   where: string,
@@ -42,7 +46,7 @@ export function readReport(
   const failures = parsed.testResults.flatMap(({ name, status, message, assertionResults }) => {
     const path = relative("", name);
     const bad = assertionResults.filter((result) => result.status === "failed");
-    // A file that could not be loaded, or prepared, has no test that failed, and is one failure.
+    // A file that fails to load or to set up has no failed test, so it counts as one failure.
     if (status === "failed" && bad.length === 0) return [`${path}${where}${reason(message, name)}`];
     return bad.map(
       ({ fullName, failureMessages }) =>
@@ -57,8 +61,9 @@ export function readReport(
 }
 
 /**
- * An error's first line, and the line of the test file that it came from. Of a long run often only the
- * end of the output is kept, and a rare failure does not come again when asked.
+ * Formats an error's first line with its line number in the test file. The summary includes this
+ * because often only the end of a long run's output is kept, and a rare failure is hard to
+ * reproduce.
  */
 function reason(stack: string, testFile: string): string {
   const text = stripVTControlCharacters(stack).trim();

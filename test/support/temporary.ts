@@ -1,4 +1,7 @@
-/** Each test file has its own `tmpdir()`, which goes with all that is in it after the last test. */
+/**
+ * Gives each test file its own `tmpdir()`, which is removed with its contents after the file's last
+ * test.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,7 +9,7 @@ import { afterAll } from "vitest";
 
 const shared = tmpdir();
 const own = mkdtempSync(join(shared, "raftarium-test-"));
-// What a test starts has it, too.
+// Child processes inherit the directory through the environment.
 process.env["TMPDIR"] = own;
 
 afterAll(() => {

@@ -1,6 +1,7 @@
 /**
- * Every command of README, CONTRIBUTING, docs and examples is typed as it stands there, page after page:
- * while that runs which the page says must run. What is left out is listed with the reason.
+ * Runs every shell command in the README, CONTRIBUTING, docs and examples as written, document by
+ * document, with the background processes that the document requires. Skipped commands are listed
+ * with the reason.
  */
 import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -10,12 +11,12 @@ import { eventually } from "../processes/spawn.ts";
 import { blocks, commandsOf, shellBlocks, type Block } from "./markdown.ts";
 import { Terminals } from "./terminal.ts";
 
-/** What a program says once others can use it. */
+/** Matches the output with which a server announces that it is ready. */
 const READY = /"event":"listening"|Raftarium is ready at/;
-/** A few of what the docs have by the thousand. */
+/** Reduces a simulation to two seeds; the docs run thousands. */
 const shortened = (command: string): string => command.replace(/--seeds \d+/, "--seeds 2");
 
-/** The first program of a block that this machine lacks, in words. */
+/** Returns a skip reason that names the first program of a block that is not installed, if any. */
 function missingProgram(block: Block): string | undefined {
   const missing = commandsOf(block)
     .map((command) => command.split(" ")[0] ?? "")
@@ -40,7 +41,7 @@ async function type(terminals: Terminals, block: Block): Promise<void> {
       const ended = running.ended.then((exit) => {
         throw new Error(`${command}: exit ${exit}\n${running.output()}`);
       });
-      await Promise.race([eventually(`${command} says something`, said, 60_000), ended]);
+      await Promise.race([eventually(`output from ${command}`, said, 60_000), ended]);
       if (!block.marks.has("terminals")) {
         running.child.kill("SIGINT");
         expect(await running.ended.catch(() => null), command).toBe(0);
@@ -51,10 +52,13 @@ async function type(terminals: Terminals, block: Block): Promise<void> {
   }
 }
 
-/** What has to run for some commands; "": nothing. */
+/**
+ * The `starts=` names of all background setups. The empty string stands for commands that need
+ * none.
+ */
 const settings = new Set(shellBlocks.map(({ marks }) => marks.get("starts") ?? ""));
 
-describe.each([...settings])("while this runs: '%s'", (setting) => {
+describe.each([...settings])("commands in the docs, with the background setup '%s'", (setting) => {
   let terminals: Terminals;
   beforeAll(async () => {
     if (whatIsMissing() !== undefined) return;
@@ -77,15 +81,18 @@ describe.each([...settings])("while this runs: '%s'", (setting) => {
     const title = `${block.place} ${commandsOf(block)[0]}`;
     const reason = block.marks.get("skip") ?? missingProgram(block);
     if (reason === undefined) networkTest(title, () => type(terminals, block));
-    else test.skipIf(true)(`${title} (not typed: ${reason})`, () => {});
+    else test.skipIf(true)(`${title} (skipped: ${reason})`, () => {});
   }
 
   if (setting === "nodes") {
-    networkTest("raft-client status shows the three, and no default ports of others", async () => {
-      const [, ...rows] = (await terminals.do("pnpm raft-client status")).trim().split("\n");
-      const endpoints = rows.map((row) => row.split(" ")[0]);
-      expect(endpoints).toEqual(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
-    });
+    networkTest(
+      "raft-client status lists exactly the three running nodes, and no other default endpoints",
+      async () => {
+        const [, ...rows] = (await terminals.do("pnpm raft-client status")).trim().split("\n");
+        const endpoints = rows.map((row) => row.split(" ")[0]);
+        expect(endpoints).toEqual(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
+      },
+    );
   }
 
   for (const block of shellBlocks) {
@@ -99,7 +106,7 @@ describe.each([...settings])("while this runs: '%s'", (setting) => {
   }
 
   if (setting !== "") {
-    networkTest("Ctrl-C ends it all", async () => {
+    networkTest("every background process exits with code 0 on Ctrl-C", async () => {
       expect(new Set(await terminals.interruptAll())).toEqual(new Set([0]));
     });
     for (const block of shellBlocks) if (block.marks.get("after") === setting) typeInTest(block);

@@ -1,13 +1,14 @@
 /**
- * The blocks of our Markdown. Words behind a block's language are for the test; no page shows them:
+ * Extracts the code blocks of the Markdown documents. Annotations after a block's language tell the
+ * test how to run it, and are not rendered:
  *
- *     ```sh terminals starts=nodes  each command in a terminal of its own, where it goes on
- *     ```sh before=nodes            to be typed before those are started
- *     ```sh with=nodes              to be typed while those run
- *     ```sh with=nodes again        refused at first, and to be typed again until it is done
- *     ```sh after=nodes             to be typed when those have ended
- *     ```sh skip="ten minutes"      not run, and why; that the program knows the options is tested
- *     ```yaml file=node4.yaml       to be saved under this name
+ *     ```sh terminals starts=nodes  start each command in its own terminal and leave it running
+ *     ```sh before=nodes            run before the setup "nodes" starts
+ *     ```sh with=nodes              run while the setup "nodes" is running
+ *     ```sh with=nodes again        may fail at first; retry until it succeeds
+ *     ```sh after=nodes             run after the setup "nodes" has exited
+ *     ```sh skip="ten minutes"      do not run, for this reason; options are checked against --help
+ *     ```yaml file=node4.yaml       save the block under this file name
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -16,7 +17,7 @@ import { join } from "node:path";
 export const root = join(import.meta.dirname, "../../..");
 
 export interface Block {
-  /** `docs/membership.md:47` */
+  /** The file and line of the block, such as `docs/membership.md:47`. */
   readonly place: string;
   readonly language: string;
   readonly marks: ReadonlyMap<string, string>;
@@ -42,7 +43,7 @@ function blocksOf(file: string, markdown: string): Block[] {
   );
 }
 
-/** One command a line; a line that ends in a backslash goes on. */
+/** Returns the commands of a block, one per line. A trailing backslash continues a line. */
 export function commandsOf(block: Block): string[] {
   return block.text
     .replaceAll(/\\\n\s*/g, "")
@@ -53,7 +54,7 @@ export function commandsOf(block: Block): string[] {
 const WHERE = ["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/*.md", "examples/*.md"];
 const files = execFileSync("git", ["ls-files", ...WHERE], { cwd: root, encoding: "utf8" });
 
-/** README first, as a reader would. */
+/** The tested documents in reading order, beginning with the README. */
 export const pages = ["README.md", ...files.trim().split("\n")].map((file) => ({
   file,
   text: readFileSync(join(root, file), "utf8"),

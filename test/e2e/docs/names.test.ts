@@ -1,4 +1,7 @@
-/** What the docs name and nobody types: scripts are there, their help knows the options, files exist. */
+/**
+ * Checks that the scripts, options and files that the docs mention exist, including those in
+ * commands that are never run.
+ */
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +14,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
   readonly scripts: Readonly<Record<string, string>>;
 };
 
-/** `pnpm …` in a block that is not run, and within sentences. */
+/** The `pnpm` commands in skipped blocks and in inline code. */
 const named = [
   ...shellBlocks.filter(({ marks }) => marks.has("skip")).flatMap(commandsOf),
   ...pages.flatMap(({ text }) =>
@@ -21,7 +24,7 @@ const named = [
   .map((command) => command.replace(/^npx --yes pnpm@12/, "pnpm").replace(/ +#.*/, ""))
   .filter((command) => command.startsWith("pnpm ") && !command.startsWith("pnpm exec "));
 
-/** The options that they give to each script, or each of its commands. */
+/** The options that the docs pass to each script or subcommand. */
 const optionsByCommand = new Map<string, Set<string>>();
 for (const command of named) {
   const words = command.split(/\s+/).slice(1);
@@ -32,7 +35,7 @@ for (const command of named) {
   optionsByCommand.set(key, options);
 }
 
-test("files that the docs name are there", () => {
+test("every file that the docs mention exists", () => {
   const gone = pages.flatMap(({ file, text }) =>
     [...text.matchAll(/`((?:apps|config|packages|protos|test)\/[\w./-]+)`/g)]
       .map(([, path = ""]) => path)
@@ -42,7 +45,7 @@ test("files that the docs name are there", () => {
   expect(gone).toEqual([]);
 });
 
-test("all that a state machine may have stands in its page", () => {
+test("docs/state-machine.md lists every method of the StateMachine interface", () => {
   const ports = readFileSync(join(root, "packages/node/src/ports.ts"), "utf8");
   const [, contract = ""] = /^export interface StateMachine<.*?\{$(.*?)^\}$/ms.exec(ports) ?? [];
   const methods = [...contract.matchAll(/^ {2}(\w+)(\?)?\(/gm)].map(
@@ -54,7 +57,7 @@ test("all that a state machine may have stands in its page", () => {
   expect(rows).toEqual(methods);
 });
 
-test("commands stand where they are tested: in a block that says sh", () => {
+test("the docs show commands only in fenced sh blocks, where they are tested", () => {
   const elsewhere = pages.flatMap(({ file, text }) =>
     [...text.matchAll(/^(?: {4}|\$ )(?:pnpm|npx|node|curl|etcdctl) .*$/gm)].map(
       ([line]) => `${file}: ${line.trim()}`,
@@ -63,12 +66,15 @@ test("commands stand where they are tested: in a block that says sh", () => {
   expect(elsewhere).toEqual([]);
 });
 
-test.each([...optionsByCommand])("pnpm %s", async (command, options) => {
-  const [script = "", ...words] = command.split(" ");
-  const [program = "", ...args] = (scripts[script] ?? "").split(" ");
-  expect(program, `a script of package.json: ${script}`).not.toBe("");
-  if (options.size === 0) return;
-  expect(program).toBe("node");
-  const help = await run(process.execPath, [...args, ...words, "--help"], { cwd: root });
-  for (const option of options) expect(help.stdout).toContain(option);
-});
+test.each([...optionsByCommand])(
+  "pnpm %s exists and its --help lists the options that the docs use",
+  async (command, options) => {
+    const [script = "", ...words] = command.split(" ");
+    const [program = "", ...args] = (scripts[script] ?? "").split(" ");
+    expect(program, `a script of package.json: ${script}`).not.toBe("");
+    if (options.size === 0) return;
+    expect(program).toBe("node");
+    const help = await run(process.execPath, [...args, ...words, "--help"], { cwd: root });
+    for (const option of options) expect(help.stdout).toContain(option);
+  },
+);

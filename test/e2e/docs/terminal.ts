@@ -1,6 +1,6 @@
 /**
- * Terminals of somebody who reads the docs: in a checkout of their own, with all ports free (a network
- * namespace), and with `pnpm` and `npx`, which would look for packages first, cut short.
+ * Runs commands as a reader of the docs would, in a private checkout and a network namespace in
+ * which all ports are free. `pnpm` and `npx` are replaced with stubs that skip package resolution.
  */
 import {
   chmodSync,
@@ -31,7 +31,7 @@ export class Terminals {
   static async open(): Promise<Terminals> {
     const folder = mkdtempSync(join(tmpdir(), "raftarium-docs-"));
     for (const name of readdirSync(root)) {
-      // What nodes write stays in this folder.
+      // Do not link the data directory, so that the nodes write into the temporary folder.
       if (name !== ".raftarium") symlinkSync(join(root, name), join(folder, name));
     }
     mkdirSync(join(folder, ".bin"));
@@ -44,7 +44,7 @@ export class Terminals {
     writeFileSync(join(this.#folder, name), text);
   }
 
-  /** Types a command; it goes on. */
+  /** Starts a command and leaves it running. */
   start(command: string): Running {
     const path = `PATH=${join(this.#folder, ".bin")}:${process.env["PATH"]}`;
     const [program, ...args] = this.#namespace.inside("env", [path, "bash", "-c", command]);
@@ -54,7 +54,7 @@ export class Terminals {
     return running;
   }
 
-  /** Types a command and waits for its end. Throws if it fails, with what it said. */
+  /** Runs a command to completion and returns its output. Throws with that output if it fails. */
   async do(command: string): Promise<string> {
     const running = this.start(command);
     running.child.stdin?.end();
@@ -63,7 +63,7 @@ export class Terminals {
     return running.output();
   }
 
-  /** Ctrl-C in each. */
+  /** Sends SIGINT to every running command and returns how each one exited. */
   async interruptAll(): Promise<(number | string)[]> {
     const open = [...this.#open];
     for (const { child } of open) child.kill("SIGINT");
@@ -81,7 +81,10 @@ function writeProgram(file: string, text: string): void {
   chmodSync(file, 0o755);
 }
 
-/** `pnpm NAME …` runs the script of package.json, `pnpm exec PROGRAM …` a package's program. */
+/**
+ * Returns a stub for `pnpm`: `pnpm NAME …` runs a script of package.json, and `pnpm exec PROGRAM …`
+ * runs a package's binary.
+ */
 function pnpmScript(): string {
   const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
     readonly scripts: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-/** A short run of `pnpm chaos`. Long ones are for whoever has the time: `pnpm chaos --minutes 30`. */
+/** A short run of `pnpm chaos`. For a long run, use `pnpm chaos --minutes 30`. */
 import { join } from "node:path";
 import { expect } from "vitest";
 import { run } from "../processes/spawn.ts";
@@ -7,13 +7,18 @@ import { networkTest } from "./network-test.ts";
 
 const main = join(import.meta.dirname, "../../tools/chaos/main.ts");
 
-networkTest("under every kind of fault, mixed, nothing is violated and nothing lost", async () => {
-  const out = join(REPORTS, "chaos");
-  const args = ["--minutes", "0.35", "--seed", "13083", "--out", out];
-  const running = run(process.execPath, [main, ...args]);
-  const code = await running.ended;
-  const said = running.output();
-  expect(code, said).toBe(0);
-  expect(said).toContain("nothing was violated, nothing lost, and no node ended by itself");
-  process.stdout.write(said);
-});
+networkTest(
+  "a short chaos run with mixed faults finds no violation, lost write or unexpected exit",
+  async () => {
+    const out = join(REPORTS, "chaos");
+    const args = ["--minutes", "0.35", "--seed", "13083", "--out", out];
+    const running = run(process.execPath, [main, ...args]);
+    const code = await running.ended;
+    const said = running.output();
+    expect(code, said).toBe(0);
+    expect(said).toContain(
+      "No invariant was violated, no write was lost, and no node exited unexpectedly.",
+    );
+    process.stdout.write(said);
+  },
+);

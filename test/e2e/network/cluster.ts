@@ -1,4 +1,4 @@
-/** Real raft-node processes, each on a host of its own. */
+/** Starts a cluster of real raft-node processes, each in its own network namespace. */
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,10 +6,10 @@ import { startCluster, type TestCluster } from "../processes/cluster.ts";
 import { end, eventually, run } from "../processes/spawn.ts";
 import { openNetwork, type Network } from "./network.ts";
 
-/** As in `TestCluster`; node N runs on host N. */
+/** A `TestCluster` in which node N runs on host N of a network with fault injection. */
 export interface NetworkCluster extends TestCluster {
   readonly network: Network;
-  /** SIGSTOP: it stands still, and its connections stay. */
+  /** Pauses a node with SIGSTOP. Its connections stay open. */
   pause(id: number): void;
   resume(id: number): void;
 }
@@ -17,8 +17,8 @@ export interface NetworkCluster extends TestCluster {
 const PORT = 7101;
 
 /**
- * Starts `count` nodes in a network of their own. Their `client`s work from this process, and no
- * fault comes between them and their node.
+ * Starts `count` nodes in an isolated network. Each member's `client` connects from this process
+ * through a relay, which network faults do not affect.
  */
 export async function startNetworkCluster(count: number): Promise<NetworkCluster> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-network-"));
@@ -55,7 +55,7 @@ export async function startNetworkCluster(count: number): Promise<NetworkCluster
       pause: (id) => void cluster.member(id).process?.child.kill("SIGSTOP"),
       resume: (id) => void cluster.member(id).process?.child.kill("SIGCONT"),
       async close() {
-        // Who is paused would not hear that it is to end.
+        // A paused process would not handle the termination signal.
         for (const { process } of cluster.members) process?.child.kill("SIGCONT");
         await cluster.close();
         await end(porter);

@@ -1,6 +1,6 @@
 /**
- * Nodes on hosts of their own, whose packets vanish: connections don't break, nobody gets an error. Not
- * deterministic, as all that runs for real.
+ * Tests real nodes under silent packet loss, which neither closes connections nor reports errors.
+ * These tests are not deterministic.
  */
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -31,25 +31,31 @@ async function get(member: Member, key: string): Promise<string | undefined> {
   return kvs[0] === undefined ? undefined : new TextDecoder().decode(kvs[0].value);
 }
 
-networkTest("a leader that nobody hears is replaced, and comes back when it is heard", async () => {
-  const cluster = await startNetworkCluster(3);
-  onTestFinished(() => cluster.close());
-  const { members, network } = cluster;
-  const first = await cluster.leader();
-  await put(first, "fruit", "pear");
+networkTest(
+  "an isolated leader is replaced, and serves current data after the network heals",
+  async () => {
+    const cluster = await startNetworkCluster(3);
+    onTestFinished(() => cluster.close());
+    const { members, network } = cluster;
+    const first = await cluster.leader();
+    await put(first, "fruit", "pear");
 
-  await network.isolate(first.id);
-  const others = members.filter(({ id }) => id !== first.id);
-  await eventually("a write without the first leader", () => put(others[0]!, "fruit", "plum"));
-  expect(await get(others[1]!, "fruit")).toBe("plum");
-  // It is alive and can be asked, but knows that it may know too little.
-  await expect(get(first, "fruit")).rejects.toThrow(/./);
+    await network.isolate(first.id);
+    const others = members.filter(({ id }) => id !== first.id);
+    await eventually("a write without the first leader", () => put(others[0]!, "fruit", "plum"));
+    expect(await get(others[1]!, "fruit")).toBe("plum");
+    // Clients can still reach the old leader, but without a quorum it must not serve a linearizable
+    // read.
+    await expect(get(first, "fruit")).rejects.toThrow(/./);
 
-  await network.heal();
-  expect(await eventually("an answer of the first leader", () => get(first, "fruit"))).toBe("plum");
-});
+    await network.heal();
+    expect(await eventually("a response from the first leader", () => get(first, "fruit"))).toBe(
+      "plum",
+    );
+  },
+);
 
-networkTest("each change of what arrives is reported, when it is made", async () => {
+networkTest("the network calls its change listener after each change of connectivity", async () => {
   const answers: boolean[] = [];
   const network = await openNetwork(2, undefined, () => void answers.push(network.reaches(1, 2)));
   onTestFinished(() => network.close());

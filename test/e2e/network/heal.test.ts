@@ -1,4 +1,4 @@
-/** How soon a host is of use again whose packets vanished for long. */
+/** Tests how quickly a node recovers after a long network partition. */
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
@@ -7,7 +7,7 @@ import { eventually } from "../processes/spawn.ts";
 import { startNetworkCluster } from "./cluster.ts";
 import { networkTest } from "./network-test.ts";
 
-/** Longer than any attempt of a node to connect may last. */
+/** The duration of the partition, which is longer than any connection attempt of a node. */
 const CUT_MS = 9000;
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -16,14 +16,14 @@ const soon = (): { deadline: number } => ({ deadline: Date.now() + 500 });
 const put = ({ client }: Member, value: string) =>
   callUnary(client, KV.method.put, { key: bytes("key"), value: bytes(value) }, soon());
 
-/** What the node itself has, whoever leads. */
+/** Reads the key from the node's local state, without contacting the leader. */
 async function ownValue({ client }: Member): Promise<string | undefined> {
   const request = { key: bytes("key"), serializable: true };
   const { kvs } = await callUnary(client, KV.method.range, request, soon());
   return kvs[0] === undefined ? undefined : new TextDecoder().decode(kvs[0].value);
 }
 
-networkTest("a host that was cut off is of use again long before TCP would try", async () => {
+networkTest("a node recovers from a long partition well before TCP would retransmit", async () => {
   const cluster = await startNetworkCluster(3);
   onTestFinished(() => cluster.close());
   const { members, network } = cluster;
@@ -33,21 +33,23 @@ networkTest("a host that was cut off is of use again long before TCP would try",
     await new Promise((resolve) => setTimeout(resolve, CUT_MS));
     const [other, third] = members.filter((member) => member !== victim);
     const value = `without node ${victim.id}`;
-    await eventually("a write without it", () => put(other!, value));
+    await eventually("a write without the isolated node", () => put(other!, value));
 
     await network.heal();
     const healedMs = performance.now();
     const since = (): number => Math.round(performance.now() - healedMs);
-    const seen = eventually("what it missed", async () =>
+    const seen = eventually("the missed write on the isolated node", async () =>
       (await ownValue(victim)) === value ? since() : undefined,
     );
-    const written = eventually("a write through it", () => put(victim, value).then(since));
+    const written = eventually("a write through the isolated node", () =>
+      put(victim, value).then(since),
+    );
     const [seenMs, writtenMs] = await Promise.all([seen, written]);
     const whose = victim === leader ? "the leader" : "a follower";
     process.stdout.write(
-      `${whose} cut off for ${CUT_MS} ms: has all after ${seenMs} ms, takes writes after ${writtenMs} ms\n`,
+      `${whose} was isolated for ${CUT_MS} ms, caught up after ${seenMs} ms and accepted a write after ${writtenMs} ms\n`,
     );
-    // TCP alone takes about as long again as the cut lasted.
+    // With TCP's retransmission backoff alone, recovery would take about as long as the partition.
     expect(Math.max(seenMs, writtenMs)).toBeLessThan(CUT_MS / 3);
     await put(third!, "all are there");
     const output = victim.process?.output() ?? "";

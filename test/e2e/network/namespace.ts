@@ -1,11 +1,14 @@
-/** Linux network namespaces: what they need, and processes in them. */
+/** Creates Linux network namespaces and runs processes in them. */
 import { execFile, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 
-/** Undefined: real network faults can be made here. Else what is missing, as a sentence. */
+/**
+ * Returns a message that names the missing prerequisite for network faults, or undefined if all are
+ * met.
+ */
 export function whatIsMissing(): string | undefined {
   if (process.platform !== "linux") {
-    return `real network faults need Linux's network namespaces; this is ${process.platform}`;
+    return `real network faults need Linux network namespaces, but this platform is ${process.platform}`;
   }
   for (const [program, source] of Object.entries(PROGRAMS)) {
     if (spawnSync(program, ["--version"]).error !== undefined) {
@@ -17,30 +20,38 @@ export function whatIsMissing(): string | undefined {
     encoding: "utf8",
   });
   if (status === 0) return undefined;
-  return `real network faults need the right to make network namespaces (CAP_SYS_ADMIN, CAP_NET_ADMIN): ${stderr.trim()}`;
+  return `real network faults need permission to create network namespaces (CAP_SYS_ADMIN, CAP_NET_ADMIN): ${stderr.trim()}`;
 }
 
-/** Each with the package that brings it. */
+/** The required programs, each with the package that provides it. */
 const PROGRAMS = { ip: "iproute2", nft: "nftables", nsenter: "util-linux", setpriv: "util-linux" };
 
 /**
- * Before a command: it gets no Ctrl-C of the terminal, and ends when the process that started it
- * does, however that dies.
+ * A command prefix that shields the command from the terminal's Ctrl-C and kills it when its parent
+ * process exits for any reason.
  */
 export const OURS = ["setsid", "setpriv", "--pdeathsig", "KILL"] as const;
 
-/** Lasts as long as a process is in it, so nothing is left behind whatever happens to us. */
+/**
+ * A network namespace. The kernel removes it when its last process exits, so a crashed test leaks
+ * nothing.
+ */
 export interface Namespace {
-  /** Of a process in it. */
+  /** The id of a process in the namespace. */
   readonly pid: number;
-  /** Carries out a program in it that ends soon, with this standard input. */
+  /**
+   * Runs a short-lived program in the namespace to completion, with `input` as its standard input.
+   */
   carryOut(program: string, args: readonly string[], input?: string): Promise<void>;
-  /** The command line that starts a program in it. The program keeps the process id. */
+  /**
+   * Returns the command line that starts a program in the namespace. The wrappers exec the program,
+   * so the spawned process id is the program's.
+   */
   inside(program: string, args: readonly string[]): readonly [string, ...string[]];
   close(): Promise<void>;
 }
 
-/** Makes a new namespace, with nothing but its loopback interface. */
+/** Creates a network namespace that has only a loopback interface. */
 export async function openNamespace(): Promise<Namespace> {
   const [program, ...args] = OURS;
   const script = "ip link set lo up && echo ready && exec sleep infinity";
@@ -49,12 +60,12 @@ export async function openNamespace(): Promise<Namespace> {
   });
   const how = await Promise.race([once(keeper.stdout, "data"), once(keeper, "exit")]);
   if (String(how[0]).trim() !== "ready") {
-    throw new Error(`cannot make a network namespace: expected it to be ready, got ${how[0]}`);
+    throw new Error(`cannot create a network namespace: expected "ready", got ${how[0]}`);
   }
   return { ...namespaceOf(keeper.pid as number), close: () => kill(keeper) };
 }
 
-/** The one that a process is in. Closing it does nothing. */
+/** Returns the network namespace of an existing process. Its `close` does nothing. */
 export function namespaceOf(pid: number): Namespace {
   const enter = ["nsenter", `--net=/proc/${pid}/ns/net`] as const;
   return {

@@ -1,14 +1,14 @@
-/** Tests that need real network faults. */
+/** Defines `networkTest`, for tests that need real network faults. */
 import { expect, test } from "vitest";
 import { whatIsMissing } from "./namespace.ts";
 
 const missing = whatIsMissing();
-/** Where nobody would notice that a test was skipped. */
+/** In CI a missing prerequisite fails the test, because a skip would go unnoticed. */
 const inCI = process.env["CI"] === "true";
 
 /**
- * As `test`. Where network faults can't be made the test is skipped, and its name says why; in CI
- * it fails.
+ * Like `test`, but skips the test if network faults cannot be injected, and adds the reason to its
+ * title. In CI the test fails instead.
  */
 export function networkTest(name: string, run: () => Promise<void>, timeoutMs?: number): void {
   const title = missing === undefined ? name : `${name} (${missing})`;

@@ -1,8 +1,8 @@
 /**
- * A network of hosts of its own, on this machine: each host is a network namespace with an address,
- * and a bridge in one more namespace joins them. Nothing of the machine's own network changes, and
- * nothing leads out. Faults are rules of the hosts' firewalls, so that connections break as they do
- * in real networks: packets vanish without an error.
+ * A virtual network with fault injection. Each host is a network namespace with an address, and a
+ * bridge in another namespace connects the hosts. The network has no route out and leaves the
+ * computer's own network unchanged. Faults are firewall rules on the hosts, so packets are dropped
+ * without an error, as in a real network.
  *
  *     const network = await openNetwork(3);
  *     await network.isolate(1);
@@ -13,7 +13,7 @@ import { namespaceOf, openNamespace, type Namespace } from "./namespace.ts";
 import { rulesFor } from "./rules.ts";
 
 export interface Host {
-  /** From 1 up. */
+  /** Host ids start at 1. */
   readonly id: number;
   readonly address: string;
   readonly namespace: Namespace;
@@ -21,21 +21,23 @@ export interface Host {
 
 export interface Network {
   readonly hosts: readonly Host[];
-  /** One more host, for whoever asks the others. No fault ever touches it. */
+  /** An additional host for clients, which faults never affect. */
   readonly outside: Host;
-  /** Packets from these hosts don't arrive at those; the other way they do. */
+  /** Drops packets from `sources` to `targets`. The opposite direction is unaffected. */
   cutOneWay(sources: readonly number[], targets: readonly number[]): Promise<void>;
-  /** No packet gets from one side to another. A host that stands on two sides is a bridge. */
+  /** Drops all packets between different sides. A host that is on two sides reaches both. */
   partition(...sides: readonly (readonly number[])[]): Promise<void>;
-  /** No packet between this host and the other ones. */
+  /** Drops all packets between this host and the other hosts. */
   isolate(id: number): Promise<void>;
-  /** Ends the cuts between these hosts, or all. What is lost by chance goes on being lost. */
+  /**
+   * Removes the partitions among these hosts, by default among all. Random packet loss continues.
+   */
   rejoin(hosts?: readonly number[]): Promise<void>;
-  /** Of the packets between hosts, so many out of a hundred are lost, by chance. */
+  /** Drops this percentage of the packets between hosts at random. */
   lose(percent: number): Promise<void>;
-  /** All packets arrive again. */
+  /** Removes all partitions and ends packet loss. */
   heal(): Promise<void>;
-  /** Whether no cut is between them, this way. */
+  /** Returns true if no partition blocks packets from `source` to `target`. */
   reaches(source: number, target: number): boolean;
   close(): Promise<void>;
 }
@@ -44,11 +46,11 @@ const addressOf = (id: number): string => `10.77.0.${id}`;
 const OUTSIDE = 250;
 
 /**
- * Opens a network of `count` hosts.
+ * Creates a network of `count` hosts.
  *
- * @param outsidePid a process in a network namespace of its own, which becomes the host `outside`
- * @param changed called when packets that did not arrive do, or the other way round
- * @throws Error if namespaces can't be made here: see `whatIsMissing`
+ * @param outsidePid a process whose private network namespace becomes the host `outside`
+ * @param onChange called after each change of the firewall rules
+ * @throws Error if namespaces cannot be created; see `missingPrerequisite`
  */
 export async function openNetwork(
   count: number,
@@ -105,7 +107,7 @@ type Faults = Omit<Network, "hosts" | "outside" | "close">;
 
 function faultsBetween(hosts: readonly Host[], changed: () => void): Faults {
   const ids = hosts.map(({ id }) => id);
-  /** `source>target`. */
+  /** The blocked directions, as `source>target`. */
   const cuts = new Set<string>();
   let lossPercent = 0;
 
@@ -121,7 +123,7 @@ function faultsBetween(hosts: readonly Host[], changed: () => void): Faults {
     );
   };
   let applied: Promise<void> = Promise.resolve();
-  /** One after the other, so that the hosts end up with what was asked last. */
+  /** Applies rule updates serially, so that the hosts end up with the latest rules. */
   const apply = (): Promise<void> => {
     const next = applied.then(writeHosts).then(changed);
     applied = next.catch(() => {});

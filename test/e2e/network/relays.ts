@@ -1,6 +1,6 @@
 /**
- * Ways into a network for a process that is not in it. A host of that network runs this file, and
- * hands on what comes to a socket in the file system, which every process of the machine sees:
+ * Relays Unix sockets to TCP addresses, so that a process outside a virtual network can connect to
+ * its hosts. This script runs on a host of that network:
  *
  *     node relays.ts FILE=HOST:PORT ...
  */
@@ -13,7 +13,7 @@ for (const relay of process.argv.slice(2)) {
   createServer((near) => {
     const far = connect(port, host);
     near.pipe(far).pipe(near);
-    // Whatever ends one ends the other, as if there were one connection only.
+    // When one socket fails or closes, close the other, as if they were a single connection.
     for (const [one, other] of [
       [near, far],
       [far, near],

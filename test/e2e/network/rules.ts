@@ -1,14 +1,14 @@
-/** What a host's firewall must say, for the packets of other hosts that it is not to get. */
+/** Generates the nftables rules with which a host drops incoming packets. */
 
 export interface Arrivals {
   /** Addresses whose packets are all dropped. */
   readonly cut: readonly string[];
-  /** Of the packets of these addresses, so many out of a hundred are dropped, by chance. */
+  /** Addresses whose packets are dropped at random, at a rate of `lossPercent`. */
   readonly lossy: readonly string[];
   readonly lossPercent: number;
 }
 
-/** For `nft -f -`: replaces whatever these rules said before, in one step. */
+/** Returns a script for `nft -f -` that atomically replaces the previous rules. */
 export function rulesFor({ cut, lossy, lossPercent }: Arrivals): string {
   const rules = [
     ...(cut.length > 0 ? [`ip saddr { ${cut.join(", ")} } drop`] : []),

@@ -1,4 +1,4 @@
-/** The package as others get it: packed once, installed by npm into a folder of its own. */
+/** Packs the npm package and provides a project outside the checkout in which to install it. */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +7,10 @@ import { run, type Running } from "../processes/spawn.ts";
 
 export const root = join(import.meta.dirname, "../../..");
 
-/** Packs the checkout, or takes what was packed already: `PACKED` names it. */
+/**
+ * Packs the checkout and returns the tarball's path. If the variable `PACKED` is set, returns that
+ * path instead.
+ */
 export function packed(directory: string): string {
   const made = process.env["PACKED"];
   if (made !== undefined) return made;
@@ -17,12 +20,15 @@ export function packed(directory: string): string {
   return join(directory, name);
 }
 
-/** A folder outside of the checkout, with a home of its own, that nothing of ours is known to. */
+/**
+ * A temporary npm project outside the checkout, with its own data and cache directories and none of
+ * the checkout's binaries on its PATH.
+ */
 export class Elsewhere {
   readonly directory: string;
   readonly #env: NodeJS.ProcessEnv;
 
-  /** @param node the Node.js that its programs run on. */
+  /** @param node the Node.js executable that runs the project's programs */
   constructor(node = process.execPath) {
     this.directory = mkdtempSync(join(tmpdir(), "raftarium package "));
     writeFileSync(join(this.directory, "package.json"), '{ "private": true, "type": "module" }\n');
@@ -50,12 +56,12 @@ export class Elsewhere {
     writeFileSync(this.path(name), text);
   }
 
-  /** Copies a file of the checkout, by its path there. */
+  /** Copies a file into the project. `source` is relative to the repository root. */
   bring(source: string, name: string): void {
     cpSync(join(root, source), this.path(name));
   }
 
-  /** Runs a command to its end, and returns what it said on standard output. */
+  /** Runs a command to completion and returns its standard output. */
   do(program: string, ...args: readonly string[]): string {
     return finish(program, args, { cwd: this.directory, env: this.#env });
   }
@@ -81,6 +87,6 @@ function finish(program: string, args: readonly string[], surroundings: Surround
   });
   if (status === 0) return stdout;
   throw new Error(
-    `${[program, ...args].join(" ")} ended with ${error?.message ?? status}:\n${stdout}${stderr}`,
+    `${[program, ...args].join(" ")} exited with ${error?.message ?? status}:\n${stdout}${stderr}`,
   );
 }

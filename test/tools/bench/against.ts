@@ -1,6 +1,7 @@
 /**
- * Throughput, latency and processor time of three durable nodes; and of etcd's three beside them,
- * in turns. Requests go to all nodes, as programs send them, or all to the leader.
+ * Measures the throughput, latency and CPU time of clusters in alternating rounds, such as
+ * Raftarium and etcd. Requests go either to all nodes, as client libraries send them, or only to
+ * the leader.
  */
 import type { Member, TestCluster } from "../../e2e/processes/cluster.ts";
 import type { EtcdCluster } from "./etcd.ts";
@@ -15,10 +16,10 @@ import {
 } from "./load.ts";
 import { processorUs } from "./processes.ts";
 
-/** Processes that serve. */
+/** A cluster under measurement. */
 export interface Side extends Pick<LoadOptions, "trust"> {
   readonly name: string;
-  /** Whoever leads now is the first. */
+  /** Returns the members, with the current leader first. */
   readonly members: () => Promise<EtcdCluster["members"]>;
 }
 
@@ -32,12 +33,12 @@ export interface Shape {
   readonly clients: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
-  /** Of each operation, before anything is measured. */
+  /** The warm-up time for each operation before measurement starts. */
   readonly warmingSeconds: number;
 }
 
 export interface Measured extends LoadResult {
-  /** Of each process, the leader first: microseconds an operation. */
+  /** The CPU time per operation of each process in microseconds, with the leader first. */
   readonly processorUs: readonly number[];
 }
 
@@ -48,9 +49,12 @@ interface Asked {
 }
 
 export interface Row extends Asked {
-  /** Of each side the median round, by name. */
+  /** The median round of each cluster, by cluster name. */
   readonly results: Readonly<Record<string, Measured>>;
-  /** The first side over the second: that of neighbours, the median of all rounds. */
+  /**
+   * The ratios of the first cluster to the second, each the median of the per-round ratios. Null if
+   * there is only one cluster.
+   */
   readonly ratios: Readonly<Record<keyof typeof RATIOS, number>> | null;
 }
 
@@ -74,12 +78,15 @@ export function contenders(ours: TestCluster, etcd: EtcdCluster | null): readonl
   return [raftarium, { ...etcd, name: "etcd", members: async () => etcd.members }];
 }
 
-/** Node.js compiles what runs often: a server that has run for a while is faster. */
+/** The default warm-up time. A server gets faster once V8 has compiled its hot code. */
 export const WARMING_SECONDS = 3;
 
-/** For two clusters of ours that differ in one thing: short turns, and many. */
+/**
+ * Settings for comparing two Raftarium clusters that differ in one respect, using many short
+ * rounds.
+ */
 export const BESIDE = {
-  client: { description: "load by grpc-js", run: runLoad },
+  client: { description: "The load generator is grpc-js.", run: runLoad },
   shape: {
     operations: ["put"],
     targets: ["leader"],
@@ -90,7 +97,10 @@ export const BESIDE = {
   },
 } as const;
 
-/** In turns: who comes first changes from round to round, for a machine may be slow for a while. */
+/**
+ * Measures the clusters in alternating rounds. The order is reversed in every other round, so that
+ * a temporary slowdown of the host affects them equally.
+ */
 export async function compare(
   sides: readonly Side[],
   client: LoadClient,
@@ -111,7 +121,7 @@ export async function compare(
     const used = members.map(({ pid }, at) => processorUs(pid) - before[at]!);
     return { ...result, processorUs: used.map((us) => us / result.count) };
   };
-  // Each operation before all, so that nobody is measured cold.
+  // Warm up every operation first, so that no cluster is measured cold.
   for (const operation of shape.operations) {
     const warming = { operation, target: "all", clients: 256 } as const;
     for (const side of sides) await measure(side, warming, shape.warmingSeconds);
@@ -160,7 +170,7 @@ function rowOf(asked: Asked, results: ReadonlyMap<Side, readonly Measured[]>): R
 }
 
 function describeRow({ operation, target, clients, results, ratios }: Row): string[] {
-  const where = target === "all" ? "at all nodes" : "at the leader";
+  const where = target === "all" ? "sending to all nodes" : "sending to the leader";
   const ratio = Object.entries(ratios ?? {}).map(([name, value]) => `${name} ${value.toFixed(2)}`);
   return [
     `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
@@ -176,8 +186,8 @@ function describeMeasured(measured: Measured): string {
   const [leader = Number.NaN, ...followers] = each.map((us) => us.toFixed(0));
   return (
     `${operationsPerSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2).padStart(6)} ms  ` +
-    `p99 ${p99Ms.toFixed(2).padStart(6)} ms  ${sum(each).toFixed(0).padStart(5)} µs of processor ` +
-    `time an operation (leader ${leader}, followers ${followers.join(" and ")})` +
+    `p99 ${p99Ms.toFixed(2).padStart(6)} ms  ${sum(each).toFixed(0).padStart(5)} µs of CPU ` +
+    `time per operation (leader ${leader}, followers ${followers.join(" and ")})` +
     (errors > 0 ? `  ${errors} errors` : "")
   );
 }

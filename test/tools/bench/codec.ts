@@ -1,6 +1,6 @@
 /**
- * How long an append takes to be written to bytes and read back: `node test/tools/bench/codec.ts`.
- * Prints, for each size of batch, microseconds for the whole frame and for each entry.
+ * `node test/tools/bench/codec.ts`: measures the time to encode and decode an AppendEntries
+ * message. For each batch size it prints microseconds per frame and per entry.
  */
 import { decodeFrame, encodeFrame } from "@raftarium/protocol";
 import type { Frame } from "@raftarium/protocol";
@@ -36,7 +36,7 @@ function append(entryCount: number): Frame {
   };
 }
 
-/** Microseconds a call, after warming up for as long as it then measures. */
+/** Returns microseconds per call, after a warm-up as long as the measurement. */
 function measureUs(call: () => unknown): number {
   let us = 0;
   for (const _round of ["warm up", "measure"]) {

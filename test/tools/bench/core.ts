@@ -1,6 +1,6 @@
 /**
- * The core alone: three nodes in one process, no disk and no network. How many proposals of 256
- * bytes are committed and handed to the leader's state machine in a second, by size of batch.
+ * Benchmarks the Raft core with three nodes in one process, without disk or network. For each batch
+ * size it measures how many 256-byte proposals per second are committed and applied on the leader.
  */
 import { createRandom } from "@raftarium/node";
 import { createRaft } from "@raftarium/raft";
@@ -8,26 +8,26 @@ import type { Input, NodeId, Raft } from "@raftarium/raft";
 
 const valueBytes = 256;
 const nodeIds = [1, 2, 3];
-/** Batches that are proposed before the first of them is committed. */
+/** The number of batches that are proposed before the first one commits. */
 const batchesInFlight = 4;
 const batchSizes = [1, 16, 64, 256];
 const snapshotEvery = 50_000;
 const warmUpMs = 500;
 const measureMs = 1_500;
 
-/** @param say takes a line for each size of batch. */
+/** @param log receives one line for each batch size */
 export function benchCore(say: (line: string) => void) {
   const batches = batchSizes.map((proposalsPerBatch) => {
     const committedPerSecond = Math.round(measure(proposalsPerBatch));
     const batch = String(proposalsPerBatch).padStart(4);
     const rate = committedPerSecond.toLocaleString("en-US").padStart(12);
-    say(`batches of ${batch}: ${rate} proposals of ${valueBytes} bytes a second`);
+    say(`batches of ${batch}: ${rate} proposals of ${valueBytes} bytes per second`);
     return { proposalsPerBatch, committedPerSecond };
   });
   return { valueBytes, batches };
 }
 
-/** Proposals committed in a second. */
+/** Returns the number of proposals committed per second. */
 function measure(batchSize: number): number {
   const cluster = new MemoryCluster();
   cluster.electLeader();
@@ -50,10 +50,10 @@ function measure(batchSize: number): number {
 
 class MemoryCluster {
   leaderId: NodeId = 1;
-  /** Entries that the leader's state machine got. */
+  /** The number of entries applied on the leader. */
   applied = 0;
   private readonly nodes = new Map<NodeId, Raft>();
-  /** In the order in which they were caused: to whom, and what. */
+  /** Pending inputs and their destination nodes, in FIFO order. */
   private queue: { readonly to: NodeId; readonly input: Input }[] = [];
 
   constructor() {
@@ -93,7 +93,7 @@ class MemoryCluster {
           this.give(id, { kind: "snapshot-saved", index });
         }
       } else if (effect.kind === "proposal-refused") {
-        throw new Error(`cannot measure: a proposal was refused: ${effect.reason}`);
+        throw new Error(`cannot measure: a proposal was rejected: ${effect.reason}`);
       }
     }
   }

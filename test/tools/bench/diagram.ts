@@ -1,19 +1,19 @@
-/** For frame.ts: the diagram of time over a long recording, moved and zoomed all the time. */
+/** Pans and zooms the web UI's time diagram continuously, for `frame.ts --diagram`. */
 import type { Page } from "playwright-core";
 
-/** Opens it, with all of the recording in sight. */
+/** Opens the time diagram and zooms out to show the whole recording. */
 export async function openDiagram(page: Page): Promise<void> {
   await page.getByRole("tab", { name: "Time" }).click();
   const diagram = page.getByRole("application", { name: "Diagram of time" });
   await diagram.waitFor();
-  // Each press shows half as much again; more than there is does no harm.
+  // Each key press zooms out by a factor of 1.5. Extra presses have no effect.
   for (let at = 0; at < 9; at += 1) await diagram.press("-");
   await page.locator(".time-field[aria-busy=false]").waitFor({ timeout: 60_000 });
 }
 
 /**
- * From now on, in each frame: to and fro, and every few seconds from all of it to a hundredth and
- * back, as a hand on a wheel would.
+ * Dispatches wheel events in every frame from now on. They pan back and forth, and every few
+ * seconds zoom from the whole recording to a hundredth of it and back.
  */
 export async function moveDiagram(page: Page): Promise<void> {
   await page.evaluate(`(() => {

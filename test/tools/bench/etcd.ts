@@ -1,4 +1,4 @@
-/** etcd's own three processes, for comparison: same machine, same client, same file system. */
+/** Starts an etcd cluster for comparison, on the same host and file system as Raftarium. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
@@ -8,16 +8,16 @@ import { freePorts } from "../../e2e/processes/ports.ts";
 import { end, eventually, run, type Running } from "../../e2e/processes/spawn.ts";
 
 export interface EtcdCluster {
-  /** The leader is the first. */
+  /** The members, with the leader first. */
   readonly members: readonly { readonly address: string; readonly pid: number }[];
-  /** Kills the last member and starts it again. Returns its new pid. */
+  /** Kills and restarts the last member, and returns its new process id. */
   restartLast(): Promise<number>;
   close(): Promise<void>;
 }
 
 const url = (port: number): string => `http://127.0.0.1:${port}`;
 
-/** Needs `etcd` on PATH. Heartbeats and election timeouts are etcd's defaults. */
+/** Starts etcd with its default heartbeat and election timeouts. Requires `etcd` on PATH. */
 export async function startEtcd(directory: string, count: number): Promise<EtcdCluster> {
   mkdirSync(directory, { recursive: true });
   const clientPorts = await freePorts(count);

@@ -1,21 +1,27 @@
-/** From SIGKILL of the leader to the next acknowledged write. */
+/** Measures failover time, from SIGKILL of the leader to the next acknowledged write. */
 import type { Client } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { ELECTION_TIMEOUT_MS_MAX, type TestCluster } from "../../e2e/processes/cluster.ts";
 
 export interface Failover {
-  /** One for each time the leader was killed. */
+  /** The failover time of each trial. */
   readonly gapsMs: readonly number[];
   readonly electionTimeoutMsMax: number;
 }
 
 const TIMES = 10;
-/** Not slower than what is measured: one write at a time would wait for its own deadline. */
+/**
+ * The interval between write attempts. They overlap, because a single write could block until its
+ * deadline and inflate the result.
+ */
 const ASK_EVERY_MS = 10;
 const GIVE_UP_MS = 20_000;
 
-/** At the default, real-time settings. Each killed node is started again before the next kill. */
+/**
+ * Measures failover with the default real-time settings. Each killed node restarts before the next
+ * trial.
+ */
 export async function measureFailover(
   cluster: TestCluster,
   say: (line: string) => void,
@@ -40,7 +46,10 @@ export async function measureFailover(
   return { gapsMs, electionTimeoutMsMax: ELECTION_TIMEOUT_MS_MAX };
 }
 
-/** Asks every survivor, every few milliseconds, until one acknowledges. Returns when. */
+/**
+ * Sends a write to every surviving node every few milliseconds, and returns the time of the first
+ * acknowledgement.
+ */
 function nextWrite(clients: readonly Client[], time: number): Promise<number> {
   const key = new TextEncoder().encode("failover");
   const value = new TextEncoder().encode(`after kill ${time}`);
@@ -53,7 +62,7 @@ function nextWrite(clients: readonly Client[], time: number): Promise<number> {
         clearTimeout(givingUp);
         resolve(performance.now());
       } catch {
-        // Nobody leads yet, or the one it was sent to has just died.
+        // No leader has been elected yet, or the write was forwarded to the leader that was killed.
       }
     };
     const asking = setInterval(() => {

@@ -1,15 +1,15 @@
-/** Fills a store for a measurement. */
+/** Fills a store with keys before a measurement. */
 import type { Client } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { eventually } from "../../e2e/processes/spawn.ts";
 
 export const VALUE_BYTES = 256;
-/** One by one they would take minutes. */
+/** Puts are batched in transactions, because single puts would take minutes. */
 export const PUTS_PER_TXN = 128;
 const WRITERS = 16;
 
-/** @param keyOf of each, from 0 */
+/** @param keyOf returns the key for an index, counted from 0 */
 export async function fill(
   client: Client,
   keys: number,
@@ -25,8 +25,10 @@ export async function fill(
         const key = new TextEncoder().encode(keyOf(from + index));
         return { request: { case: "requestPut" as const, value: { key, value } } };
       });
-      // On a busy machine a leader may change; then some may come twice.
-      await eventually("room for more keys", () => callUnary(client, KV.method.txn, { success }));
+      // The leader may change on a busy host. The retry may then write some keys twice.
+      await eventually("a batch of puts to be accepted", () =>
+        callUnary(client, KV.method.txn, { success }),
+      );
     }
   };
   await Promise.all(Array.from({ length: WRITERS }, write));

@@ -1,6 +1,6 @@
 /**
- * What a follower costs the others: one that was down for 100,000 entries and catches up by
- * snapshot, and one that is paused for a minute.
+ * Measures how a lagging follower affects the cluster's throughput: one that missed 100,000 entries
+ * and catches up from a snapshot, and one that is paused for a minute.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,15 +15,18 @@ import { appliedIndex, residentMb } from "./processes.ts";
 
 const ENTRIES = 100_000;
 const CLIENTS = 256;
-/** How often a follower goes down and comes back: that takes so short a time that what else the machine does shows. */
+/**
+ * How often the catch-up is repeated. A catch-up is so short that other activity on the host
+ * distorts a single measurement.
+ */
 const RETURNS = 3;
 const PIECE_SECONDS = 5;
 const PAUSE_SECONDS = 60;
-/** How long the process that only takes the processor does so. */
+/** How long the CPU-bound control process runs. */
 const BUSY_MS = 2000;
-/** With all nodes up, for comparison. */
+/** How long the baseline is measured after the catch-up, with all nodes running. */
 const AFTERWARDS_MS = 10_000;
-/** Entries by which a follower may lag under load and still be called caught up. */
+/** The maximum lag, in entries, at which a follower under load counts as caught up. */
 const BEHIND_MAX = 2_000;
 
 type Say = (line: string) => void;
@@ -33,20 +36,22 @@ export async function measureFollowers(cluster: TestCluster, say: Say) {
   const catchUps: Awaited<ReturnType<typeof measureCatchUp>>[] = [];
   while (catchUps.length < RETURNS) catchUps.push(await measureCatchUp(cluster, say));
   const kept = median(catchUps.map((catchUp) => catchUp.kept));
-  say(`while a follower came back the others kept ${percent(kept)}, the median of ${RETURNS}`);
+  say(
+    `while a follower caught up, the cluster kept ${percent(kept)} of its throughput (median of ${RETURNS})`,
+  );
   return { catchUps, kept, paused: await measurePause(cluster, say) };
 }
 
 const SHAPE = { operation: "put", clients: CLIENTS, valueBytes: 256, keys: 10_000 } as const;
 
-/** Acknowledged puts a second. */
+/** Runs the load and returns the acknowledged puts per second. */
 async function load({ address }: Member, seconds: number): Promise<number> {
   return (await runLoad({ ...SHAPE, addresses: [address], seconds })).operationsPerSecond;
 }
 
 const applied = ({ client }: Member): Promise<number> => appliedIndex(client);
 
-/** Some node that doesn't lead. */
+/** Returns any node that is not the leader. */
 async function followerOf(cluster: TestCluster): Promise<Member> {
   const leader = await cluster.leader();
   return cluster.members.find((member) => member !== leader) as Member;
@@ -72,9 +77,9 @@ async function measureCatchUp(cluster: TestCluster, say: Say) {
   });
   const mark = (): Mark => ({ atMs: performance.now(), answers });
 
-  await until("the load is under way", () => answers > 1000);
+  await until("the load to start", () => answers > 1000);
   const killed = mark();
-  await until("enough entries are missing", async () => {
+  await until("the follower to miss enough entries", async () => {
     return (await applied(leader)) >= diedAt + ENTRIES;
   });
   const entriesMissed = (await applied(leader)) - diedAt;
@@ -83,9 +88,9 @@ async function measureCatchUp(cluster: TestCluster, say: Say) {
   await busyProcess();
   const started = mark();
   cluster.start(follower.id);
-  await until("the follower answers", async () => (await applied(follower)) >= 0);
+  await until("the follower to respond", async () => (await applied(follower)) >= 0);
   const answering = mark();
-  await until("the follower has caught up", async () => {
+  await until("the follower to catch up", async () => {
     return (await applied(follower)) + BEHIND_MAX > (await applied(leader));
   });
   const caughtUp = mark();
@@ -100,24 +105,30 @@ async function measureCatchUp(cluster: TestCluster, say: Say) {
     bySnapshot,
     startingSeconds: (answering.atMs - started.atMs) / 1000,
     catchingUpSeconds: (caughtUp.atMs - answering.atMs) / 1000,
-    /** Acknowledged a second, all in one run of the load. */
+    /** Acknowledged puts per second in each phase of one continuous load run. */
     puts: {
       down,
       starting: perSecond(started, answering),
       catchingUp: perSecond(answering, caughtUp),
       afterwards,
     },
-    /** From its start until it had caught up, over afterwards, with all up. */
+    /**
+     * The throughput from the follower's restart until it caught up, relative to the throughput
+     * afterwards.
+     */
     kept: perSecond(started, caughtUp) / afterwards,
-    /** Beside a process that only takes a processor: how much of the loss is the sharing of one machine. */
+    /**
+     * The relative throughput next to a CPU-bound process, which shows how much of the loss is due
+     * to sharing a host.
+     */
     beside: perSecond(missing, started) / down,
   };
   const puts = Object.entries(figures.puts).map(([when, each]) => `${when} ${each.toFixed(0)}/s`);
   say(
-    `down for ${entriesMissed} entries; its process started in ${figures.startingSeconds.toFixed(1)} s ` +
+    `the follower missed ${entriesMissed} entries, started in ${figures.startingSeconds.toFixed(1)} s ` +
       `and caught up in ${figures.catchingUpSeconds.toFixed(1)} s ` +
-      `${bySnapshot ? "by snapshot" : "WITHOUT a snapshot"}; puts: ${puts.join(", ")} ` +
-      `(kept ${percent(figures.kept)}; beside a busy process ${percent(figures.beside)})`,
+      `${bySnapshot ? "from a snapshot" : "WITHOUT a snapshot"}; puts: ${puts.join(", ")} ` +
+      `(throughput kept: ${percent(figures.kept)}; next to a CPU-bound process: ${percent(figures.beside)})`,
   );
   return figures;
 }
@@ -137,19 +148,19 @@ function perSecond(from: Mark, to: Mark): number {
   return ((to.answers - from.answers) / (to.atMs - from.atMs)) * 1000;
 }
 
-/** Asks again and again; an error counts as no. */
+/** Polls until the condition holds. An error counts as false. */
 async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
   await eventually(what, async () => ((await holds()) ? true : undefined), 120_000);
 }
 
-/** The first entry that a node's log still holds. */
+/** Returns the index of the first entry that is still in a node's log. */
 async function firstIndex({ address }: Member): Promise<number> {
   const transport = createGrpcTransport({ baseUrl: `http://${address}` });
   for await (const { observations } of createClient(ObserverService, transport).observe({})) {
     for (const { body } of observations) {
       if (body.case !== "nodeView") continue;
       const found = Number(body.value.view?.firstIndex ?? 0n);
-      // Leaving the loop ends the stream: nothing is sent any more while we measure.
+      // Leaving the loop cancels the stream, so that observations do not disturb the measurement.
       return found;
     }
   }
@@ -172,8 +183,8 @@ async function measurePause(cluster: TestCluster, say: Say) {
     paused.push(await load(leader, PIECE_SECONDS));
     mostMb = Math.max(mostMb, memoryOf(leader));
     say(
-      `node ${follower.id} is paused: ${paused.at(-1)?.toFixed(0)} puts a second, ` +
-        `the leader has ${memoryOf(leader).toFixed(0)} MB`,
+      `node ${follower.id} is paused: ${paused.at(-1)?.toFixed(0)} puts per second, ` +
+        `the leader uses ${memoryOf(leader).toFixed(0)} MB`,
     );
   }
   const afterMb = memoryOf(leader);
@@ -181,9 +192,9 @@ async function measurePause(cluster: TestCluster, say: Say) {
   const [beforePerSecond, pausedPerSecond] = [median(before), median(paused)];
   const kept = pausedPerSecond / beforePerSecond;
   say(
-    `paused for ${PAUSE_SECONDS} s: ${beforePerSecond.toFixed(0)} puts a second before, ` +
-      `${pausedPerSecond.toFixed(0)} meanwhile (${percent(kept)}); the leader's memory: ` +
-      `${beforeMb.toFixed(0)} MB before, ${afterMb.toFixed(0)} MB at the end, ${mostMb.toFixed(0)} MB at most`,
+    `paused for ${PAUSE_SECONDS} s: ${beforePerSecond.toFixed(0)} puts per second before, ` +
+      `${pausedPerSecond.toFixed(0)} during the pause (${percent(kept)}); leader memory: ` +
+      `${beforeMb.toFixed(0)} MB before, ${afterMb.toFixed(0)} MB at the end, ${mostMb.toFixed(0)} MB peak`,
   );
   return { beforePerSecond, pausedPerSecond, kept, beforeMb, afterMb, mostMb };
 }

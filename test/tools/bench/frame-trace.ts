@@ -1,28 +1,31 @@
-/** What Chromium's trace has of each frame: the main thread's time, and what it went into. */
+/** Extracts the main-thread time of each frame from a Chromium trace, broken down by activity. */
 
 export interface TraceEvent {
   readonly name: string;
   readonly ph: string;
   readonly pid: number;
   readonly tid: number;
-  /** Microseconds. */
+  /** The start time in microseconds. */
   readonly ts: number;
-  /** On the wall; and of the thread's own processor time, where the platform measures it. */
+  /** The wall-clock duration. `tdur` is the thread's CPU time, on platforms that measure it. */
   readonly dur?: number;
   readonly tdur?: number;
 }
 
-/** What a trace must hold for `framesOf`. Each category costs the page time, so no more. */
+/**
+ * The trace categories that `framesOf` needs. The list is minimal because tracing slows the web UI
+ * down.
+ */
 export const CATEGORIES = ["disabled-by-default-devtools.timeline", "devtools.timeline"];
 
 export type Kind = "scripting" | "collecting" | "style" | "layout" | "paint" | "layers" | "rest";
 
 export interface FrameCost {
-  /** What the main thread worked for it, milliseconds: on the wall, */
+  /** The wall-clock time that the main thread spent on the frame. */
   readonly wallMs: number;
-  /** and of its own processor time; the difference waited for a processor. */
+  /** The main thread's CPU time. The rest of `wallMs` was spent waiting for a CPU. */
   readonly cpuMs: number;
-  /** The time on the wall, by what it went into, milliseconds. */
+  /** The wall-clock time by activity, in milliseconds. */
   readonly kinds: Readonly<Record<Kind, number>>;
 }
 
@@ -43,7 +46,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   PrePaint: "paint",
   Paint: "paint",
   Layerize: "layers",
-  // What was drawn on a canvas becomes pixels here.
+  // Canvas drawing is rasterized during Commit.
   Commit: "layers",
 };
 
@@ -52,7 +55,9 @@ function kindOf({ name }: TraceEvent): Kind | null {
   return KINDS[name] ?? null;
 }
 
-/** The page's main thread is the one that runs animation frames. */
+/**
+ * Returns the slices of the main thread, which is the thread that runs the most animation frames.
+ */
 function mainThread(events: readonly TraceEvent[]): readonly Slice[] {
   const counts = new Map<string, number>();
   for (const event of events) {
@@ -77,7 +82,10 @@ const NOTHING: Readonly<Record<Kind, number>> = {
   rest: 0,
 };
 
-/** The slices of one task, outermost first, by kind: what is inside another counts only there. */
+/**
+ * Sums the slices of one task by activity. `within` is ordered outermost first, and the time of a
+ * nested slice is not counted for its parent.
+ */
 function kindsOf(task: Slice, within: readonly Slice[]): Record<Kind, number> {
   const kinds = { ...NOTHING };
   const open: { readonly untilUs: number; readonly kind: Kind }[] = [];
@@ -98,8 +106,8 @@ function addKinds(sum: Record<Kind, number>, kinds: Readonly<Record<Kind, number
 }
 
 /**
- * All that led to each frame: what the main thread did since the frame before was drawn, and the
- * drawing of this one.
+ * Returns the cost of each frame: all main-thread work since the previous frame, including the
+ * rendering of this one.
  */
 export function framesOf(events: readonly TraceEvent[]): readonly FrameCost[] {
   const own = mainThread(events);
@@ -118,7 +126,7 @@ export function framesOf(events: readonly TraceEvent[]): readonly FrameCost[] {
     cpuMs += (task.tdur ?? task.dur) / 1000;
     addKinds(kinds, kindsOf(task, within));
     if (!within.some(({ name }) => name === "FireAnimationFrame")) continue;
-    // Of what led to the first one, a part was before the trace.
+    // Skip the first frame, because some of its work happened before the trace began.
     if (drawn) frames.push({ wallMs, cpuMs, kinds });
     drawn = true;
     [wallMs, cpuMs] = [0, 0];
@@ -127,7 +135,7 @@ export function framesOf(events: readonly TraceEvent[]): readonly FrameCost[] {
   return frames;
 }
 
-/** The mean of some frames, by kind, milliseconds to two digits. */
+/** Returns the mean milliseconds per frame for each activity, rounded to two decimals. */
 export function meanKinds(frames: readonly FrameCost[]): Record<Kind, number> {
   const sum = { ...NOTHING };
   for (const { kinds } of frames) addKinds(sum, kinds);
@@ -137,7 +145,7 @@ export function meanKinds(frames: readonly FrameCost[]): Record<Kind, number> {
   return sum;
 }
 
-/** On other threads, where layers become pixels: milliseconds in all. */
+/** Returns the total rasterization time, which is spent off the main thread. */
 export function rasterMs(events: readonly TraceEvent[]): number {
   return events
     .filter(({ name, ph }) => name === "RasterTask" && ph === "X")

@@ -1,10 +1,12 @@
 /**
- * `node test/tools/bench/frame.ts [--nodes N] [--messages N] [--seconds S] [--diagram] [--steady] [--trace FILE] [--json]`:
- * what a frame of the stage costs while so many nodes exchange so many messages a second; with `--diagram`,
- * one of the diagram of time that is moved over 100,000 observations. The built page is fed with
- * a recording; no cluster runs beside it. Scripting and rendering are what the page's main thread
- * did between two frames, from Chromium's own trace (kept in FILE for its developer tools);
- * rasterising (other threads) is printed beside it.
+ * `node test/tools/bench/frame.ts [--nodes N] [--messages N] [--seconds S] [--diagram] [--steady]
+ * [--trace FILE] [--json]`
+ *
+ * Measures the cost of a frame of the web UI's stage for a given number of nodes and messages per
+ * second. With `--diagram` it measures the time diagram while panning over 100,000 observations.
+ * The built UI plays a recording, so no cluster competes for the CPU. Main-thread times come from
+ * Chromium's trace, which `--trace` saves for DevTools. Rasterization on other threads is reported
+ * separately.
  */
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
@@ -19,8 +21,8 @@ import { quantile } from "./load.ts";
 const GOAL_MS = 8;
 
 /**
- * In the page: its clock goes on by a sixtieth of a second with each frame, however long that took. So each has as
- * much to do as on an idle machine, and its processor time can be compared.
+ * A browser script that advances the clock by 1/60 s per frame, however long the frame took. Each
+ * frame then does as much work as on an idle host, which makes CPU times comparable.
  */
 const STEADY = `(() => {
   const clock = performance.now.bind(performance);
@@ -36,7 +38,10 @@ const STEADY = `(() => {
   request(tick);
 })()`;
 
-/** At 1000 messages a second: more than 100,000 observations. */
+/**
+ * The length of the recording for `--diagram`. At 1,000 messages per second it has over 100,000
+ * observations.
+ */
 const DIAGRAM_SECONDS = 40;
 
 const { values } = parseArgs({
@@ -46,7 +51,9 @@ const { values } = parseArgs({
     seconds: { type: "string", default: "8" },
     trace: { type: "string" },
     diagram: { type: "boolean", default: false },
-    /** Each frame has the same to do, on a busy machine, too: compare the processor time. */
+    /**
+     * Gives each frame the same work even on a busy host. Compare CPU times when using this option.
+     */
     steady: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
   },
@@ -89,7 +96,7 @@ try {
     process.stderr.write(`${observations.length} observations\n`);
     await moveDiagram(page);
   }
-  // The first seconds compile and fill caches.
+  // Warm up: the first seconds are spent compiling code and filling caches.
   await sleep(2000);
   await browser.startTracing(page, { categories: CATEGORIES });
   await sleep(seconds * 1000);
@@ -123,17 +130,19 @@ try {
   else {
     process.stdout.write(
       `${messagesPerSecond} messages/s, ${result.cpus} CPUs: ${result.frames} frames ` +
-        `(${result.framesPerSecond} a second), main thread per frame ` +
+        `(${result.framesPerSecond} per second), main thread per frame ` +
         `p50 ${result.p50Ms} ms, p95 ${result.p95Ms} ms, max ${result.maxMs} ms ` +
-        `(goal: p95 under ${GOAL_MS} ms; ${result.overGoal} frames were not)\n` +
-        `  processor time alone: p50 ${result.cpuP50Ms} ms, p95 ${result.cpuP95Ms} ms\n` +
-        `  a frame on average: ${words(result.meanMs)} ms; other threads: raster ` +
+        `(goal: p95 under ${GOAL_MS} ms; ${result.overGoal} frames took longer)\n` +
+        `  CPU time: p50 ${result.cpuP50Ms} ms, p95 ${result.cpuP95Ms} ms\n` +
+        `  mean per frame: ${words(result.meanMs)} ms; other threads: raster ` +
         `${result.rasterMs} ms\n` +
-        `  the worst tenth of them: ${words(result.worstTenthMs)} ms\n`,
+        `  mean of the slowest 10 %: ${words(result.worstTenthMs)} ms\n`,
     );
   }
   if (frames.length === 0 || complaints.length > 0) {
-    process.stderr.write(`expected frames and a quiet console: ${complaints.join("; ")}\n`);
+    process.stderr.write(
+      `expected at least one frame and no console errors: ${complaints.join("; ")}\n`,
+    );
     process.exitCode = 1;
   }
 } finally {

@@ -1,6 +1,6 @@
 /**
- * etcd's own Go client as the load: it takes a fraction of the processor time that grpc-js does, so
- * that the servers are the limit. Where there is no Go, load.ts has to do.
+ * Generates load with etcd's Go client, which uses far less CPU than grpc-js, so that the servers
+ * are the bottleneck. Falls back to load.ts if the client cannot be built.
  */
 import { execFile } from "node:child_process";
 import { mkdirSync } from "node:fs";
@@ -11,12 +11,12 @@ import { runLoad, type LoadOptions, type LoadResult } from "./load.ts";
 const execute = promisify(execFile);
 
 export interface LoadClient {
-  /** What it is, and why. */
+  /** Names the load generator and, for the fallback, the reason for using it. */
   readonly description: string;
   run(load: LoadOptions): Promise<LoadResult>;
 }
 
-/** Builds it below `directory`; Go itself keeps what it compiled. */
+/** Builds the Go client in `directory`. Go's build cache makes repeated builds fast. */
 export async function createLoadClient(directory: string): Promise<LoadClient> {
   const program = join(directory, "bench-client");
   mkdirSync(directory, { recursive: true });
@@ -28,12 +28,12 @@ export async function createLoadClient(directory: string): Promise<LoadClient> {
     const { code, stderr = "" } = error as { code?: unknown; stderr?: string };
     const reason = code === "ENOENT" ? "there is no `go` on PATH" : stderr.trim().split("\n")[0];
     return {
-      description: `load by grpc-js, which is itself a limit: etcd's Go client can't be built (${reason})`,
+      description: `The load generator is grpc-js, which may be the bottleneck, because etcd's Go client cannot be built: ${reason}`,
       run: runLoad,
     };
   }
   return {
-    description: "load by etcd's own Go client",
+    description: "The load generator is etcd's Go client.",
     async run({ addresses, operation, clients, seconds, valueBytes, keys }) {
       const { stdout } = await execute(program, [
         `-endpoints=${addresses.join(",")}`,

@@ -1,7 +1,6 @@
 /**
- * How long the check of a history takes, good ones and spoilt ones. Each goes through
- * `raft-client check-history` as a person would run it, the start of the process and the reading
- * of the text included.
+ * Measures the linearizability checker on valid and corrupted histories. Each history is checked by
+ * running `raft-client check-history`, so the times include process startup and parsing.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -24,7 +23,7 @@ const crowd: HistoryShape = { ...ORDINARY, operations: 500, keys: 1, clients: 50
 const mostlyCas = { put: 1, get: 2, delete: 0, cas: 5 };
 const withDeletes = { put: 3, get: 5, delete: 1, cas: 1 };
 
-/** What must be reached within so many seconds. */
+/** Each entry has a name, the history's parameters and the target time in seconds. */
 const shapes: readonly [string, HistoryShape, number][] = [
   ["10,000 operations, 20 keys, 10 clients", ORDINARY, 2],
   ["the same, with deletes", { ...ORDINARY, mix: withDeletes }, 2],
@@ -47,7 +46,7 @@ const someCas = { puts: 25, cas: 30 };
 const fewPuts = { puts: 5, cas: 70 };
 const tied = { keys: 20, puts: 25, cas: 10, txns: 20 };
 
-/** Made in another way: nobody ever rests. */
+/** Histories from a second generator, in which clients never pause between operations. */
 const crowds: readonly [string, CrowdShape, number][] = [
   ["50 at once, two values", { ...FIFTY_AT_ONCE, values: 2 }, 10],
   ["50 at once, twenty values", FIFTY_AT_ONCE, 10],
@@ -74,7 +73,7 @@ const crowds: readonly [string, CrowdShape, number][] = [
   ["50 clients, 20 tied keys", { ...FIFTY_AT_ONCE, ...tied, values: null }, 10],
 ];
 
-/** A kind of history. */
+/** One combination of history parameters and corruption. */
 interface Kind {
   readonly shape: string;
   readonly history: string;
@@ -105,9 +104,9 @@ export interface HistoryRow {
   readonly history: string;
   readonly verdicts: Partial<Record<Verdict, number>>;
   readonly windowMax: number;
-  /** Windows of which it is not known that nothing can be left out. */
+  /** The number of counterexample windows that are not known to be minimal. */
   readonly notSmallest: number;
-  /** The slowest of all seeds. */
+  /** The longest run time over all seeds. */
   readonly processSecondsMax: number;
   readonly goalSeconds: number;
 }
@@ -177,13 +176,13 @@ function show({ shape, history, verdicts, windowMax, ...row }: HistoryRow): stri
 }
 
 export interface HistoryBench {
-  /** Histories of each kind. */
+  /** The number of histories per case. */
   readonly seeds: number;
-  /** Only those whose shape or way of spoiling has this in its name. */
+  /** Selects the cases whose shape or corruption has this text in its name. */
   readonly only: string;
 }
 
-/** @param say takes a line as soon as it is known. */
+/** @param log receives each result line as soon as it is available */
 export async function benchHistory(
   { seeds, only }: HistoryBench,
   say: (line: string) => void,
@@ -199,7 +198,7 @@ export async function benchHistory(
     );
     await runClient(nothing);
     const { wallSeconds } = await runClient(nothing);
-    say(`process with nothing to do: ${seconds(wallSeconds)}`);
+    say(`baseline (process startup with a trivial history): ${seconds(wallSeconds)}`);
     for (const kind of kinds()) {
       if (!`${kind.shape}, ${kind.history}`.includes(only)) continue;
       const row = await measure(directory, seeds, kind);

@@ -1,25 +1,25 @@
-/** What three nodes take that nobody asks anything: of the processor, and of memory. */
+/** Measures the CPU and memory usage of an idle three-node cluster. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Contender } from "./against.ts";
 import { processorUs, residentMb } from "./processes.ts";
 
-/** What came with the start is over by then. */
+/** The delay before measuring, which lets startup work finish. */
 const SETTLING_MS = 60_000;
 const MEASURED_MS = 60_000;
 
 export interface IdleFigures {
   readonly name: string;
-  /** Of each process, the leader first: percent of one core. */
+  /** The CPU usage of each process as a percentage of one core, with the leader first. */
   readonly processorPercent: readonly number[];
   readonly residentMb: readonly number[];
 }
 
-/** All at the same time: a machine's speed varies. */
+/** Measures all clusters at the same time, because the host's speed varies. */
 export async function measureIdle(
   contenders: readonly Contender[],
   say: (line: string) => void,
 ): Promise<IdleFigures[]> {
-  say(`idle for ${(SETTLING_MS + MEASURED_MS) / 1000} s`);
+  say(`leaving the nodes idle for ${(SETTLING_MS + MEASURED_MS) / 1000} s`);
   await sleep(SETTLING_MS);
   const pidsOf = new Map<Contender, readonly number[]>();
   for (const contender of contenders) {

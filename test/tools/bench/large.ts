@@ -1,6 +1,6 @@
 /**
- * A million keys: what each node has in memory then, and what processor time one takes until it is
- * back after SIGKILL.
+ * Measures each node's memory with a million keys, and the CPU time that a node needs to recover
+ * after SIGKILL.
  */
 import { Client, credentials } from "@grpc/grpc-js";
 import { eventually } from "../../e2e/processes/spawn.ts";
@@ -10,7 +10,7 @@ import { appliedIndex, processorUs, residentMb } from "./processes.ts";
 
 const KEYS = 1_000_000;
 const KEYS_PER_LINE = 100_000;
-/** Shares no factor with their number: so each is written once, in no order. */
+/** Coprime with the number of keys, so that each key is written once, in scattered order. */
 const STRIDE = 7919;
 
 export interface LargeFigures {
@@ -32,7 +32,7 @@ export async function measureLarge(
     const keyOf = (at: number): string => {
       if (at % KEYS_PER_LINE === 0) {
         const seconds = ((performance.now() - begunMs) / 1000).toFixed(0);
-        say(`${name}: ${at} of ${KEYS} keys are written, in ${seconds} s`);
+        say(`${name}: wrote ${at} of ${KEYS} keys in ${seconds} s`);
       }
       return `key-${String((at * STRIDE) % KEYS).padStart(8, "0")}`;
     };
@@ -43,24 +43,24 @@ export async function measureLarge(
     say(
       `${name}: ${KEYS} keys of ${VALUE_BYTES} bytes: ` +
         `${resident.map((mb) => mb.toFixed(0)).join(", ")} MB resident; ` +
-        `back after ${restartSeconds.toFixed(1)} s of processor time`,
+        `recovery after a restart took ${restartSeconds.toFixed(1)} s of CPU time`,
     );
   }
   return figures;
 }
 
-/** Until it has applied what it had applied before. */
+/** Restarts a member and returns the CPU seconds it uses to reach its previous applied index. */
 async function measureRestart({ members, restartLast }: Contender): Promise<number> {
   const { address } = (await members()).at(-1)!;
   const applied = async (): Promise<number> => {
     const client = new Client(address, credentials.createInsecure());
     return appliedIndex(client).finally(() => client.close());
   };
-  // On a busy machine it still writes what it was given.
-  const before = await eventually("how far the last one is", applied);
+  // Retry, because on a busy host the member may still be writing the backlog of keys.
+  const before = await eventually("the applied index of the last member", applied);
   const pid = await restartLast();
   await eventually(
-    "what was applied before the restart",
+    "the restarted member to reach its previous applied index",
     async () => ((await applied()) >= before ? true : undefined),
     120_000,
   );

@@ -1,4 +1,7 @@
-/** Closed-loop load: each client sends its next request when the last one is answered. */
+/**
+ * A closed-loop load generator: each client sends its next request when it receives the previous
+ * response.
+ */
 import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -6,18 +9,18 @@ import { callUnary } from "@raftarium/grpc";
 export type Operation = "put" | "get";
 
 export interface LoadOptions {
-  /** Connections go to them in turn. */
+  /** Connections are distributed over these addresses round-robin. */
   readonly addresses: readonly string[];
   readonly operation: Operation;
   readonly clients: number;
   readonly seconds: number;
   readonly valueBytes: number;
   readonly keys: number;
-  /** Left out: without TLS. */
+  /** TLS credentials. Defaults to plaintext. */
   readonly trust?: ChannelCredentials | undefined;
-  /** Ends it before its time. */
+  /** Stops the load early. */
   readonly signal?: AbortSignal;
-  /** Called with each answer, for rates within a run. */
+  /** Called for each successful response, to measure rates within a run. */
   readonly onAnswer?: () => void;
 }
 
@@ -29,7 +32,7 @@ export interface LoadResult {
   readonly errors: number;
 }
 
-/** Clients that share one connection. */
+/** The number of clients that share one connection. */
 const CLIENTS_PER_CONNECTION = 64;
 
 export async function runLoad(options: LoadOptions): Promise<LoadResult> {
@@ -38,7 +41,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
     { length: Math.max(addresses.length, Math.ceil(options.clients / CLIENTS_PER_CONNECTION)) },
     (_, index) =>
       new Client(addresses[index % addresses.length] as string, trust, {
-        // Otherwise clients to one address share a connection behind our back.
+        // Without this option, grpc-js shares one connection among all clients of an address.
         "grpc.use_local_subchannel_pool": 1,
       }),
   );
@@ -56,7 +59,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
     for (;;) {
       const sentAt = performance.now();
       if (sentAt >= until || options.signal?.aborted === true) return;
-      // A stride that shares no factor with the number of keys: all keys, in no order.
+      // The stride is coprime with the number of keys, so every key is visited, in scattered order.
       next = (next + 7919) % keys.length;
       const key = keys[next]!;
       const call = { deadline: Date.now() + 30_000 };
@@ -87,13 +90,13 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
   };
 }
 
-/** NaN if there are no values. */
+/** Returns the given quantile, or NaN if there are no values. */
 export function quantile(values: readonly number[], fraction: number): number {
   const sorted = Float64Array.from(values).toSorted();
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
 }
 
-/** By throughput. */
+/** Returns the result with the median throughput. */
 export function median<Result extends LoadResult>(results: readonly Result[]): Result {
   const sorted = results.toSorted((a, b) => a.operationsPerSecond - b.operationsPerSecond);
   return sorted[Math.floor(sorted.length / 2)] as Result;

@@ -1,4 +1,6 @@
-/** Resident memory of three nodes: idle, and after a million puts over 10,000 keys. */
+/**
+ * Measures the resident memory of three nodes when idle and after a million puts over 10,000 keys.
+ */
 import type { TestCluster } from "../../e2e/processes/cluster.ts";
 import { runLoad } from "./load.ts";
 import { residentMb } from "./processes.ts";
@@ -6,13 +8,13 @@ import { residentMb } from "./processes.ts";
 const PUTS = 1_000_000;
 const KEYS = 10_000;
 const CLIENTS = 512;
-/** One piece of the load, after which progress is printed. */
+/** How long the load runs between two progress lines. */
 const PIECE_SECONDS = 10;
 
 export interface MemoryFigures {
   readonly idleMb: readonly number[];
   readonly loadedMb: readonly number[];
-  /** The most each ever had. */
+  /** The peak resident memory of each node. */
   readonly peakMb: readonly number[];
   readonly puts: number;
 }
@@ -45,6 +47,6 @@ export async function measureMemory(
     say(`${puts} puts, resident ${megabytes(residentOf(cluster))}`);
   }
   const peakMb = residentOf(cluster, "VmHWM");
-  say(`at most ${megabytes(peakMb)}`);
+  say(`peak ${megabytes(peakMb)}`);
   return { idleMb, loadedMb: residentOf(cluster), peakMb, puts };
 }

@@ -1,6 +1,6 @@
 /**
- * What watching costs: three nodes of a playground at real-time speed, with a headless client of its merged
- * stream, beside three nodes by themselves.
+ * Measures the overhead of observation. It compares a real-time playground, whose merged
+ * observation stream a headless client reads, with three unobserved nodes.
  */
 import { join } from "node:path";
 import { startCluster } from "../../e2e/processes/cluster.ts";
@@ -30,7 +30,7 @@ export async function measureObservers(
     const rows = await compare(sides, BESIDE.client, BESIDE.shape, say);
     const counts = await watcher.counts();
     const { received, omitted, gaps } = counts;
-    say(`${received} observations received, ${omitted} only counted, ${gaps} gaps`);
+    say(`${received} observations received, ${omitted} omitted, ${gaps} gaps`);
     return { rows, counts };
   } finally {
     await watcher.close();

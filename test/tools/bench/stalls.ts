@@ -1,6 +1,6 @@
 /**
- * How long each node's event loop stands still at most for each kind of request, with many keys in the
- * store, and whether the cluster keeps its leader. The nodes' own metrics say so.
+ * Measures the longest event loop stall for each kind of request on a large store, and whether the
+ * leader changes. Stall times come from the nodes' metrics.
  */
 import { Client, credentials } from "@grpc/grpc-js";
 import { readFileSync } from "node:fs";
@@ -25,7 +25,7 @@ const KEY = new TextEncoder().encode("k/");
 const END = new TextEncoder().encode("k0");
 const ALL = { key: KEY, rangeEnd: END };
 
-/** The longest of all nodes, and the most that one computed without a pause. */
+/** The longest event loop stall on any node, in wall-clock time and in CPU time. */
 interface Stall {
   readonly stallMs: number;
   readonly processorMs: number;
@@ -133,7 +133,7 @@ class Stalls {
         const revision = await this.#revision();
         const bytes = await this.#ask(KV.method.compact, { revision });
         await eventually(
-          "the memory of what was deleted",
+          "compaction to free the deleted keys",
           async () => ((await this.#keptBytes()) < VALUE_BYTES * PUTS_PER_TXN ? true : undefined),
           CALL_MS_MAX,
         );
@@ -176,17 +176,17 @@ class Stalls {
     this.#figures.push(figures);
     this.#say(
       `${request.padEnd(40)} ${seconds.toFixed(1).padStart(6)} s  stall ${stallMs.toFixed(0).padStart(5)} ms ` +
-        `(computing ${processorMs.toFixed(0).padStart(5)})  ${(answerBytes / 1e6).toFixed(0).padStart(4)} MB` +
+        `(CPU ${processorMs.toFixed(0).padStart(5)} ms)  ${(answerBytes / 1e6).toFixed(0).padStart(4)} MB` +
         `${leaderChanged ? "  LEADER CHANGED" : ""}${error === "" ? "" : `  ${error}`}`,
     );
   }
 
   /**
-   * Since this was asked last, without what the machine's host took of a processor: a node counts that as its
-   * own time.
+   * Returns the longest stall since the previous call. Subtracts the hypervisor's steal time, which
+   * a node counts as its own time.
    */
   async #stall(): Promise<Stall> {
-    // A follower is down for as long as it takes to write all keys.
+    // The timeout is long because a follower may be down while all keys are written.
     const stalls = await Promise.all(
       this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_MS_MAX)),
     );
@@ -201,7 +201,7 @@ class Stalls {
     return (await callUnary(this.#leader.client, Maintenance.method.status, {})).raftTerm;
   }
 
-  /** Of all keys, and of what they were before. */
+  /** Returns the size of all keys, including their MVCC history. */
   async #keptBytes(): Promise<number> {
     return Number(
       (await callUnary(this.#leader.client, Maintenance.method.status, {})).dbSizeInUse,
@@ -213,7 +213,10 @@ class Stalls {
     return header?.revision ?? 0n;
   }
 
-  /** Gives how many bytes the answer has, and reads none of them. */
+  /**
+   * Sends a request to the leader and returns the size of the response in bytes, without decoding
+   * it.
+   */
   #ask<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
@@ -232,7 +235,7 @@ class Stalls {
     return 0;
   }
 
-  /** Until a follower that was killed, and missed what `meanwhile` does, has all that was applied. */
+  /** Kills a follower, runs `meanwhile`, restarts the follower and waits until it has caught up. */
   async #restart(meanwhile?: () => Promise<number>): Promise<number> {
     const follower = this.#cluster.members.find((member) => member !== this.#leader)!;
     await this.#cluster.kill(follower.id);
@@ -240,7 +243,7 @@ class Stalls {
     const index = await appliedIndex(this.#leader.client);
     this.#cluster.start(follower.id);
     await eventually(
-      "a follower that has caught up",
+      "the follower to catch up",
       async () => ((await appliedIndex(follower.client)) >= index ? true : undefined),
       CALL_MS_MAX,
     );
@@ -248,7 +251,7 @@ class Stalls {
   }
 }
 
-/** Of the node with this port for metrics: how long it stood still, and computed; milliseconds. */
+/** Reads a node's longest stall from its metrics port, as wall-clock and CPU milliseconds. */
 async function stallAt(port: number): Promise<readonly [number, number]> {
   const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   const read = (name: string): number =>
@@ -256,7 +259,10 @@ async function stallAt(port: number): Promise<readonly [number, number]> {
   return [read("stall_seconds"), read("stall_processor_seconds")];
 }
 
-/** What the host of a virtual machine took of each processor, in ticks of 10 ms (proc_stat(5)). */
+/**
+ * Returns the steal time of each CPU in milliseconds. /proc/stat counts it in ticks of 10 ms; see
+ * proc_stat(5).
+ */
 function stolenMs(): number[] {
   if (process.platform !== "linux") return [];
   const lines = readFileSync("/proc/stat", "utf8").matchAll(/^cpu\d+(?: \d+){7} (\d+)/gm);

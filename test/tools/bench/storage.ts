@@ -1,7 +1,7 @@
 /**
- * What a durable append costs beside the plain write and fdatasync that it is made of:
- * `node test/tools/bench/storage.ts [rounds]`. Both run in turns on the same file system, so that other
- * work on the machine hits both; read the ratios.
+ * `node test/tools/bench/storage.ts [rounds]`: compares a durable WAL append with a raw write and
+ * fdatasync. The two alternate on the same file system, so other activity on the host affects both.
+ * Read the ratios, not the absolute times.
  */
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,7 +21,10 @@ const rounds = Number(process.argv[2] ?? 20);
 
 type Operation = (done: () => void) => void;
 
-/** Runs `count` operations, `inFlight` at a time; microseconds of each go into `samples`. */
+/**
+ * Runs `count` operations, `inFlight` at a time, and adds each latency to `samples` in
+ * microseconds.
+ */
 function run(
   operation: Operation,
   count: number,
@@ -46,7 +49,10 @@ function run(
   });
 }
 
-/** Writes `bytes` to the next place of a preallocated file and syncs it, with the callback API. */
+/**
+ * Returns an operation that writes `bytes` bytes at the next offset of a preallocated file and
+ * calls fdatasync, using the callback API.
+ */
 function rawAppend(fd: number, bytes: number): Operation {
   const data = new Uint8Array(bytes).fill(1);
   let position = 0;
@@ -65,7 +71,7 @@ function rawAppend(fd: number, bytes: number): Operation {
 
 let lastIndex = 0;
 
-/** Persists `count` entries in one call. */
+/** Returns an operation that persists `count` entries in one call. */
 function storageAppend(storage: OpenedStorage, count: number): Operation {
   return (done) => {
     const entries = Array.from({ length: count }, () => {

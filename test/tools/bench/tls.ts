@@ -1,4 +1,7 @@
-/** What TLS costs: three nodes that use it for their clients and among themselves, beside three without it. */
+/**
+ * Measures the overhead of TLS by comparing three nodes that use it for clients and peers with
+ * three that do not.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
@@ -8,15 +11,16 @@ import { BESIDE, compare, contenders, type Row } from "./against.ts";
 
 export async function measureTls(
   directory: string,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<readonly Row[]> {
-  const log = { level: "warn" };
-  const plain = await startCluster(3, { log }, directory);
+  const logConfig = { level: "warn" };
+  const plain = await startCluster(3, { log: logConfig }, directory);
   const authority = createAuthority(directory);
   const files = { ...authority.node("node"), trustedCaFile: authority.file };
-  // So that the cluster's own client finds the leader; the load and the nodes use TLS.
+  // Allow plaintext so that the test cluster's own client can find the leader. The load and the
+  // peers use TLS.
   const tls = { ...files, allowPlain: true };
-  const secure = await startCluster(3, { log, tls }, join(directory, "tls"));
+  const secure = await startCluster(3, { log: logConfig, tls }, join(directory, "tls"));
   const [ca, key, certificate] = [files.trustedCaFile, files.keyFile, files.certFile].map((file) =>
     readFileSync(file),
   );
@@ -27,7 +31,7 @@ export async function measureTls(
       { ...ours!, name: "with TLS", trust: credentials.createSsl(ca, key, certificate) },
       { ...theirs!, name: "without" },
     ];
-    return await compare(sides, BESIDE.client, BESIDE.shape, say);
+    return await compare(sides, BESIDE.client, BESIDE.shape, log);
   } finally {
     await plain.close();
     await secure.close();

@@ -1,6 +1,7 @@
 /**
- * A page without a picture, in a process of its own as a page is: reads a playground's stream and
- * counts. Started by `startWatcher`; answers every message with what it has counted so far.
+ * A headless stand-in for the web UI that reads a playground's observation stream in a separate
+ * process. `startObserverClient` forks this file, which replies to every IPC message with its
+ * counts.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -9,9 +10,11 @@ import { createConnectTransport } from "@connectrpc/connect-node";
 import { ObserverService } from "@raftarium/protocol/observer";
 
 export interface Counts {
-  /** Observations received. */
+  /** The number of observations received. */
   readonly received: number;
-  /** Messages and requests that were only counted, and observations lost in gaps. */
+  /**
+   * The number of messages and requests omitted by sampling, plus the observations lost in gaps.
+   */
   readonly omitted: number;
   readonly gaps: number;
 }
@@ -21,7 +24,7 @@ export interface Watcher {
   close(): Promise<void>;
 }
 
-/** Resolves when the first observations have come. */
+/** Starts the client process and resolves when it has received its first observations. */
 export async function startWatcher(url: string): Promise<Watcher> {
   const child = fork(import.meta.filename, [url]);
   const answer = async (): Promise<Counts> => {

@@ -1,4 +1,7 @@
-/** What watchers cost a node: its processor time for a put with many of them, to that without any. */
+/**
+ * Measures the overhead of watches by comparing a node's CPU time per put with 100 watchers and
+ * with none.
+ */
 import { Client, credentials } from "@grpc/grpc-js";
 import { KV, Watch } from "@raftarium/protocol/etcd";
 import { callUnary, toMethodDefinition } from "@raftarium/grpc";
@@ -7,7 +10,7 @@ import { eventually } from "../../e2e/processes/spawn.ts";
 import { processorUs } from "./processes.ts";
 
 const WATCHERS = 100;
-/** They share connections, as those of one program do. */
+/** Watchers share connections, as the watchers of one program would. */
 const WATCHERS_PER_CLIENT = 10;
 const PUTS = 5000;
 const WRITERS = 16;
@@ -16,7 +19,7 @@ const KEY = new TextEncoder().encode("k");
 const END = new TextEncoder().encode("l");
 
 export interface WatcherFigures {
-  /** Of the node, for a put, microseconds. */
+  /** The node's CPU time per put without watchers, in microseconds. */
   readonly aloneUs: number;
   readonly watchedUs: number;
 }
@@ -30,7 +33,7 @@ export async function measureWatchers(
     const figures = await measureAt(await cluster.leader());
     const { aloneUs, watchedUs } = figures;
     say(
-      `processor time of a put: ${aloneUs.toFixed(0)} us, with ${WATCHERS} watchers ` +
+      `CPU time per put: ${aloneUs.toFixed(0)} us, with ${WATCHERS} watchers ` +
         `${watchedUs.toFixed(0)} us (x ${(watchedUs / aloneUs).toFixed(2)})`,
     );
     return figures;
@@ -50,12 +53,12 @@ async function measureAt({ client, address, process }: Member): Promise<WatcherF
     await Promise.all(Array.from({ length: WRITERS }, () => write(count / WRITERS)));
   };
   const measure = async (watchers: number): Promise<number> => {
-    // Until the code is compiled.
+    // Warm up, so that V8 has compiled the hot code.
     await writeAll(PUTS);
     const before = processorUs(process!.pid);
     answers = 0;
     await writeAll(PUTS);
-    await eventually("all answers", () => answers >= watchers || undefined);
+    await eventually("the watch responses", () => answers >= watchers || undefined);
     return (processorUs(process!.pid) - before) / PUTS;
   };
   const aloneUs = await measure(0);
@@ -75,7 +78,7 @@ async function measureAt({ client, address, process }: Member): Promise<WatcherF
     call.on("error", () => undefined);
     call.write({ requestUnion: { case: "createRequest", value: { key: KEY, rangeEnd: END } } });
   }
-  await eventually("all watches", () => answers >= WATCHERS || undefined);
+  await eventually("all watches to be created", () => answers >= WATCHERS || undefined);
   const watchedUs = await measure(WATCHERS);
   for (const each of clients) each.close();
   return { aloneUs, watchedUs };

@@ -1,7 +1,8 @@
+/** Tests the quorum check and the outage statistics of a chaos run. */
 import { describe, expect, test } from "vitest";
 import { Availability, isMajorityJoined } from "./availability.ts";
 
-describe("a majority is joined", () => {
+describe("isQuorumConnected", () => {
   const all = [1, 2, 3, 4, 5];
   const everywhere = (): boolean => true;
   const among =
@@ -9,27 +10,27 @@ describe("a majority is joined", () => {
     (source: number, target: number): boolean =>
       sides.some((side) => side.includes(source) && side.includes(target));
 
-  test("when enough run and all reach each other", () => {
+  test("a quorum is connected if a majority of hosts are healthy and reach each other", () => {
     expect(isMajorityJoined(5, [1, 3, 5], everywhere)).toBe(true);
     expect(isMajorityJoined(5, [1, 3], everywhere)).toBe(false);
   });
 
-  test("on one side of a cut, and on both of a bridge", () => {
+  test("a quorum is connected on the majority side of a partition or bridge, but not along a chain", () => {
     expect(isMajorityJoined(5, all, among([1, 2], [3, 4, 5]))).toBe(true);
     expect(isMajorityJoined(5, [1, 2, 3, 4], among([1, 2], [3, 4, 5]))).toBe(false);
     expect(isMajorityJoined(5, [1, 2, 3], among([1, 2, 3], [3, 4, 5]))).toBe(true);
-    // Each pair of neighbours does, but no three of them all know each other.
+    // Neighbours reach each other, but no three hosts are fully connected.
     expect(isMajorityJoined(5, all, among([1, 2], [2, 3], [3, 4], [4, 5]))).toBe(false);
   });
 
-  test("only if they reach each other both ways", () => {
+  test("a quorum requires connectivity in both directions", () => {
     const oneWay = (source: number, target: number): boolean => source > 3 || target <= 3;
     expect(isMajorityJoined(5, all, oneWay)).toBe(true);
     expect(isMajorityJoined(5, [2, 3, 4, 5], oneWay)).toBe(false);
   });
 });
 
-describe("the longest time without a write", () => {
+describe("Availability", () => {
   function seen(writes: readonly number[], changes: readonly (readonly [number, boolean])[]) {
     const availability = new Availability();
     for (const atMs of writes) availability.wrote(atMs);
@@ -37,7 +38,7 @@ describe("the longest time without a write", () => {
     return availability.summary(1000);
   }
 
-  test("counts only while a majority was joined", () => {
+  test("the longest outage excludes time during which no quorum was connected", () => {
     const { longest, joinedShare } = seen(
       [100, 200, 750, 900],
       [
@@ -50,7 +51,7 @@ describe("the longest time without a write", () => {
     expect(joinedShare).toBe(0.55);
   });
 
-  test("goes on over changes that leave a majority, and to the end", () => {
+  test("an outage continues across changes that keep the quorum, until the end of the run", () => {
     const { longest, recoveryMs99 } = seen(
       [100],
       [

@@ -1,6 +1,8 @@
-/** For how long no write came through although it should have. */
+/** Measures how long writes were unavailable although a quorum was connected. */
 
-/** Whether hosts enough to decide run and reach each other, every one every other, both ways. */
+/**
+ * Returns true if a majority of the hosts are healthy and all reach each other in both directions.
+ */
 export function isMajorityJoined(
   hostCount: number,
   able: readonly number[],
@@ -23,10 +25,13 @@ export interface Silence {
   readonly lastingMs: number;
 }
 
-/** Times are of one clock, in milliseconds, and come in order. */
+/**
+ * Records acknowledged writes and quorum changes. Times are in milliseconds of one clock and must
+ * be recorded in order.
+ */
 export class Availability {
   readonly #writes: number[] = [];
-  /** Moments at which something changed, each with whether a majority was joined from then on. */
+  /** The time of each change in the cluster, and whether a quorum was connected afterwards. */
   readonly #changes: { readonly atMs: number; readonly joined: boolean }[] = [];
 
   wrote(atMs: number): void {
@@ -37,10 +42,16 @@ export class Availability {
     this.#changes.push({ atMs, joined });
   }
 
-  /** The longest time without a write while a majority was joined, and how often it was. */
+  /**
+   * Returns the longest time without a write while a quorum was connected, and the share of the
+   * time during which one was.
+   */
   summary(endMs: number): {
     longest: Silence;
-    /** Of the times from each fault's beginning or end to the next write: 99 of 100 are shorter. */
+    /**
+     * The 99th percentile of the time from the start or end of a fault to the next acknowledged
+     * write.
+     */
     recoveryMs99: number;
     joinedShare: number;
   } {

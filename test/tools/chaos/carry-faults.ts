@@ -1,4 +1,4 @@
-/** Makes the planned faults happen, and ends them. */
+/** The nemesis, which injects the planned faults into the cluster and ends them. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
 import type { Network } from "../../e2e/network/network.ts";
@@ -9,13 +9,13 @@ import { describeFault, type ChaosFault, type Target } from "./plan.ts";
 export interface FaultContext {
   readonly network: Network;
   readonly machines: readonly Machine[];
-  /** Asks any node. */
+  /** A client that may use any node. */
   readonly client: RaftClient;
-  /** Acknowledged so far. */
+  /** Returns the number of writes acknowledged so far. */
   readonly writeCount: () => number;
-  /** Records a fault that begins; what is handed back records that it is over. */
+  /** Records the start of a fault and returns a function that records its end. */
   readonly log: (label: string) => () => void;
-  /** Nothing more is to be tried. */
+  /** Returns true once the deadline for retries has passed. */
   readonly isOver: () => boolean;
 }
 
@@ -24,7 +24,7 @@ export interface Begun {
   end(): Promise<void>;
 }
 
-/** Resolves when it has begun; null: there was nobody to hit. */
+/** Injects a fault and resolves once it is active. Returns null if no host could be targeted. */
 export async function beginFault(fault: ChaosFault, place: FaultContext): Promise<Begun | null> {
   const { network } = place;
   const label = describeFault(fault);
@@ -60,7 +60,10 @@ export async function beginFault(fault: ChaosFault, place: FaultContext): Promis
   }
 }
 
-/** So many writes are acknowledged that those who are cut off don't get; or nobody can write. */
+/**
+ * The isolated hosts must miss this many acknowledged writes. `LAG_MS_MAX` bounds the wait in case
+ * no write succeeds.
+ */
 const LAG_WRITES = 20;
 const LAG_MS_MAX = 4000;
 const LOOK_MS = 20;
@@ -100,8 +103,9 @@ async function wipeAndCut(
 }
 
 /**
- * The host, or the next one that nobody is at work on; null if there is none. More than half of the
- * members always keep their disks: nothing is promised for less.
+ * Reserves the given host, or the next one that no other fault has reserved. Returns null if there
+ * is none. A majority of the members must keep their disks, because Raft guarantees nothing
+ * otherwise.
  */
 function take(
   hostId: number,
@@ -133,7 +137,7 @@ async function hitProcess(fault: ProcessFault, place: FaultContext): Promise<Beg
   };
 }
 
-/** Resolves with what ends it. */
+/** Injects a process or disk fault and returns a function that ends it. */
 async function harm(
   kind: ProcessFault["kind"],
   machine: Machine,
@@ -164,6 +168,6 @@ async function machineFor(target: Target, { machines, client }: FaultContext): P
     target === "leader"
       ? machines.find(({ address }) => address === leader)
       : machines.find(({ host }) => host.id === target);
-  // Without a leader anybody will do.
+  // If there is no leader, target the first host.
   return found ?? (machines[0] as Machine);
 }

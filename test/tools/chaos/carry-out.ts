@@ -1,18 +1,20 @@
-/** The actions of a history, through a client of the cluster. */
+/** Executes the actions of a linearizability history through a cluster client. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Action, Outcome } from "@raftarium/linearizability";
-import type { Outcome as Answer, RaftClient } from "@raftarium/client";
+import type { Outcome as CallOutcome, RaftClient } from "@raftarium/client";
 import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protocol/etcd";
 import type { KV } from "@raftarium/protocol/etcd";
 import { bytesOf, textOf } from "./text.ts";
 
-/** Resolves with the action as it was answered. */
+/**
+ * Executes an action and returns its outcome, with the result filled into the action on success.
+ */
 export async function carryOut(
   client: RaftClient,
   action: Action,
   timeoutMs: number,
 ): Promise<{ action: Action; outcome: Outcome }> {
-  const answered = <Value>(answer: Answer<Value>, read: (value: Value) => Action) => {
+  const answered = <Value>(answer: CallOutcome<Value>, read: (value: Value) => Action) => {
     if (answer.outcome === "ok") return { action: read(answer.value), outcome: "ok" } as const;
     return { action, outcome: answer.outcome === "failed" ? "fail" : "unknown" } as const;
   };
@@ -38,7 +40,7 @@ export async function carryOut(
         return { ...action, swapped: succeeded };
       });
     case "txn":
-      throw new Error("expected an action of one key, got a txn");
+      throw new Error("expected a single-key action, got a txn");
   }
 }
 

@@ -1,4 +1,4 @@
-/** The hosts of a run, with their nodes and whoever asks them. */
+/** Starts the network, the nodes and the clients of a chaos run. */
 import { rmSync } from "node:fs";
 import type { RaftClient } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
@@ -14,19 +14,22 @@ const CALL_MS = 3000;
 export interface ChaosCluster {
   readonly network: Network;
   readonly machines: readonly Machine[];
-  /** One for each host; it asks that one only. */
+  /** One client per host, each connected only to that host. */
   readonly clients: readonly RaftClient[];
-  /** Asks whoever answers. */
+  /** A client that fails over among all nodes. */
   readonly anyNode: RaftClient;
-  /** Records whether a majority is joined. The cluster itself does at each change. */
+  /** Records whether a quorum is connected. The cluster also calls this after every change. */
   changed(): void;
-  /** Ends the nodes. */
+  /** Closes the clients and kills the nodes. */
   stop(): Promise<void>;
-  /** When they have ended: @param keepData somebody may want to look at what they wrote */
+  /**
+   * Releases the disks and the network. Call it after `stop`.
+   * @param keepData whether to keep a copy of the nodes' data directories for inspection
+   */
   close(keepData: boolean): Promise<void>;
 }
 
-/** Starts all nodes. This process must be in a network and a mount namespace of its own. */
+/** Starts all nodes. The calling process must have its own network and mount namespaces. */
 export async function startChaosCluster(
   directory: string,
   hostCount: number,
@@ -42,7 +45,7 @@ export async function startChaosCluster(
   };
   const endedByItself = ({ host, nodeId, logFile }: Machine, why: string): void => {
     if (!record.endedByItself(why)) return;
-    print(`node ${nodeId} on host ${host.id} ended by itself: ${why}; see ${logFile}`);
+    print(`node ${nodeId} on host ${host.id} exited unexpectedly: ${why}; see ${logFile}`);
   };
   const machines = network.hosts.map(
     (host) => new Machine({ host, program, directory, founders, changed, endedByItself }),

@@ -1,4 +1,7 @@
-/** The end of a run: is everything there, and can all answers to clients be explained? */
+/**
+ * The final checks of a chaos run: no write was lost, the stores agree, and the history is
+ * linearizable.
+ */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { checkLinearizable, formatHistory, historyPage } from "@raftarium/linearizability";
@@ -10,16 +13,16 @@ import { compareStores, untilAllServe } from "./stores.ts";
 import type { OnceWriters } from "./writers.ts";
 
 export interface Verdict {
-  /** Violated, lost, or ended by itself. */
+  /** Descriptions of the violations that were found, including lost writes. */
   readonly wrong: string[];
-  /** What could not be judged, and why. */
+  /** The checks that could not be completed, each with its reason. */
   readonly unjudged: string[];
 }
 
 const SERVE_MS_MAX = 60_000;
 const CHECK_MS_MAX = 120_000;
 
-/** Of a cluster that is healed, and that nobody writes to any more. */
+/** Checks the cluster's final state. All faults must be healed and all writers stopped. */
 export async function judgeCluster(
   { clients, anyNode }: ChaosCluster,
   sharers: Sharers,
@@ -31,10 +34,13 @@ export async function judgeCluster(
   const revision = await untilAllServe(clients, isOver);
   const verdict: Verdict = { wrong: [], unjudged: [] };
   if (revision === null) {
-    verdict.wrong.push(`not all nodes serve ${SERVE_MS_MAX / 1000} s after all was healed`);
+    verdict.wrong.push(
+      `some nodes were still not serving ${SERVE_MS_MAX / 1000} s after all faults were healed`,
+    );
   }
   const silent = await sharers.readAll();
-  if (silent > 0) verdict.unjudged.push(`${silent} nodes did not answer all reads at the end`);
+  if (silent > 0)
+    verdict.unjudged.push(`${silent} nodes did not respond to all of the final reads`);
   const lost = await writers.judge(anyNode);
   if (lost === null) verdict.unjudged.push("the acknowledged writes could not be read back");
   else verdict.wrong.push(...lost, ...(await programs.judge(writers.found)));
@@ -46,7 +52,9 @@ export async function judgeCluster(
   return verdict;
 }
 
-/** Judges the history, and writes it down with its picture. */
+/**
+ * Checks the history for linearizability, and writes it and its HTML visualization to `directory`.
+ */
 export async function judgeHistory(
   { title, note, directory }: { title: string; note: string; directory: string },
   { operations }: Sharers,
@@ -63,8 +71,9 @@ export async function judgeHistory(
   await writeFile(page, historyPage({ title, history, result, faults, lines, note }));
   const { verdict, sentence } = result;
   return {
-    wrong: verdict === "illegal" ? [`the history has no explanation: ${sentence}`] : [],
-    unjudged: verdict === "unknown" ? [`the history: ${sentence}`] : [],
+    wrong: verdict === "illegal" ? [`the history is not linearizable: ${sentence}`] : [],
+    unjudged:
+      verdict === "unknown" ? [`the linearizability check did not finish: ${sentence}`] : [],
     files,
   };
 }

@@ -1,4 +1,7 @@
-/** What is lost, doubled or different is seen: the judges of a run, on stores that misbehave. */
+/**
+ * Tests that the chaos checks detect lost, duplicated and divergent writes, using faulty in-memory
+ * stores.
+ */
 import type { RaftClient } from "@raftarium/client";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../e2e/processes/spawn.ts";
@@ -11,7 +14,7 @@ interface Kept {
   version: bigint;
 }
 
-/** As much of a client as the judges use, over a map. */
+/** Returns a fake client backed by a map, with only the methods that the checks use. */
 function storeOver(kept: Map<string, Kept>): RaftClient {
   const ok = (value: object) => ({ outcome: "ok", value, endpoint: "", attempts: 1 });
   return {
@@ -38,39 +41,39 @@ describe("acknowledged writes", () => {
     const kept = new Map<string, Kept>();
     const client = storeOver(kept);
     const writers = new OnceWriters([client, client], client, () => {});
-    await eventually("four writes", () => writers.acknowledged.size >= 4);
+    await eventually("four acknowledged writes", () => writers.acknowledged.size >= 4);
     await writers.stop();
     spoil(kept);
     return writers.judge(client);
   }
 
-  test("that are all there, each once, are well", async () => {
+  test("the write check passes if every acknowledged write was applied exactly once", async () => {
     expect(await judged(() => {})).toEqual([]);
   });
 
-  test("that are missing are counted and named", async () => {
+  test("the write check counts and names lost writes", async () => {
     const [first, ...rest] = (await judged((kept) => kept.delete("once-1-0"))) ?? [];
     expect(first).toMatch(/^1 of \d+ acknowledged writes are lost: once-1-0$/);
     expect(rest).toEqual([]);
   });
 
-  test("that were carried out twice, or hold something else, are named", async () => {
+  test("the write check names keys that were written twice or have the wrong value", async () => {
     const spoil = (kept: Map<string, Kept>): void => {
       kept.set("once-1-0", { value: "value of once-1-0", version: 2n });
       kept.set("once-2-0", { value: "another", version: 1n });
     };
     expect(await judged(spoil)).toEqual([
-      "once-1-0 was written once and carried out 2 times",
-      "once-2-0 holds what nobody wrote there",
+      "once-1-0 was written once but applied 2 times",
+      "once-2-0 has a value that was never written",
     ]);
   });
 });
 
-describe("the nodes' stores", () => {
+describe("compareStores", () => {
   const many = (): Map<string, Kept> =>
     new Map(Array.from({ length: 1500 }, (_, n) => [`key-${n}`, { value: "v", version: 1n }]));
 
-  test("are compared beyond the first page", async () => {
+  test("compareStores finds a difference beyond the first page of keys", async () => {
     const spoilt = many().set("key-999", { value: "w", version: 1n });
     expect(await compareStores([many(), many(), many()].map(storeOver), 9n)).toEqual([]);
     expect(await compareStores([many(), spoilt, many()].map(storeOver), 9n)).toEqual([

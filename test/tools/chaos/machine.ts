@@ -1,4 +1,4 @@
-/** A host with its disk and its node: a process that can be killed, paused, and started again. */
+/** Controls the node process and the disk of one host in a chaos run. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -19,13 +19,16 @@ import { stringify } from "yaml";
 import type { Host } from "../../e2e/network/network.ts";
 
 const PORT = 7101;
-/** Room for the log, two snapshots and what a node keeps in reserve. */
+/** The disk size, which fits the WAL, two snapshots and the node's reserved space. */
 const DISK_MIB = 64;
-/** Small, so that snapshots are taken, and sent to who lags behind, within minutes. */
+/** Low limits, so that snapshots are taken and sent to lagging followers within minutes. */
 const LIMITS = { snapshotEntries: 4000, trailingEntries: 1000, segmentBytes: 1024 * 1024 };
-/** As `pnpm raft-node` starts one. */
+/** The same Node.js flags that `pnpm raft-node` uses. */
 const NODE_FLAGS = ["--max-semi-space-size=16"];
-/** Of a node that ended by itself; twice as long each time, until a fault hits it. */
+/**
+ * The delay before restarting a node that exited unexpectedly. It doubles after each exit and is
+ * reset when a fault kills the node.
+ */
 const RESTART_MS = 1000;
 const FATAL = 60;
 
@@ -36,13 +39,13 @@ export interface Peer {
 
 export interface MachineOptions {
   readonly host: Host;
-  /** The bundled raft-node. */
+  /** The path of the bundled raft-node program. */
   readonly program: string;
   readonly directory: string;
   readonly founders: readonly Peer[];
-  /** Something about it changed: whether it serves, whether it votes. */
+  /** Called after any state change that may affect `healthy`. */
   readonly changed: () => void;
-  /** It ended although nobody ended it. It is started again. */
+  /** Called when the process exits without having been killed. The node is then restarted. */
   readonly endedByItself: (machine: Machine, why: string) => void;
 }
 
@@ -50,9 +53,12 @@ export class Machine {
   readonly host: Host;
   readonly address: string;
   readonly logFile: string;
-  /** Another one each time that the member was replaced. */
+  /** The member id, which changes each time the member is replaced. */
   nodeId: number;
-  /** Somebody is at work on it: no other fault may touch the process. */
+  /**
+   * The resource that an active fault has reserved. While it is set, no other fault may touch the
+   * process.
+   */
   taken: "process" | "disk" | null = null;
   readonly #options: MachineOptions;
   readonly #disk: string;
@@ -61,9 +67,9 @@ export class Machine {
   #serves = false;
   #paused = false;
   #full = false;
-  /** It has served since its directory was new. */
+  /** True if the node has served since its data directory was created. */
   #begun = false;
-  /** It is a member that votes, and has not lost its directory. */
+  /** True if the node is a voting member and has not lost its data directory. */
   #votes = true;
   #restart: NodeJS.Timeout | undefined;
   #restartMs = RESTART_MS;
@@ -79,7 +85,7 @@ export class Machine {
     this.#config = { peers: founders };
   }
 
-  /** Whether it can take part in a decision, as far as the machine itself goes. */
+  /** True if the node can take part in a quorum, disregarding network faults. */
   get able(): boolean {
     return this.#serves && this.#votes && !this.#paused && !this.#full;
   }
@@ -88,7 +94,10 @@ export class Machine {
     return this.#process !== null;
   }
 
-  /** In this process's own mount namespace: it is gone when that ends. */
+  /**
+   * Mounts a tmpfs as the node's disk. The mount is in this process's mount namespace and
+   * disappears with it.
+   */
   async mountDisk(): Promise<void> {
     mkdirSync(this.#disk, { recursive: true });
     const args = ["-t", "tmpfs", "-o", `size=${DISK_MIB}m`, "tmpfs", this.#disk];
@@ -97,7 +106,10 @@ export class Machine {
     rmSync(this.#keptData, { recursive: true, force: true });
   }
 
-  /** Of a node that does not run. @param keep whether somebody may want to look at its data */
+  /**
+   * Unmounts the disk. The node must be stopped.
+   * @param keep whether to keep a copy of the data directory for inspection
+   */
   async unmountDisk(keep: boolean): Promise<void> {
     const data = join(this.#disk, "data");
     if (keep && existsSync(data)) cpSync(data, this.#keptData, { recursive: true });
@@ -127,7 +139,7 @@ export class Machine {
     const child = spawn(first, rest, { stdio: ["ignore", "pipe", log] });
     closeSync(log);
     this.#process = child;
-    // The one line that it prints says that it listens.
+    // The node prints a single line on standard output, when it starts listening.
     child.stdout?.once("data", () => {
       this.#begun = true;
       this.#change(() => (this.#serves = this.#process === child));
@@ -135,7 +147,7 @@ export class Machine {
     child.once("exit", (code, signal) => {
       if (this.#process !== child) return;
       this.#change(() => this.#forget());
-      // Nobody can begin in a new directory on a full disk.
+      // A node is expected to exit if it must initialize a new data directory on a full disk.
       if (this.#begun || !this.#full) {
         this.#options.endedByItself(this, `${lastWordsIn(this.logFile)} (${signal ?? code})`);
       }
@@ -165,7 +177,7 @@ export class Machine {
     this.#change(() => (this.#paused = false));
   }
 
-  /** Takes all the room that is left on its disk. */
+  /** Uses up all free space on the node's disk. */
   fillDisk(): void {
     this.#change(() => (this.#full = true));
     const file = openSync(this.#filler, "a");
@@ -184,14 +196,17 @@ export class Machine {
     this.#change(() => (this.#full = false));
   }
 
-  /** Of a node that does not run: all that it ever knew is gone. */
+  /** Deletes the data directory. The node must be stopped. */
   wipe(): void {
     rmSync(join(this.#disk, "data"), { recursive: true, force: true });
     this.#begun = false;
     this.#change(() => (this.#votes = false));
   }
 
-  /** From now on it is this member, which waits to hear the rest from those. */
+  /**
+   * Configures the node to join as member `nodeId` at its next start, and to learn the cluster's
+   * state from `peers`.
+   */
   becomes(nodeId: number, peers: readonly Peer[]): void {
     this.nodeId = nodeId;
     this.#config = { peers, join: true };
@@ -232,7 +247,7 @@ function writeWhole(file: number, block: Buffer): boolean {
   }
 }
 
-/** What a node said of its own end, if it did. */
+/** Returns the node's last fatal log message, or else the last line of its log. */
 function lastWordsIn(logFile: string): string {
   const lines = readFileSync(logFile, "utf8").trimEnd().split("\n").slice(-50);
   for (const line of lines.toReversed()) {
@@ -240,8 +255,8 @@ function lastWordsIn(logFile: string): string {
       const { level, msg } = JSON.parse(line) as { level: number; msg: string };
       if (level >= FATAL) return msg;
     } catch {
-      // Not a line of its log: Node.js's own words, say.
+      // The line is not JSON. It may be an error printed by Node.js itself.
     }
   }
-  return lines.at(-1) ?? "without a word";
+  return lines.at(-1) ?? "no output";
 }

@@ -1,4 +1,7 @@
-/** `pnpm chaos`: see `options.ts` for what it takes. */
+/**
+ * The entry point of `pnpm chaos`, which starts run.ts in new namespaces. options.ts describes the
+ * options.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -19,13 +22,15 @@ async function main(options: Options): Promise<number> {
     process.stderr.write(`cannot start: ${missing}\n`);
     return NOT_JUDGED;
   }
-  // The run itself is a host of the network, and what it mounts is seen by nobody else.
+  // The run gets its own network namespace, to be a host of the virtual network, and its own mount
+  // namespace, to keep its mounts private.
   const [first, ...rest] = OURS;
   const inside = [process.execPath, join(import.meta.dirname, "run.ts"), JSON.stringify(options)];
   const run = spawn(first, [...rest, "unshare", "--net", "--mount", ...inside], {
     stdio: ["ignore", "inherit", "inherit"],
   });
-  // It decides how to end: after the first signal with a verdict, after the second at once.
+  // Forward signals to the run, which checks the results after the first signal and exits at once
+  // after the second.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => run.kill(signal));
   const [code] = (await once(run, "exit")) as [number | null];
   return code ?? NOT_JUDGED;
@@ -33,7 +38,8 @@ async function main(options: Options): Promise<number> {
 
 function printPlan(options: Options): number {
   const { tracks, leftOut } = plannedFor(options);
-  if (leftOut.length > 0) print(`left out, for they do nothing here: ${leftOut.join(", ")}`);
+  if (leftOut.length > 0)
+    print(`skipping actions that chaos runs do not support: ${leftOut.join(", ")}`);
   for (const { fromMs, untilMs, fault } of tracks.flat().toSorted((a, b) => a.fromMs - b.fromMs)) {
     const [from, until] = [fromMs, untilMs].map((ms) => (ms / 1000).toFixed(1).padStart(7));
     print(`${from} s to ${until} s  ${describeFault(fault)}`);

@@ -1,4 +1,4 @@
-/** What an operator does about a member that lost its directory (docs/membership.md). */
+/** Replaces a member that lost its data directory, as an operator would (docs/membership.md). */
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
 import type { Machine, Peer } from "./machine.ts";
@@ -10,8 +10,9 @@ interface Member extends Peer {
 }
 
 /**
- * Ends the node, removes the member, adds one anew for the same host, starts it, and lets it vote
- * once it has caught up. Whatever fails is tried again, after a look at what has become of it.
+ * Kills the node, removes its member, adds a learner on the same host, starts it, and promotes it
+ * once it has caught up. Each step is chosen from the current member list, so a failed step is
+ * retried.
  */
 export async function replaceMember(
   machine: Machine,

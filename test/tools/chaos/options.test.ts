@@ -1,7 +1,8 @@
+/** Tests the command-line parsing of `pnpm chaos`. */
 import { expect, test } from "vitest";
 import { readOptions } from "./options.ts";
 
-test("options are read, and a run is named by its seed", () => {
+test("readOptions parses the options and names the output directory after the seed", () => {
   expect(readOptions(["--minutes", "0.5", "--seed", "7", "--only", "kill,pause"])).toMatchObject({
     minutes: 0.5,
     seed: 7,
@@ -17,9 +18,9 @@ test.each([
   [["--seed", "-1"], "--seed"],
   [["--seed=-1"], 'cannot read --seed: expected a whole number from 0 to 4294967295, got "-1"'],
   [["--nodes", "2"], 'cannot read --nodes: expected a whole number from 3 to 9, got "2"'],
-  [["--only", "kill,rain"], "cannot read --only: expected some of partition"],
+  [["--only", "kill,rain"], "cannot read --only: expected one or more of partition"],
   [["--fast"], "--fast"],
   [["--actions", "nowhere.json"], "cannot read --actions: expected a file, got ENOENT"],
-])("%j is refused with a reason", (args, reason) => {
+])("readOptions rejects %j with an explanation", (args, reason) => {
   expect(() => readOptions(args)).toThrow(reason);
 });

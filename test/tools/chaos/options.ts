@@ -1,4 +1,4 @@
-/** The command line of `pnpm chaos`. */
+/** Parses the command line of `pnpm chaos`. */
 import { parseArgs } from "node:util";
 import type { TimedAction } from "@raftarium/faults";
 import { readActionFile } from "@raftarium/faults/action-file";
@@ -9,25 +9,25 @@ import { wholeNumber } from "../../support/command.ts";
 
 export const USAGE = `usage: pnpm chaos [options]
 
-Real raft-node processes, each on a host of its own, under every fault: killed, paused, cut off (two
-sides, one way, bridged), with packets lost, full disks and lost directories. Clients write down what
-they were answered; in the end all faults are healed, and the history, the acknowledged writes and the
-nodes' stores are judged.
+Injects faults into real raft-node processes, each on its own virtual host: kills, pauses, partitions
+(two-sided, one-way and bridged), packet loss, full disks and lost data directories. Clients record
+their requests and responses. At the end all faults are healed, and the history, the acknowledged
+writes and the nodes' stores are checked.
 
-  --minutes M   how long faults come (default 1); healing and judging take a little more
-  --seed S      which faults, and when (default: by chance, and printed)
-  --nodes N     3 to 9 (default 5)
-  --only KINDS  only these faults, as in kill,pause: of ${FAULT_KINDS.join(", ")}
-  --actions F   in place of a seed's faults, those of a list that was saved on the page
-  --plan        print the faults of this seed, and start nothing
-  --out DIR     where the history, its page and the nodes' logs go (default .raftarium/chaos-SEED)
-  --help        this text
+  --minutes M   how long to inject faults (default 1); healing and checking take a little longer
+  --seed S      seed of the fault schedule (default: a random seed, which is printed)
+  --nodes N     number of nodes, from 3 to 9 (default 5)
+  --only KINDS  inject only these faults, such as kill,pause. Kinds: ${FAULT_KINDS.join(", ")}
+  --actions F   take the faults from an action file saved in the web UI instead of from the seed
+  --plan        print the fault schedule without starting any node
+  --out DIR     directory for the history, its visualization and the logs (default .raftarium/chaos-SEED)
+  --help        print this help
 
-The same seed gives the same plan of faults; what the processes make of it differs each time. Ctrl-C
-ends a run early, with a verdict on what was seen so far. Needs Linux, root, ip and nft.
+The same seed gives the same fault schedule, but the processes behave differently in each run. Ctrl-C
+stops a run early and checks the results so far. The command requires Linux, root, ip and nft.
 
-Exit code 0: nothing was violated or lost, and no node ended by itself. 1: something was. 2: it could
-not be judged. 64: bad options.
+Exit codes: 0 if all checks passed; 1 after an invariant violation, a lost write or an unexpected exit
+of a node; 2 if the result is inconclusive; 64 for invalid options.
 `;
 
 export interface Options {
@@ -38,11 +38,11 @@ export interface Options {
   readonly nodes: number;
   readonly only: readonly FaultKind[];
   readonly out: string;
-  /** What was done by hand; null: the seed says what comes. */
+  /** The actions saved from the web UI, or null if the faults are generated from the seed. */
   readonly actions: readonly TimedAction[] | null;
 }
 
-/** What of it decides which faults come when. */
+/** Returns the options that determine the fault schedule. */
 export function planOptionsOf({ seed, nodes, minutes, only }: Options): PlanOptions {
   return { seed, hostCount: nodes, totalMs: minutes * 60_000, kinds: only };
 }
@@ -50,7 +50,7 @@ export function planOptionsOf({ seed, nodes, minutes, only }: Options): PlanOpti
 const SEED_MAX = 2 ** 32 - 1;
 const MINUTES_MAX = 24 * 60;
 
-/** @throws Error in words for the user. */
+/** @throws Error with a message for the user if an option is invalid */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
@@ -100,5 +100,7 @@ function readMinutes(text: string): number {
 function readKind(text: string): FaultKind {
   const kind = FAULT_KINDS.find((each) => each === text.trim());
   if (kind !== undefined) return kind;
-  throw new Error(`cannot read --only: expected some of ${FAULT_KINDS.join(", ")}, got "${text}"`);
+  throw new Error(
+    `cannot read --only: expected one or more of ${FAULT_KINDS.join(", ")}, got "${text}"`,
+  );
 }

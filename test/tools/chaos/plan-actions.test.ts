@@ -1,9 +1,10 @@
+/** Tests the conversion of actions saved from the web UI into a fault schedule. */
 import { CUT, NO_DISK_FAULT, NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { planActions } from "./plan-actions.ts";
 import { describeFault } from "./plan.ts";
 
-/** One action a second, as the faults that they come to. */
+/** Schedules one action per second and returns descriptions of the resulting faults. */
 function planOf(...actions: readonly ClusterAction[]) {
   const timed = actions.map((action, at) => ({ atUs: at * 1_000_000, action }));
   const { tracks, leftOut } = planActions(timed);
@@ -13,7 +14,7 @@ function planOf(...actions: readonly ClusterAction[]) {
   return { faults, leftOut };
 }
 
-test("what was done by hand becomes faults, each until it was undone, or to the end", () => {
+test("each saved action becomes a fault that lasts until it is undone or the run ends", () => {
   const { faults, leftOut } = planOf(
     { kind: "crash", nodeId: 1 },
     { kind: "partition", groups: [[2], [1, 3]] },
@@ -30,13 +31,13 @@ test("what was done by hand becomes faults, each until it was undone, or to the 
   expect(leftOut).toEqual(["step"]);
 });
 
-test("links that were cut together are a cut between sides, or one way", () => {
+test("a set of faulty links becomes a partition, a one-way cut or packet loss", () => {
   const link = (source: number, target: number, fault = CUT) => ({ ...fault, source, target });
   const both = [link(1, 2), link(2, 1), link(1, 3), link(3, 1), link(2, 3, NO_LINK_FAULT)];
   expect(planOf({ kind: "links", links: both }).faults).toEqual(["0 to 5: cut: 1 | 2 3"]);
   const deaf = [link(2, 1), link(3, 1)];
   expect(planOf({ kind: "links", links: deaf }).faults).toEqual([
-    "0 to 5: one-way cut: 2 3 not heard by 1",
+    "0 to 5: one-way cut: 2 3 cannot reach 1",
   ]);
   const lossy = deaf.map((each) => ({ ...each, cut: false, dropRate: 0.2 }));
   expect(planOf({ kind: "links", links: lossy }).faults).toEqual(["0 to 5: 20 % of packets lost"]);

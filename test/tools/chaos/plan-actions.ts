@@ -1,27 +1,27 @@
-/** What was done by hand on the page, as a plan of faults: each from its beginning to its end. */
+/** Converts a list of actions saved from the web UI into a fault schedule. */
 import { isFaulty, type ClusterAction, type LinkView, type TimedAction } from "@raftarium/faults";
 import { linkKey, partitionGroups } from "@raftarium/observer";
 import { planOptionsOf, type Options } from "./options.ts";
 import { planFaults, type ChaosFault, type PlannedFault } from "./plan.ts";
 
-/** What has no end in the list lasts so long. */
+/** A fault that no action undoes ends this long after the last action. */
 const LASTING_MS = 5000;
 
 export interface ActionPlan {
-  /** One list for each thing that can be broken by itself. */
+  /** One list of faults for each resource that can fail independently. */
   readonly tracks: readonly (readonly PlannedFault[])[];
-  /** Kinds of actions that do nothing to processes on hosts of their own. */
+  /** The kinds of actions that were skipped because a chaos run cannot perform them. */
   readonly leftOut: readonly ClusterAction["kind"][];
 }
 
 interface Change {
-  /** What it is about: one fault at a time. */
+  /** The affected resource, which has at most one fault at a time. */
   readonly track: string;
-  /** null: it is well again. */
+  /** The new fault, or null if the action heals the resource. */
   readonly fault: ChaosFault | null;
 }
 
-/** What links that are cut come to; null: nothing that can be cut here. */
+/** Converts cut links into a partition or a one-way cut. Returns null if they form neither. */
 function cutsOf(links: readonly LinkView[]): ChaosFault | null {
   const cut = links.filter((link) => link.cut);
   const hosts = [...new Set(links.flatMap(({ source, target }) => [source, target]))];
@@ -34,7 +34,10 @@ function cutsOf(links: readonly LinkView[]): ChaosFault | null {
   return isOneWay ? { kind: "one-way", sources, targets } : null;
 }
 
-/** null: it can't be done here. */
+/**
+ * Converts an action into a change of faults. Returns null if a chaos run cannot perform the
+ * action.
+ */
 function changeOf(action: ClusterAction): Change | null {
   switch (action.kind) {
     case "crash":
@@ -89,7 +92,7 @@ export function planActions(actions: readonly TimedAction[]): ActionPlan {
     const track = tracks.get(change.track) ?? [];
     tracks.set(change.track, track);
     const last = track.at(-1);
-    // One thing has one fault at a time: the next change ends the one before.
+    // A track has one fault at a time, so each change ends the previous fault.
     if (last !== undefined)
       track[track.length - 1] = { ...last, untilMs: Math.min(last.untilMs, atMs) };
     if (change.fault !== null) {
@@ -111,7 +114,10 @@ export interface Planned {
   readonly leftOut: ActionPlan["leftOut"];
 }
 
-/** From the list of actions that was named, or else from the seed. */
+/**
+ * Returns the fault schedule from the `--actions` file if one was given, and otherwise from the
+ * seed.
+ */
 export function plannedFor(options: Options): Planned {
   const planned = planOptionsOf(options);
   if (options.actions === null) {

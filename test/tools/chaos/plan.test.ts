@@ -1,16 +1,17 @@
+/** Tests the generation of fault schedules from a seed. */
 import { expect, test } from "vitest";
 import { describeFault, FAULT_KINDS, planFaults } from "./plan.ts";
 
 const hostCount = 5;
 const totalMs = 600_000;
 
-test("a seed always gives the same faults, and another seed others", () => {
+test("the same seed gives the same fault schedule, and another seed gives a different one", () => {
   const plan = planFaults({ seed: 7, hostCount, totalMs });
   expect(planFaults({ seed: 7, hostCount, totalMs })).toEqual(plan);
   expect(planFaults({ seed: 8, hostCount, totalMs })).not.toEqual(plan);
 });
 
-test("within ten minutes every kind of fault comes, one after the other in each track", () => {
+test("a ten-minute schedule contains every kind of fault, with no overlap within a track", () => {
   const tracks = planFaults({ seed: 1, hostCount, totalMs });
   const kinds = new Set(tracks.flat().map(({ fault }) => fault.kind));
   expect([...kinds].toSorted()).toEqual(FAULT_KINDS.toSorted());
@@ -26,7 +27,7 @@ test("within ten minutes every kind of fault comes, one after the other in each 
 });
 
 test.each([3, 4, 9])(
-  "cuts among %i hosts have somebody on each side, a bridge on both",
+  "a partition of %i hosts has hosts on each side, and only a bridge shares a host between sides",
   (count) => {
     const kinds = ["partition", "bridge", "one-way"] as const;
     const all = Array.from({ length: count }, (_, index) => index + 1);
@@ -47,7 +48,7 @@ test.each([3, 4, 9])(
   },
 );
 
-test("a fault is named by the host that it hit, which may be another than was planned", () => {
+test("describeFault names the host that was actually affected, which may differ from the planned one", () => {
   const fault = { kind: "pause", target: 2 } as const;
   expect(describeFault(fault)).toBe("host 2 paused");
   expect(describeFault(fault, 3)).toBe("host 3 paused");

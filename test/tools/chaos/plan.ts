@@ -1,16 +1,16 @@
-/** Which faults come when: a seed gives the same plan every time. */
+/** Generates the fault schedule of a chaos run. The same seed always gives the same schedule. */
 import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 
-/** A host, from 1 up, or whoever leads when it comes to it. */
+/** A host id, starting at 1, or the host that is the leader when the fault begins. */
 export type Target = number | "leader";
 
 export type ChaosFault =
-  /** Hosts on different sides don't reach each other. */
+  /** Hosts on different sides cannot reach each other. */
   | { readonly kind: "partition"; readonly sides: readonly (readonly number[])[] }
-  /** The same, but one host stands on both sides. */
+  /** A partition in which one host is on both sides. */
   | { readonly kind: "bridge"; readonly sides: readonly (readonly number[])[] }
-  /** What these send does not arrive at those; the other way it does. */
+  /** Packets from `sources` to `targets` are dropped. The opposite direction is unaffected. */
   | {
       readonly kind: "one-way";
       readonly sources: readonly number[];
@@ -18,26 +18,29 @@ export type ChaosFault =
     }
   | { readonly kind: "isolate"; readonly target: Target }
   | { readonly kind: "loss"; readonly percent: number }
-  /** SIGKILL, and a new start at the end. */
+  /** The node is killed with SIGKILL and restarted when the fault ends. */
   | { readonly kind: "kill"; readonly target: Target }
-  /** SIGSTOP, and SIGCONT at the end. */
+  /** The node is paused with SIGSTOP and resumed with SIGCONT when the fault ends. */
   | { readonly kind: "pause"; readonly target: Target }
   | { readonly kind: "full-disk"; readonly target: Target }
-  /** Its directory is lost; an operator removes the member and adds it anew. */
+  /** The node loses its data directory. The member is then removed and added again. */
   | { readonly kind: "replace"; readonly target: Target }
-  /** Its directory is lost, and it is started as if nothing had been; replaced at the end. */
+  /**
+   * The node loses its data directory and restarts under its old id. It is replaced when the fault
+   * ends.
+   */
   | { readonly kind: "wipe"; readonly target: Target }
   /**
-   * The worst that a lost directory can do: some are cut off while the others, just enough of them,
-   * acknowledge writes; then one of these is wiped, and finds itself with those that lag behind. If
-   * it votes, they forget the writes. Replaced at the end.
+   * The worst case of a lost data directory. The `lagging` hosts are partitioned while a bare
+   * majority acknowledges writes. One node of that majority is then wiped and connected only to the
+   * lagging hosts. If it votes, acknowledged writes are lost. It is replaced when the fault ends.
    */
   | { readonly kind: "wipe-and-cut"; readonly lagging: readonly number[]; readonly target: number };
 
 export type FaultKind = ChaosFault["kind"];
 
 export interface PlannedFault {
-  /** Milliseconds since the beginning. */
+  /** Milliseconds since the start of the run. */
   readonly fromMs: number;
   readonly untilMs: number;
   readonly fault: ChaosFault;
@@ -45,12 +48,15 @@ export interface PlannedFault {
 
 interface Track {
   readonly kinds: readonly FaultKind[];
-  /** Before each fault. Below zero is none at all: one kind of cut may turn into another. */
+  /**
+   * The range of the gap before each fault. A negative sample means no gap, so that one partition
+   * can directly follow another.
+   */
   readonly restMs: readonly [number, number];
   readonly lastingMs: readonly [number, number];
 }
 
-/** Faults of one track follow each other; those of different tracks come together as they may. */
+/** Faults on the same track run one after another. Faults on different tracks may overlap. */
 const TRACKS: readonly Track[] = [
   {
     kinds: ["partition", "one-way", "bridge", "isolate", "wipe-and-cut"],
@@ -64,20 +70,20 @@ const TRACKS: readonly Track[] = [
 
 export const FAULT_KINDS: readonly FaultKind[] = TRACKS.flatMap(({ kinds }) => kinds);
 
-/** One in so many lasts so much longer. */
+/** One fault in `LONG_ONE_IN` lasts `LONG_FACTOR` times as long. */
 const LONG_ONE_IN = 8;
 const LONG_FACTOR = 5;
 
 export interface PlanOptions {
   readonly seed: number;
   readonly hostCount: number;
-  /** No fault begins or goes on after that. */
+  /** The length of the schedule. No fault starts or continues after this time. */
   readonly totalMs: number;
-  /** All that may come. */
+  /** The kinds of faults to use. Defaults to all kinds. */
   readonly kinds?: readonly FaultKind[];
 }
 
-/** One list for each track, by time. */
+/** Returns one list of faults per track, in chronological order. */
 export function planFaults({
   seed,
   hostCount,
@@ -95,7 +101,7 @@ export function planFaults({
       const fromMs = atMs + Math.max(0, random.integer(...track.restMs));
       const factor = random.integer(1, LONG_ONE_IN) === 1 ? LONG_FACTOR : 1;
       atMs = fromMs + random.integer(...track.lastingMs) * factor;
-      // Each kind once before one comes again.
+      // Use every kind once before repeating any.
       if (deck.length === 0) deck = shuffled(possible, random);
       const fault = faultOf(deck.pop() as FaultKind, hostCount, random);
       if (fromMs >= totalMs) return planned;
@@ -107,10 +113,10 @@ export function planFaults({
 function faultOf(kind: FaultKind, hostCount: number, random: Random): ChaosFault {
   const hosts = Array.from({ length: hostCount }, (_, index) => index + 1);
   const mixed = shuffled(hosts, random);
-  // Somebody is on each side.
+  // Each side gets at least one host.
   const middle = random.integer(1, hostCount - 1);
   const [left, right] = [mixed.slice(0, middle), mixed.slice(middle)];
-  // Every other fault hits the leader, where it hurts.
+  // On average, half of the faults target the leader, where they have the most impact.
   const target = random.integer(0, 1) === 0 ? "leader" : (mixed[0] as number);
   switch (kind) {
     case "partition":
@@ -149,9 +155,9 @@ function shuffled<Item>(items: readonly Item[], random: Random): Item[] {
 const all = (hosts: readonly number[]): string => hosts.toSorted((a, b) => a - b).join(" ");
 
 /**
- * In words.
+ * Returns a short description of a fault.
  *
- * @param hit the host that was hit in the end, if it is known
+ * @param actualHost the host that the fault was applied to, if known
  */
 export function describeFault(fault: ChaosFault, hit?: number): string {
   const name = (target: Target): string => {
@@ -164,9 +170,9 @@ export function describeFault(fault: ChaosFault, hit?: number): string {
     case "bridge":
       return `bridge: ${fault.sides.map(all).join(" | ")}`;
     case "one-way":
-      return `one-way cut: ${all(fault.sources)} not heard by ${all(fault.targets)}`;
+      return `one-way cut: ${all(fault.sources)} cannot reach ${all(fault.targets)}`;
     case "isolate":
-      return `${name(fault.target)} cut off`;
+      return `${name(fault.target)} isolated`;
     case "loss":
       return `${fault.percent} % of packets lost`;
     case "kill":
@@ -180,6 +186,6 @@ export function describeFault(fault: ChaosFault, hit?: number): string {
     case "wipe":
       return `${name(fault.target)} wiped and restarted`;
     case "wipe-and-cut":
-      return `${name(fault.target)} wiped and left with who lags behind: ${all(fault.lagging)}`;
+      return `${name(fault.target)} wiped and connected only to lagging hosts: ${all(fault.lagging)}`;
   }
 }

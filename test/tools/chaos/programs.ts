@@ -1,6 +1,6 @@
 /**
- * Programs that live on keys: 1,000 watches, and 100 clients that take turns with locks. They ask whichever
- * node answers.
+ * A workload of 1,000 watches and 100 clients that contend for locks. All of them fail over among
+ * the nodes.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { setMaxListeners } from "node:events";
@@ -15,9 +15,9 @@ const LOCKS = 10;
 const TTL_SECONDS = 3;
 const LOCK_PATIENCE_MS = 20_000;
 const WORK_MS = 300;
-/** They come one after the other, within this time. */
+/** The starts of the clients are spread over this time. */
 const BEGIN_MS = 5000;
-/** After the last write all must have heard of it within this time. */
+/** After the last write, every watch must receive its events within this time. */
 const HEAR_MS_MAX = 20_000;
 const EXAMPLES = 3;
 
@@ -34,19 +34,21 @@ export class Programs {
   readonly #lockLoops: readonly Promise<void>[];
   readonly #ending = new AbortController();
   #isStopping = false;
-  /** Who has each lock, as far as they know; the fence of the last who had it. */
+  /**
+   * The client that believes it holds each lock. `#fences` has each lock's latest fencing token.
+   */
   readonly #holders = new Map<string, number>();
   readonly #fences = new Map<string, bigint>();
   readonly #wrong: string[] = [];
   lockedCount = 0;
 
-  /** @param revision of the store now */
+  /** @param revision the current revision of the store */
   constructor(client: RaftClient, revision: number, hostCount: number) {
     this.#client = client;
     this.#firstRevision = revision + 1;
     setMaxListeners(0, this.#ending.signal);
     this.#watchings = Array.from({ length: WATCHES }, (_, at) => {
-      // Of one host's writes about every hundredth.
+      // Each prefix matches about 1 % of one host's writes.
       const prefix = `${ONCE_PREFIX}${(at % hostCount) + 1}-${10 + (at % 90)}`;
       return { prefix, events: [] };
     });
@@ -65,7 +67,7 @@ export class Programs {
   async #watch({ prefix, events }: Watching): Promise<void> {
     const options = {
       key: bytesOf(prefix),
-      // ':' comes after '9'.
+      // ':' sorts directly after '9', so the range covers every numeric suffix.
       rangeEnd: bytesOf(`${prefix}:`),
       fromRevision: BigInt(this.#firstRevision),
       signal: this.#ending.signal,
@@ -76,7 +78,7 @@ export class Programs {
         events.push({ revision: Number(revision), key: textOf(key), value });
       }
     } catch (error) {
-      this.#wrong.push(`a watch of ${prefix} ended: ${(error as Error).message}`);
+      this.#wrong.push(`the watch on ${prefix} failed: ${(error as Error).message}`);
     }
   }
 
@@ -102,11 +104,14 @@ export class Programs {
     const other = this.#holders.get(name);
     if (other !== undefined) {
       this.#wrong.push(
-        `clients ${other} and ${user} both have the lock ${name}, by leases that live`,
+        `clients ${other} and ${user} both hold the lock ${name} with unexpired leases`,
       );
     }
     const before = this.#fences.get(name) ?? 0n;
-    if (fence <= before) this.#wrong.push(`the lock ${name} has fence ${fence} after ${before}`);
+    if (fence <= before)
+      this.#wrong.push(
+        `the fencing token of lock ${name} did not increase: ${fence} followed ${before}`,
+      );
     this.#holders.set(name, user);
     this.#fences.set(name, fence);
   }
@@ -115,16 +120,17 @@ export class Programs {
     if (this.#holders.get(name) === user) this.#holders.delete(name);
   }
 
-  /** Ends the lock users; the watches go on until they are judged. */
+  /** Stops the lock clients. The watches keep running until `check` is called. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await Promise.all(this.#lockLoops);
   }
 
   /**
-   * What is wrong, as sentences.
+   * Waits for the watches to catch up, stops them, and returns descriptions of the watch and lock
+   * violations.
    *
-   * @param written all that the watched keys hold: each was written once
+   * @param written the final contents of the watched keys, each of which was written once
    */
   async judge(written: readonly (Written & { readonly revision: number })[]): Promise<string[]> {
     const byRevision = new Map(written.map((one) => [one.revision, [one]]));
@@ -142,12 +148,12 @@ export class Programs {
     await Promise.all(this.#watchLoops);
     const problems = this.#watchings.flatMap(({ prefix, events }) => {
       const wants = ({ key }: Written): boolean => key.startsWith(prefix);
-      const judge = new WatchJudge(
+      const checker = new WatchJudge(
         this.#firstRevision,
         (revision) => byRevision.get(revision) ?? [],
         wants,
       );
-      return judge.heard(events) ?? judge.passed(last) ?? [];
+      return checker.heard(events) ?? checker.passed(last) ?? [];
     });
     const all = [...this.#wrong, ...problems];
     return all.length <= EXAMPLES

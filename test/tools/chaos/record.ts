@@ -1,4 +1,4 @@
-/** What a run remembers while it goes on, by one clock. */
+/** Records the faults, unexpected exits and availability of a chaos run against one clock. */
 import type { FaultBand } from "@raftarium/linearizability";
 import { Availability } from "./availability.ts";
 
@@ -6,11 +6,13 @@ const BEAT_MS = 20;
 
 export class Record {
   availability = new Availability();
-  /** In the order in which they began; `to` is null while it goes on. */
+  /** The faults in the order in which they began. `to` is null while a fault is active. */
   readonly faults: { readonly label: string; readonly from: number; to: number | null }[] = [];
-  /** Why nodes ended that nobody had ended: the first words of each kind, and how often. */
+  /**
+   * The unexpected exits, grouped by reason, with the first message and the count of each group.
+   */
   readonly endings = new Map<string, { readonly why: string; count: number }>();
-  /** For how long this process itself stood still: a busy machine makes everybody wait. */
+  /** The longest event loop stall of this process, which shows how overloaded the host was. */
   longestStallMs = 0;
   #startNs = process.hrtime.bigint();
   readonly #beat: NodeJS.Timeout;
@@ -24,7 +26,7 @@ export class Record {
     }, BEAT_MS);
   }
 
-  /** Time is counted from now on; what was before is forgotten. */
+  /** Restarts the clock and resets the availability and stall statistics. */
   begin(): void {
     this.#startNs = process.hrtime.bigint();
     this.availability = new Availability();
@@ -34,14 +36,17 @@ export class Record {
   readonly nowNs = (): number => Number(process.hrtime.bigint() - this.#startNs);
   readonly nowMs = (): number => this.nowNs() / 1e6;
 
-  /** Something is wrong from now on, until what is handed back is called. */
+  /** Records the start of a fault and returns a function that records its end. */
   fault(label: string): () => void {
     const band: FaultBand & { to: number | null } = { label, from: this.nowNs(), to: null };
     this.faults.push(band);
     return () => void (band.to = this.nowNs());
   }
 
-  /** Returns whether it is the first of its kind: words that differ in numbers only are one. */
+  /**
+   * Records an unexpected exit, and returns true if its reason is new. Reasons that differ only in
+   * numbers count as the same.
+   */
   endedByItself(why: string): boolean {
     const kind = why.replaceAll(/\d+/g, "N");
     const known = this.endings.get(kind);

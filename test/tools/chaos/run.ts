@@ -1,6 +1,6 @@
 /**
- * A run of `pnpm chaos`, in namespaces of its own: starts the nodes and their clients, lets the
- * faults come, heals everything, and judges. main.ts starts it.
+ * One run of `pnpm chaos`: starts the nodes and the workloads, injects the faults, heals them and
+ * checks the results. main.ts starts this file in new namespaces.
  */
 import { mkdirSync } from "node:fs";
 import { resolve } from "node:path";
@@ -20,7 +20,7 @@ import { report, summaryOf } from "./summary.ts";
 import { OnceWriters } from "./writers.ts";
 
 const START_MS_MAX = 60_000;
-/** What was begun must end before all is judged: a member that is being replaced, say. */
+/** The time allowed after the schedule for unfinished recovery work, such as replacing a member. */
 const HEAL_MS_MAX = 60_000;
 const PROGRESS_MS_MIN = 5000;
 const PROGRESS_LINES = 30;
@@ -29,7 +29,7 @@ const NOT_JUDGED = 2;
 const stopping = stopOnSignals();
 process.exit(
   await main(JSON.parse(process.argv[2] ?? "") as Options).catch((error: unknown) => {
-    print(`could not be judged: ${(error as Error).stack ?? String(error)}`);
+    print(`inconclusive: ${(error as Error).stack ?? String(error)}`);
     return NOT_JUDGED;
   }),
 );
@@ -39,7 +39,9 @@ async function main(options: Options): Promise<number> {
   const minutes = Math.round(plannedFor(options).totalMs / 6000) / 10;
   const directory = resolve(options.out);
   mkdirSync(directory, { recursive: true });
-  print(`seed ${seed}: ${minutes} min of faults for ${nodes} nodes; Ctrl-C ends it early`);
+  print(
+    `seed ${seed}: injecting faults into ${nodes} nodes for ${minutes} min; press Ctrl-C to stop early`,
+  );
   const record = new Record();
   const cluster = await startChaosCluster(directory, nodes, record);
   const startedMs = performance.now();
@@ -48,7 +50,7 @@ async function main(options: Options): Promise<number> {
   if (revision === null) {
     await cluster.stop();
     await cluster.close(true);
-    print(`could not be judged: the nodes did not all serve; their logs are in ${directory}`);
+    print(`inconclusive: some nodes did not start serving; their logs are in ${directory}`);
     return NOT_JUDGED;
   }
   await untilQuiet(cluster.anyNode, isLate);
@@ -62,7 +64,7 @@ async function main(options: Options): Promise<number> {
   await letFaultsCome(options, cluster, record, writers);
   const summary = summaryOf(record, sharers, writers, programs);
   await Promise.all([sharers.stop(), writers.stop(), programs.stop()]);
-  print("all is healed; judging");
+  print("All faults are healed. Checking the results.");
   const judged = await judgeCluster(cluster, sharers, writers, programs);
   await cluster.stop();
   record.stop();
@@ -78,7 +80,7 @@ async function main(options: Options): Promise<number> {
   return code;
 }
 
-/** Resolves when the last one is over, or after a signal, with everything healed. */
+/** Runs the fault schedule until it ends or a signal arrives, and then heals the network. */
 async function letFaultsCome(
   options: Options,
   cluster: ChaosCluster,
@@ -95,7 +97,7 @@ async function letFaultsCome(
   const followTrack = async (track: readonly PlannedFault[]): Promise<void> => {
     for (const { fromMs, untilMs, fault } of track) {
       await until(fromMs);
-      // One before may have taken longer than planned.
+      // The previous fault may have taken longer than planned.
       const beginMs = record.nowMs();
       if (stopping.aborted || beginMs >= totalMs) return;
       const begun = await beginFault(fault, place);
@@ -119,13 +121,16 @@ async function letFaultsCome(
   await cluster.network.heal();
 }
 
-/** The first signal ends the faults, and all is judged; the second ends the process. */
+/**
+ * Returns a signal that aborts on the first SIGINT or SIGTERM, so that the run heals and checks.
+ * The second one exits the process.
+ */
 function stopOnSignals(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
       if (controller.signal.aborted) process.exit(NOT_JUDGED);
-      print("ending early: healing, then judging what was seen");
+      print("Stopping early: healing the faults, then checking the results so far.");
       controller.abort();
     });
   }

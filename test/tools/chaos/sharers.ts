@@ -1,4 +1,7 @@
-/** Clients that share keys and write down what they asked and were answered: the history. */
+/**
+ * A workload of clients that read and write shared keys and record a history for the
+ * linearizability checker.
+ */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Action, Operation, Outcome, Value } from "@raftarium/linearizability";
 import type { RaftClient } from "@raftarium/client";
@@ -8,13 +11,15 @@ import { ACTIONS, actionOf, remember } from "../../e2e/processes/actions.ts";
 import { carryOut } from "./carry-out.ts";
 
 const KEYS = 4;
-/** After so long they turn to new keys, so that no key has more operations than can be judged. */
+/**
+ * The clients switch to new keys at this interval, so that no key has too many operations to check.
+ */
 const KEYS_MS = 20_000;
-/** One in so many reads is of a key that was left behind. */
+/** One operation in this many picks a random epoch, to read keys that are no longer written. */
 const BACK_ONE_IN = 10;
 const REST_MS = 40;
 const REST_AFTER_REFUSAL_MS = 200;
-/** Who asks a node that answers nothing gives up. */
+/** The timeout of one operation, so that an unresponsive node does not block its client. */
 const PATIENCE_MS = 1000;
 const PATIENCE_AT_THE_END_MS = 10_000;
 
@@ -26,8 +31,8 @@ export class Sharers {
   readonly #loops: Promise<void>[];
 
   /**
-   * @param clients one for each node; each asks that node only, whatever becomes of it
-   * @param nowNs of the history
+   * @param clients one client per node, which never fails over to another node
+   * @param nowNs the clock of the history
    */
   constructor(clients: readonly RaftClient[], seed: number, nowNs: () => number) {
     this.#clients = clients;
@@ -43,8 +48,8 @@ export class Sharers {
   }
 
   /**
-   * Reads each key once more through each node, until one read is not answered. Returns for how many
-   * nodes that was so.
+   * Reads every key once more through every node, stopping at a node's first failed read. Returns
+   * the number of nodes with a failed read.
    */
   async readAll(): Promise<number> {
     const keys = new Set(this.operations.flatMap(({ action }) => keyOf(action)));
@@ -68,7 +73,8 @@ export class Sharers {
       const epoch = Math.floor(this.#nowNs() / 1e6 / KEYS_MS);
       const back = random.integer(1, BACK_ONE_IN) === 1 ? random.integer(0, epoch) : epoch;
       const drawn = ACTIONS[random.integer(0, ACTIONS.length - 1)]!;
-      // Who was not answered looks what has become of it: that is when a node may know too little.
+      // After a failed operation, read the same key: that is when a node is most likely to return
+      // stale data.
       const key: string = unanswered ?? `shared-${back}-${random.integer(0, KEYS - 1)}`;
       const kind = unanswered !== null || back !== epoch ? "get" : drawn;
       const asked = actionOf(kind, key, `${hostId}.${round}`, seen.get(key) ?? null);

@@ -1,4 +1,4 @@
-/** Whether all nodes hold the same. */
+/** Waits for the nodes to converge and compares their key-value stores. */
 import { setTimeout as pause } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import type { RaftClient } from "@raftarium/client";
@@ -9,17 +9,17 @@ const LOOK_MS = 100;
 const QUIET_MS = 1000;
 
 /**
- * Waits until every node answers and has applied the same entries.
+ * Waits until every node serves a read at the same revision.
  *
- * @param clients one for each node
- * @returns the revision that all have; null if that did not come about in time
+ * @param clients one client per node
+ * @returns the common revision, or null on timeout
  */
 export async function untilAllServe(
   clients: readonly RaftClient[],
   isOver: () => boolean,
 ): Promise<bigint | null> {
   while (!isOver()) {
-    // Linearizable: a node that takes no part has no answer.
+    // The read is linearizable, so a node that is excluded from the cluster cannot serve it.
     const answers = await Promise.all(
       clients.map((client) => client.range({ key: bytesOf("anything") }, { timeoutMs: 2000 })),
     );
@@ -34,8 +34,8 @@ export async function untilAllServe(
 }
 
 /**
- * Waits until the log has not grown for a while. After a first start the cluster writes down by itself
- * which data directory each member has; only then is a lost one told from a new one.
+ * Waits until the log has stopped growing. After its first start, the cluster commits the id of
+ * each member's data directory. Only then can it tell a lost directory from a new one.
  */
 export async function untilQuiet(client: RaftClient, isOver: () => boolean): Promise<void> {
   let last = "";
@@ -53,7 +53,10 @@ export async function untilQuiet(client: RaftClient, isOver: () => boolean): Pro
   }
 }
 
-/** What is wrong, as sentences; null: a node did not answer. */
+/**
+ * Returns a description of each store that differs from the first, or null if a node did not
+ * respond.
+ */
 export async function compareStores(
   clients: readonly RaftClient[],
   revision: bigint,
@@ -66,7 +69,7 @@ export async function compareStores(
   );
 }
 
-/** Of all that a node itself holds at a revision. */
+/** Returns a hash of a node's local store at a revision, or null if a read fails. */
 async function digest(client: RaftClient, revision: bigint): Promise<string | null> {
   const hash = createHash("sha256");
   let from = "\0";

@@ -1,4 +1,4 @@
-/** What a run prints in the end. */
+/** Prints the final report of a chaos run. */
 import { relative } from "node:path";
 import { print } from "../../support/command.ts";
 import type { Verdict } from "./judge.ts";
@@ -14,7 +14,7 @@ const NOT_JUDGED = 2;
 
 const secondsOf = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
 
-/** Figures, a sentence each. */
+/** Returns the statistics of a run, one line each. */
 export function summaryOf(
   record: Record,
   { operations }: Sharers,
@@ -31,14 +31,14 @@ export function summaryOf(
     )
     .map(({ label }) => label);
   return [
-    `faults: ${record.faults.length}; a majority was joined for ${Math.round(joinedShare * 100)} % of the time`,
-    `${answered} of ${operations.length} operations on shared keys answered; ` +
-      `${acknowledged.size} more writes acknowledged, ${repeatedCount} of them sent more than once`,
-    `watches heard of ${heardCount} changes; locks were taken ${lockedCount} times`,
-    `longest time without a write while a majority was joined: ${secondsOf(longest.lastingMs)}, ` +
-      `from ${secondsOf(longest.fromMs)} on (${during.join(", ") || "no fault"})`,
-    `after 99 of 100 changes the next write came within ${secondsOf(recoveryMs99)}`,
-    `this process itself stood still for up to ${secondsOf(record.longestStallMs)}`,
+    `faults: ${record.faults.length}; a quorum was connected for ${Math.round(joinedShare * 100)} % of the time`,
+    `${answered} of ${operations.length} operations on shared keys succeeded; ` +
+      `${acknowledged.size} writes to unique keys were acknowledged, and ${repeatedCount} were retried in a session`,
+    `watches received ${heardCount} events; locks were acquired ${lockedCount} times`,
+    `longest time without a write while a quorum was connected: ${secondsOf(longest.lastingMs)}, ` +
+      `starting at ${secondsOf(longest.fromMs)} (${during.join(", ") || "no fault"})`,
+    `p99 time from the start or end of a fault to the next write: ${secondsOf(recoveryMs99)}`,
+    `longest event loop stall of the test process: ${secondsOf(record.longestStallMs)}`,
   ];
 }
 
@@ -50,30 +50,30 @@ interface Report {
   readonly verdicts: readonly Verdict[];
 }
 
-/** Prints all of it. Returns the exit code. */
+/** Prints the statistics and verdicts, and returns the exit code. */
 export function report({ options, directory, summary, record, verdicts }: Report): number {
   const endings = [...record.endings.values()].map(
     ({ why, count }) =>
-      `nodes ended by themselves, ${count === 1 ? "once" : `${count} times`}: ${why}`,
+      `a node exited unexpectedly ${count === 1 ? "once" : `${count} times`}: ${why}`,
   );
   const wrong = [...verdicts.flatMap(({ wrong }) => wrong), ...endings];
   const unjudged = verdicts.flatMap(({ unjudged }) => unjudged);
   for (const line of summary) print(line);
-  for (const line of wrong) print(`WRONG: ${line}`);
-  for (const line of unjudged) print(`could not be judged: ${line}`);
+  for (const line of wrong) print(`VIOLATION: ${line}`);
+  for (const line of unjudged) print(`inconclusive: ${line}`);
   if (wrong.length + unjudged.length === 0) {
-    print("nothing was violated, nothing lost, and no node ended by itself");
+    print("No invariant was violated, no write was lost, and no node exited unexpectedly.");
   }
   const code = wrong.length > 0 ? VIOLATED : unjudged.length > 0 ? NOT_JUDGED : 0;
   const { seed, minutes, nodes, only } = options;
   const few = only.length < FAULT_KINDS.length ? ` --only ${only.join(",")}` : "";
   print(
-    `the history, its page, and the nodes' logs${code === 0 ? "" : " and data"}: ${relative("", directory)}`,
+    `The history, its visualization and the nodes' logs${code === 0 ? "" : " and data"} are in ${relative("", directory)}`,
   );
-  // A list of actions says itself what comes.
+  // The seed does not reproduce a run whose faults came from an actions file.
   if (options.actions === null) {
     print(
-      `the same faults again: pnpm chaos --minutes ${minutes} --seed ${seed} --nodes ${nodes}${few}`,
+      `To repeat this fault schedule, run: pnpm chaos --minutes ${minutes} --seed ${seed} --nodes ${nodes}${few}`,
     );
   }
   return code;

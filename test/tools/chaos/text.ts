@@ -1,4 +1,7 @@
-/** Keys and values exactly as they are: those of @raftarium/bytes are for people. */
+/**
+ * Converts keys and values to and from plain UTF-8. The functions of @raftarium/bytes are meant for
+ * display instead.
+ */
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 

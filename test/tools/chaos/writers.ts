@@ -1,16 +1,22 @@
 /**
- * Writes that are never overwritten: each acknowledged one must be there in the end, and none may
- * have been carried out twice.
+ * A workload that writes each key only once. At the end, every acknowledged write must be present,
+ * and no write may have been applied twice.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { WatchedEvent } from "@raftarium/checker";
 import { openSession, type RaftClient, type WriteSession } from "@raftarium/client";
 import { bytesOf, textOf } from "./text.ts";
 
-/** A new write begins so often at each node, answered or not: who waits would see no recovery. */
+/**
+ * The interval between writes to each node. The load is open-loop, because a blocked client would
+ * not notice when the cluster recovers.
+ */
 const EVERY_MS = 100;
 const PATIENCE_MS = 1000;
-/** In a session it is sent again and again, and so has an end that is known. */
+/**
+ * The timeout of a write in a session, which is deduplicated and can be retried until its outcome
+ * is known.
+ */
 const SESSION_PATIENCE_MS = 30_000;
 const SESSION_REST_MS = 50;
 const PAGE = 1000n;
@@ -21,16 +27,16 @@ const valueOf = (key: string): string => `value of ${key}`;
 
 export class OnceWriters {
   readonly acknowledged = new Set<string>();
-  /** Of the writes in sessions, those that were sent more than once. */
+  /** The number of session writes that were sent more than once. */
   repeatedCount = 0;
   readonly #wrote: () => void;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[];
 
   /**
-   * @param clients one for each node
-   * @param anyNode asks whoever answers; it writes in sessions
-   * @param wrote called at each acknowledgement
+   * @param clients one client per node
+   * @param anyNode a client that fails over among all nodes, used for the session writes
+   * @param onAcknowledged called for each acknowledged write
    */
   constructor(clients: readonly RaftClient[], anyNode: RaftClient, wrote: () => void) {
     this.#wrote = wrote;
@@ -80,10 +86,13 @@ export class OnceWriters {
     return true;
   }
 
-  /** What the store holds of them. */
+  /** The workload's keys as `check` read them from the store. */
   readonly found: WatchedEvent[] = [];
 
-  /** What is wrong with the store, as sentences; null: it did not answer. */
+  /**
+   * Returns descriptions of lost, duplicated and altered writes, or null if the store did not
+   * respond.
+   */
   async judge(client: RaftClient): Promise<readonly string[] | null> {
     const missing = new Set(this.acknowledged);
     const wrong: string[] = [];
@@ -97,8 +106,9 @@ export class OnceWriters {
         from = textOf(key);
         this.found.push({ key: from, value: textOf(value), revision: Number(modRevision) });
         missing.delete(from);
-        if (version !== 1n) wrong.push(`${from} was written once and carried out ${version} times`);
-        if (textOf(value) !== valueOf(from)) wrong.push(`${from} holds what nobody wrote there`);
+        if (version !== 1n) wrong.push(`${from} was written once but applied ${version} times`);
+        if (textOf(value) !== valueOf(from))
+          wrong.push(`${from} has a value that was never written`);
       }
       if (!more) break;
       from += "\0";

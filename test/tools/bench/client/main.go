@@ -1,7 +1,7 @@
-// Closed-loop load by etcd's own client, for `pnpm bench --against etcd`: each client sends its next
-// request when the last one is answered. One JSON document on standard output says how it went.
+// A closed-loop load generator for `pnpm bench`, built on etcd's Go client. Each worker sends its next
+// request when it receives the previous response. The result is one JSON document on standard output.
 //
-// A client library spreads its requests over all the endpoints it is given, in turn.
+// Each etcd client distributes its requests over all endpoints round-robin.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// Shares no factor with the number of keys: all keys, in no order.
+// The stride is coprime with the number of keys, so every key is visited, in scattered order.
 const stride = 7919
 
 type result struct {
@@ -33,18 +33,18 @@ type result struct {
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "addresses, separated by commas")
+	endpoints := flag.String("endpoints", "", "comma-separated server addresses")
 	operation := flag.String("operation", "put", "put or get")
-	clients := flag.Int("clients", 1, "requests at a time")
-	clientsPerLibrary := flag.Int("share", 64, "clients that share the connections of one library")
-	duration := flag.Duration("duration", 4*time.Second, "how long")
-	valueBytes := flag.Int("value-bytes", 256, "of each put")
-	keys := flag.Int("keys", 10000, "different keys")
+	clients := flag.Int("clients", 1, "number of concurrent workers")
+	workersPerClient := flag.Int("share", 64, "number of workers that share one etcd client")
+	duration := flag.Duration("duration", 4*time.Second, "duration of the load")
+	valueBytes := flag.Int("value-bytes", 256, "size of each value")
+	keys := flag.Int("keys", 10000, "number of distinct keys")
 	flag.Parse()
 
-	libraries := make([]*clientv3.Client, (*clients+*clientsPerLibrary-1)/(*clientsPerLibrary))
-	for i := range libraries {
-		library, err := clientv3.New(clientv3.Config{
+	etcdClients := make([]*clientv3.Client, (*clients+*workersPerClient-1)/(*workersPerClient))
+	for i := range etcdClients {
+		etcdClient, err := clientv3.New(clientv3.Config{
 			Endpoints:   strings.Split(*endpoints, ","),
 			DialTimeout: 10 * time.Second,
 			Logger:      zap.NewNop(),
@@ -52,24 +52,24 @@ func main() {
 		if err != nil {
 			log.Fatalf("cannot connect to %s: %v", *endpoints, err)
 		}
-		defer library.Close()
-		libraries[i] = library
+		defer etcdClient.Close()
+		etcdClients[i] = etcdClient
 	}
 	value := strings.Repeat("x", *valueBytes)
-	send := func(library *clientv3.Client, key string) error {
+	send := func(etcdClient *clientv3.Client, key string) error {
 		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 		defer cancel()
 		if *operation == "get" {
-			_, err := library.Get(ctx, key)
+			_, err := etcdClient.Get(ctx, key)
 			return err
 		}
-		_, err := library.Put(ctx, key, value)
+		_, err := etcdClient.Put(ctx, key, value)
 		return err
 	}
-	// Connections are made by the first requests, which don't count.
-	for _, library := range libraries {
+	// The first requests open the connections and are not measured.
+	for _, etcdClient := range etcdClients {
 		for range strings.Split(*endpoints, ",") {
-			if err := send(library, "key-00000000"); err != nil {
+			if err := send(etcdClient, "key-00000000"); err != nil {
 				log.Fatalf("cannot %s at %s: %v", *operation, *endpoints, err)
 			}
 		}
@@ -84,7 +84,7 @@ func main() {
 		group.Go(func() {
 			for sent := time.Now(); sent.Before(until); sent = time.Now() {
 				key := fmt.Sprintf("key-%08d", next.Add(stride)%int64(*keys))
-				if err := send(libraries[i%len(libraries)], key); err != nil {
+				if err := send(etcdClients[i%len(etcdClients)], key); err != nil {
 					errors.Add(1)
 				} else {
 					latencies[i] = append(latencies[i], time.Since(sent))
