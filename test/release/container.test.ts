@@ -8,9 +8,9 @@ import { openNamespace, type Namespace } from "../e2e/network/namespace.ts";
 import { openNetwork } from "../e2e/network/network.ts";
 import { root } from "../e2e/package/installed.ts";
 import { eventually, type Running } from "../e2e/processes/spawn.ts";
-import { Image, whatBuildingLacks } from "./container.ts";
+import { Image, missingBuildPrerequisite } from "./container.ts";
 
-const missing = whatBuildingLacks();
+const missing = missingBuildPrerequisite();
 const directory = mkdtempSync(join(tmpdir(), "raftarium-container-"));
 let image: Image;
 
@@ -22,13 +22,13 @@ const containerTest = (name: string, run: () => Promise<void>): void =>
   test.skipIf(missing !== undefined)(missing === undefined ? name : `${name} (${missing})`, run);
 
 /** Waits for a container to exit with code 0 and returns its output. */
-async function said(container: Running): Promise<string> {
+async function outputOf(container: Running): Promise<string> {
   expect(await container.ended, container.output()).toBe(0);
   return container.output();
 }
 
 async function curl(namespace: Namespace, ...args: readonly string[]): Promise<void> {
-  await namespace.carryOut("curl", ["--silent", "--fail", "--output", "/dev/null", ...args]);
+  await namespace.exec("curl", ["--silent", "--fail", "--output", "/dev/null", ...args]);
 }
 
 containerTest(
@@ -48,11 +48,11 @@ containerTest(
     await expect(curl(namespace, new URL(address).origin)).rejects.toThrow();
     await curl(namespace, "--location", "--cookie", "", address);
     const [, ...health] = config.Healthcheck.Test;
-    expect(await said(image.execute(namespace, health))).toContain("127.0.0.1:7101");
-    expect(await said(image.execute(namespace, ["id", "-u"]))).not.toBe("0\n");
+    expect(await outputOf(image.execute(namespace, health))).toContain("127.0.0.1:7101");
+    expect(await outputOf(image.execute(namespace, ["id", "-u"]))).not.toBe("0\n");
     expect(await image.stop(playground)).toBe(0);
     expect(readFileSync(join(volume.source, "playground/members.json"), "utf8")).toContain("7101");
-    await expect(said(image.execute(namespace, health))).rejects.toThrow();
+    await expect(outputOf(image.execute(namespace, health))).rejects.toThrow();
   },
 );
 
@@ -69,13 +69,13 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
   const hosts = join(directory, "hosts");
   const lines = network.hosts.map(({ address }, index) => `${address} ${names[index]}\n`);
   writeFileSync(hosts, `127.0.0.1 localhost\n${lines.join("")}`);
-  const known = { source: hosts, target: "/etc/hosts" };
+  const hostsMount = { source: hosts, target: "/etc/hosts" };
   const nodes = network.hosts.map(({ namespace }, index) => {
     const name = names[index] ?? "";
     const source = join(directory, `${name}.yaml`);
     writeFileSync(source, compose.configs[name]?.content ?? "");
     const mounts = [
-      known,
+      hostsMount,
       image.volume(join(directory, name)),
       { source, target: "/etc/raftarium.yaml" },
     ];
@@ -91,14 +91,14 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
   }
   const endpoints = names.map((name) => `${name}:7101`).join(",");
   const client = ["client", "--endpoints", endpoints];
-  const ask = (...words: readonly string[]): Promise<string> =>
-    said(image.start(network.outside.namespace, [...client, ...words], [known]));
-  await ask("put", "fruit", "pear");
-  expect((await ask("status")).match(/leader|follower/g)?.toSorted()).toEqual([
+  const runClient = (...args: readonly string[]): Promise<string> =>
+    outputOf(image.start(network.outside.namespace, [...client, ...args], [hostsMount]));
+  await runClient("put", "fruit", "pear");
+  expect((await runClient("status")).match(/leader|follower/g)?.toSorted()).toEqual([
     "follower",
     "follower",
     "leader",
   ]);
   expect(await image.stop(nodes[0] as Running)).toBe(0);
-  expect(await ask("get", "fruit")).toBe("pear\n");
+  expect(await runClient("get", "fruit")).toBe("pear\n");
 });

@@ -8,8 +8,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chownSync, copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Namespace } from "../e2e/network/namespace.ts";
-import { whatIsMissing } from "../e2e/network/namespace.ts";
-import { packed, root } from "../e2e/package/installed.ts";
+import { missingPrerequisite } from "../e2e/network/namespace.ts";
+import { packTarball, root } from "../e2e/package/installed.ts";
 import { run, type Running } from "../e2e/processes/spawn.ts";
 
 const DEBIAN = "docker.io/library/debian:trixie-slim";
@@ -20,11 +20,11 @@ const MIRROR = "http://deb.debian.org/debian";
  * Returns a message that names the missing prerequisite for building an image, or undefined if all
  * are met.
  */
-export function whatBuildingLacks(): string | undefined {
+export function missingBuildPrerequisite(): string | undefined {
   const programs = ["buildah", "debootstrap"];
   const missing = programs.filter((program) => spawnSync(program, ["--version"]).error);
   if (missing.length > 0) return `building an image needs ${missing.join(" and ")}: install them`;
-  return whatIsMissing();
+  return missingPrerequisite();
 }
 
 interface Config {
@@ -64,10 +64,10 @@ export class Image {
     buildah("commit", node, NODE);
     const context = join(directory, "context");
     cpSync(join(root, "container"), context, { recursive: true });
-    copyFileSync(packed(directory), join(context, "raftarium-0.0.0.tgz"));
+    copyFileSync(packTarball(directory), join(context, "raftarium-0.0.0.tgz"));
     const file = join(context, "Containerfile");
-    const how = ["--isolation", "chroot", "--pull-never", "--format", "docker"];
-    buildah("build", ...how, "--tag", "raftarium", "--file", file, context);
+    const buildFlags = ["--isolation", "chroot", "--pull-never", "--format", "docker"];
+    buildah("build", ...buildFlags, "--tag", "raftarium", "--file", file, context);
     const inspected = buildah("inspect", "--type", "image", "localhost/raftarium");
     this.config = (JSON.parse(inspected) as { Docker: { config: Config } }).Docker.config;
     this.#files = buildah("mount", buildah("from", "--pull-never", "localhost/raftarium"));
@@ -102,8 +102,8 @@ export class Image {
       `exec chroot --userspec='${User}' '${files}' /usr/bin/env -i "$@"`,
     ].join("\n");
     const inside = ["sh", "-c", 'cd "$0" && exec "$@"', WorkingDir, ...command];
-    const apart = ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", script, "sh"];
-    const [program, ...args] = namespace.inside("unshare", [...apart, ...Env, ...inside]);
+    const unshareArgs = ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", script, "sh"];
+    const [program, ...args] = namespace.inside("unshare", [...unshareArgs, ...Env, ...inside]);
     return run(program, args);
   }
 
@@ -132,8 +132,8 @@ export class Image {
 
 /** Returns a Debian root file system: the one that `DEBIAN_ROOT` names, or else a new one. */
 function debianIn(directory: string): string {
-  const made = process.env["DEBIAN_ROOT"];
-  if (made !== undefined) return made;
+  const existing = process.env["DEBIAN_ROOT"];
+  if (existing !== undefined) return existing;
   const path = join(directory, "debian");
   execFileSync("debootstrap", ["--variant=minbase", "trixie", path, MIRROR], { stdio: "ignore" });
   return path;

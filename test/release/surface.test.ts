@@ -66,11 +66,12 @@ test("every released pnpm script still exists", () => {
 
 test("raft-client still accepts the released commands and options, and prints the released JSON fields", async () => {
   for (const [command, fields] of COMMANDS) {
-    const answer = await raftClient(command.split(" "));
-    for (const field of fields.split(" ")) expect(at(answer, field), command + field).toBeDefined();
+    const response = await raftClient(command.split(" "));
+    for (const field of fields.split(" "))
+      expect(at(response, field), command + field).toBeDefined();
   }
-  const answer = await raftClient(TXN.args);
-  for (const field of TXN.fields.split(" ")) expect(at(answer, field), field).toBeDefined();
+  const response = await raftClient(TXN.args);
+  for (const field of TXN.fields.split(" ")) expect(at(response, field), field).toBeDefined();
 });
 
 test("the playground still provides the released JSON fields, recordings and files", async () => {
@@ -145,10 +146,10 @@ test("the libraries still export the released names, and a program written again
     expect(exported, library).toEqual(expect.arrayContaining(names.match(/\w+/g) ?? []));
   }
   execFileSync("tsc", ["-b", "apps/raftarium", "test"], { cwd: root, stdio: "inherit" });
-  const said = execFileSync(process.execPath, [join(surface, "simulated.ts")], {
+  const output = execFileSync(process.execPath, [join(surface, "simulated.ts")], {
     encoding: "utf8",
   });
-  expect(said).toBe("all as it was\n");
+  expect(output).toBe("all as it was\n");
 });
 
 test("the protos have no breaking change since the last release", () => {

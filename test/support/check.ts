@@ -5,40 +5,40 @@
 import { spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
 
-interface Step {
+interface CheckStep {
   readonly name: string;
   readonly command: readonly [string, ...string[]];
-  readonly cure: string;
+  readonly hint: string;
 }
 
 const GENERATED = ":(glob)packages/*/src/gen/**";
 
-const steps: readonly Step[] = [
-  { name: "types", command: ["tsc", "-b"], cure: "fix the type errors" },
-  { name: "lint", command: ["oxlint", "--type-aware"], cure: "see the help of each lint rule" },
-  { name: "format", command: ["oxfmt", "--check", "."], cure: "run pnpm format" },
-  { name: "buf lint", command: ["buf", "lint"], cure: "fix the problems listed above" },
+const steps: readonly CheckStep[] = [
+  { name: "types", command: ["tsc", "-b"], hint: "fix the type errors" },
+  { name: "lint", command: ["oxlint", "--type-aware"], hint: "see the help of each lint rule" },
+  { name: "format", command: ["oxfmt", "--check", "."], hint: "run pnpm format" },
+  { name: "buf lint", command: ["buf", "lint"], hint: "fix the problems listed above" },
   {
     name: "buf format",
     command: ["buf", "format", "--diff", "--exit-code"],
-    cure: "run pnpm format",
+    hint: "run pnpm format",
   },
   {
     name: "repository conventions",
     command: ["vitest", "run", "--project", "repo"],
-    cure: "see ARCHITECTURE.md and CONTRIBUTING.md",
+    hint: "see ARCHITECTURE.md and CONTRIBUTING.md",
   },
-  ...breaking(),
-  { name: "generate", command: ["buf", "generate"], cure: "fix the protos" },
+  ...breakingChangeSteps(),
+  { name: "generate", command: ["buf", "generate"], hint: "fix the protos" },
   {
     name: "bundle the history viewer",
     command: [process.execPath, "packages/linearizability/bin/bundle-page.ts"],
-    cure: "fix packages/linearizability/page",
+    hint: "fix packages/linearizability/page",
   },
   {
     name: "generated code is up to date",
     command: ["git", "diff", "--exit-code", "--stat", "--", GENERATED],
-    cure: "run pnpm generate and commit the result",
+    hint: "run pnpm generate and commit the result",
   },
 ];
 
@@ -46,14 +46,14 @@ const steps: readonly Step[] = [
  * Returns a step that checks the protos against origin/main, or none if this clone lacks that
  * branch.
  */
-function breaking(): Step[] {
+function breakingChangeSteps(): CheckStep[] {
   const known = spawnSync("git", ["rev-parse", "--verify", "--quiet", "origin/main:buf.yaml"]);
   if (known.status !== 0) return [];
   return [
     {
       name: "buf breaking",
       command: ["buf", "breaking", "--against", ".git#ref=origin/main"],
-      cure: "keep the field numbers and names that were published",
+      hint: "keep the field numbers and names that were published",
     },
   ];
 }
@@ -66,14 +66,14 @@ export interface StepResult {
 
 /** Runs all steps, even if an earlier one failed. */
 export function runChecks(report: (line: string) => void): StepResult[] {
-  return steps.map(({ name, command, cure }) => {
+  return steps.map(({ name, command, hint }) => {
     const started = performance.now();
     const [program, ...args] = command;
     const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: "utf8" });
     const seconds = (performance.now() - started) / 1000;
     const passed = status === 0;
     report(`${passed ? "ok  " : "FAIL"} ${name} (${seconds.toFixed(1)} s)`);
-    if (!passed) report(`${stdout}${stderr}${error?.message ?? ""}\n     -> ${cure}`);
+    if (!passed) report(`${stdout}${stderr}${error?.message ?? ""}\n     -> ${hint}`);
     return { name, passed, seconds };
   });
 }

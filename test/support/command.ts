@@ -1,7 +1,7 @@
 /** Shared entry point of the test commands, which handles help, invalid options and exit codes. */
 
 /** The exit code for an invalid command line: EX_USAGE of sysexits.h. */
-const BAD_OPTIONS = 64;
+const EXIT_USAGE = 64;
 
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -42,7 +42,7 @@ export async function runCommand<Options extends { readonly help: boolean }>({
     options = readOptions(process.argv.slice(2));
   } catch (error) {
     process.stderr.write(`${(error as Error).message}\n\n${usage}`);
-    process.exitCode = BAD_OPTIONS;
+    process.exitCode = EXIT_USAGE;
     return;
   }
   if (options.help) print(usage);

@@ -35,7 +35,7 @@ export interface Report {
  */
 export function readReport(
   file: string,
-  where: string,
+  suffix: string,
 ): { passed: number; failed: readonly string[]; skipped: number } {
   let parsed: Report;
   try {
@@ -45,12 +45,13 @@ export function readReport(
   }
   const failures = parsed.testResults.flatMap(({ name, status, message, assertionResults }) => {
     const path = relative("", name);
-    const bad = assertionResults.filter((result) => result.status === "failed");
+    const failedTests = assertionResults.filter((result) => result.status === "failed");
     // A file that fails to load or to set up has no failed test, so it counts as one failure.
-    if (status === "failed" && bad.length === 0) return [`${path}${where}${reason(message, name)}`];
-    return bad.map(
+    if (status === "failed" && failedTests.length === 0)
+      return [`${path}${suffix}${formatReason(message, name)}`];
+    return failedTests.map(
       ({ fullName, failureMessages }) =>
-        `${path}: ${fullName}${where}${reason(failureMessages?.[0] ?? "", name)}`,
+        `${path}: ${fullName}${suffix}${formatReason(failureMessages?.[0] ?? "", name)}`,
     );
   });
   return {
@@ -65,7 +66,7 @@ export function readReport(
  * because often only the end of a long run's output is kept, and a rare failure is hard to
  * reproduce.
  */
-function reason(stack: string, testFile: string): string {
+function formatReason(stack: string, testFile: string): string {
   const text = stripVTControlCharacters(stack).trim();
   if (text === "") return "";
   const [first = ""] = text.split("\n");

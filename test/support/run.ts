@@ -10,7 +10,7 @@ import { resolve } from "node:path";
 import { bringBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
 import { runChecks } from "./check.ts";
 import { print } from "./command.ts";
-import { VERSION_TESTS, bringNodes } from "./node-versions.ts";
+import { VERSION_TESTS, installNodeVersions } from "./node-versions.ts";
 import { ProgressDisplay, formatDuration } from "./progress-display.ts";
 import type { Progress } from "./progress-reporter.ts";
 import { REPORTS, SUMMARY, readReport } from "./reports.ts";
@@ -34,7 +34,7 @@ const failureDetails: string[] = [];
 rmSync(REPORTS, { recursive: true, force: true });
 mkdirSync(REPORTS, { recursive: true });
 
-const nodeVersions = bringNodes();
+const nodeVersions = installNodeVersions();
 const browser = findBrowser() ?? (await bringBrowser());
 if (browser === null) {
   print(

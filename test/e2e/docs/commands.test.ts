@@ -6,7 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { networkTest } from "../network/network-test.ts";
-import { whatIsMissing } from "../network/namespace.ts";
+import { missingPrerequisite } from "../network/namespace.ts";
 import { eventually } from "../processes/spawn.ts";
 import { blocks, commandsOf, shellBlocks, type Block } from "./markdown.ts";
 import { Terminals } from "./terminal.ts";
@@ -14,7 +14,7 @@ import { Terminals } from "./terminal.ts";
 /** Matches the output with which a server announces that it is ready. */
 const READY = /"event":"listening"|Raftarium is ready at/;
 /** Reduces a simulation to two seeds; the docs run thousands. */
-const shortened = (command: string): string => command.replace(/--seeds \d+/, "--seeds 2");
+const withFewerSeeds = (command: string): string => command.replace(/--seeds \d+/, "--seeds 2");
 
 /** Returns a skip reason that names the first program of a block that is not installed, if any. */
 function missingProgram(block: Block): string | undefined {
@@ -28,27 +28,27 @@ function missingProgram(block: Block): string | undefined {
   return missing && `${missing} is not installed`;
 }
 
-async function type(terminals: Terminals, block: Block): Promise<void> {
+async function runBlock(terminals: Terminals, block: Block): Promise<void> {
   for (const command of commandsOf(block)) {
-    if (block.marks.has("terminals") || command.includes("# until Ctrl-C")) {
+    if (block.annotations.has("terminals") || command.includes("# until Ctrl-C")) {
       const running = terminals.start(command);
-      const said = (): string | undefined => {
+      const readyOutput = (): string | undefined => {
         const output = running.output();
-        return (block.marks.has("terminals") ? READY.test(output) : output !== "")
+        return (block.annotations.has("terminals") ? READY.test(output) : output !== "")
           ? output
           : undefined;
       };
       const ended = running.ended.then((exit) => {
         throw new Error(`${command}: exit ${exit}\n${running.output()}`);
       });
-      await Promise.race([eventually(`output from ${command}`, said, 60_000), ended]);
-      if (!block.marks.has("terminals")) {
+      await Promise.race([eventually(`output from ${command}`, readyOutput, 60_000), ended]);
+      if (!block.annotations.has("terminals")) {
         running.child.kill("SIGINT");
         expect(await running.ended.catch(() => null), command).toBe(0);
       }
-    } else if (block.marks.has("again")) {
-      await eventually(command, () => terminals.do(command));
-    } else await terminals.do(shortened(command));
+    } else if (block.annotations.has("again")) {
+      await eventually(command, () => terminals.exec(command));
+    } else await terminals.exec(withFewerSeeds(command));
   }
 }
 
@@ -56,39 +56,40 @@ async function type(terminals: Terminals, block: Block): Promise<void> {
  * The `starts=` names of all background setups. The empty string stands for commands that need
  * none.
  */
-const settings = new Set(shellBlocks.map(({ marks }) => marks.get("starts") ?? ""));
+const setups = new Set(shellBlocks.map(({ annotations: marks }) => marks.get("starts") ?? ""));
 
-describe.each([...settings])("commands in the docs, with the background setup '%s'", (setting) => {
+describe.each([...setups])("commands in the docs, with the background setup '%s'", (setup) => {
   let terminals: Terminals;
   beforeAll(async () => {
-    if (whatIsMissing() !== undefined) return;
+    if (missingPrerequisite() !== undefined) return;
     terminals = await Terminals.open();
-    for (const { marks, text } of blocks) {
+    for (const { annotations: marks, text } of blocks) {
       const file = marks.get("file");
       if (file !== undefined) terminals.save(file, text);
     }
     for (const block of shellBlocks) {
-      if (setting !== "" && block.marks.get("before") === setting) await type(terminals, block);
+      if (setup !== "" && block.annotations.get("before") === setup)
+        await runBlock(terminals, block);
     }
     const starting = shellBlocks.find(
-      ({ marks }) => setting !== "" && marks.get("starts") === setting,
+      ({ annotations: marks }) => setup !== "" && marks.get("starts") === setup,
     );
-    if (starting !== undefined) await type(terminals, starting);
+    if (starting !== undefined) await runBlock(terminals, starting);
   });
   afterAll(() => terminals?.close());
 
-  function typeInTest(block: Block): void {
-    const title = `${block.place} ${commandsOf(block)[0]}`;
-    const reason = block.marks.get("skip") ?? missingProgram(block);
-    if (reason === undefined) networkTest(title, () => type(terminals, block));
+  function testBlock(block: Block): void {
+    const title = `${block.location} ${commandsOf(block)[0]}`;
+    const reason = block.annotations.get("skip") ?? missingProgram(block);
+    if (reason === undefined) networkTest(title, () => runBlock(terminals, block));
     else test.skipIf(true)(`${title} (skipped: ${reason})`, () => {});
   }
 
-  if (setting === "nodes") {
+  if (setup === "nodes") {
     networkTest(
       "raft-client status lists exactly the three running nodes, and no other default endpoints",
       async () => {
-        const [, ...rows] = (await terminals.do("pnpm raft-client status")).trim().split("\n");
+        const [, ...rows] = (await terminals.exec("pnpm raft-client status")).trim().split("\n");
         const endpoints = rows.map((row) => row.split(" ")[0]);
         expect(endpoints).toEqual(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
       },
@@ -96,19 +97,19 @@ describe.each([...settings])("commands in the docs, with the background setup '%
   }
 
   for (const block of shellBlocks) {
-    const { marks } = block;
+    const { annotations: marks } = block;
     if (
-      (marks.get("with") ?? "") !== setting ||
+      (marks.get("with") ?? "") !== setup ||
       ["starts", "before", "after"].some((m) => marks.has(m))
     )
       continue;
-    typeInTest(block);
+    testBlock(block);
   }
 
-  if (setting !== "") {
+  if (setup !== "") {
     networkTest("every background process exits with code 0 on Ctrl-C", async () => {
       expect(new Set(await terminals.interruptAll())).toEqual(new Set([0]));
     });
-    for (const block of shellBlocks) if (block.marks.get("after") === setting) typeInTest(block);
+    for (const block of shellBlocks) if (block.annotations.get("after") === setup) testBlock(block);
   }
 });

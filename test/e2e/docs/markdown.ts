@@ -18,22 +18,22 @@ export const root = join(import.meta.dirname, "../../..");
 
 export interface Block {
   /** The file and line of the block, such as `docs/membership.md:47`. */
-  readonly place: string;
+  readonly location: string;
   readonly language: string;
-  readonly marks: ReadonlyMap<string, string>;
+  readonly annotations: ReadonlyMap<string, string>;
   readonly text: string;
 }
 
 const FENCED = /^```(\w+)(.*)\n([\s\S]*?)^```$/gm;
-const MARK = /([a-z]+)(?:=("[^"]*"|\S+))?/g;
+const ANNOTATION = /([a-z]+)(?:=("[^"]*"|\S+))?/g;
 
 function blocksOf(file: string, markdown: string): Block[] {
   return [...markdown.matchAll(FENCED)].map(
-    ({ index, 1: language = "", 2: words = "", 3: text = "" }) => ({
+    ({ index, 1: language = "", 2: infoString = "", 3: text = "" }) => ({
       place: `${file}:${markdown.slice(0, index).split("\n").length}`,
       language,
       marks: new Map(
-        [...words.matchAll(MARK)].map(([, name = "", value = ""]) => [
+        [...infoString.matchAll(ANNOTATION)].map(([, name = "", value = ""]) => [
           name,
           value.replaceAll('"', ""),
         ]),
@@ -51,13 +51,13 @@ export function commandsOf(block: Block): string[] {
     .filter((line) => line.trim() !== "");
 }
 
-const WHERE = ["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/*.md", "examples/*.md"];
-const files = execFileSync("git", ["ls-files", ...WHERE], { cwd: root, encoding: "utf8" });
+const DOCUMENT_GLOBS = ["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/*.md", "examples/*.md"];
+const files = execFileSync("git", ["ls-files", ...DOCUMENT_GLOBS], { cwd: root, encoding: "utf8" });
 
 /** The tested documents in reading order, beginning with the README. */
-export const pages = ["README.md", ...files.trim().split("\n")].map((file) => ({
+export const documents = ["README.md", ...files.trim().split("\n")].map((file) => ({
   file,
   text: readFileSync(join(root, file), "utf8"),
 }));
-export const blocks = pages.flatMap(({ file, text }) => blocksOf(file, text));
+export const blocks = documents.flatMap(({ file, text }) => blocksOf(file, text));
 export const shellBlocks = blocks.filter(({ language }) => language === "sh");

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { commandsOf, pages, root, shellBlocks } from "./markdown.ts";
+import { commandsOf, documents, root, shellBlocks } from "./markdown.ts";
 
 const run = promisify(execFile);
 const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
@@ -15,9 +15,9 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 };
 
 /** The `pnpm` commands in skipped blocks and in inline code. */
-const named = [
-  ...shellBlocks.filter(({ marks }) => marks.has("skip")).flatMap(commandsOf),
-  ...pages.flatMap(({ text }) =>
+const mentionedCommands = [
+  ...shellBlocks.filter(({ annotations: marks }) => marks.has("skip")).flatMap(commandsOf),
+  ...documents.flatMap(({ text }) =>
     [...text.matchAll(/`(pnpm [^`]+)`/g)].map(([, code = ""]) => code),
   ),
 ]
@@ -26,23 +26,24 @@ const named = [
 
 /** The options that the docs pass to each script or subcommand. */
 const optionsByCommand = new Map<string, Set<string>>();
-for (const command of named) {
-  const words = command.split(/\s+/).slice(1);
-  const end = words.findIndex((word) => !/^[a-z][a-z\d:-]*$/.test(word));
-  const key = words.slice(0, end === -1 ? undefined : end).join(" ");
+for (const command of mentionedCommands) {
+  const tokens = command.split(/\s+/).slice(1);
+  const end = tokens.findIndex((token) => !/^[a-z][a-z\d:-]*$/.test(token));
+  const key = tokens.slice(0, end === -1 ? undefined : end).join(" ");
   const options = optionsByCommand.get(key) ?? new Set();
-  for (const word of words) if (/^--[a-z]/.test(word)) options.add(word.split("=")[0] as string);
+  for (const token of tokens)
+    if (/^--[a-z]/.test(token)) options.add(token.split("=")[0] as string);
   optionsByCommand.set(key, options);
 }
 
 test("every file that the docs mention exists", () => {
-  const gone = pages.flatMap(({ file, text }) =>
+  const missing = documents.flatMap(({ file, text }) =>
     [...text.matchAll(/`((?:apps|config|packages|protos|test)\/[\w./-]+)`/g)]
       .map(([, path = ""]) => path)
       .filter((path) => !existsSync(join(root, path)))
       .map((path) => `${file}: ${path}`),
   );
-  expect(gone).toEqual([]);
+  expect(missing).toEqual([]);
 });
 
 test("docs/state-machine.md lists every method of the StateMachine interface", () => {
@@ -51,30 +52,32 @@ test("docs/state-machine.md lists every method of the StateMachine interface", (
   const methods = [...contract.matchAll(/^ {2}(\w+)(\?)?\(/gm)].map(
     ([, name, optional]) => `\`${name}\`${optional === undefined ? "" : " (optional)"}`,
   );
-  const page = readFileSync(join(root, "docs/state-machine.md"), "utf8");
-  const rows = [...page.matchAll(/^\| (`\w+`(?: \(optional\))?) +\|/gm)].map(([, name]) => name);
+  const document = readFileSync(join(root, "docs/state-machine.md"), "utf8");
+  const rows = [...document.matchAll(/^\| (`\w+`(?: \(optional\))?) +\|/gm)].map(
+    ([, name]) => name,
+  );
   expect(methods).toContain("`apply`");
   expect(rows).toEqual(methods);
 });
 
 test("the docs show commands only in fenced sh blocks, where they are tested", () => {
-  const elsewhere = pages.flatMap(({ file, text }) =>
+  const untested = documents.flatMap(({ file, text }) =>
     [...text.matchAll(/^(?: {4}|\$ )(?:pnpm|npx|node|curl|etcdctl) .*$/gm)].map(
       ([line]) => `${file}: ${line.trim()}`,
     ),
   );
-  expect(elsewhere).toEqual([]);
+  expect(untested).toEqual([]);
 });
 
 test.each([...optionsByCommand])(
   "pnpm %s exists and its --help lists the options that the docs use",
   async (command, options) => {
-    const [script = "", ...words] = command.split(" ");
+    const [script = "", ...tokens] = command.split(" ");
     const [program = "", ...args] = (scripts[script] ?? "").split(" ");
     expect(program, `a script of package.json: ${script}`).not.toBe("");
     if (options.size === 0) return;
     expect(program).toBe("node");
-    const help = await run(process.execPath, [...args, ...words, "--help"], { cwd: root });
+    const help = await run(process.execPath, [...args, ...tokens, "--help"], { cwd: root });
     for (const option of options) expect(help.stdout).toContain(option);
   },
 );

@@ -55,7 +55,7 @@ export class Terminals {
   }
 
   /** Runs a command to completion and returns its output. Throws with that output if it fails. */
-  async do(command: string): Promise<string> {
+  async exec(command: string): Promise<string> {
     const running = this.start(command);
     running.child.stdin?.end();
     const exit = await running.ended;

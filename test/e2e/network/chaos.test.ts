@@ -14,11 +14,11 @@ networkTest(
     const args = ["--minutes", "0.35", "--seed", "13083", "--out", out];
     const running = run(process.execPath, [main, ...args]);
     const code = await running.ended;
-    const said = running.output();
-    expect(code, said).toBe(0);
-    expect(said).toContain(
+    const output = running.output();
+    expect(code, output).toBe(0);
+    expect(output).toContain(
       "No invariant was violated, no write was lost, and no node exited unexpectedly.",
     );
-    process.stdout.write(said);
+    process.stdout.write(output);
   },
 );

@@ -24,26 +24,26 @@ export async function startNetworkCluster(count: number): Promise<NetworkCluster
   const directory = mkdtempSync(join(tmpdir(), "raftarium-network-"));
   const network = await openNetwork(count);
   try {
-    const places = network.hosts.map(({ id, address, namespace }) => ({
+    const endpoints = network.hosts.map(({ id, address, namespace }) => ({
       address: `${address}:${PORT}`,
       socketPath: join(directory, `${id}.sock`),
       inside: (program: string, args: readonly string[]) => namespace.inside(program, args),
     }));
-    const relays = places.map(({ socketPath, address }) => `${socketPath}=${address}`);
+    const relays = endpoints.map(({ socketPath, address }) => `${socketPath}=${address}`);
     const [first, ...rest] = network.outside.namespace.inside(process.execPath, [
       join(import.meta.dirname, "relays.ts"),
       ...relays,
     ]);
-    const porter = run(first, rest);
+    const relayProcess = run(first, rest);
     await eventually("the relays to the nodes", () => {
-      if (porter.child.exitCode !== null) throw new Error(porter.output());
-      return porter.output().includes("ready");
+      if (relayProcess.child.exitCode !== null) throw new Error(relayProcess.output());
+      return relayProcess.output().includes("ready");
     });
     const cluster = await startCluster(
       count,
       {},
       directory,
-      places.map(({ address, socketPath, inside }) => ({
+      endpoints.map(({ address, socketPath, inside }) => ({
         address,
         target: `unix:${socketPath}`,
         inside,
@@ -58,7 +58,7 @@ export async function startNetworkCluster(count: number): Promise<NetworkCluster
         // A paused process would not handle the termination signal.
         for (const { process } of cluster.members) process?.child.kill("SIGCONT");
         await cluster.close();
-        await end(porter);
+        await end(relayProcess);
         await network.close();
       },
     };

@@ -56,11 +56,11 @@ networkTest(
 );
 
 networkTest("the network calls its change listener after each change of connectivity", async () => {
-  const answers: boolean[] = [];
-  const network = await openNetwork(2, undefined, () => void answers.push(network.reaches(1, 2)));
+  const reachable: boolean[] = [];
+  const network = await openNetwork(2, undefined, () => void reachable.push(network.reaches(1, 2)));
   onTestFinished(() => network.close());
   await network.cutOneWay([2], [1]);
   await network.isolate(1);
   await network.rejoin();
-  expect(answers).toEqual([true, false, true]);
+  expect(reachable).toEqual([true, false, true]);
 });

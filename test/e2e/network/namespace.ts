@@ -6,7 +6,7 @@ import { once } from "node:events";
  * Returns a message that names the missing prerequisite for network faults, or undefined if all are
  * met.
  */
-export function whatIsMissing(): string | undefined {
+export function missingPrerequisite(): string | undefined {
   if (process.platform !== "linux") {
     return `real network faults need Linux network namespaces, but this platform is ${process.platform}`;
   }
@@ -30,7 +30,7 @@ const PROGRAMS = { ip: "iproute2", nft: "nftables", nsenter: "util-linux", setpr
  * A command prefix that shields the command from the terminal's Ctrl-C and kills it when its parent
  * process exits for any reason.
  */
-export const OURS = ["setsid", "setpriv", "--pdeathsig", "KILL"] as const;
+export const DIE_WITH_PARENT = ["setsid", "setpriv", "--pdeathsig", "KILL"] as const;
 
 /**
  * A network namespace. The kernel removes it when its last process exits, so a crashed test leaks
@@ -42,7 +42,7 @@ export interface Namespace {
   /**
    * Runs a short-lived program in the namespace to completion, with `input` as its standard input.
    */
-  carryOut(program: string, args: readonly string[], input?: string): Promise<void>;
+  exec(program: string, args: readonly string[], input?: string): Promise<void>;
   /**
    * Returns the command line that starts a program in the namespace. The wrappers exec the program,
    * so the spawned process id is the program's.
@@ -53,14 +53,14 @@ export interface Namespace {
 
 /** Creates a network namespace that has only a loopback interface. */
 export async function openNamespace(): Promise<Namespace> {
-  const [program, ...args] = OURS;
+  const [program, ...args] = DIE_WITH_PARENT;
   const script = "ip link set lo up && echo ready && exec sleep infinity";
   const keeper = spawn(program, [...args, "unshare", "--net", "sh", "-c", script], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  const how = await Promise.race([once(keeper.stdout, "data"), once(keeper, "exit")]);
-  if (String(how[0]).trim() !== "ready") {
-    throw new Error(`cannot create a network namespace: expected "ready", got ${how[0]}`);
+  const firstEvent = await Promise.race([once(keeper.stdout, "data"), once(keeper, "exit")]);
+  if (String(firstEvent[0]).trim() !== "ready") {
+    throw new Error(`cannot create a network namespace: expected "ready", got ${firstEvent[0]}`);
   }
   return { ...namespaceOf(keeper.pid as number), close: () => kill(keeper) };
 }
@@ -70,8 +70,8 @@ export function namespaceOf(pid: number): Namespace {
   const enter = ["nsenter", `--net=/proc/${pid}/ns/net`] as const;
   return {
     pid,
-    inside: (program, args) => [...enter, ...OURS, program, ...args],
-    carryOut: (program, args, input = "") =>
+    inside: (program, args) => [...enter, ...DIE_WITH_PARENT, program, ...args],
+    exec: (program, args, input = "") =>
       new Promise((resolve, reject) => {
         const [first, ...rest] = enter;
         const child = execFile(first, [...rest, program, ...args], (error, _, stderr) => {

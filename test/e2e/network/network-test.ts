@@ -1,8 +1,8 @@
 /** Defines `networkTest`, for tests that need real network faults. */
 import { expect, test } from "vitest";
-import { whatIsMissing } from "./namespace.ts";
+import { missingPrerequisite } from "./namespace.ts";
 
-const missing = whatIsMissing();
+const missing = missingPrerequisite();
 /** In CI a missing prerequisite fails the test, because a skip would go unnoticed. */
 const inCI = process.env["CI"] === "true";
 

@@ -10,7 +10,7 @@
  *     await network.close();
  */
 import { namespaceOf, openNamespace, type Namespace } from "./namespace.ts";
-import { rulesFor } from "./rules.ts";
+import { nftablesScript } from "./rules.ts";
 
 export interface Host {
   /** Host ids start at 1. */
@@ -34,7 +34,7 @@ export interface Network {
    */
   rejoin(hosts?: readonly number[]): Promise<void>;
   /** Drops this percentage of the packets between hosts at random. */
-  lose(percent: number): Promise<void>;
+  setPacketLoss(percent: number): Promise<void>;
   /** Removes all partitions and ends packet loss. */
   heal(): Promise<void>;
   /** Returns true if no partition blocks packets from `source` to `target`. */
@@ -55,7 +55,7 @@ const OUTSIDE = 250;
 export async function openNetwork(
   count: number,
   outsidePid?: number,
-  changed: () => void = () => {},
+  onChange: () => void = () => {},
 ): Promise<Network> {
   const opened: Namespace[] = [];
   const open = async (): Promise<Namespace> => {
@@ -75,57 +75,53 @@ export async function openNetwork(
     });
     const ids = Array.from({ length: count }, (_, index) => index + 1);
     const hosts = await Promise.all(ids.map((id) => hostAt(id)));
-    const around = outsidePid === undefined ? undefined : namespaceOf(outsidePid);
-    const outside = await hostAt(OUTSIDE, around);
-    await join(bridge, [...hosts, outside]);
-    return { hosts, outside, ...faultsBetween(hosts, changed), close };
+    const outsideNamespace = outsidePid === undefined ? undefined : namespaceOf(outsidePid);
+    const outside = await hostAt(OUTSIDE, outsideNamespace);
+    await connectToBridge(bridge, [...hosts, outside]);
+    return { hosts, outside, ...createFaultInjector(hosts, onChange), close };
   } catch (error) {
     await close();
     throw error;
   }
 }
 
-async function join(bridge: Namespace, hosts: readonly Host[]): Promise<void> {
+async function connectToBridge(bridge: Namespace, hosts: readonly Host[]): Promise<void> {
   const ports = hosts.flatMap(({ id, namespace }) => [
     `link add port${id} type veth peer name eth0 netns ${namespace.pid}`,
     `link set port${id} master bridge up`,
   ]);
   const lines = ["link add bridge type bridge", "link set bridge up", ...ports];
-  await bridge.carryOut("ip", ["-batch", "-"], lines.join("\n"));
+  await bridge.exec("ip", ["-batch", "-"], lines.join("\n"));
   await Promise.all(
     hosts.map(({ address, namespace }) =>
-      namespace.carryOut(
-        "ip",
-        ["-batch", "-"],
-        `address add ${address}/24 dev eth0\nlink set eth0 up`,
-      ),
+      namespace.exec("ip", ["-batch", "-"], `address add ${address}/24 dev eth0\nlink set eth0 up`),
     ),
   );
 }
 
 type Faults = Omit<Network, "hosts" | "outside" | "close">;
 
-function faultsBetween(hosts: readonly Host[], changed: () => void): Faults {
+function createFaultInjector(hosts: readonly Host[], onChange: () => void): Faults {
   const ids = hosts.map(({ id }) => id);
   /** The blocked directions, as `source>target`. */
   const cuts = new Set<string>();
   let lossPercent = 0;
 
-  const writeHosts = async (): Promise<void> => {
+  const writeRules = async (): Promise<void> => {
     await Promise.all(
       hosts.map(({ id, namespace }) => {
         const others = ids.filter((other) => other !== id);
         const [cut, lossy] = [true, false].map((isCut) =>
           others.filter((other) => cuts.has(`${other}>${id}`) === isCut).map(addressOf),
         ) as [string[], string[]];
-        return namespace.carryOut("nft", ["-f", "-"], rulesFor({ cut, lossy, lossPercent }));
+        return namespace.exec("nft", ["-f", "-"], nftablesScript({ cut, lossy, lossPercent }));
       }),
     );
   };
   let applied: Promise<void> = Promise.resolve();
   /** Applies rule updates serially, so that the hosts end up with the latest rules. */
   const apply = (): Promise<void> => {
-    const next = applied.then(writeHosts).then(changed);
+    const next = applied.then(writeRules).then(onChange);
     applied = next.catch(() => {});
     return next;
   };
@@ -158,7 +154,7 @@ function faultsBetween(hosts: readonly Host[], changed: () => void): Faults {
       for (const source of hosts) for (const target of hosts) cuts.delete(`${source}>${target}`);
       await apply();
     },
-    async lose(percent) {
+    async setPacketLoss(percent) {
       lossPercent = percent;
       await apply();
     },

@@ -10,13 +10,13 @@ for (const relay of process.argv.slice(2)) {
   const [path = "", address = ""] = relay.split("=");
   const colon = address.lastIndexOf(":");
   const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
-  createServer((near) => {
-    const far = connect(port, host);
-    near.pipe(far).pipe(near);
+  createServer((downstream) => {
+    const upstream = connect(port, host);
+    downstream.pipe(upstream).pipe(downstream);
     // When one socket fails or closes, close the other, as if they were a single connection.
     for (const [one, other] of [
-      [near, far],
-      [far, near],
+      [downstream, upstream],
+      [upstream, downstream],
     ] as const) {
       one.on("error", () => other.destroy()).on("close", () => other.destroySoon());
     }

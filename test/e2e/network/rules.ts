@@ -1,6 +1,6 @@
 /** Generates the nftables rules with which a host drops incoming packets. */
 
-export interface Arrivals {
+export interface InboundFaults {
   /** Addresses whose packets are all dropped. */
   readonly cut: readonly string[];
   /** Addresses whose packets are dropped at random, at a rate of `lossPercent`. */
@@ -9,7 +9,7 @@ export interface Arrivals {
 }
 
 /** Returns a script for `nft -f -` that atomically replaces the previous rules. */
-export function rulesFor({ cut, lossy, lossPercent }: Arrivals): string {
+export function nftablesScript({ cut, lossy, lossPercent }: InboundFaults): string {
   const rules = [
     ...(cut.length > 0 ? [`ip saddr { ${cut.join(", ")} } drop`] : []),
     ...(lossy.length > 0 && lossPercent > 0

@@ -11,10 +11,14 @@ export const root = join(import.meta.dirname, "../../..");
  * Packs the checkout and returns the tarball's path. If the variable `PACKED` is set, returns that
  * path instead.
  */
-export function packed(directory: string): string {
-  const made = process.env["PACKED"];
-  if (made !== undefined) return made;
-  finish(process.execPath, [join(root, "apps/raftarium/pack/main.ts"), "--out", directory]);
+export function packTarball(directory: string): string {
+  const prebuilt = process.env["PACKED"];
+  if (prebuilt !== undefined) return prebuilt;
+  runToCompletion(process.execPath, [
+    join(root, "apps/raftarium/pack/main.ts"),
+    "--out",
+    directory,
+  ]);
   const name = readdirSync(directory).find((each) => each.endsWith(".tgz"));
   if (name === undefined) throw new Error(`expected a .tgz in ${directory}, found none`);
   return join(directory, name);
@@ -24,7 +28,7 @@ export function packed(directory: string): string {
  * A temporary npm project outside the checkout, with its own data and cache directories and none of
  * the checkout's binaries on its PATH.
  */
-export class Elsewhere {
+export class ExternalProject {
   readonly directory: string;
   readonly #env: NodeJS.ProcessEnv;
 
@@ -57,13 +61,13 @@ export class Elsewhere {
   }
 
   /** Copies a file into the project. `source` is relative to the repository root. */
-  bring(source: string, name: string): void {
+  copy(source: string, name: string): void {
     cpSync(join(root, source), this.path(name));
   }
 
   /** Runs a command to completion and returns its standard output. */
-  do(program: string, ...args: readonly string[]): string {
-    return finish(program, args, { cwd: this.directory, env: this.#env });
+  exec(program: string, ...args: readonly string[]): string {
+    return runToCompletion(program, args, { cwd: this.directory, env: this.#env });
   }
 
   start(program: string, ...args: readonly string[]): Running {
@@ -75,14 +79,18 @@ export class Elsewhere {
   }
 }
 
-interface Surroundings {
+interface SpawnOptions {
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
 }
 
-function finish(program: string, args: readonly string[], surroundings: Surroundings = {}): string {
+function runToCompletion(
+  program: string,
+  args: readonly string[],
+  options: SpawnOptions = {},
+): string {
   const { status, stdout, stderr, error } = spawnSync(program, args, {
-    ...surroundings,
+    ...options,
     encoding: "utf8",
   });
   if (status === 0) return stdout;

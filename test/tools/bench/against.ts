@@ -14,43 +14,43 @@ import {
   type LoadResult,
   type Operation,
 } from "./load.ts";
-import { processorUs } from "./processes.ts";
+import { cpuTimeUs } from "./processes.ts";
 
 /** A cluster under measurement. */
-export interface Side extends Pick<LoadOptions, "trust"> {
+export interface BenchCluster extends Pick<LoadOptions, "trust"> {
   readonly name: string;
   /** Returns the members, with the current leader first. */
   readonly members: () => Promise<EtcdCluster["members"]>;
 }
 
-export type Contender = Side & Pick<EtcdCluster, "restartLast">;
+export type RestartableCluster = BenchCluster & Pick<EtcdCluster, "restartLast">;
 
 export type Target = "all" | "leader";
 
-export interface Shape {
+export interface ComparisonOptions {
   readonly operations: readonly Operation[];
   readonly targets: readonly Target[];
   readonly clients: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
   /** The warm-up time for each operation before measurement starts. */
-  readonly warmingSeconds: number;
+  readonly warmUpSeconds: number;
 }
 
-export interface Measured extends LoadResult {
+export interface Measurement extends LoadResult {
   /** The CPU time per operation of each process in microseconds, with the leader first. */
   readonly processorUs: readonly number[];
 }
 
-interface Asked {
+interface Workload {
   readonly operation: Operation;
   readonly target: Target;
   readonly clients: number;
 }
 
-export interface Row extends Asked {
+export interface ComparisonRow extends Workload {
   /** The median round of each cluster, by cluster name. */
-  readonly results: Readonly<Record<string, Measured>>;
+  readonly results: Readonly<Record<string, Measurement>>;
   /**
    * The ratios of the first cluster to the second, each the median of the per-round ratios. Null if
    * there is only one cluster.
@@ -58,12 +58,15 @@ export interface Row extends Asked {
   readonly ratios: Readonly<Record<keyof typeof RATIOS, number>> | null;
 }
 
-export function contenders(ours: TestCluster, etcd: EtcdCluster | null): readonly Contender[] {
+export function benchClusters(
+  ours: TestCluster,
+  etcd: EtcdCluster | null,
+): readonly RestartableCluster[] {
   const ordered = async (): Promise<Member[]> => {
     const leader = await ours.leader();
     return [leader, ...ours.members.filter((member) => member !== leader)];
   };
-  const raftarium: Contender = {
+  const raftarium: RestartableCluster = {
     name: "raftarium",
     members: async () =>
       (await ordered()).map(({ address, process }) => ({ address, pid: process?.pid ?? 0 })),
@@ -79,13 +82,13 @@ export function contenders(ours: TestCluster, etcd: EtcdCluster | null): readonl
 }
 
 /** The default warm-up time. A server gets faster once V8 has compiled its hot code. */
-export const WARMING_SECONDS = 3;
+export const WARM_UP_SECONDS = 3;
 
 /**
  * Settings for comparing two Raftarium clusters that differ in one respect, using many short
  * rounds.
  */
-export const BESIDE = {
+export const AB_COMPARISON = {
   client: { description: "The load generator is grpc-js.", run: runLoad },
   shape: {
     operations: ["put"],
@@ -93,7 +96,7 @@ export const BESIDE = {
     clients: [64, 256],
     seconds: 1,
     rounds: 15,
-    warmingSeconds: WARMING_SECONDS,
+    warmingSeconds: WARM_UP_SECONDS,
   },
 } as const;
 
@@ -102,44 +105,50 @@ export const BESIDE = {
  * a temporary slowdown of the host affects them equally.
  */
 export async function compare(
-  sides: readonly Side[],
+  clusters: readonly BenchCluster[],
   client: LoadClient,
-  shape: Shape,
-  say: (line: string) => void,
-): Promise<Row[]> {
+  options: ComparisonOptions,
+  log: (line: string) => void,
+): Promise<ComparisonRow[]> {
   const load = { valueBytes: 256, keys: 10_000 };
   const measure = async (
-    side: Side,
-    { target, ...asked }: Asked,
-    seconds = shape.seconds,
-  ): Promise<Measured> => {
-    const members = await side.members();
-    const asking = target === "all" ? members : members.slice(0, 1);
-    const addresses = asking.map(({ address }) => address);
-    const before = members.map(({ pid }) => processorUs(pid));
-    const result = await client.run({ ...load, ...asked, seconds, addresses, trust: side.trust });
-    const used = members.map(({ pid }, at) => processorUs(pid) - before[at]!);
+    cluster: BenchCluster,
+    { target, ...workload }: Workload,
+    seconds = options.seconds,
+  ): Promise<Measurement> => {
+    const members = await cluster.members();
+    const targets = target === "all" ? members : members.slice(0, 1);
+    const addresses = targets.map(({ address }) => address);
+    const before = members.map(({ pid }) => cpuTimeUs(pid));
+    const result = await client.run({
+      ...load,
+      ...workload,
+      seconds,
+      addresses,
+      trust: cluster.trust,
+    });
+    const used = members.map(({ pid }, at) => cpuTimeUs(pid) - before[at]!);
     return { ...result, processorUs: used.map((us) => us / result.count) };
   };
   // Warm up every operation first, so that no cluster is measured cold.
-  for (const operation of shape.operations) {
+  for (const operation of options.operations) {
     const warming = { operation, target: "all", clients: 256 } as const;
-    for (const side of sides) await measure(side, warming, shape.warmingSeconds);
+    for (const cluster of clusters) await measure(cluster, warming, options.warmUpSeconds);
   }
-  const rows: Row[] = [];
-  for (const operation of shape.operations) {
-    for (const target of shape.targets) {
-      for (const clients of shape.clients) {
-        const asked = { operation, target, clients };
-        const results = new Map(sides.map((side) => [side, [] as Measured[]]));
-        for (let round = 0; round < shape.rounds; round += 1) {
-          for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
-            results.get(side)!.push(await measure(side, asked));
+  const rows: ComparisonRow[] = [];
+  for (const operation of options.operations) {
+    for (const target of options.targets) {
+      for (const clients of options.clients) {
+        const workload = { operation, target, clients };
+        const results = new Map(clusters.map((cluster) => [cluster, [] as Measurement[]]));
+        for (let round = 0; round < options.rounds; round += 1) {
+          for (const cluster of round % 2 === 0 ? clusters : clusters.toReversed()) {
+            results.get(cluster)!.push(await measure(cluster, workload));
           }
         }
-        const row = rowOf(asked, results);
+        const row = rowOf(workload, results);
         rows.push(row);
-        for (const line of describeRow(row)) say(line);
+        for (const line of describeRow(row)) log(line);
       }
     }
   }
@@ -149,13 +158,16 @@ export async function compare(
 const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
 
 const RATIOS = {
-  throughput: ({ operationsPerSecond }: Measured) => operationsPerSecond,
-  p50: ({ p50Ms }: Measured) => p50Ms,
-  p99: ({ p99Ms }: Measured) => p99Ms,
-  "processor time": ({ processorUs: each }: Measured) => sum(each),
+  throughput: ({ operationsPerSecond }: Measurement) => operationsPerSecond,
+  p50: ({ p50Ms }: Measurement) => p50Ms,
+  p99: ({ p99Ms }: Measurement) => p99Ms,
+  "processor time": ({ processorUs: each }: Measurement) => sum(each),
 };
 
-function rowOf(asked: Asked, results: ReadonlyMap<Side, readonly Measured[]>): Row {
+function rowOf(
+  workload: Workload,
+  results: ReadonlyMap<BenchCluster, readonly Measurement[]>,
+): ComparisonRow {
   const medians = [...results].map(([{ name }, rounds]) => [name, median(rounds)]);
   const [ours = [], theirs] = results.values();
   const ratios = Object.entries(RATIOS).map(([name, of]) => {
@@ -163,25 +175,25 @@ function rowOf(asked: Asked, results: ReadonlyMap<Side, readonly Measured[]>): R
     return [name, quantile(ofRounds, 0.5)];
   });
   return {
-    ...asked,
-    results: Object.fromEntries(medians) as Row["results"],
-    ratios: theirs === undefined ? null : (Object.fromEntries(ratios) as Row["ratios"]),
+    ...workload,
+    results: Object.fromEntries(medians) as ComparisonRow["results"],
+    ratios: theirs === undefined ? null : (Object.fromEntries(ratios) as ComparisonRow["ratios"]),
   };
 }
 
-function describeRow({ operation, target, clients, results, ratios }: Row): string[] {
+function describeRow({ operation, target, clients, results, ratios }: ComparisonRow): string[] {
   const where = target === "all" ? "sending to all nodes" : "sending to the leader";
   const ratio = Object.entries(ratios ?? {}).map(([name, value]) => `${name} ${value.toFixed(2)}`);
   return [
     `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
     ...Object.entries(results).map(
-      ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasured(measured)}`,
+      ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasurement(measured)}`,
     ),
     ...(ratios === null ? [] : [`  ratio       ${ratio.join(", ")}`]),
   ];
 }
 
-function describeMeasured(measured: Measured): string {
+function describeMeasurement(measured: Measurement): string {
   const { operationsPerSecond, p50Ms, p99Ms, errors, processorUs: each } = measured;
   const [leader = Number.NaN, ...followers] = each.map((us) => us.toFixed(0));
   return (

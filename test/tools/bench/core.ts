@@ -16,12 +16,12 @@ const warmUpMs = 500;
 const measureMs = 1_500;
 
 /** @param log receives one line for each batch size */
-export function benchCore(say: (line: string) => void) {
+export function benchCore(log: (line: string) => void) {
   const batches = batchSizes.map((proposalsPerBatch) => {
     const committedPerSecond = Math.round(measure(proposalsPerBatch));
     const batch = String(proposalsPerBatch).padStart(4);
     const rate = committedPerSecond.toLocaleString("en-US").padStart(12);
-    say(`batches of ${batch}: ${rate} proposals of ${valueBytes} bytes per second`);
+    log(`batches of ${batch}: ${rate} proposals of ${valueBytes} bytes per second`);
     return { proposalsPerBatch, committedPerSecond };
   });
   return { valueBytes, batches };
@@ -38,9 +38,9 @@ function measure(batchSize: number): number {
     const committedBefore = cluster.applied;
     while (performance.now() - start < ms) {
       for (let i = 0; i < batchesInFlight; i++) {
-        cluster.give(cluster.leaderId, { kind: "propose", proposals });
+        cluster.enqueue(cluster.leaderId, { kind: "propose", proposals });
       }
-      cluster.settle();
+      cluster.drain();
     }
     return ((cluster.applied - committedBefore) * 1000) / (performance.now() - start);
   };
@@ -61,17 +61,17 @@ class MemoryCluster {
   }
 
   electLeader(): void {
-    this.give(this.leaderId, { kind: "campaign" });
-    this.settle();
+    this.enqueue(this.leaderId, { kind: "campaign" });
+    this.drain();
     const { role } = this.nodes.get(this.leaderId)!.status();
     if (role !== "leader") throw new Error(`cannot measure: expected a leader, got a ${role}`);
   }
 
-  give(to: NodeId, input: Input): void {
+  enqueue(to: NodeId, input: Input): void {
     this.queue.push({ to, input });
   }
 
-  settle(): void {
+  drain(): void {
     while (this.queue.length > 0) {
       const { queue } = this;
       this.queue = [];
@@ -82,15 +82,15 @@ class MemoryCluster {
   private step(id: NodeId, input: Input): void {
     for (const effect of this.nodes.get(id)!.step(input)) {
       if (effect.kind === "persist") {
-        this.give(id, { kind: "persisted", ticket: effect.ticket });
+        this.enqueue(id, { kind: "persisted", ticket: effect.ticket });
       } else if (effect.kind === "send") {
-        this.give(effect.to, { kind: "message", from: id, message: effect.message });
+        this.enqueue(effect.to, { kind: "message", from: id, message: effect.message });
       } else if (effect.kind === "apply") {
         const { index } = effect.entries.at(-1)!;
         if (id === this.leaderId) this.applied += effect.entries.length;
-        this.give(id, { kind: "applied", index });
+        this.enqueue(id, { kind: "applied", index });
         if (index % snapshotEvery < effect.entries.length) {
-          this.give(id, { kind: "snapshot-saved", index });
+          this.enqueue(id, { kind: "snapshot-saved", index });
         }
       } else if (effect.kind === "proposal-refused") {
         throw new Error(`cannot measure: a proposal was rejected: ${effect.reason}`);

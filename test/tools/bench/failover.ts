@@ -10,13 +10,13 @@ export interface Failover {
   readonly electionTimeoutMsMax: number;
 }
 
-const TIMES = 10;
+const TRIALS = 10;
 /**
  * The interval between write attempts. They overlap, because a single write could block until its
  * deadline and inflate the result.
  */
-const ASK_EVERY_MS = 10;
-const GIVE_UP_MS = 20_000;
+const WRITE_INTERVAL_MS = 10;
+const TIMEOUT_MS = 20_000;
 
 /**
  * Measures failover with the default real-time settings. Each killed node restarts before the next
@@ -24,21 +24,21 @@ const GIVE_UP_MS = 20_000;
  */
 export async function measureFailover(
   cluster: TestCluster,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Failover> {
   const gapsMs: number[] = [];
-  for (let time = 0; time < TIMES; time += 1) {
+  for (let trial = 0; trial < TRIALS; trial += 1) {
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);
     const killedAt = performance.now();
     leader.process?.child.kill("SIGKILL");
     const clients = others.map(({ client }) => client);
-    gapsMs.push((await nextWrite(clients, time)) - killedAt);
+    gapsMs.push((await nextWrite(clients, trial)) - killedAt);
     await cluster.kill(leader.id);
     cluster.start(leader.id);
     await cluster.leader();
   }
-  say(
+  log(
     `failover: SIGKILL of the leader to the next acknowledged write: ` +
       `${gapsMs.map((gap) => gap.toFixed(0)).join(", ")} ms ` +
       `(longest election timeout ${ELECTION_TIMEOUT_MS_MAX} ms)`,
@@ -50,27 +50,27 @@ export async function measureFailover(
  * Sends a write to every surviving node every few milliseconds, and returns the time of the first
  * acknowledgement.
  */
-function nextWrite(clients: readonly Client[], time: number): Promise<number> {
+function nextWrite(clients: readonly Client[], trial: number): Promise<number> {
   const key = new TextEncoder().encode("failover");
-  const value = new TextEncoder().encode(`after kill ${time}`);
+  const value = new TextEncoder().encode(`after kill ${trial}`);
   return new Promise((resolve, reject) => {
-    const ask = async (client: Client): Promise<void> => {
-      const deadline = Date.now() + GIVE_UP_MS;
+    const tryWrite = async (client: Client): Promise<void> => {
+      const deadline = Date.now() + TIMEOUT_MS;
       try {
         await callUnary(client, KV.method.put, { key, value }, { deadline });
-        clearInterval(asking);
-        clearTimeout(givingUp);
+        clearInterval(writeTimer);
+        clearTimeout(timeoutTimer);
         resolve(performance.now());
       } catch {
         // No leader has been elected yet, or the write was forwarded to the leader that was killed.
       }
     };
-    const asking = setInterval(() => {
-      for (const client of clients) void ask(client);
-    }, ASK_EVERY_MS);
-    const givingUp = setTimeout(() => {
-      clearInterval(asking);
-      reject(new Error(`expected a write to be acknowledged within ${GIVE_UP_MS} ms of the kill`));
-    }, GIVE_UP_MS);
+    const writeTimer = setInterval(() => {
+      for (const client of clients) void tryWrite(client);
+    }, WRITE_INTERVAL_MS);
+    const timeoutTimer = setTimeout(() => {
+      clearInterval(writeTimer);
+      reject(new Error(`expected a write to be acknowledged within ${TIMEOUT_MS} ms of the kill`));
+    }, TIMEOUT_MS);
   });
 }

@@ -19,34 +19,34 @@ const CLIENTS = 256;
  * How often the catch-up is repeated. A catch-up is so short that other activity on the host
  * distorts a single measurement.
  */
-const RETURNS = 3;
-const PIECE_SECONDS = 5;
+const CATCH_UP_TRIALS = 3;
+const INTERVAL_SECONDS = 5;
 const PAUSE_SECONDS = 60;
 /** How long the CPU-bound control process runs. */
 const BUSY_MS = 2000;
 /** How long the baseline is measured after the catch-up, with all nodes running. */
-const AFTERWARDS_MS = 10_000;
+const BASELINE_MS = 10_000;
 /** The maximum lag, in entries, at which a follower under load counts as caught up. */
-const BEHIND_MAX = 2_000;
+const LAG_ENTRIES_MAX = 2_000;
 
-type Say = (line: string) => void;
+type Log = (line: string) => void;
 
-export async function measureFollowers(cluster: TestCluster, say: Say) {
-  await load(await cluster.leader(), PIECE_SECONDS);
+export async function measureFollowers(cluster: TestCluster, log: Log) {
+  await load(await cluster.leader(), INTERVAL_SECONDS);
   const catchUps: Awaited<ReturnType<typeof measureCatchUp>>[] = [];
-  while (catchUps.length < RETURNS) catchUps.push(await measureCatchUp(cluster, say));
+  while (catchUps.length < CATCH_UP_TRIALS) catchUps.push(await measureCatchUp(cluster, log));
   const kept = median(catchUps.map((catchUp) => catchUp.kept));
-  say(
-    `while a follower caught up, the cluster kept ${percent(kept)} of its throughput (median of ${RETURNS})`,
+  log(
+    `while a follower caught up, the cluster kept ${percent(kept)} of its throughput (median of ${CATCH_UP_TRIALS})`,
   );
-  return { catchUps, kept, paused: await measurePause(cluster, say) };
+  return { catchUps, kept, paused: await measurePause(cluster, log) };
 }
 
-const SHAPE = { operation: "put", clients: CLIENTS, valueBytes: 256, keys: 10_000 } as const;
+const WORKLOAD = { operation: "put", clients: CLIENTS, valueBytes: 256, keys: 10_000 } as const;
 
 /** Runs the load and returns the acknowledged puts per second. */
 async function load({ address }: Member, seconds: number): Promise<number> {
-  return (await runLoad({ ...SHAPE, addresses: [address], seconds })).operationsPerSecond;
+  return (await runLoad({ ...WORKLOAD, addresses: [address], seconds })).operationsPerSecond;
 }
 
 const applied = ({ client }: Member): Promise<number> => appliedIndex(client);
@@ -59,57 +59,57 @@ async function followerOf(cluster: TestCluster): Promise<Member> {
 
 const median = (values: readonly number[]): number => quantile(values, 0.5);
 
-async function measureCatchUp(cluster: TestCluster, say: Say) {
+async function measureCatchUp(cluster: TestCluster, log: Log) {
   const leader = await cluster.leader();
   const follower = await followerOf(cluster);
   const diedAt = await applied(leader);
   await cluster.kill(follower.id);
-  let answers = 0;
-  const ending = new AbortController();
+  let responses = 0;
+  const stopLoad = new AbortController();
   const loading = runLoad({
-    ...SHAPE,
+    ...WORKLOAD,
     addresses: [leader.address],
     seconds: Number.POSITIVE_INFINITY,
-    signal: ending.signal,
-    onAnswer: () => {
-      answers += 1;
+    signal: stopLoad.signal,
+    onResponse: () => {
+      responses += 1;
     },
   });
-  const mark = (): Mark => ({ atMs: performance.now(), answers });
+  const sample = (): Sample => ({ atMs: performance.now(), responses });
 
-  await until("the load to start", () => answers > 1000);
-  const killed = mark();
+  await until("the load to start", () => responses > 1000);
+  const killed = sample();
   await until("the follower to miss enough entries", async () => {
     return (await applied(leader)) >= diedAt + ENTRIES;
   });
   const entriesMissed = (await applied(leader)) - diedAt;
-  const bySnapshot = (await firstIndex(leader)) > diedAt + BEHIND_MAX;
-  const missing = mark();
+  const bySnapshot = (await firstIndex(leader)) > diedAt + LAG_ENTRIES_MAX;
+  const missing = sample();
   await busyProcess();
-  const started = mark();
+  const started = sample();
   cluster.start(follower.id);
   await until("the follower to respond", async () => (await applied(follower)) >= 0);
-  const answering = mark();
+  const responding = sample();
   await until("the follower to catch up", async () => {
-    return (await applied(follower)) + BEHIND_MAX > (await applied(leader));
+    return (await applied(follower)) + LAG_ENTRIES_MAX > (await applied(leader));
   });
-  const caughtUp = mark();
-  await sleep(AFTERWARDS_MS);
-  const end = mark();
-  ending.abort();
+  const caughtUp = sample();
+  await sleep(BASELINE_MS);
+  const end = sample();
+  stopLoad.abort();
   await loading;
   const down = perSecond(killed, missing);
   const afterwards = perSecond(caughtUp, end);
   const figures = {
     entriesMissed,
     bySnapshot,
-    startingSeconds: (answering.atMs - started.atMs) / 1000,
-    catchingUpSeconds: (caughtUp.atMs - answering.atMs) / 1000,
+    startingSeconds: (responding.atMs - started.atMs) / 1000,
+    catchingUpSeconds: (caughtUp.atMs - responding.atMs) / 1000,
     /** Acknowledged puts per second in each phase of one continuous load run. */
     puts: {
       down,
-      starting: perSecond(started, answering),
-      catchingUp: perSecond(answering, caughtUp),
+      starting: perSecond(started, responding),
+      catchingUp: perSecond(responding, caughtUp),
       afterwards,
     },
     /**
@@ -124,7 +124,7 @@ async function measureCatchUp(cluster: TestCluster, say: Say) {
     beside: perSecond(missing, started) / down,
   };
   const puts = Object.entries(figures.puts).map(([when, each]) => `${when} ${each.toFixed(0)}/s`);
-  say(
+  log(
     `the follower missed ${entriesMissed} entries, started in ${figures.startingSeconds.toFixed(1)} s ` +
       `and caught up in ${figures.catchingUpSeconds.toFixed(1)} s ` +
       `${bySnapshot ? "from a snapshot" : "WITHOUT a snapshot"}; puts: ${puts.join(", ")} ` +
@@ -139,18 +139,18 @@ function busyProcess(): Promise<unknown> {
   return once(child, "exit");
 }
 
-interface Mark {
+interface Sample {
   readonly atMs: number;
-  readonly answers: number;
+  readonly responses: number;
 }
 
-function perSecond(from: Mark, to: Mark): number {
-  return ((to.answers - from.answers) / (to.atMs - from.atMs)) * 1000;
+function perSecond(from: Sample, to: Sample): number {
+  return ((to.responses - from.responses) / (to.atMs - from.atMs)) * 1000;
 }
 
 /** Polls until the condition holds. An error counts as false. */
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  await eventually(what, async () => ((await holds()) ? true : undefined), 120_000);
+async function until(description: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  await eventually(description, async () => ((await holds()) ? true : undefined), 120_000);
 }
 
 /** Returns the index of the first entry that is still in a node's log. */
@@ -169,20 +169,21 @@ async function firstIndex({ address }: Member): Promise<number> {
 
 const memoryOf = ({ process }: Member): number => residentMb(process?.pid ?? 0);
 
-async function measurePause(cluster: TestCluster, say: Say) {
+async function measurePause(cluster: TestCluster, log: Log) {
   const leader = await cluster.leader();
   const follower = await followerOf(cluster);
   const before: number[] = [];
-  for (let piece = 0; piece < 3; piece += 1) before.push(await load(leader, PIECE_SECONDS));
+  for (let interval = 0; interval < 3; interval += 1)
+    before.push(await load(leader, INTERVAL_SECONDS));
   const beforeMb = memoryOf(leader);
   let mostMb = beforeMb;
   const paused: number[] = [];
   const until = performance.now() + PAUSE_SECONDS * 1000;
   follower.process?.child.kill("SIGSTOP");
   while (performance.now() < until) {
-    paused.push(await load(leader, PIECE_SECONDS));
+    paused.push(await load(leader, INTERVAL_SECONDS));
     mostMb = Math.max(mostMb, memoryOf(leader));
-    say(
+    log(
       `node ${follower.id} is paused: ${paused.at(-1)?.toFixed(0)} puts per second, ` +
         `the leader uses ${memoryOf(leader).toFixed(0)} MB`,
     );
@@ -191,7 +192,7 @@ async function measurePause(cluster: TestCluster, say: Say) {
   follower.process?.child.kill("SIGCONT");
   const [beforePerSecond, pausedPerSecond] = [median(before), median(paused)];
   const kept = pausedPerSecond / beforePerSecond;
-  say(
+  log(
     `paused for ${PAUSE_SECONDS} s: ${beforePerSecond.toFixed(0)} puts per second before, ` +
       `${pausedPerSecond.toFixed(0)} during the pause (${percent(kept)}); leader memory: ` +
       `${beforeMb.toFixed(0)} MB before, ${afterMb.toFixed(0)} MB at the end, ${mostMb.toFixed(0)} MB peak`,

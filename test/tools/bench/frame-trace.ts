@@ -18,7 +18,14 @@ export interface TraceEvent {
  */
 export const CATEGORIES = ["disabled-by-default-devtools.timeline", "devtools.timeline"];
 
-export type Kind = "scripting" | "collecting" | "style" | "layout" | "paint" | "layers" | "rest";
+export type Activity =
+  | "scripting"
+  | "collecting"
+  | "style"
+  | "layout"
+  | "paint"
+  | "layers"
+  | "rest";
 
 export interface FrameCost {
   /** The wall-clock time that the main thread spent on the frame. */
@@ -26,14 +33,14 @@ export interface FrameCost {
   /** The main thread's CPU time. The rest of `wallMs` was spent waiting for a CPU. */
   readonly cpuMs: number;
   /** The wall-clock time by activity, in milliseconds. */
-  readonly kinds: Readonly<Record<Kind, number>>;
+  readonly activities: Readonly<Record<Activity, number>>;
 }
 
 interface Slice extends TraceEvent {
   readonly dur: number;
 }
 
-const KINDS: Readonly<Record<string, Kind>> = {
+const ACTIVITIES: Readonly<Record<string, Activity>> = {
   FireAnimationFrame: "scripting",
   TimerFire: "scripting",
   FunctionCall: "scripting",
@@ -50,9 +57,9 @@ const KINDS: Readonly<Record<string, Kind>> = {
   Commit: "layers",
 };
 
-function kindOf({ name }: TraceEvent): Kind | null {
+function activityOf({ name }: TraceEvent): Activity | null {
   if (name === "MinorGC" || name === "MajorGC" || name.startsWith("V8.GC")) return "collecting";
-  return KINDS[name] ?? null;
+  return ACTIVITIES[name] ?? null;
 }
 
 /**
@@ -72,7 +79,7 @@ function mainThread(events: readonly TraceEvent[]): readonly Slice[] {
     .toSorted((a, b) => a.ts - b.ts || b.dur - a.dur);
 }
 
-const NOTHING: Readonly<Record<Kind, number>> = {
+const ZERO_TIMES: Readonly<Record<Activity, number>> = {
   scripting: 0,
   collecting: 0,
   style: 0,
@@ -86,23 +93,26 @@ const NOTHING: Readonly<Record<Kind, number>> = {
  * Sums the slices of one task by activity. `within` is ordered outermost first, and the time of a
  * nested slice is not counted for its parent.
  */
-function kindsOf(task: Slice, within: readonly Slice[]): Record<Kind, number> {
-  const kinds = { ...NOTHING };
-  const open: { readonly untilUs: number; readonly kind: Kind }[] = [];
-  kinds.rest = task.dur / 1000;
+function timeByActivity(task: Slice, within: readonly Slice[]): Record<Activity, number> {
+  const activities = { ...ZERO_TIMES };
+  const open: { readonly untilUs: number; readonly activity: Activity }[] = [];
+  activities.rest = task.dur / 1000;
   for (const slice of within) {
-    const kind = kindOf(slice);
-    if (kind === null) continue;
+    const activity = activityOf(slice);
+    if (activity === null) continue;
     while ((open.at(-1)?.untilUs ?? Infinity) <= slice.ts) open.pop();
-    kinds[open.at(-1)?.kind ?? "rest"] -= slice.dur / 1000;
-    kinds[kind] += slice.dur / 1000;
-    open.push({ untilUs: slice.ts + slice.dur, kind });
+    activities[open.at(-1)?.activity ?? "rest"] -= slice.dur / 1000;
+    activities[activity] += slice.dur / 1000;
+    open.push({ untilUs: slice.ts + slice.dur, activity });
   }
-  return kinds;
+  return activities;
 }
 
-function addKinds(sum: Record<Kind, number>, kinds: Readonly<Record<Kind, number>>): void {
-  for (const kind of Object.keys(sum) as Kind[]) sum[kind] += kinds[kind];
+function addActivities(
+  sum: Record<Activity, number>,
+  activities: Readonly<Record<Activity, number>>,
+): void {
+  for (const activity of Object.keys(sum) as Activity[]) sum[activity] += activities[activity];
 }
 
 /**
@@ -110,37 +120,37 @@ function addKinds(sum: Record<Kind, number>, kinds: Readonly<Record<Kind, number
  * rendering of this one.
  */
 export function framesOf(events: readonly TraceEvent[]): readonly FrameCost[] {
-  const own = mainThread(events);
+  const slices = mainThread(events);
   const frames: FrameCost[] = [];
   let drawn = false;
   let [wallMs, cpuMs] = [0, 0];
-  let kinds = { ...NOTHING };
-  for (let at = 0; at < own.length;) {
-    const task = own[at];
+  let activities = { ...ZERO_TIMES };
+  for (let at = 0; at < slices.length;) {
+    const task = slices[at];
     at += 1;
     if (task?.name !== "RunTask") continue;
     const from = at;
-    while (at < own.length && (own[at]?.ts ?? 0) < task.ts + task.dur) at += 1;
-    const within = own.slice(from, at);
+    while (at < slices.length && (slices[at]?.ts ?? 0) < task.ts + task.dur) at += 1;
+    const within = slices.slice(from, at);
     wallMs += task.dur / 1000;
     cpuMs += (task.tdur ?? task.dur) / 1000;
-    addKinds(kinds, kindsOf(task, within));
+    addActivities(activities, timeByActivity(task, within));
     if (!within.some(({ name }) => name === "FireAnimationFrame")) continue;
     // Skip the first frame, because some of its work happened before the trace began.
-    if (drawn) frames.push({ wallMs, cpuMs, kinds });
+    if (drawn) frames.push({ wallMs, cpuMs, activities });
     drawn = true;
     [wallMs, cpuMs] = [0, 0];
-    kinds = { ...NOTHING };
+    activities = { ...ZERO_TIMES };
   }
   return frames;
 }
 
 /** Returns the mean milliseconds per frame for each activity, rounded to two decimals. */
-export function meanKinds(frames: readonly FrameCost[]): Record<Kind, number> {
-  const sum = { ...NOTHING };
-  for (const { kinds } of frames) addKinds(sum, kinds);
-  for (const kind of Object.keys(sum) as Kind[]) {
-    sum[kind] = Math.round((sum[kind] / Math.max(1, frames.length)) * 100) / 100;
+export function meanByActivity(frames: readonly FrameCost[]): Record<Activity, number> {
+  const sum = { ...ZERO_TIMES };
+  for (const { activities } of frames) addActivities(sum, activities);
+  for (const activity of Object.keys(sum) as Activity[]) {
+    sum[activity] = Math.round((sum[activity] / Math.max(1, frames.length)) * 100) / 100;
   }
   return sum;
 }

@@ -15,7 +15,7 @@ import { parseArgs } from "node:util";
 import { busy } from "../../support/fixtures/stories.ts";
 import { buildPage, launch, openRecording } from "../../e2e/browser/recorded-page.ts";
 import { moveDiagram, openDiagram } from "./diagram.ts";
-import { CATEGORIES, framesOf, meanKinds, rasterMs, type TraceEvent } from "./frame-trace.ts";
+import { CATEGORIES, framesOf, meanByActivity, rasterMs, type TraceEvent } from "./frame-trace.ts";
 import { quantile } from "./load.ts";
 
 const GOAL_MS = 8;
@@ -24,7 +24,7 @@ const GOAL_MS = 8;
  * A browser script that advances the clock by 1/60 s per frame, however long the frame took. Each
  * frame then does as much work as on an idle host, which makes CPU times comparable.
  */
-const STEADY = `(() => {
+const STEADY_CLOCK_SCRIPT = `(() => {
   const clock = performance.now.bind(performance);
   const request = requestAnimationFrame.bind(window);
   let count = 0;
@@ -69,7 +69,7 @@ function rounded(value: number): number {
   return Math.round(value * 100) / 100;
 }
 
-function words(kinds: Readonly<Record<string, number>>): string {
+function formatTimes(kinds: Readonly<Record<string, number>>): string {
   return Object.entries(kinds)
     .map(([kind, ms]) => `${kind} ${ms}`)
     .join(", ");
@@ -79,12 +79,12 @@ using built = buildPage();
 const browser = await launch();
 try {
   const { diagram } = values;
-  const storySeconds = diagram ? DIAGRAM_SECONDS : seconds + 6;
-  const { observations } = busy(storySeconds, messagesPerSecond, Number(values.nodes));
+  const recordingSeconds = diagram ? DIAGRAM_SECONDS : seconds + 6;
+  const { observations } = busy(recordingSeconds, messagesPerSecond, Number(values.nodes));
   const query = diagram ? "&at=end" : "&from=1.2&live";
   const newContext: typeof browser.newContext = async (options) => {
     const context = await browser.newContext(options);
-    if (values.steady) await context.addInitScript(STEADY);
+    if (values.steady) await context.addInitScript(STEADY_CLOCK_SCRIPT);
     return context;
   };
   const { page, complaints } = await openRecording({ newContext }, built, observations, query, {
@@ -104,8 +104,8 @@ try {
   if (values.trace !== undefined) writeFileSync(values.trace, trace);
   const { traceEvents } = JSON.parse(trace.toString()) as { traceEvents: TraceEvent[] };
   const frames = framesOf(traceEvents);
-  const walls = frames.map((frame) => frame.wallMs);
-  const own = frames.map((frame) => frame.cpuMs);
+  const wallTimes = frames.map((frame) => frame.wallMs);
+  const cpuTimes = frames.map((frame) => frame.cpuMs);
   const worst = frames
     .toSorted((a, b) => b.wallMs - a.wallMs)
     .slice(0, Math.ceil(frames.length / 10));
@@ -114,15 +114,15 @@ try {
     cpus: cpus().length,
     frames: frames.length,
     framesPerSecond: Math.round(frames.length / seconds),
-    p50Ms: rounded(quantile(walls, 0.5)),
-    p95Ms: rounded(quantile(walls, 0.95)),
-    maxMs: rounded(quantile(walls, 1)),
-    cpuP50Ms: rounded(quantile(own, 0.5)),
-    cpuP95Ms: rounded(quantile(own, 0.95)),
+    p50Ms: rounded(quantile(wallTimes, 0.5)),
+    p95Ms: rounded(quantile(wallTimes, 0.95)),
+    maxMs: rounded(quantile(wallTimes, 1)),
+    cpuP50Ms: rounded(quantile(cpuTimes, 0.5)),
+    cpuP95Ms: rounded(quantile(cpuTimes, 0.95)),
     goalMs: GOAL_MS,
-    overGoal: walls.filter((ms) => ms >= GOAL_MS).length,
-    meanMs: meanKinds(frames),
-    worstTenthMs: meanKinds(worst),
+    overGoal: wallTimes.filter((ms) => ms >= GOAL_MS).length,
+    meanMs: meanByActivity(frames),
+    worstTenthMs: meanByActivity(worst),
     rasterMs: rounded(rasterMs(traceEvents) / Math.max(1, frames.length)),
     complaints,
   };
@@ -134,9 +134,9 @@ try {
         `p50 ${result.p50Ms} ms, p95 ${result.p95Ms} ms, max ${result.maxMs} ms ` +
         `(goal: p95 under ${GOAL_MS} ms; ${result.overGoal} frames took longer)\n` +
         `  CPU time: p50 ${result.cpuP50Ms} ms, p95 ${result.cpuP95Ms} ms\n` +
-        `  mean per frame: ${words(result.meanMs)} ms; other threads: raster ` +
+        `  mean per frame: ${formatTimes(result.meanMs)} ms; other threads: raster ` +
         `${result.rasterMs} ms\n` +
-        `  mean of the slowest 10 %: ${words(result.worstTenthMs)} ms\n`,
+        `  mean of the slowest 10 %: ${formatTimes(result.worstTenthMs)} ms\n`,
     );
   }
   if (frames.length === 0 || complaints.length > 0) {

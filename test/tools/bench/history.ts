@@ -74,25 +74,24 @@ const crowds: readonly [string, CrowdShape, number][] = [
 ];
 
 /** One combination of history parameters and corruption. */
-interface Kind {
+interface HistoryCase {
   readonly shape: string;
   readonly history: string;
   readonly goalSeconds: number;
-  readonly make: (chance: Chance) => readonly Operation[];
+  readonly make: (rng: Chance) => readonly Operation[];
 }
 
 const good: Wrong = (history) => [...history];
 
-function kinds(): readonly Kind[] {
+function historyCases(): readonly HistoryCase[] {
   const calm = shapes.flatMap(([shape, options, goalSeconds]) =>
-    Object.entries(MAKES).map(([history, make]): Kind => {
-      return { shape, history, goalSeconds, make: (chance) => make(options, chance) };
+    Object.entries(MAKES).map(([history, make]): HistoryCase => {
+      return { shape, history, goalSeconds, make: (rng) => make(options, rng) };
     }),
   );
   const crowded = crowds.flatMap(([shape, options, goalSeconds]) =>
-    Object.entries({ good, ...WRONGS }).map(([history, change]): Kind => {
-      const make = (chance: Chance): readonly Operation[] =>
-        change(playCrowd(options, chance), chance);
+    Object.entries({ good, ...WRONGS }).map(([history, change]): HistoryCase => {
+      const make = (rng: Chance): readonly Operation[] => change(playCrowd(options, rng), rng);
       return { shape, history, goalSeconds, make };
     }),
   );
@@ -114,7 +113,7 @@ export interface HistoryRow {
 async function measure(
   directory: string,
   seeds: number,
-  { shape, history, goalSeconds, make }: Kind,
+  { shape, history, goalSeconds, make }: HistoryCase,
 ): Promise<HistoryRow> {
   const verdicts: Partial<Record<Verdict, number>> = {};
   let [processSecondsMax, windowMax, notSmallest] = [0, 0, 0];
@@ -132,16 +131,16 @@ async function measure(
   return { shape, history, verdicts, windowMax, notSmallest, processSecondsMax, goalSeconds };
 }
 
-interface Answer {
+interface CheckResult {
   readonly verdict: Verdict;
   readonly window: readonly unknown[];
   readonly smallest: boolean;
   readonly wallSeconds: number;
 }
 
-const EXITS: Readonly<Record<Verdict, number>> = { ok: 0, illegal: 1, unknown: 2 };
+const EXIT_CODES: Readonly<Record<Verdict, number>> = { ok: 0, illegal: 1, unknown: 2 };
 
-function runClient(file: string): Promise<Answer> {
+function runClient(file: string): Promise<CheckResult> {
   const start = performance.now();
   const script = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
   const argv = [script, "check-history", file, "--output", "json"];
@@ -149,8 +148,8 @@ function runClient(file: string): Promise<Answer> {
     execFile(process.execPath, argv, { maxBuffer: 1 << 28 }, (error, output) => {
       const wallSeconds = (performance.now() - start) / 1000;
       const exitCode = error === null ? 0 : error.code;
-      const { verdict, window = [], smallest = false } = JSON.parse(output) as Partial<Answer>;
-      if (verdict !== undefined && EXITS[verdict] === exitCode)
+      const { verdict, window = [], smallest = false } = JSON.parse(output) as Partial<CheckResult>;
+      if (verdict !== undefined && EXIT_CODES[verdict] === exitCode)
         resolve({ verdict, window, smallest, wallSeconds });
       else reject(error ?? new Error(`expected a verdict and its exit code, got ${output}`));
     });
@@ -161,21 +160,21 @@ function seconds(value: number): string {
   return `${value.toFixed(2)} s`;
 }
 
-function show({ shape, history, verdicts, windowMax, ...row }: HistoryRow): string {
+function formatRow({ shape, history, verdicts, windowMax, ...row }: HistoryRow): string {
   const lines = Object.entries(verdicts)
     .map(([verdict, count]) => `${count} ${verdict}`)
     .join(", ");
-  const isMet = row.processSecondsMax < row.goalSeconds ? "" : "  over the goal";
+  const goalNote = row.processSecondsMax < row.goalSeconds ? "" : "  over the goal";
   return [
     shape.padEnd(43),
     history.padEnd(24),
     lines.padEnd(22),
     `window ${windowMax}${row.notSmallest === 0 ? "" : " (not smallest)"}`.padEnd(26),
-    `${seconds(row.processSecondsMax)} (goal ${row.goalSeconds} s)${isMet}`,
+    `${seconds(row.processSecondsMax)} (goal ${row.goalSeconds} s)${goalNote}`,
   ].join(" ");
 }
 
-export interface HistoryBench {
+export interface HistoryBenchOptions {
   /** The number of histories per case. */
   readonly seeds: number;
   /** Selects the cases whose shape or corruption has this text in its name. */
@@ -184,26 +183,26 @@ export interface HistoryBench {
 
 /** @param log receives each result line as soon as it is available */
 export async function benchHistory(
-  { seeds, only }: HistoryBench,
-  say: (line: string) => void,
+  { seeds, only }: HistoryBenchOptions,
+  log: (line: string) => void,
 ): Promise<readonly HistoryRow[]> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-histories-"));
   const rows: HistoryRow[] = [];
   try {
-    const nothing = join(directory, "nothing.jsonl");
-    const action = { kind: "get", key: "x", value: null } as const;
+    const trivialFile = join(directory, "nothing.jsonl");
+    const action = { historyCase: "get", key: "x", value: null } as const;
     writeFileSync(
-      nothing,
+      trivialFile,
       formatHistory([{ client: 1, action, call: 0, return: 1, outcome: "ok" }]),
     );
-    await runClient(nothing);
-    const { wallSeconds } = await runClient(nothing);
-    say(`baseline (process startup with a trivial history): ${seconds(wallSeconds)}`);
-    for (const kind of kinds()) {
-      if (!`${kind.shape}, ${kind.history}`.includes(only)) continue;
-      const row = await measure(directory, seeds, kind);
+    await runClient(trivialFile);
+    const { wallSeconds } = await runClient(trivialFile);
+    log(`baseline (process startup with a trivial history): ${seconds(wallSeconds)}`);
+    for (const historyCase of historyCases()) {
+      if (!`${historyCase.shape}, ${historyCase.history}`.includes(only)) continue;
+      const row = await measure(directory, seeds, historyCase);
       rows.push(row);
-      say(show(row));
+      log(formatRow(row));
     }
   } finally {
     rmSync(directory, { recursive: true });

@@ -1,7 +1,7 @@
 /** Measures the CPU and memory usage of an idle three-node cluster. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Contender } from "./against.ts";
-import { processorUs, residentMb } from "./processes.ts";
+import type { RestartableCluster } from "./against.ts";
+import { cpuTimeUs, residentMb } from "./processes.ts";
 
 /** The delay before measuring, which lets startup work finish. */
 const SETTLING_MS = 60_000;
@@ -16,33 +16,33 @@ export interface IdleFigures {
 
 /** Measures all clusters at the same time, because the host's speed varies. */
 export async function measureIdle(
-  contenders: readonly Contender[],
-  say: (line: string) => void,
+  clusters: readonly RestartableCluster[],
+  log: (line: string) => void,
 ): Promise<IdleFigures[]> {
-  say(`leaving the nodes idle for ${(SETTLING_MS + MEASURED_MS) / 1000} s`);
+  log(`leaving the nodes idle for ${(SETTLING_MS + MEASURED_MS) / 1000} s`);
   await sleep(SETTLING_MS);
-  const pidsOf = new Map<Contender, readonly number[]>();
-  for (const contender of contenders) {
+  const pidsOf = new Map<RestartableCluster, readonly number[]>();
+  for (const cluster of clusters) {
     pidsOf.set(
-      contender,
-      (await contender.members()).map(({ pid }) => pid),
+      cluster,
+      (await cluster.members()).map(({ pid }) => pid),
     );
   }
   const begin = performance.now();
-  const before = contenders.map((contender) => pidsOf.get(contender)!.map(processorUs));
+  const before = clusters.map((cluster) => pidsOf.get(cluster)!.map(cpuTimeUs));
   await sleep(MEASURED_MS);
-  const passedUs = (performance.now() - begin) * 1000;
-  return contenders.map((contender, at) => {
-    const pids = pidsOf.get(contender)!;
-    const used = pids.map((pid, member) => processorUs(pid) - (before[at]?.[member] ?? 0));
+  const elapsedUs = (performance.now() - begin) * 1000;
+  return clusters.map((cluster, at) => {
+    const pids = pidsOf.get(cluster)!;
+    const used = pids.map((pid, member) => cpuTimeUs(pid) - (before[at]?.[member] ?? 0));
     const figures = {
-      name: contender.name,
-      processorPercent: used.map((us) => (100 * us) / passedUs),
+      name: cluster.name,
+      processorPercent: used.map((us) => (100 * us) / elapsedUs),
       residentMb: pids.map((pid) => residentMb(pid)),
     };
     const percent = figures.processorPercent.map((each) => each.toFixed(2)).join(", ");
     const megabytes = figures.residentMb.map((each) => each.toFixed(0)).join(", ");
-    say(`${contender.name}: ${percent} % of a core, ${megabytes} MB`);
+    log(`${cluster.name}: ${percent} % of a core, ${megabytes} MB`);
     return figures;
   });
 }

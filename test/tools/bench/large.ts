@@ -4,9 +4,9 @@
  */
 import { Client, credentials } from "@grpc/grpc-js";
 import { eventually } from "../../e2e/processes/spawn.ts";
-import type { Contender } from "./against.ts";
+import type { RestartableCluster } from "./against.ts";
 import { VALUE_BYTES, fill } from "./fill.ts";
-import { appliedIndex, processorUs, residentMb } from "./processes.ts";
+import { appliedIndex, cpuTimeUs, residentMb } from "./processes.ts";
 
 const KEYS = 1_000_000;
 const KEYS_PER_LINE = 100_000;
@@ -20,27 +20,27 @@ export interface LargeFigures {
 }
 
 export async function measureLarge(
-  contenders: readonly Contender[],
-  say: (line: string) => void,
+  clusters: readonly RestartableCluster[],
+  log: (line: string) => void,
 ): Promise<LargeFigures[]> {
   const figures: LargeFigures[] = [];
-  for (const contender of contenders) {
-    const { name } = contender;
-    const members = await contender.members();
+  for (const cluster of clusters) {
+    const { name } = cluster;
+    const members = await cluster.members();
     const client = new Client(members[0]!.address, credentials.createInsecure());
     const begunMs = performance.now();
     const keyOf = (at: number): string => {
       if (at % KEYS_PER_LINE === 0) {
         const seconds = ((performance.now() - begunMs) / 1000).toFixed(0);
-        say(`${name}: wrote ${at} of ${KEYS} keys in ${seconds} s`);
+        log(`${name}: wrote ${at} of ${KEYS} keys in ${seconds} s`);
       }
       return `key-${String((at * STRIDE) % KEYS).padStart(8, "0")}`;
     };
     await fill(client, KEYS, keyOf).finally(() => client.close());
     const resident = members.map(({ pid }) => residentMb(pid));
-    const restartSeconds = await measureRestart(contender);
+    const restartSeconds = await measureRestart(cluster);
     figures.push({ name, residentMb: resident, restartSeconds });
-    say(
+    log(
       `${name}: ${KEYS} keys of ${VALUE_BYTES} bytes: ` +
         `${resident.map((mb) => mb.toFixed(0)).join(", ")} MB resident; ` +
         `recovery after a restart took ${restartSeconds.toFixed(1)} s of CPU time`,
@@ -50,7 +50,7 @@ export async function measureLarge(
 }
 
 /** Restarts a member and returns the CPU seconds it uses to reach its previous applied index. */
-async function measureRestart({ members, restartLast }: Contender): Promise<number> {
+async function measureRestart({ members, restartLast }: RestartableCluster): Promise<number> {
   const { address } = (await members()).at(-1)!;
   const applied = async (): Promise<number> => {
     const client = new Client(address, credentials.createInsecure());
@@ -64,5 +64,5 @@ async function measureRestart({ members, restartLast }: Contender): Promise<numb
     async () => ((await applied()) >= before ? true : undefined),
     120_000,
   );
-  return processorUs(pid) / 1e6;
+  return cpuTimeUs(pid) / 1e6;
 }

@@ -21,7 +21,7 @@ export interface LoadOptions {
   /** Stops the load early. */
   readonly signal?: AbortSignal;
   /** Called for each successful response, to measure rates within a run. */
-  readonly onAnswer?: () => void;
+  readonly onResponse?: () => void;
 }
 
 export interface LoadResult {
@@ -67,7 +67,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
         if (options.operation === "get") await callUnary(client, KV.method.range, { key }, call);
         else await callUnary(client, KV.method.put, { key, value }, call);
         latencies.push(performance.now() - sentAt);
-        options.onAnswer?.();
+        options.onResponse?.();
       } catch {
         errors += 1;
       }

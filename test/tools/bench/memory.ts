@@ -9,7 +9,7 @@ const PUTS = 1_000_000;
 const KEYS = 10_000;
 const CLIENTS = 512;
 /** How long the load runs between two progress lines. */
-const PIECE_SECONDS = 10;
+const INTERVAL_SECONDS = 10;
 
 export interface MemoryFigures {
   readonly idleMb: readonly number[];
@@ -28,25 +28,25 @@ const megabytes = (values: readonly number[]): string =>
 
 export async function measureMemory(
   cluster: TestCluster,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<MemoryFigures> {
   const leader = await cluster.leader();
   const idleMb = residentOf(cluster);
-  say(`idle ${megabytes(idleMb)}`);
+  log(`idle ${megabytes(idleMb)}`);
   let puts = 0;
   while (puts < PUTS) {
     const { count } = await runLoad({
       addresses: [leader.address],
       operation: "put",
       clients: CLIENTS,
-      seconds: PIECE_SECONDS,
+      seconds: INTERVAL_SECONDS,
       valueBytes: 256,
       keys: KEYS,
     });
     puts += count;
-    say(`${puts} puts, resident ${megabytes(residentOf(cluster))}`);
+    log(`${puts} puts, resident ${megabytes(residentOf(cluster))}`);
   }
   const peakMb = residentOf(cluster, "VmHWM");
-  say(`peak ${megabytes(peakMb)}`);
+  log(`peak ${megabytes(peakMb)}`);
   return { idleMb, loadedMb: residentOf(cluster), peakMb, puts };
 }

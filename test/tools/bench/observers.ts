@@ -5,18 +5,18 @@
 import { join } from "node:path";
 import { startCluster } from "../../e2e/processes/cluster.ts";
 import { startPlayground } from "../../e2e/processes/playground.ts";
-import { BESIDE, compare, contenders, type Row } from "./against.ts";
-import { startWatcher, type Counts } from "./watcher.ts";
+import { AB_COMPARISON, compare, benchClusters, type ComparisonRow } from "./against.ts";
+import { startObserverClient, type ObservationCounts } from "./watcher.ts";
 
 export async function measureObservers(
   directory: string,
-  say: (line: string) => void,
-): Promise<{ readonly rows: readonly Row[]; readonly counts: Counts }> {
+  log: (line: string) => void,
+): Promise<{ readonly rows: readonly ComparisonRow[]; readonly counts: ObservationCounts }> {
   const cluster = await startCluster(3, { log: { level: "warn" } }, join(directory, "alone"));
   const playground = await startPlayground(["--nodes", "3", "--speed", "1"]);
-  const watcher = await startWatcher(playground.url);
+  const observer = await startObserverClient(playground.url);
   try {
-    const sides = [
+    const clusters = [
       {
         name: "watched",
         async members() {
@@ -25,15 +25,15 @@ export async function measureObservers(
           return [leader, ...others].map(({ address, pid = 0 }) => ({ address, pid }));
         },
       },
-      { ...contenders(cluster, null)[0]!, name: "alone" },
+      { ...benchClusters(cluster, null)[0]!, name: "alone" },
     ];
-    const rows = await compare(sides, BESIDE.client, BESIDE.shape, say);
-    const counts = await watcher.counts();
+    const rows = await compare(clusters, AB_COMPARISON.client, AB_COMPARISON.shape, log);
+    const counts = await observer.counts();
     const { received, omitted, gaps } = counts;
-    say(`${received} observations received, ${omitted} omitted, ${gaps} gaps`);
+    log(`${received} observations received, ${omitted} omitted, ${gaps} gaps`);
     return { rows, counts };
   } finally {
-    await watcher.close();
+    await observer.close();
     await playground.close();
     await cluster.close();
   }

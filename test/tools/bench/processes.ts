@@ -14,7 +14,7 @@ const US_PER_TICK = 10_000;
  * Returns the user and system CPU time of a process in microseconds, or NaN if /proc is
  * unavailable.
  */
-export function processorUs(pid: number): number {
+export function cpuTimeUs(pid: number): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     // Skip the parenthesized command name, which may contain any character. utime and stime are

@@ -19,8 +19,8 @@ import { eventually } from "../../e2e/processes/spawn.ts";
 import { PUTS_PER_TXN, VALUE_BYTES, fill } from "./fill.ts";
 import { appliedIndex } from "./processes.ts";
 
-const CALL_MS_MAX = 300_000;
-const LOOK_MS = 250;
+const CALL_TIMEOUT_MS = 300_000;
+const POLL_INTERVAL_MS = 250;
 const KEY = new TextEncoder().encode("k/");
 const END = new TextEncoder().encode("k0");
 const ALL = { key: KEY, rangeEnd: END };
@@ -42,32 +42,32 @@ export interface StallFigures extends Stall {
 export async function measureStalls(
   directory: string,
   options: { readonly keys: number; readonly only: string },
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<StallFigures[]> {
   const ports = await freePorts(3);
   const cluster = await startCluster(
     3,
     (id) => ({
       log: { level: "warn" },
-      timing: { requestTimeoutMs: CALL_MS_MAX },
+      timing: { requestTimeoutMs: CALL_TIMEOUT_MS },
       limits: { snapshotEntries: 2000, trailingEntries: 100 },
       metrics: { listen: `127.0.0.1:${ports[id - 1]}` },
     }),
     join(directory, "stalls"),
   );
   try {
-    return await new Stalls(cluster, ports, options, say).measureAll();
+    return await new StallBenchmark(cluster, ports, options, log).measureAll();
   } finally {
     await cluster.close();
   }
 }
 
-class Stalls {
+class StallBenchmark {
   readonly #cluster: TestCluster;
   readonly #ports: readonly number[];
   readonly #keys: number;
   readonly #only: string;
-  readonly #say: (line: string) => void;
+  readonly #log: (line: string) => void;
   readonly #figures: StallFigures[] = [];
   #leader!: Member;
   #stolenMs = stolenMs();
@@ -76,18 +76,20 @@ class Stalls {
     cluster: TestCluster,
     ports: readonly number[],
     { keys, only }: { readonly keys: number; readonly only: string },
-    say: (line: string) => void,
+    log: (line: string) => void,
   ) {
     this.#cluster = cluster;
     this.#ports = ports;
     this.#keys = keys;
     this.#only = only;
-    this.#say = say;
+    this.#log = log;
   }
 
   async measureAll(): Promise<StallFigures[]> {
     const range = (name: string, more: MessageInitShape<typeof KV.method.range.input> = {}) =>
-      this.#measure(`range: ${name}`, () => this.#ask(KV.method.range, { ...ALL, ...more }));
+      this.#measure(`range: ${name}`, () =>
+        this.#responseSize(KV.method.range, { ...ALL, ...more }),
+      );
     await this.#measure("fill", () => this.#fill(), true);
     const before = await this.#revision();
     await range("all");
@@ -107,13 +109,13 @@ class Stalls {
       request: { case: "requestPut" as const, value: { key: KEY, value: new Uint8Array(1) } },
     };
     await this.#measure("txn: 4 ranges", () =>
-      this.#ask(KV.method.txn, { success: [ranged, ranged, ranged, ranged] }),
+      this.#responseSize(KV.method.txn, { success: [ranged, ranged, ranged, ranged] }),
     );
     await this.#measure("txn: put and range", () =>
-      this.#ask(KV.method.txn, { success: [put, ranged] }),
+      this.#responseSize(KV.method.txn, { success: [put, ranged] }),
     );
     await this.#measure("txn: compare all", () =>
-      this.#ask(KV.method.txn, {
+      this.#responseSize(KV.method.txn, {
         compare: [{ ...ALL, result: 0, target: 0, targetUnion: { case: "version", value: 1n } }],
         success: [put],
       }),
@@ -122,20 +124,20 @@ class Stalls {
     await this.#measure("a follower catches up by a snapshot", () =>
       this.#restart(() => this.#fill()),
     );
-    await this.#measure("delete all", () => this.#ask(KV.method.deleteRange, ALL), true);
+    await this.#measure("delete all", () => this.#responseSize(KV.method.deleteRange, ALL), true);
     await this.#measure("range: all, before the delete", () =>
-      this.#ask(KV.method.range, { ...ALL, revision: before }),
+      this.#responseSize(KV.method.range, { ...ALL, revision: before }),
     );
     await this.#measure("a follower restarts, of deleted keys", () => this.#restart());
     await this.#measure(
       "compact",
       async () => {
         const revision = await this.#revision();
-        const bytes = await this.#ask(KV.method.compact, { revision });
+        const bytes = await this.#responseSize(KV.method.compact, { revision });
         await eventually(
           "compaction to free the deleted keys",
-          async () => ((await this.#keptBytes()) < VALUE_BYTES * PUTS_PER_TXN ? true : undefined),
-          CALL_MS_MAX,
+          async () => ((await this.#storeBytes()) < VALUE_BYTES * PUTS_PER_TXN ? true : undefined),
+          CALL_TIMEOUT_MS,
         );
         return bytes;
       },
@@ -144,7 +146,7 @@ class Stalls {
     await this.#measure("fill again", () => this.#fill(), true);
     await this.#measure(
       "delete all, answer with them",
-      () => this.#ask(KV.method.deleteRange, { ...ALL, prevKv: true }),
+      () => this.#responseSize(KV.method.deleteRange, { ...ALL, prevKv: true }),
       true,
     );
     return this.#figures;
@@ -163,7 +165,7 @@ class Stalls {
     let [stallMs, processorMs] = [0, 0];
     let ended: Awaited<typeof acting> | null;
     do {
-      ended = await Promise.race([acting, setTimeout(LOOK_MS, null)]);
+      ended = await Promise.race([acting, setTimeout(POLL_INTERVAL_MS, null)]);
       const stall = await this.#stall();
       stallMs = Math.max(stallMs, stall.stallMs);
       processorMs = Math.max(processorMs, stall.processorMs);
@@ -174,7 +176,7 @@ class Stalls {
     const leaderChanged = (await this.#term()) !== term;
     const figures = { request, seconds, stallMs, processorMs, answerBytes, leaderChanged, error };
     this.#figures.push(figures);
-    this.#say(
+    this.#log(
       `${request.padEnd(40)} ${seconds.toFixed(1).padStart(6)} s  stall ${stallMs.toFixed(0).padStart(5)} ms ` +
         `(CPU ${processorMs.toFixed(0).padStart(5)} ms)  ${(answerBytes / 1e6).toFixed(0).padStart(4)} MB` +
         `${leaderChanged ? "  LEADER CHANGED" : ""}${error === "" ? "" : `  ${error}`}`,
@@ -188,12 +190,12 @@ class Stalls {
   async #stall(): Promise<Stall> {
     // The timeout is long because a follower may be down while all keys are written.
     const stalls = await Promise.all(
-      this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_MS_MAX)),
+      this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_TIMEOUT_MS)),
     );
     const before = this.#stolenMs;
     this.#stolenMs = stolenMs();
-    const taken = Math.max(0, ...this.#stolenMs.map((ms, at) => ms - before[at]!));
-    const most = (at: 0 | 1): number => Math.max(0, ...stalls.map((each) => each[at] - taken));
+    const stealMs = Math.max(0, ...this.#stolenMs.map((ms, at) => ms - before[at]!));
+    const most = (at: 0 | 1): number => Math.max(0, ...stalls.map((each) => each[at] - stealMs));
     return { stallMs: most(0), processorMs: most(1) };
   }
 
@@ -202,7 +204,7 @@ class Stalls {
   }
 
   /** Returns the size of all keys, including their MVCC history. */
-  async #keptBytes(): Promise<number> {
+  async #storeBytes(): Promise<number> {
     return Number(
       (await callUnary(this.#leader.client, Maintenance.method.status, {})).dbSizeInUse,
     );
@@ -217,7 +219,7 @@ class Stalls {
    * Sends a request to the leader and returns the size of the response in bytes, without decoding
    * it.
    */
-  #ask<I extends DescMessage, O extends DescMessage>(
+  #responseSize<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
   ): Promise<number> {
@@ -225,7 +227,7 @@ class Stalls {
       "grpc.max_receive_message_length": -1,
       "grpc.use_local_subchannel_pool": 1,
     });
-    return callForBytes(client, method, request, { deadline: Date.now() + CALL_MS_MAX })
+    return callForBytes(client, method, request, { deadline: Date.now() + CALL_TIMEOUT_MS })
       .then(({ length }) => length)
       .finally(() => client.close());
   }
@@ -245,7 +247,7 @@ class Stalls {
     await eventually(
       "the follower to catch up",
       async () => ((await appliedIndex(follower.client)) >= index ? true : undefined),
-      CALL_MS_MAX,
+      CALL_TIMEOUT_MS,
     );
     return 0;
   }

@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { startCluster } from "../../e2e/processes/cluster.ts";
-import { BESIDE, compare, contenders, type Row } from "./against.ts";
+import { AB_COMPARISON, compare, benchClusters, type ComparisonRow } from "./against.ts";
 
 export async function measureTls(
   directory: string,
   log: (line: string) => void,
-): Promise<readonly Row[]> {
+): Promise<readonly ComparisonRow[]> {
   const logConfig = { level: "warn" };
   const plain = await startCluster(3, { log: logConfig }, directory);
   const authority = createAuthority(directory);
@@ -25,13 +25,13 @@ export async function measureTls(
     readFileSync(file),
   );
   try {
-    const [ours] = contenders(secure, null);
-    const [theirs] = contenders(plain, null);
-    const sides = [
-      { ...ours!, name: "with TLS", trust: credentials.createSsl(ca, key, certificate) },
-      { ...theirs!, name: "without" },
+    const [withTls] = benchClusters(secure, null);
+    const [withoutTls] = benchClusters(plain, null);
+    const clusters = [
+      { ...withTls!, name: "with TLS", trust: credentials.createSsl(ca, key, certificate) },
+      { ...withoutTls!, name: "without" },
     ];
-    return await compare(sides, BESIDE.client, BESIDE.shape, log);
+    return await compare(clusters, AB_COMPARISON.client, AB_COMPARISON.shape, log);
   } finally {
     await plain.close();
     await secure.close();

@@ -9,7 +9,7 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { ObserverService } from "@raftarium/protocol/observer";
 
-export interface Counts {
+export interface ObservationCounts {
   /** The number of observations received. */
   readonly received: number;
   /**
@@ -19,23 +19,23 @@ export interface Counts {
   readonly gaps: number;
 }
 
-export interface Watcher {
-  counts(): Promise<Counts>;
+export interface ObserverClient {
+  counts(): Promise<ObservationCounts>;
   close(): Promise<void>;
 }
 
 /** Starts the client process and resolves when it has received its first observations. */
-export async function startWatcher(url: string): Promise<Watcher> {
+export async function startObserverClient(url: string): Promise<ObserverClient> {
   const child = fork(import.meta.filename, [url]);
-  const answer = async (): Promise<Counts> => {
-    const [counts] = (await once(child, "message")) as [Counts];
+  const nextCounts = async (): Promise<ObservationCounts> => {
+    const [counts] = (await once(child, "message")) as [ObservationCounts];
     return counts;
   };
-  await answer();
+  await nextCounts();
   return {
     counts() {
       child.send("count");
-      return answer();
+      return nextCounts();
     },
     async close() {
       const ended = once(child, "exit");
@@ -45,7 +45,7 @@ export async function startWatcher(url: string): Promise<Watcher> {
   };
 }
 
-async function watch(baseUrl: string): Promise<void> {
+async function observe(baseUrl: string): Promise<void> {
   const counts = { received: 0, omitted: 0, gaps: 0 };
   const report = () => process.send?.(counts);
   process.on("message", report);
@@ -67,4 +67,4 @@ async function watch(baseUrl: string): Promise<void> {
 }
 
 const [, program, url] = process.argv;
-if (program === import.meta.filename && url !== undefined) await watch(url);
+if (program === import.meta.filename && url !== undefined) await observe(url);

@@ -7,7 +7,7 @@ import { KV, Watch } from "@raftarium/protocol/etcd";
 import { callUnary, toMethodDefinition } from "@raftarium/grpc";
 import { startCluster, type Member } from "../../e2e/processes/cluster.ts";
 import { eventually } from "../../e2e/processes/spawn.ts";
-import { processorUs } from "./processes.ts";
+import { cpuTimeUs } from "./processes.ts";
 
 const WATCHERS = 100;
 /** Watchers share connections, as the watchers of one program would. */
@@ -26,13 +26,13 @@ export interface WatcherFigures {
 
 export async function measureWatchers(
   directory: string,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<WatcherFigures> {
   const cluster = await startCluster(1, { log: { level: "warn" } }, directory);
   try {
     const figures = await measureAt(await cluster.leader());
     const { aloneUs, watchedUs } = figures;
-    say(
+    log(
       `CPU time per put: ${aloneUs.toFixed(0)} us, with ${WATCHERS} watchers ` +
         `${watchedUs.toFixed(0)} us (x ${(watchedUs / aloneUs).toFixed(2)})`,
     );
@@ -43,7 +43,7 @@ export async function measureWatchers(
 }
 
 async function measureAt({ client, address, process }: Member): Promise<WatcherFigures> {
-  let answers = 0;
+  let responses = 0;
   const write = async (count: number): Promise<void> => {
     for (let left = count; left > 0; left -= 1) {
       await callUnary(client, KV.method.put, { key: KEY, value: VALUE });
@@ -55,11 +55,11 @@ async function measureAt({ client, address, process }: Member): Promise<WatcherF
   const measure = async (watchers: number): Promise<number> => {
     // Warm up, so that V8 has compiled the hot code.
     await writeAll(PUTS);
-    const before = processorUs(process!.pid);
-    answers = 0;
+    const before = cpuTimeUs(process!.pid);
+    responses = 0;
     await writeAll(PUTS);
-    await eventually("the watch responses", () => answers >= watchers || undefined);
-    return (processorUs(process!.pid) - before) / PUTS;
+    await eventually("the watch responses", () => responses >= watchers || undefined);
+    return (cpuTimeUs(process!.pid) - before) / PUTS;
   };
   const aloneUs = await measure(0);
   const clients = Array.from(
@@ -74,11 +74,11 @@ async function measureAt({ client, address, process }: Member): Promise<WatcherF
       requestSerialize,
       (bytes: Buffer) => bytes.length,
     );
-    call.on("data", () => (answers += 1));
+    call.on("data", () => (responses += 1));
     call.on("error", () => undefined);
     call.write({ requestUnion: { case: "createRequest", value: { key: KEY, rangeEnd: END } } });
   }
-  await eventually("all watches to be created", () => answers >= WATCHERS || undefined);
+  await eventually("all watches to be created", () => responses >= WATCHERS || undefined);
   const watchedUs = await measure(WATCHERS);
   for (const each of clients) each.close();
   return { aloneUs, watchedUs };

@@ -1,6 +1,6 @@
 /** Tests the quorum check and the outage statistics of a chaos run. */
 import { describe, expect, test } from "vitest";
-import { Availability, isMajorityJoined } from "./availability.ts";
+import { Availability, isQuorumConnected } from "./availability.ts";
 
 describe("isQuorumConnected", () => {
   const all = [1, 2, 3, 4, 5];
@@ -11,35 +11,35 @@ describe("isQuorumConnected", () => {
       sides.some((side) => side.includes(source) && side.includes(target));
 
   test("a quorum is connected if a majority of hosts are healthy and reach each other", () => {
-    expect(isMajorityJoined(5, [1, 3, 5], everywhere)).toBe(true);
-    expect(isMajorityJoined(5, [1, 3], everywhere)).toBe(false);
+    expect(isQuorumConnected(5, [1, 3, 5], everywhere)).toBe(true);
+    expect(isQuorumConnected(5, [1, 3], everywhere)).toBe(false);
   });
 
   test("a quorum is connected on the majority side of a partition or bridge, but not along a chain", () => {
-    expect(isMajorityJoined(5, all, among([1, 2], [3, 4, 5]))).toBe(true);
-    expect(isMajorityJoined(5, [1, 2, 3, 4], among([1, 2], [3, 4, 5]))).toBe(false);
-    expect(isMajorityJoined(5, [1, 2, 3], among([1, 2, 3], [3, 4, 5]))).toBe(true);
+    expect(isQuorumConnected(5, all, among([1, 2], [3, 4, 5]))).toBe(true);
+    expect(isQuorumConnected(5, [1, 2, 3, 4], among([1, 2], [3, 4, 5]))).toBe(false);
+    expect(isQuorumConnected(5, [1, 2, 3], among([1, 2, 3], [3, 4, 5]))).toBe(true);
     // Neighbours reach each other, but no three hosts are fully connected.
-    expect(isMajorityJoined(5, all, among([1, 2], [2, 3], [3, 4], [4, 5]))).toBe(false);
+    expect(isQuorumConnected(5, all, among([1, 2], [2, 3], [3, 4], [4, 5]))).toBe(false);
   });
 
   test("a quorum requires connectivity in both directions", () => {
     const oneWay = (source: number, target: number): boolean => source > 3 || target <= 3;
-    expect(isMajorityJoined(5, all, oneWay)).toBe(true);
-    expect(isMajorityJoined(5, [2, 3, 4, 5], oneWay)).toBe(false);
+    expect(isQuorumConnected(5, all, oneWay)).toBe(true);
+    expect(isQuorumConnected(5, [2, 3, 4, 5], oneWay)).toBe(false);
   });
 });
 
 describe("Availability", () => {
-  function seen(writes: readonly number[], changes: readonly (readonly [number, boolean])[]) {
+  function summarize(writes: readonly number[], changes: readonly (readonly [number, boolean])[]) {
     const availability = new Availability();
-    for (const atMs of writes) availability.wrote(atMs);
-    for (const [atMs, joined] of changes) availability.changed(atMs, joined);
+    for (const atMs of writes) availability.recordWrite(atMs);
+    for (const [atMs, joined] of changes) availability.recordChange(atMs, joined);
     return availability.summary(1000);
   }
 
   test("the longest outage excludes time during which no quorum was connected", () => {
-    const { longest, joinedShare } = seen(
+    const { longest, connectedShare: joinedShare } = summarize(
       [100, 200, 750, 900],
       [
         [0, true],
@@ -52,7 +52,7 @@ describe("Availability", () => {
   });
 
   test("an outage continues across changes that keep the quorum, until the end of the run", () => {
-    const { longest, recoveryMs99 } = seen(
+    const { longest, recoveryP99Ms: recoveryMs99 } = summarize(
       [100],
       [
         [0, true],

@@ -3,26 +3,26 @@
 /**
  * Returns true if a majority of the hosts are healthy and all reach each other in both directions.
  */
-export function isMajorityJoined(
+export function isQuorumConnected(
   hostCount: number,
-  able: readonly number[],
+  healthy: readonly number[],
   reaches: (source: number, target: number) => boolean,
 ): boolean {
   const majority = Math.floor(hostCount / 2) + 1;
-  const extend = (joined: readonly number[], from: number): boolean =>
-    joined.length >= majority ||
-    able.some(
+  const extend = (connected: readonly number[], from: number): boolean =>
+    connected.length >= majority ||
+    healthy.some(
       (host, at) =>
         at >= from &&
-        joined.every((other) => reaches(host, other) && reaches(other, host)) &&
-        extend([...joined, host], at + 1),
+        connected.every((other) => reaches(host, other) && reaches(other, host)) &&
+        extend([...connected, host], at + 1),
     );
   return extend([], 0);
 }
 
-export interface Silence {
+export interface Outage {
   readonly fromMs: number;
-  readonly lastingMs: number;
+  readonly durationMs: number;
 }
 
 /**
@@ -32,14 +32,14 @@ export interface Silence {
 export class Availability {
   readonly #writes: number[] = [];
   /** The time of each change in the cluster, and whether a quorum was connected afterwards. */
-  readonly #changes: { readonly atMs: number; readonly joined: boolean }[] = [];
+  readonly #changes: { readonly atMs: number; readonly connected: boolean }[] = [];
 
-  wrote(atMs: number): void {
+  recordWrite(atMs: number): void {
     this.#writes.push(atMs);
   }
 
-  changed(atMs: number, joined: boolean): void {
-    this.#changes.push({ atMs, joined });
+  recordChange(atMs: number, connected: boolean): void {
+    this.#changes.push({ atMs, connected });
   }
 
   /**
@@ -47,39 +47,39 @@ export class Availability {
    * time during which one was.
    */
   summary(endMs: number): {
-    longest: Silence;
+    longest: Outage;
     /**
      * The 99th percentile of the time from the start or end of a fault to the next acknowledged
      * write.
      */
-    recoveryMs99: number;
-    joinedShare: number;
+    recoveryP99Ms: number;
+    connectedShare: number;
   } {
-    const spans = this.#joinedSpans(endMs);
-    let longest: Silence = { fromMs: 0, lastingMs: 0 };
+    const spans = this.#connectedSpans(endMs);
+    let longest: Outage = { fromMs: 0, durationMs: 0 };
     for (const [fromMs, untilMs] of spans) {
       const within = this.#writes.filter((atMs) => atMs > fromMs && atMs < untilMs);
       let lastMs = fromMs;
       for (const atMs of [...within, untilMs]) {
-        if (atMs - lastMs > longest.lastingMs)
-          longest = { fromMs: lastMs, lastingMs: atMs - lastMs };
+        if (atMs - lastMs > longest.durationMs)
+          longest = { fromMs: lastMs, durationMs: atMs - lastMs };
         lastMs = atMs;
       }
     }
-    const joinedMs = spans.reduce((sum, [fromMs, untilMs]) => sum + untilMs - fromMs, 0);
+    const connectedMs = spans.reduce((sum, [fromMs, untilMs]) => sum + untilMs - fromMs, 0);
     const beganMs = this.#changes[0]?.atMs ?? endMs;
     return {
       longest,
-      recoveryMs99: this.#recoveryMs99(spans),
-      joinedShare: joinedMs / Math.max(1, endMs - beganMs),
+      recoveryP99Ms: this.#recoveryP99Ms(spans),
+      connectedShare: connectedMs / Math.max(1, endMs - beganMs),
     };
   }
 
-  #joinedSpans(endMs: number): (readonly [number, number])[] {
+  #connectedSpans(endMs: number): (readonly [number, number])[] {
     const spans: [number, number][] = [];
     let open: number | null = null;
-    for (const { atMs, joined } of [...this.#changes, { atMs: endMs, joined: false }]) {
-      if (joined) open ??= atMs;
+    for (const { atMs, connected } of [...this.#changes, { atMs: endMs, connected: false }]) {
+      if (connected) open ??= atMs;
       else if (open !== null) {
         spans.push([open, atMs]);
         open = null;
@@ -88,10 +88,10 @@ export class Availability {
     return spans;
   }
 
-  #recoveryMs99(spans: readonly (readonly [number, number])[]): number {
-    const recoveries = this.#changes.flatMap(({ atMs, joined }) => {
+  #recoveryP99Ms(spans: readonly (readonly [number, number])[]): number {
+    const recoveries = this.#changes.flatMap(({ atMs, connected }) => {
       const untilMs = spans.find(([from, until]) => from <= atMs && atMs < until)?.[1];
-      if (!joined || untilMs === undefined) return [];
+      if (!connected || untilMs === undefined) return [];
       return [Math.min(untilMs, this.#writes.find((write) => write >= atMs) ?? untilMs) - atMs];
     });
     const sorted = recoveries.toSorted((left, right) => left - right);

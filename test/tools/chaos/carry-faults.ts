@@ -2,31 +2,34 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
 import type { Network } from "../../e2e/network/network.ts";
-import type { Machine } from "./machine.ts";
+import type { ChaosNode } from "./machine.ts";
 import { replaceMember } from "./members.ts";
 import { describeFault, type ChaosFault, type Target } from "./plan.ts";
 
 export interface FaultContext {
   readonly network: Network;
-  readonly machines: readonly Machine[];
+  readonly nodes: readonly ChaosNode[];
   /** A client that may use any node. */
   readonly client: RaftClient;
   /** Returns the number of writes acknowledged so far. */
   readonly writeCount: () => number;
   /** Records the start of a fault and returns a function that records its end. */
-  readonly log: (label: string) => () => void;
+  readonly recordFault: (label: string) => () => void;
   /** Returns true once the deadline for retries has passed. */
   readonly isOver: () => boolean;
 }
 
-export interface Begun {
+export interface ActiveFault {
   readonly label: string;
   end(): Promise<void>;
 }
 
 /** Injects a fault and resolves once it is active. Returns null if no host could be targeted. */
-export async function beginFault(fault: ChaosFault, place: FaultContext): Promise<Begun | null> {
-  const { network } = place;
+export async function injectFault(
+  fault: ChaosFault,
+  context: FaultContext,
+): Promise<ActiveFault | null> {
+  const { network } = context;
   const label = describeFault(fault);
   switch (fault.kind) {
     case "partition":
@@ -37,26 +40,26 @@ export async function beginFault(fault: ChaosFault, place: FaultContext): Promis
       await network.cutOneWay(fault.sources, fault.targets);
       return { label, end: () => network.rejoin() };
     case "loss":
-      await network.lose(fault.percent);
-      return { label, end: () => network.lose(0) };
+      await network.setPacketLoss(fault.percent);
+      return { label, end: () => network.setPacketLoss(0) };
     case "isolate": {
-      const { host } = await machineFor(fault.target, place);
+      const { host } = await resolveTarget(fault.target, context);
       await network.isolate(host.id);
       return { label: describeFault(fault, host.id), end: () => network.rejoin() };
     }
     case "full-disk": {
-      const machine = await machineFor(fault.target, place);
-      machine.fillDisk();
-      const end = async (): Promise<void> => machine.emptyDisk();
-      return { label: describeFault(fault, machine.host.id), end };
+      const node = await resolveTarget(fault.target, context);
+      node.fillDisk();
+      const end = async (): Promise<void> => node.freeDisk();
+      return { label: describeFault(fault, node.host.id), end };
     }
     case "wipe-and-cut":
-      return wipeAndCut(fault, place);
+      return wipeAndCut(fault, context);
     case "kill":
     case "pause":
     case "replace":
     case "wipe":
-      return hitProcess(fault, place);
+      return injectProcessFault(fault, context);
   }
 }
 
@@ -66,16 +69,16 @@ export async function beginFault(fault: ChaosFault, place: FaultContext): Promis
  */
 const LAG_WRITES = 20;
 const LAG_MS_MAX = 4000;
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 async function wipeAndCut(
   { target, lagging }: Extract<ChaosFault, { kind: "wipe-and-cut" }>,
-  place: FaultContext,
-): Promise<Begun | null> {
-  const { network, client, log, isOver } = place;
-  const machine = take(target, place, "disk");
-  if (machine === null) return null;
-  const wipedId = machine.host.id;
+  context: FaultContext,
+): Promise<ActiveFault | null> {
+  const { network, client, recordFault: log, isOver } = context;
+  const node = reserveHost(target, context, "disk");
+  if (node === null) return null;
+  const wipedId = node.host.id;
   const behind = lagging.filter((id) => id !== wipedId);
   const others = network.hosts
     .map(({ id }) => id)
@@ -83,21 +86,22 @@ async function wipeAndCut(
   const cut = { kind: "partition", sides: [behind, [wipedId, ...others]] } as const;
   const cutEnded = log(describeFault(cut));
   await network.partition(...cut.sides);
-  const enough = place.writeCount() + LAG_WRITES;
+  const enough = context.writeCount() + LAG_WRITES;
   const untilMs = performance.now() + LAG_MS_MAX;
-  while (place.writeCount() < enough && performance.now() < untilMs) await pause(LOOK_MS);
+  while (context.writeCount() < enough && performance.now() < untilMs)
+    await pause(POLL_INTERVAL_MS);
   cutEnded();
-  await machine.kill();
-  machine.wipe();
+  await node.kill();
+  node.wipe();
   await network.partition([wipedId], others);
   await network.rejoin([wipedId, ...behind]);
-  machine.start();
+  node.start();
   return {
     label: describeFault({ kind: "wipe-and-cut", target, lagging: behind }, wipedId),
     async end() {
       await network.rejoin();
-      await replaceMember(machine, client, isOver);
-      machine.taken = null;
+      await replaceMember(node, client, isOver);
+      node.reserved = null;
     },
   };
 }
@@ -107,67 +111,70 @@ async function wipeAndCut(
  * is none. A majority of the members must keep their disks, because Raft guarantees nothing
  * otherwise.
  */
-function take(
+function reserveHost(
   hostId: number,
-  { machines }: FaultContext,
-  what: "process" | "disk",
-): Machine | null {
-  const wipedCount = machines.filter(({ taken }) => taken === "disk").length;
-  if (what === "disk" && wipedCount + 1 > (machines.length - 1) / 2) return null;
-  const inOrder = [...machines.slice(hostId - 1), ...machines.slice(0, hostId - 1)];
-  const machine = inOrder.find(({ taken }) => taken === null) ?? null;
-  if (machine !== null) machine.taken = what;
-  return machine;
+  { nodes }: FaultContext,
+  resource: "process" | "disk",
+): ChaosNode | null {
+  const wipedCount = nodes.filter(({ reserved: taken }) => taken === "disk").length;
+  if (resource === "disk" && wipedCount + 1 > (nodes.length - 1) / 2) return null;
+  const inOrder = [...nodes.slice(hostId - 1), ...nodes.slice(0, hostId - 1)];
+  const node = inOrder.find(({ reserved: taken }) => taken === null) ?? null;
+  if (node !== null) node.reserved = resource;
+  return node;
 }
 
 type ProcessFault = Extract<ChaosFault, { kind: "kill" | "pause" | "replace" | "wipe" }>;
 
-async function hitProcess(fault: ProcessFault, place: FaultContext): Promise<Begun | null> {
-  const { host } = await machineFor(fault.target, place);
+async function injectProcessFault(
+  fault: ProcessFault,
+  context: FaultContext,
+): Promise<ActiveFault | null> {
+  const { host } = await resolveTarget(fault.target, context);
   const wipes = fault.kind === "replace" || fault.kind === "wipe";
-  const machine = take(host.id, place, wipes ? "disk" : "process");
-  if (machine === null) return null;
-  const undo = await harm(fault.kind, machine, place);
+  const node = reserveHost(host.id, context, wipes ? "disk" : "process");
+  if (node === null) return null;
+  const undo = await applyProcessFault(fault.kind, node, context);
   return {
-    label: describeFault(fault, machine.host.id),
+    label: describeFault(fault, node.host.id),
     async end() {
       await undo();
-      machine.taken = null;
+      node.reserved = null;
     },
   };
 }
 
 /** Injects a process or disk fault and returns a function that ends it. */
-async function harm(
+async function applyProcessFault(
   kind: ProcessFault["kind"],
-  machine: Machine,
+  node: ChaosNode,
   { client, isOver }: FaultContext,
 ): Promise<() => Promise<void>> {
   switch (kind) {
     case "kill":
-      await machine.kill();
-      return async () => machine.start();
+      await node.kill();
+      return async () => node.start();
     case "pause":
-      machine.pause();
-      return async () => machine.resume();
+      node.pause();
+      return async () => node.resume();
     case "replace":
-      await machine.kill();
-      machine.wipe();
-      return () => replaceMember(machine, client, isOver);
+      await node.kill();
+      node.wipe();
+      return () => replaceMember(node, client, isOver);
     case "wipe":
-      await machine.kill();
-      machine.wipe();
-      machine.start();
-      return () => replaceMember(machine, client, isOver);
+      await node.kill();
+      node.wipe();
+      node.start();
+      return () => replaceMember(node, client, isOver);
   }
 }
 
-async function machineFor(target: Target, { machines, client }: FaultContext): Promise<Machine> {
+async function resolveTarget(target: Target, { nodes, client }: FaultContext): Promise<ChaosNode> {
   const leader = target === "leader" ? await client.findLeader({ timeoutMs: 500 }) : null;
   const found =
     target === "leader"
-      ? machines.find(({ address }) => address === leader)
-      : machines.find(({ host }) => host.id === target);
+      ? nodes.find(({ address }) => address === leader)
+      : nodes.find(({ host }) => host.id === target);
   // If there is no leader, target the first host.
-  return found ?? (machines[0] as Machine);
+  return found ?? (nodes[0] as ChaosNode);
 }

@@ -9,18 +9,18 @@ import { bytesOf, textOf } from "./text.ts";
 /**
  * Executes an action and returns its outcome, with the result filled into the action on success.
  */
-export async function carryOut(
+export async function executeAction(
   client: RaftClient,
   action: Action,
   timeoutMs: number,
 ): Promise<{ action: Action; outcome: Outcome }> {
-  const answered = <Value>(answer: CallOutcome<Value>, read: (value: Value) => Action) => {
-    if (answer.outcome === "ok") return { action: read(answer.value), outcome: "ok" } as const;
-    return { action, outcome: answer.outcome === "failed" ? "fail" : "unknown" } as const;
+  const toResult = <Value>(response: CallOutcome<Value>, read: (value: Value) => Action) => {
+    if (response.outcome === "ok") return { action: read(response.value), outcome: "ok" } as const;
+    return { action, outcome: response.outcome === "failed" ? "fail" : "unknown" } as const;
   };
   switch (action.kind) {
     case "get":
-      return answered(
+      return toResult(
         await client.range({ key: bytesOf(action.key) }, { timeoutMs }),
         ({ kvs }) => {
           return { ...action, value: kvs[0] === undefined ? null : textOf(kvs[0].value) };
@@ -28,23 +28,26 @@ export async function carryOut(
       );
     case "put": {
       const pair = { key: bytesOf(action.key), value: bytesOf(action.value) };
-      return answered(await client.put(pair, { timeoutMs }), () => action);
+      return toResult(await client.put(pair, { timeoutMs }), () => action);
     }
     case "delete":
-      return answered(
+      return toResult(
         await client.deleteRange({ key: bytesOf(action.key) }, { timeoutMs }),
         () => action,
       );
     case "cas":
-      return answered(await client.txn(swapOf(action), { timeoutMs }), ({ succeeded }) => {
-        return { ...action, swapped: succeeded };
-      });
+      return toResult(
+        await client.txn(compareAndSwapRequest(action), { timeoutMs }),
+        ({ succeeded }) => {
+          return { ...action, swapped: succeeded };
+        },
+      );
     case "txn":
       throw new Error("expected a single-key action, got a txn");
   }
 }
 
-function swapOf({
+function compareAndSwapRequest({
   key,
   expected,
   value,

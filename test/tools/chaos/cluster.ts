@@ -5,21 +5,21 @@ import { connectNodes } from "@raftarium/client/connect";
 import { print } from "../../support/command.ts";
 import { openNetwork, type Network } from "../../e2e/network/network.ts";
 import { nodeProgram } from "../../e2e/processes/cluster.ts";
-import { isMajorityJoined } from "./availability.ts";
-import { addressOf, Machine } from "./machine.ts";
-import type { Record } from "./record.ts";
+import { isQuorumConnected } from "./availability.ts";
+import { addressOf, ChaosNode } from "./machine.ts";
+import type { RunLog } from "./record.ts";
 
-const CALL_MS = 3000;
+const CALL_TIMEOUT_MS = 3000;
 
 export interface ChaosCluster {
   readonly network: Network;
-  readonly machines: readonly Machine[];
+  readonly nodes: readonly ChaosNode[];
   /** One client per host, each connected only to that host. */
   readonly clients: readonly RaftClient[];
   /** A client that fails over among all nodes. */
   readonly anyNode: RaftClient;
   /** Records whether a quorum is connected. The cluster also calls this after every change. */
-  changed(): void;
+  recordQuorum(): void;
   /** Closes the clients and kills the nodes. */
   stop(): Promise<void>;
   /**
@@ -33,44 +33,52 @@ export interface ChaosCluster {
 export async function startChaosCluster(
   directory: string,
   hostCount: number,
-  record: Record,
+  runLog: RunLog,
 ): Promise<ChaosCluster> {
   const program = await nodeProgram();
   const network = await openNetwork(hostCount, process.pid, () => changed());
   const founders = network.hosts.map((host) => ({ id: host.id, address: addressOf(host) }));
   const changed = (): void => {
-    const able = machines.filter((machine) => machine.able).map(({ host }) => host.id);
-    const joined = isMajorityJoined(hostCount, able, (a, b) => network.reaches(a, b));
-    record.availability.changed(record.nowMs(), joined);
+    const healthy = nodes.filter((node) => node.healthy).map(({ host }) => host.id);
+    const connected = isQuorumConnected(hostCount, healthy, (a, b) => network.reaches(a, b));
+    runLog.availability.recordChange(runLog.nowMs(), connected);
   };
-  const endedByItself = ({ host, nodeId, logFile }: Machine, why: string): void => {
-    if (!record.endedByItself(why)) return;
-    print(`node ${nodeId} on host ${host.id} exited unexpectedly: ${why}; see ${logFile}`);
+  const endedByItself = ({ host, nodeId, logFile }: ChaosNode, reason: string): void => {
+    if (!runLog.recordUnexpectedExit(reason)) return;
+    print(`node ${nodeId} on host ${host.id} exited unexpectedly: ${reason}; see ${logFile}`);
   };
-  const machines = network.hosts.map(
-    (host) => new Machine({ host, program, directory, founders, changed, endedByItself }),
+  const nodes = network.hosts.map(
+    (host) =>
+      new ChaosNode({
+        host,
+        program,
+        directory,
+        founders,
+        onChange: changed,
+        onUnexpectedExit: endedByItself,
+      }),
   );
-  const addresses = machines.map(({ address }) => address);
-  const connections = [...addresses.map((one) => [one]), addresses].map((asked) =>
-    connectNodes(asked, { timeoutMs: CALL_MS, program: "chaos" }),
+  const addresses = nodes.map(({ address }) => address);
+  const connections = [...addresses.map((one) => [one]), addresses].map((endpoints) =>
+    connectNodes(endpoints, { timeoutMs: CALL_TIMEOUT_MS, program: "chaos" }),
   );
   const clients = connections.map(({ client }) => client);
-  for (const machine of machines) {
-    await machine.mountDisk();
-    machine.start();
+  for (const node of nodes) {
+    await node.mountDisk();
+    node.start();
   }
   return {
     network,
-    machines,
+    nodes,
     clients: clients.slice(0, -1),
     anyNode: clients.at(-1) as RaftClient,
-    changed,
+    recordQuorum: changed,
     async stop() {
       for (const connection of connections) connection.close();
-      await Promise.all(machines.map((machine) => machine.kill()));
+      await Promise.all(nodes.map((node) => node.kill()));
     },
     async close(keepData) {
-      await Promise.all(machines.map((machine) => machine.unmountDisk(keepData)));
+      await Promise.all(nodes.map((node) => node.unmountDisk(keepData)));
       await network.close();
       rmSync(program);
     },

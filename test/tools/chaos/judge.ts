@@ -6,48 +6,50 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { checkLinearizable, formatHistory, historyPage } from "@raftarium/linearizability";
 import type { ChaosCluster } from "./cluster.ts";
-import type { Programs } from "./programs.ts";
-import type { Record } from "./record.ts";
-import type { Sharers } from "./sharers.ts";
+import type { WatchAndLockWorkload } from "./programs.ts";
+import type { RunLog } from "./record.ts";
+import type { RegisterWorkload } from "./sharers.ts";
 import { compareStores, untilAllServe } from "./stores.ts";
-import type { OnceWriters } from "./writers.ts";
+import type { UniqueWriteWorkload } from "./writers.ts";
 
 export interface Verdict {
   /** Descriptions of the violations that were found, including lost writes. */
-  readonly wrong: string[];
+  readonly violations: string[];
   /** The checks that could not be completed, each with its reason. */
-  readonly unjudged: string[];
+  readonly inconclusive: string[];
 }
 
-const SERVE_MS_MAX = 60_000;
-const CHECK_MS_MAX = 120_000;
+const SERVE_TIMEOUT_MS = 60_000;
+const CHECK_TIMEOUT_MS = 120_000;
 
 /** Checks the cluster's final state. All faults must be healed and all writers stopped. */
-export async function judgeCluster(
+export async function checkCluster(
   { clients, anyNode }: ChaosCluster,
-  sharers: Sharers,
-  writers: OnceWriters,
-  programs: Programs,
+  registers: RegisterWorkload,
+  writers: UniqueWriteWorkload,
+  watchesAndLocks: WatchAndLockWorkload,
 ): Promise<Verdict> {
   const startMs = performance.now();
-  const isOver = (): boolean => performance.now() - startMs > SERVE_MS_MAX;
+  const isOver = (): boolean => performance.now() - startMs > SERVE_TIMEOUT_MS;
   const revision = await untilAllServe(clients, isOver);
-  const verdict: Verdict = { wrong: [], unjudged: [] };
+  const verdict: Verdict = { violations: [], inconclusive: [] };
   if (revision === null) {
-    verdict.wrong.push(
-      `some nodes were still not serving ${SERVE_MS_MAX / 1000} s after all faults were healed`,
+    verdict.violations.push(
+      `some nodes were still not serving ${SERVE_TIMEOUT_MS / 1000} s after all faults were healed`,
     );
   }
-  const silent = await sharers.readAll();
-  if (silent > 0)
-    verdict.unjudged.push(`${silent} nodes did not respond to all of the final reads`);
-  const lost = await writers.judge(anyNode);
-  if (lost === null) verdict.unjudged.push("the acknowledged writes could not be read back");
-  else verdict.wrong.push(...lost, ...(await programs.judge(writers.found)));
+  const unresponsiveCount = await registers.readAll();
+  if (unresponsiveCount > 0)
+    verdict.inconclusive.push(
+      `${unresponsiveCount} nodes did not respond to all of the final reads`,
+    );
+  const lost = await writers.check(anyNode);
+  if (lost === null) verdict.inconclusive.push("the acknowledged writes could not be read back");
+  else verdict.violations.push(...lost, ...(await watchesAndLocks.check(writers.found)));
   if (revision !== null) {
     const differences = await compareStores(clients, revision);
-    if (differences === null) verdict.unjudged.push("the nodes' stores could not be compared");
-    else verdict.wrong.push(...differences);
+    if (differences === null) verdict.inconclusive.push("the nodes' stores could not be compared");
+    else verdict.violations.push(...differences);
   }
   return verdict;
 }
@@ -55,14 +57,14 @@ export async function judgeCluster(
 /**
  * Checks the history for linearizability, and writes it and its HTML visualization to `directory`.
  */
-export async function judgeHistory(
+export async function checkHistory(
   { title, note, directory }: { title: string; note: string; directory: string },
-  { operations }: Sharers,
-  { faults }: Record,
+  { operations }: RegisterWorkload,
+  { faults }: RunLog,
 ): Promise<Verdict & { readonly files: readonly string[] }> {
   const history = operations.toSorted((left, right) => left.call - right.call);
   const startMs = performance.now();
-  const isOutOfTime = (): boolean => performance.now() - startMs > CHECK_MS_MAX;
+  const isOutOfTime = (): boolean => performance.now() - startMs > CHECK_TIMEOUT_MS;
   const result = checkLinearizable(history, { thorough: true, isOutOfTime });
   const lines = history.map((_, index) => index + 1);
   const files = ["history.jsonl", "history.html"].map((name) => join(directory, name));
@@ -71,8 +73,8 @@ export async function judgeHistory(
   await writeFile(page, historyPage({ title, history, result, faults, lines, note }));
   const { verdict, sentence } = result;
   return {
-    wrong: verdict === "illegal" ? [`the history is not linearizable: ${sentence}`] : [],
-    unjudged:
+    violations: verdict === "illegal" ? [`the history is not linearizable: ${sentence}`] : [],
+    inconclusive:
       verdict === "unknown" ? [`the linearizability check did not finish: ${sentence}`] : [],
     files,
   };

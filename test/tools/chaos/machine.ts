@@ -29,27 +29,27 @@ const NODE_FLAGS = ["--max-semi-space-size=16"];
  * The delay before restarting a node that exited unexpectedly. It doubles after each exit and is
  * reset when a fault kills the node.
  */
-const RESTART_MS = 1000;
-const FATAL = 60;
+const RESTART_DELAY_MS = 1000;
+const LOG_LEVEL_FATAL = 60;
 
 export interface Peer {
   readonly id: number;
   readonly address: string;
 }
 
-export interface MachineOptions {
+export interface ChaosNodeOptions {
   readonly host: Host;
   /** The path of the bundled raft-node program. */
   readonly program: string;
   readonly directory: string;
   readonly founders: readonly Peer[];
   /** Called after any state change that may affect `healthy`. */
-  readonly changed: () => void;
+  readonly onChange: () => void;
   /** Called when the process exits without having been killed. The node is then restarted. */
-  readonly endedByItself: (machine: Machine, why: string) => void;
+  readonly onUnexpectedExit: (node: ChaosNode, reason: string) => void;
 }
 
-export class Machine {
+export class ChaosNode {
   readonly host: Host;
   readonly address: string;
   readonly logFile: string;
@@ -59,22 +59,22 @@ export class Machine {
    * The resource that an active fault has reserved. While it is set, no other fault may touch the
    * process.
    */
-  taken: "process" | "disk" | null = null;
-  readonly #options: MachineOptions;
+  reserved: "process" | "disk" | null = null;
+  readonly #options: ChaosNodeOptions;
   readonly #disk: string;
   #config: object;
   #process: ChildProcess | null = null;
-  #serves = false;
+  #serving = false;
   #paused = false;
   #full = false;
   /** True if the node has served since its data directory was created. */
-  #begun = false;
+  #initialized = false;
   /** True if the node is a voting member and has not lost its data directory. */
-  #votes = true;
+  #isVoter = true;
   #restart: NodeJS.Timeout | undefined;
-  #restartMs = RESTART_MS;
+  #restartMs = RESTART_DELAY_MS;
 
-  constructor(options: MachineOptions) {
+  constructor(options: ChaosNodeOptions) {
     const { host, directory, founders } = options;
     this.#options = options;
     this.host = host;
@@ -86,8 +86,8 @@ export class Machine {
   }
 
   /** True if the node can take part in a quorum, disregarding network faults. */
-  get able(): boolean {
-    return this.#serves && this.#votes && !this.#paused && !this.#full;
+  get healthy(): boolean {
+    return this.#serving && this.#isVoter && !this.#paused && !this.#full;
   }
 
   get running(): boolean {
@@ -141,15 +141,15 @@ export class Machine {
     this.#process = child;
     // The node prints a single line on standard output, when it starts listening.
     child.stdout?.once("data", () => {
-      this.#begun = true;
-      this.#change(() => (this.#serves = this.#process === child));
+      this.#initialized = true;
+      this.#change(() => (this.#serving = this.#process === child));
     });
     child.once("exit", (code, signal) => {
       if (this.#process !== child) return;
-      this.#change(() => this.#forget());
+      this.#change(() => this.#clearProcess());
       // A node is expected to exit if it must initialize a new data directory on a full disk.
-      if (this.#begun || !this.#full) {
-        this.#options.endedByItself(this, `${lastWordsIn(this.logFile)} (${signal ?? code})`);
+      if (this.#initialized || !this.#full) {
+        this.#options.onUnexpectedExit(this, `${readExitReason(this.logFile)} (${signal ?? code})`);
       }
       this.#restart = setTimeout(() => this.start(), this.#restartMs);
       this.#restartMs *= 2;
@@ -158,9 +158,9 @@ export class Machine {
 
   async kill(): Promise<void> {
     clearTimeout(this.#restart);
-    this.#restartMs = RESTART_MS;
+    this.#restartMs = RESTART_DELAY_MS;
     const child = this.#process;
-    this.#change(() => this.#forget());
+    this.#change(() => this.#clearProcess());
     if (child === null) return;
     const ended = child.exitCode !== null || child.signalCode !== null || once(child, "exit");
     child.kill("SIGKILL");
@@ -191,7 +191,7 @@ export class Machine {
     }
   }
 
-  emptyDisk(): void {
+  freeDisk(): void {
     rmSync(this.#filler, { force: true });
     this.#change(() => (this.#full = false));
   }
@@ -199,21 +199,21 @@ export class Machine {
   /** Deletes the data directory. The node must be stopped. */
   wipe(): void {
     rmSync(join(this.#disk, "data"), { recursive: true, force: true });
-    this.#begun = false;
-    this.#change(() => (this.#votes = false));
+    this.#initialized = false;
+    this.#change(() => (this.#isVoter = false));
   }
 
   /**
    * Configures the node to join as member `nodeId` at its next start, and to learn the cluster's
    * state from `peers`.
    */
-  becomes(nodeId: number, peers: readonly Peer[]): void {
+  joinAs(nodeId: number, peers: readonly Peer[]): void {
     this.nodeId = nodeId;
     this.#config = { peers, join: true };
   }
 
-  promoted(): void {
-    this.#change(() => (this.#votes = true));
+  markPromoted(): void {
+    this.#change(() => (this.#isVoter = true));
   }
 
   get #keptData(): string {
@@ -224,15 +224,15 @@ export class Machine {
     return join(this.#disk, "filler");
   }
 
-  #forget(): void {
+  #clearProcess(): void {
     this.#process = null;
-    this.#serves = false;
+    this.#serving = false;
     this.#paused = false;
   }
 
   #change(act: () => void): void {
     act();
-    this.#options.changed();
+    this.#options.onChange();
   }
 }
 
@@ -248,12 +248,12 @@ function writeWhole(file: number, block: Buffer): boolean {
 }
 
 /** Returns the node's last fatal log message, or else the last line of its log. */
-function lastWordsIn(logFile: string): string {
+function readExitReason(logFile: string): string {
   const lines = readFileSync(logFile, "utf8").trimEnd().split("\n").slice(-50);
   for (const line of lines.toReversed()) {
     try {
       const { level, msg } = JSON.parse(line) as { level: number; msg: string };
-      if (level >= FATAL) return msg;
+      if (level >= LOG_LEVEL_FATAL) return msg;
     } catch {
       // The line is not JSON. It may be an error printed by Node.js itself.
     }

@@ -6,25 +6,25 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { print, runCommand } from "../../support/command.ts";
-import { OURS, whatIsMissing } from "../../e2e/network/namespace.ts";
+import { DIE_WITH_PARENT, missingPrerequisite } from "../../e2e/network/namespace.ts";
 import { readOptions, USAGE, type Options } from "./options.ts";
-import { plannedFor } from "./plan-actions.ts";
+import { scheduleFor } from "./plan-actions.ts";
 import { describeFault } from "./plan.ts";
 
-const NOT_JUDGED = 2;
+const EXIT_INCONCLUSIVE = 2;
 
 await runCommand({ usage: USAGE, readOptions, run: main });
 
 async function main(options: Options): Promise<number> {
   if (options.plan) return printPlan(options);
-  const missing = whatIsMissing();
+  const missing = missingPrerequisite();
   if (missing !== undefined) {
     process.stderr.write(`cannot start: ${missing}\n`);
-    return NOT_JUDGED;
+    return EXIT_INCONCLUSIVE;
   }
   // The run gets its own network namespace, to be a host of the virtual network, and its own mount
   // namespace, to keep its mounts private.
-  const [first, ...rest] = OURS;
+  const [first, ...rest] = DIE_WITH_PARENT;
   const inside = [process.execPath, join(import.meta.dirname, "run.ts"), JSON.stringify(options)];
   const run = spawn(first, [...rest, "unshare", "--net", "--mount", ...inside], {
     stdio: ["ignore", "inherit", "inherit"],
@@ -33,11 +33,11 @@ async function main(options: Options): Promise<number> {
   // after the second.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => run.kill(signal));
   const [code] = (await once(run, "exit")) as [number | null];
-  return code ?? NOT_JUDGED;
+  return code ?? EXIT_INCONCLUSIVE;
 }
 
 function printPlan(options: Options): number {
-  const { tracks, leftOut } = plannedFor(options);
+  const { tracks, skipped: leftOut } = scheduleFor(options);
   if (leftOut.length > 0)
     print(`skipping actions that chaos runs do not support: ${leftOut.join(", ")}`);
   for (const { fromMs, untilMs, fault } of tracks.flat().toSorted((a, b) => a.fromMs - b.fromMs)) {

@@ -1,7 +1,7 @@
 /** Replaces a member that lost its data directory, as an operator would (docs/membership.md). */
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
-import type { Machine, Peer } from "./machine.ts";
+import type { ChaosNode, Peer } from "./machine.ts";
 
 const RETRY_MS = 200;
 
@@ -15,46 +15,46 @@ interface Member extends Peer {
  * retried.
  */
 export async function replaceMember(
-  machine: Machine,
+  node: ChaosNode,
   client: RaftClient,
   isOver: () => boolean,
 ): Promise<void> {
-  const lostId = machine.nodeId;
-  await machine.kill();
-  machine.wipe();
+  const lostId = node.nodeId;
+  await node.kill();
+  node.wipe();
   while (!isOver()) {
     const members = await membersOf(client);
-    const here = members?.find(({ address }) => address === machine.address);
-    if (here?.isLearner === false && here.id !== lostId) {
-      machine.promoted();
-      machine.start();
+    const hostMember = members?.find(({ address }) => address === node.address);
+    if (hostMember?.isLearner === false && hostMember.id !== lostId) {
+      node.markPromoted();
+      node.start();
       return;
     }
-    if (members !== undefined) await takeNextStep(machine, client, members, here, lostId);
+    if (members !== undefined) await takeNextStep(node, client, members, hostMember, lostId);
     await pause(RETRY_MS);
   }
 }
 
 async function takeNextStep(
-  machine: Machine,
+  node: ChaosNode,
   client: RaftClient,
   members: readonly Member[],
-  here: Member | undefined,
+  hostMember: Member | undefined,
   lostId: number,
 ): Promise<void> {
-  if (here === undefined) {
-    await client.memberAdd({ peerURLs: [`http://${machine.address}`], isLearner: true });
-  } else if (here.id === lostId) {
+  if (hostMember === undefined) {
+    await client.memberAdd({ peerURLs: [`http://${node.address}`], isLearner: true });
+  } else if (hostMember.id === lostId) {
     await client.memberRemove({ ID: BigInt(lostId) });
-  } else if (machine.running) {
-    await client.memberPromote({ ID: BigInt(here.id) });
+  } else if (node.running) {
+    await client.memberPromote({ ID: BigInt(hostMember.id) });
   } else {
-    const others = members.filter(({ id }) => id !== here.id);
-    machine.becomes(
-      here.id,
+    const others = members.filter(({ id }) => id !== hostMember.id);
+    node.joinAs(
+      hostMember.id,
       others.map(({ id, address }) => ({ id, address })),
     );
-    machine.start();
+    node.start();
   }
 }
 

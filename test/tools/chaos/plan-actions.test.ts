@@ -7,7 +7,7 @@ import { describeFault } from "./plan.ts";
 /** Schedules one action per second and returns descriptions of the resulting faults. */
 function planOf(...actions: readonly ClusterAction[]) {
   const timed = actions.map((action, at) => ({ atUs: at * 1_000_000, action }));
-  const { tracks, leftOut } = planActions(timed);
+  const { tracks, skipped: leftOut } = planActions(timed);
   const faults = tracks.flat().map(({ fromMs, untilMs, fault }) => {
     return `${fromMs / 1000} to ${untilMs / 1000}: ${describeFault(fault)}`;
   });
@@ -35,10 +35,10 @@ test("a set of faulty links becomes a partition, a one-way cut or packet loss", 
   const link = (source: number, target: number, fault = CUT) => ({ ...fault, source, target });
   const both = [link(1, 2), link(2, 1), link(1, 3), link(3, 1), link(2, 3, NO_LINK_FAULT)];
   expect(planOf({ kind: "links", links: both }).faults).toEqual(["0 to 5: cut: 1 | 2 3"]);
-  const deaf = [link(2, 1), link(3, 1)];
-  expect(planOf({ kind: "links", links: deaf }).faults).toEqual([
+  const inbound = [link(2, 1), link(3, 1)];
+  expect(planOf({ kind: "links", links: inbound }).faults).toEqual([
     "0 to 5: one-way cut: 2 3 cannot reach 1",
   ]);
-  const lossy = deaf.map((each) => ({ ...each, cut: false, dropRate: 0.2 }));
+  const lossy = inbound.map((each) => ({ ...each, cut: false, dropRate: 0.2 }));
   expect(planOf({ kind: "links", links: lossy }).faults).toEqual(["0 to 5: 20 % of packets lost"]);
 });

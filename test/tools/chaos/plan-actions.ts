@@ -5,16 +5,16 @@ import { planOptionsOf, type Options } from "./options.ts";
 import { planFaults, type ChaosFault, type PlannedFault } from "./plan.ts";
 
 /** A fault that no action undoes ends this long after the last action. */
-const LASTING_MS = 5000;
+const FINAL_FAULT_MS = 5000;
 
 export interface ActionPlan {
   /** One list of faults for each resource that can fail independently. */
   readonly tracks: readonly (readonly PlannedFault[])[];
   /** The kinds of actions that were skipped because a chaos run cannot perform them. */
-  readonly leftOut: readonly ClusterAction["kind"][];
+  readonly skipped: readonly ClusterAction["kind"][];
 }
 
-interface Change {
+interface FaultChange {
   /** The affected resource, which has at most one fault at a time. */
   readonly track: string;
   /** The new fault, or null if the action heals the resource. */
@@ -38,16 +38,16 @@ function cutsOf(links: readonly LinkView[]): ChaosFault | null {
  * Converts an action into a change of faults. Returns null if a chaos run cannot perform the
  * action.
  */
-function changeOf(action: ClusterAction): Change | null {
+function changeOf(action: ClusterAction): FaultChange | null {
   switch (action.kind) {
     case "crash":
     case "stop":
-      return ofProcess(action.nodeId, { kind: "kill", target: action.nodeId });
+      return processChange(action.nodeId, { kind: "kill", target: action.nodeId });
     case "pause":
-      return ofProcess(action.nodeId, { kind: "pause", target: action.nodeId });
+      return processChange(action.nodeId, { kind: "pause", target: action.nodeId });
     case "restart":
     case "resume":
-      return ofProcess(action.nodeId, null);
+      return processChange(action.nodeId, null);
     case "wipe":
       return { track: `disk ${action.nodeId}`, fault: { kind: "wipe", target: action.nodeId } };
     case "disk": {
@@ -75,17 +75,17 @@ function changeOf(action: ClusterAction): Change | null {
   }
 }
 
-function ofProcess(nodeId: number, fault: ChaosFault | null): Change {
+function processChange(nodeId: number, fault: ChaosFault | null): FaultChange {
   return { track: `process ${nodeId}`, fault };
 }
 
 export function planActions(actions: readonly TimedAction[]): ActionPlan {
   const tracks = new Map<string, PlannedFault[]>();
-  const leftOut = new Set<ClusterAction["kind"]>();
+  const skipped = new Set<ClusterAction["kind"]>();
   for (const { atUs, action } of actions) {
     const change = changeOf(action);
     if (change === null) {
-      leftOut.add(action.kind);
+      skipped.add(action.kind);
       continue;
     }
     const atMs = Math.round(atUs / 1000);
@@ -99,31 +99,31 @@ export function planActions(actions: readonly TimedAction[]): ActionPlan {
       track.push({ fromMs: atMs, untilMs: Infinity, fault: change.fault });
     }
   }
-  const endMs = Math.round((actions.at(-1)?.atUs ?? 0) / 1000) + LASTING_MS;
+  const endMs = Math.round((actions.at(-1)?.atUs ?? 0) / 1000) + FINAL_FAULT_MS;
   return {
     tracks: [...tracks.values()].map((track) =>
       track.map((planned) => ({ ...planned, untilMs: Math.min(planned.untilMs, endMs) })),
     ),
-    leftOut: [...leftOut],
+    skipped: [...skipped],
   };
 }
 
-export interface Planned {
+export interface FaultSchedule {
   readonly tracks: readonly (readonly PlannedFault[])[];
   readonly totalMs: number;
-  readonly leftOut: ActionPlan["leftOut"];
+  readonly skipped: ActionPlan["skipped"];
 }
 
 /**
  * Returns the fault schedule from the `--actions` file if one was given, and otherwise from the
  * seed.
  */
-export function plannedFor(options: Options): Planned {
+export function scheduleFor(options: Options): FaultSchedule {
   const planned = planOptionsOf(options);
   if (options.actions === null) {
-    return { tracks: planFaults(planned), totalMs: planned.totalMs, leftOut: [] };
+    return { tracks: planFaults(planned), totalMs: planned.totalMs, skipped: [] };
   }
-  const { tracks, leftOut } = planActions(options.actions);
+  const { tracks, skipped } = planActions(options.actions);
   const totalMs = Math.max(0, ...tracks.flat().map(({ untilMs }) => untilMs));
-  return { tracks, totalMs, leftOut };
+  return { tracks, totalMs, skipped };
 }

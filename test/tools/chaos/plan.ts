@@ -52,20 +52,20 @@ interface Track {
    * The range of the gap before each fault. A negative sample means no gap, so that one partition
    * can directly follow another.
    */
-  readonly restMs: readonly [number, number];
-  readonly lastingMs: readonly [number, number];
+  readonly gapMs: readonly [number, number];
+  readonly durationMs: readonly [number, number];
 }
 
 /** Faults on the same track run one after another. Faults on different tracks may overlap. */
 const TRACKS: readonly Track[] = [
   {
     kinds: ["partition", "one-way", "bridge", "isolate", "wipe-and-cut"],
-    restMs: [-3000, 5000],
-    lastingMs: [1000, 8000],
+    gapMs: [-3000, 5000],
+    durationMs: [1000, 8000],
   },
-  { kinds: ["loss"], restMs: [4000, 15_000], lastingMs: [3000, 10_000] },
-  { kinds: ["kill", "pause"], restMs: [1000, 6000], lastingMs: [100, 5000] },
-  { kinds: ["full-disk", "replace", "wipe"], restMs: [3000, 20_000], lastingMs: [2000, 6000] },
+  { kinds: ["loss"], gapMs: [4000, 15_000], durationMs: [3000, 10_000] },
+  { kinds: ["kill", "pause"], gapMs: [1000, 6000], durationMs: [100, 5000] },
+  { kinds: ["full-disk", "replace", "wipe"], gapMs: [3000, 20_000], durationMs: [2000, 6000] },
 ];
 
 export const FAULT_KINDS: readonly FaultKind[] = TRACKS.flatMap(({ kinds }) => kinds);
@@ -98,19 +98,19 @@ export function planFaults({
     let deck: FaultKind[] = [];
     let atMs = 0;
     for (;;) {
-      const fromMs = atMs + Math.max(0, random.integer(...track.restMs));
+      const fromMs = atMs + Math.max(0, random.integer(...track.gapMs));
       const factor = random.integer(1, LONG_ONE_IN) === 1 ? LONG_FACTOR : 1;
-      atMs = fromMs + random.integer(...track.lastingMs) * factor;
+      atMs = fromMs + random.integer(...track.durationMs) * factor;
       // Use every kind once before repeating any.
       if (deck.length === 0) deck = shuffled(possible, random);
-      const fault = faultOf(deck.pop() as FaultKind, hostCount, random);
+      const fault = randomFault(deck.pop() as FaultKind, hostCount, random);
       if (fromMs >= totalMs) return planned;
       planned.push({ fromMs, untilMs: Math.min(atMs, totalMs), fault });
     }
   });
 }
 
-function faultOf(kind: FaultKind, hostCount: number, random: Random): ChaosFault {
+function randomFault(kind: FaultKind, hostCount: number, random: Random): ChaosFault {
   const hosts = Array.from({ length: hostCount }, (_, index) => index + 1);
   const mixed = shuffled(hosts, random);
   // Each side gets at least one host.
@@ -152,25 +152,25 @@ function shuffled<Item>(items: readonly Item[], random: Random): Item[] {
   return items.map(() => rest.splice(random.integer(0, rest.length - 1), 1)[0] as Item);
 }
 
-const all = (hosts: readonly number[]): string => hosts.toSorted((a, b) => a - b).join(" ");
+const formatHosts = (hosts: readonly number[]): string => hosts.toSorted((a, b) => a - b).join(" ");
 
 /**
  * Returns a short description of a fault.
  *
  * @param actualHost the host that the fault was applied to, if known
  */
-export function describeFault(fault: ChaosFault, hit?: number): string {
+export function describeFault(fault: ChaosFault, actualHost?: number): string {
   const name = (target: Target): string => {
-    const host = hit ?? target;
+    const host = actualHost ?? target;
     return host === "leader" ? "the leader" : `host ${host}`;
   };
   switch (fault.kind) {
     case "partition":
-      return `cut: ${fault.sides.map(all).join(" | ")}`;
+      return `cut: ${fault.sides.map(formatHosts).join(" | ")}`;
     case "bridge":
-      return `bridge: ${fault.sides.map(all).join(" | ")}`;
+      return `bridge: ${fault.sides.map(formatHosts).join(" | ")}`;
     case "one-way":
-      return `one-way cut: ${all(fault.sources)} cannot reach ${all(fault.targets)}`;
+      return `one-way cut: ${formatHosts(fault.sources)} cannot reach ${formatHosts(fault.targets)}`;
     case "isolate":
       return `${name(fault.target)} isolated`;
     case "loss":
@@ -186,6 +186,6 @@ export function describeFault(fault: ChaosFault, hit?: number): string {
     case "wipe":
       return `${name(fault.target)} wiped and restarted`;
     case "wipe-and-cut":
-      return `${name(fault.target)} wiped and connected only to lagging hosts: ${all(fault.lagging)}`;
+      return `${name(fault.target)} wiped and connected only to lagging hosts: ${formatHosts(fault.lagging)}`;
   }
 }

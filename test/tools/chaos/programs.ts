@@ -6,71 +6,71 @@ import { setTimeout as pause } from "node:timers/promises";
 import { setMaxListeners } from "node:events";
 import { lock, watch, type RaftClient } from "@raftarium/client";
 import { WatchJudge, type WatchedEvent, type Written } from "@raftarium/checker";
-import { ONCE_PREFIX } from "./writers.ts";
+import { UNIQUE_KEY_PREFIX } from "./writers.ts";
 import { bytesOf, textOf } from "./text.ts";
 
 const WATCHES = 1000;
-const LOCK_USERS = 100;
+const LOCK_CLIENTS = 100;
 const LOCKS = 10;
 const TTL_SECONDS = 3;
-const LOCK_PATIENCE_MS = 20_000;
+const LOCK_TIMEOUT_MS = 20_000;
 const WORK_MS = 300;
 /** The starts of the clients are spread over this time. */
-const BEGIN_MS = 5000;
+const RAMP_UP_MS = 5000;
 /** After the last write, every watch must receive its events within this time. */
-const HEAR_MS_MAX = 20_000;
-const EXAMPLES = 3;
+const WATCH_TIMEOUT_MS = 20_000;
+const VIOLATIONS_SHOWN_MAX = 3;
 
-interface Watching {
+interface WatchState {
   readonly prefix: string;
   readonly events: WatchedEvent[];
 }
 
-export class Programs {
+export class WatchAndLockWorkload {
   readonly #client: RaftClient;
   readonly #firstRevision: number;
-  readonly #watchings: readonly Watching[];
+  readonly #watches: readonly WatchState[];
   readonly #watchLoops: readonly Promise<void>[];
   readonly #lockLoops: readonly Promise<void>[];
-  readonly #ending = new AbortController();
+  readonly #stopWatches = new AbortController();
   #isStopping = false;
   /**
    * The client that believes it holds each lock. `#fences` has each lock's latest fencing token.
    */
   readonly #holders = new Map<string, number>();
   readonly #fences = new Map<string, bigint>();
-  readonly #wrong: string[] = [];
+  readonly #violations: string[] = [];
   lockedCount = 0;
 
   /** @param revision the current revision of the store */
   constructor(client: RaftClient, revision: number, hostCount: number) {
     this.#client = client;
     this.#firstRevision = revision + 1;
-    setMaxListeners(0, this.#ending.signal);
-    this.#watchings = Array.from({ length: WATCHES }, (_, at) => {
+    setMaxListeners(0, this.#stopWatches.signal);
+    this.#watches = Array.from({ length: WATCHES }, (_, at) => {
       // Each prefix matches about 1 % of one host's writes.
-      const prefix = `${ONCE_PREFIX}${(at % hostCount) + 1}-${10 + (at % 90)}`;
+      const prefix = `${UNIQUE_KEY_PREFIX}${(at % hostCount) + 1}-${10 + (at % 90)}`;
       return { prefix, events: [] };
     });
-    this.#watchLoops = this.#watchings.map((one, at) =>
-      pause((at / WATCHES) * BEGIN_MS).then(() => this.#watch(one)),
+    this.#watchLoops = this.#watches.map((one, at) =>
+      pause((at / WATCHES) * RAMP_UP_MS).then(() => this.#watch(one)),
     );
-    this.#lockLoops = Array.from({ length: LOCK_USERS }, (_, at) =>
-      pause((at / LOCK_USERS) * BEGIN_MS).then(() => this.#takeTurns(at)),
+    this.#lockLoops = Array.from({ length: LOCK_CLIENTS }, (_, at) =>
+      pause((at / LOCK_CLIENTS) * RAMP_UP_MS).then(() => this.#contendForLock(at)),
     );
   }
 
-  get heardCount(): number {
-    return this.#watchings.reduce((count, { events }) => count + events.length, 0);
+  get eventCount(): number {
+    return this.#watches.reduce((count, { events }) => count + events.length, 0);
   }
 
-  async #watch({ prefix, events }: Watching): Promise<void> {
+  async #watch({ prefix, events }: WatchState): Promise<void> {
     const options = {
       key: bytesOf(prefix),
       // ':' sorts directly after '9', so the range covers every numeric suffix.
       rangeEnd: bytesOf(`${prefix}:`),
       fromRevision: BigInt(this.#firstRevision),
-      signal: this.#ending.signal,
+      signal: this.#stopWatches.signal,
     };
     try {
       for await (const { revision, key, kv } of watch(this.#client, options)) {
@@ -78,46 +78,46 @@ export class Programs {
         events.push({ revision: Number(revision), key: textOf(key), value });
       }
     } catch (error) {
-      this.#wrong.push(`the watch on ${prefix} failed: ${(error as Error).message}`);
+      this.#violations.push(`the watch on ${prefix} failed: ${(error as Error).message}`);
     }
   }
 
-  async #takeTurns(user: number): Promise<void> {
-    const name = `turn-${user % LOCKS}`;
+  async #contendForLock(clientId: number): Promise<void> {
+    const name = `turn-${clientId % LOCKS}`;
     while (!this.#isStopping) {
-      const options = { ttlSeconds: TTL_SECONDS, timeoutMs: LOCK_PATIENCE_MS };
+      const options = { ttlSeconds: TTL_SECONDS, timeoutMs: LOCK_TIMEOUT_MS };
       const locked = await lock(this.#client, bytesOf(name), options);
       if (locked.outcome === "ok" && !locked.value.lost.aborted) {
         const { fence, lost, release } = locked.value;
-        this.#locked(name, user, fence);
-        lost.addEventListener("abort", () => this.#letGo(name, user), { once: true });
+        this.#recordAcquired(name, clientId, fence);
+        lost.addEventListener("abort", () => this.#recordReleased(name, clientId), { once: true });
         await pause(WORK_MS);
-        this.#letGo(name, user);
+        this.#recordReleased(name, clientId);
         await release();
       }
       await pause(WORK_MS);
     }
   }
 
-  #locked(name: string, user: number, fence: bigint): void {
+  #recordAcquired(name: string, clientId: number, fence: bigint): void {
     this.lockedCount += 1;
     const other = this.#holders.get(name);
     if (other !== undefined) {
-      this.#wrong.push(
-        `clients ${other} and ${user} both hold the lock ${name} with unexpired leases`,
+      this.#violations.push(
+        `clients ${other} and ${clientId} both hold the lock ${name} with unexpired leases`,
       );
     }
     const before = this.#fences.get(name) ?? 0n;
     if (fence <= before)
-      this.#wrong.push(
+      this.#violations.push(
         `the fencing token of lock ${name} did not increase: ${fence} followed ${before}`,
       );
-    this.#holders.set(name, user);
+    this.#holders.set(name, clientId);
     this.#fences.set(name, fence);
   }
 
-  #letGo(name: string, user: number): void {
-    if (this.#holders.get(name) === user) this.#holders.delete(name);
+  #recordReleased(name: string, clientId: number): void {
+    if (this.#holders.get(name) === clientId) this.#holders.delete(name);
   }
 
   /** Stops the lock clients. The watches keep running until `check` is called. */
@@ -132,21 +132,21 @@ export class Programs {
    *
    * @param written the final contents of the watched keys, each of which was written once
    */
-  async judge(written: readonly (Written & { readonly revision: number })[]): Promise<string[]> {
+  async check(written: readonly (Written & { readonly revision: number })[]): Promise<string[]> {
     const byRevision = new Map(written.map((one) => [one.revision, [one]]));
     const last = Math.max(0, ...byRevision.keys());
-    const endMs = performance.now() + HEAR_MS_MAX;
-    const expected = this.#watchings.map(
+    const endMs = performance.now() + WATCH_TIMEOUT_MS;
+    const expected = this.#watches.map(
       ({ prefix }) =>
         written.filter(
           ({ key, revision }) => key.startsWith(prefix) && revision >= this.#firstRevision,
         ).length,
     );
-    const isBehind = ({ events }: Watching, at: number): boolean => events.length < expected[at]!;
-    while (this.#watchings.some(isBehind) && performance.now() < endMs) await pause(WORK_MS);
-    this.#ending.abort();
+    const isBehind = ({ events }: WatchState, at: number): boolean => events.length < expected[at]!;
+    while (this.#watches.some(isBehind) && performance.now() < endMs) await pause(WORK_MS);
+    this.#stopWatches.abort();
     await Promise.all(this.#watchLoops);
-    const problems = this.#watchings.flatMap(({ prefix, events }) => {
+    const problems = this.#watches.flatMap(({ prefix, events }) => {
       const wants = ({ key }: Written): boolean => key.startsWith(prefix);
       const checker = new WatchJudge(
         this.#firstRevision,
@@ -155,9 +155,9 @@ export class Programs {
       );
       return checker.heard(events) ?? checker.passed(last) ?? [];
     });
-    const all = [...this.#wrong, ...problems];
-    return all.length <= EXAMPLES
+    const all = [...this.#violations, ...problems];
+    return all.length <= VIOLATIONS_SHOWN_MAX
       ? all
-      : [...all.slice(0, EXAMPLES), `… and ${all.length - EXAMPLES} more`];
+      : [...all.slice(0, VIOLATIONS_SHOWN_MAX), `… and ${all.length - VIOLATIONS_SHOWN_MAX} more`];
   }
 }

@@ -2,28 +2,28 @@
 import type { FaultBand } from "@raftarium/linearizability";
 import { Availability } from "./availability.ts";
 
-const BEAT_MS = 20;
+const STALL_PROBE_MS = 20;
 
-export class Record {
+export class RunLog {
   availability = new Availability();
   /** The faults in the order in which they began. `to` is null while a fault is active. */
   readonly faults: { readonly label: string; readonly from: number; to: number | null }[] = [];
   /**
    * The unexpected exits, grouped by reason, with the first message and the count of each group.
    */
-  readonly endings = new Map<string, { readonly why: string; count: number }>();
+  readonly unexpectedExits = new Map<string, { readonly reason: string; count: number }>();
   /** The longest event loop stall of this process, which shows how overloaded the host was. */
   longestStallMs = 0;
   #startNs = process.hrtime.bigint();
-  readonly #beat: NodeJS.Timeout;
+  readonly #stallProbe: NodeJS.Timeout;
 
   constructor() {
     let lastMs = performance.now();
-    this.#beat = setInterval(() => {
+    this.#stallProbe = setInterval(() => {
       const nowMs = performance.now();
-      this.longestStallMs = Math.max(this.longestStallMs, nowMs - lastMs - BEAT_MS);
+      this.longestStallMs = Math.max(this.longestStallMs, nowMs - lastMs - STALL_PROBE_MS);
       lastMs = nowMs;
-    }, BEAT_MS);
+    }, STALL_PROBE_MS);
   }
 
   /** Restarts the clock and resets the availability and stall statistics. */
@@ -37,7 +37,7 @@ export class Record {
   readonly nowMs = (): number => this.nowNs() / 1e6;
 
   /** Records the start of a fault and returns a function that records its end. */
-  fault(label: string): () => void {
+  recordFault(label: string): () => void {
     const band: FaultBand & { to: number | null } = { label, from: this.nowNs(), to: null };
     this.faults.push(band);
     return () => void (band.to = this.nowNs());
@@ -47,15 +47,15 @@ export class Record {
    * Records an unexpected exit, and returns true if its reason is new. Reasons that differ only in
    * numbers count as the same.
    */
-  endedByItself(why: string): boolean {
-    const kind = why.replaceAll(/\d+/g, "N");
-    const known = this.endings.get(kind);
-    if (known === undefined) this.endings.set(kind, { why, count: 1 });
+  recordUnexpectedExit(reason: string): boolean {
+    const kind = reason.replaceAll(/\d+/g, "N");
+    const known = this.unexpectedExits.get(kind);
+    if (known === undefined) this.unexpectedExits.set(kind, { reason, count: 1 });
     else known.count += 1;
     return known === undefined;
   }
 
   stop(): void {
-    clearInterval(this.#beat);
+    clearInterval(this.#stallProbe);
   }
 }

@@ -6,112 +6,113 @@ import { mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { print } from "../../support/command.ts";
-import { beginFault } from "./carry-faults.ts";
+import { injectFault } from "./carry-faults.ts";
 import { startChaosCluster, type ChaosCluster } from "./cluster.ts";
-import { judgeCluster, judgeHistory } from "./judge.ts";
+import { checkCluster, checkHistory } from "./judge.ts";
 import type { Options } from "./options.ts";
-import { plannedFor } from "./plan-actions.ts";
+import { scheduleFor } from "./plan-actions.ts";
 import type { PlannedFault } from "./plan.ts";
-import { Programs } from "./programs.ts";
-import { Record } from "./record.ts";
-import { Sharers } from "./sharers.ts";
+import { WatchAndLockWorkload } from "./programs.ts";
+import { RunLog } from "./record.ts";
+import { RegisterWorkload } from "./sharers.ts";
 import { untilAllServe, untilQuiet } from "./stores.ts";
 import { report, summaryOf } from "./summary.ts";
-import { OnceWriters } from "./writers.ts";
+import { UniqueWriteWorkload } from "./writers.ts";
 
-const START_MS_MAX = 60_000;
+const START_TIMEOUT_MS = 60_000;
 /** The time allowed after the schedule for unfinished recovery work, such as replacing a member. */
-const HEAL_MS_MAX = 60_000;
+const HEAL_TIMEOUT_MS = 60_000;
 const PROGRESS_MS_MIN = 5000;
 const PROGRESS_LINES = 30;
-const NOT_JUDGED = 2;
+const EXIT_INCONCLUSIVE = 2;
 
 const stopping = stopOnSignals();
 process.exit(
   await main(JSON.parse(process.argv[2] ?? "") as Options).catch((error: unknown) => {
     print(`inconclusive: ${(error as Error).stack ?? String(error)}`);
-    return NOT_JUDGED;
+    return EXIT_INCONCLUSIVE;
   }),
 );
 
 async function main(options: Options): Promise<number> {
   const { seed, nodes } = options;
-  const minutes = Math.round(plannedFor(options).totalMs / 6000) / 10;
+  const minutes = Math.round(scheduleFor(options).totalMs / 6000) / 10;
   const directory = resolve(options.out);
   mkdirSync(directory, { recursive: true });
   print(
     `seed ${seed}: injecting faults into ${nodes} nodes for ${minutes} min; press Ctrl-C to stop early`,
   );
-  const record = new Record();
-  const cluster = await startChaosCluster(directory, nodes, record);
+  const runLog = new RunLog();
+  const cluster = await startChaosCluster(directory, nodes, runLog);
   const startedMs = performance.now();
-  const isLate = (): boolean => performance.now() - startedMs > START_MS_MAX || stopping.aborted;
+  const isLate = (): boolean =>
+    performance.now() - startedMs > START_TIMEOUT_MS || stopping.aborted;
   const revision = await untilAllServe(cluster.clients, isLate);
   if (revision === null) {
     await cluster.stop();
     await cluster.close(true);
     print(`inconclusive: some nodes did not start serving; their logs are in ${directory}`);
-    return NOT_JUDGED;
+    return EXIT_INCONCLUSIVE;
   }
   await untilQuiet(cluster.anyNode, isLate);
-  record.begin();
-  const sharers = new Sharers(cluster.clients, seed, record.nowNs);
-  const writers = new OnceWriters(cluster.clients, cluster.anyNode, () =>
-    record.availability.wrote(record.nowMs()),
+  runLog.begin();
+  const registers = new RegisterWorkload(cluster.clients, seed, runLog.nowNs);
+  const writers = new UniqueWriteWorkload(cluster.clients, cluster.anyNode, () =>
+    runLog.availability.recordWrite(runLog.nowMs()),
   );
-  const programs = new Programs(cluster.anyNode, Number(revision), nodes);
-  cluster.changed();
-  await letFaultsCome(options, cluster, record, writers);
-  const summary = summaryOf(record, sharers, writers, programs);
-  await Promise.all([sharers.stop(), writers.stop(), programs.stop()]);
+  const watchesAndLocks = new WatchAndLockWorkload(cluster.anyNode, Number(revision), nodes);
+  cluster.recordQuorum();
+  await runFaultSchedule(options, cluster, runLog, writers);
+  const summary = summaryOf(runLog, registers, writers, watchesAndLocks);
+  await Promise.all([registers.stop(), writers.stop(), watchesAndLocks.stop()]);
   print("All faults are healed. Checking the results.");
-  const judged = await judgeCluster(cluster, sharers, writers, programs);
+  const clusterVerdict = await checkCluster(cluster, registers, writers, watchesAndLocks);
   await cluster.stop();
-  record.stop();
+  runLog.stop();
   const title = `chaos, seed ${seed}`;
-  const history = await judgeHistory(
+  const history = await checkHistory(
     { title, note: summary.join("; "), directory },
-    sharers,
-    record,
+    registers,
+    runLog,
   );
-  const finished = { options, directory, summary, record, verdicts: [judged, history] };
+  const finished = { options, directory, summary, runLog, verdicts: [clusterVerdict, history] };
   const code = report(finished);
   await cluster.close(code !== 0);
   return code;
 }
 
 /** Runs the fault schedule until it ends or a signal arrives, and then heals the network. */
-async function letFaultsCome(
+async function runFaultSchedule(
   options: Options,
   cluster: ChaosCluster,
-  record: Record,
-  writers: OnceWriters,
+  runLog: RunLog,
+  writers: UniqueWriteWorkload,
 ): Promise<void> {
-  const { tracks, totalMs } = plannedFor(options);
-  const isOver = (): boolean => record.nowMs() > totalMs + HEAL_MS_MAX;
-  const log = (label: string): (() => void) => record.fault(label);
+  const { tracks, totalMs } = scheduleFor(options);
+  const isOver = (): boolean => runLog.nowMs() > totalMs + HEAL_TIMEOUT_MS;
+  const log = (label: string): (() => void) => runLog.recordFault(label);
   const writeCount = (): number => writers.acknowledged.size;
-  const place = { ...cluster, client: cluster.anyNode, writeCount, log, isOver };
+  const context = { ...cluster, client: cluster.anyNode, writeCount, log, isOver };
   const until = (atMs: number): Promise<unknown> =>
-    setTimeout(Math.max(0, atMs - record.nowMs()), null, { signal: stopping }).catch(() => null);
+    setTimeout(Math.max(0, atMs - runLog.nowMs()), null, { signal: stopping }).catch(() => null);
   const followTrack = async (track: readonly PlannedFault[]): Promise<void> => {
     for (const { fromMs, untilMs, fault } of track) {
       await until(fromMs);
       // The previous fault may have taken longer than planned.
-      const beginMs = record.nowMs();
+      const beginMs = runLog.nowMs();
       if (stopping.aborted || beginMs >= totalMs) return;
-      const begun = await beginFault(fault, place);
-      if (begun === null) continue;
-      const ended = log(begun.label);
+      const active = await injectFault(fault, context);
+      if (active === null) continue;
+      const ended = log(active.label);
       await until(Math.min(totalMs, beginMs + untilMs - fromMs));
-      await begun.end();
+      await active.end();
       ended();
     }
   };
   const everyMs = Math.max(PROGRESS_MS_MIN, totalMs / PROGRESS_LINES);
   const progress = setInterval(() => {
-    const now = record.faults.filter(({ to }) => to === null).map(({ label }) => label);
-    const seconds = Math.round(record.nowMs() / 1000);
+    const now = runLog.faults.filter(({ to }) => to === null).map(({ label }) => label);
+    const seconds = Math.round(runLog.nowMs() / 1000);
     const count = writers.acknowledged.size;
     print(`${seconds} s: ${count} writes acknowledged; ${now.join(", ") || "no fault"}`);
   }, everyMs);
@@ -129,7 +130,7 @@ function stopOnSignals(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (controller.signal.aborted) process.exit(NOT_JUDGED);
+      if (controller.signal.aborted) process.exit(EXIT_INCONCLUSIVE);
       print("Stopping early: healing the faults, then checking the results so far.");
       controller.abort();
     });

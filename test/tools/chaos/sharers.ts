@@ -8,22 +8,22 @@ import type { RaftClient } from "@raftarium/client";
 import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 import { ACTIONS, actionOf, remember } from "../../e2e/processes/actions.ts";
-import { carryOut } from "./carry-out.ts";
+import { executeAction } from "./carry-out.ts";
 
 const KEYS = 4;
 /**
  * The clients switch to new keys at this interval, so that no key has too many operations to check.
  */
-const KEYS_MS = 20_000;
+const EPOCH_MS = 20_000;
 /** One operation in this many picks a random epoch, to read keys that are no longer written. */
-const BACK_ONE_IN = 10;
-const REST_MS = 40;
-const REST_AFTER_REFUSAL_MS = 200;
+const OLD_KEY_ONE_IN = 10;
+const THINK_TIME_MS = 40;
+const FAILURE_BACKOFF_MS = 200;
 /** The timeout of one operation, so that an unresponsive node does not block its client. */
-const PATIENCE_MS = 1000;
-const PATIENCE_AT_THE_END_MS = 10_000;
+const TIMEOUT_MS = 1000;
+const FINAL_READ_TIMEOUT_MS = 10_000;
 
-export class Sharers {
+export class RegisterWorkload {
   readonly operations: Operation[] = [];
   readonly #clients: readonly RaftClient[];
   readonly #nowNs: () => number;
@@ -53,48 +53,48 @@ export class Sharers {
    */
   async readAll(): Promise<number> {
     const keys = new Set(this.operations.flatMap(({ action }) => keyOf(action)));
-    const answered = await Promise.all(
+    const succeeded = await Promise.all(
       this.#clients.map(async (client, index) => {
         for (const key of keys) {
-          const asked = actionOf("get", key, "", null);
-          const answer = await this.#record(client, index + 1, asked, PATIENCE_AT_THE_END_MS);
-          if (answer.outcome !== "ok") return false;
+          const request = actionOf("get", key, "", null);
+          const result = await this.#record(client, index + 1, request, FINAL_READ_TIMEOUT_MS);
+          if (result.outcome !== "ok") return false;
         }
         return true;
       }),
     );
-    return answered.filter((all) => !all).length;
+    return succeeded.filter((all) => !all).length;
   }
 
   async #work(client: RaftClient, hostId: number, random: Random): Promise<void> {
     const seen = new Map<string, Value>();
-    let unanswered: string | null = null;
+    let failedKey: string | null = null;
     for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
-      const epoch = Math.floor(this.#nowNs() / 1e6 / KEYS_MS);
-      const back = random.integer(1, BACK_ONE_IN) === 1 ? random.integer(0, epoch) : epoch;
-      const drawn = ACTIONS[random.integer(0, ACTIONS.length - 1)]!;
+      const epoch = Math.floor(this.#nowNs() / 1e6 / EPOCH_MS);
+      const keyEpoch = random.integer(1, OLD_KEY_ONE_IN) === 1 ? random.integer(0, epoch) : epoch;
+      const randomKind = ACTIONS[random.integer(0, ACTIONS.length - 1)]!;
       // After a failed operation, read the same key: that is when a node is most likely to return
       // stale data.
-      const key: string = unanswered ?? `shared-${back}-${random.integer(0, KEYS - 1)}`;
-      const kind = unanswered !== null || back !== epoch ? "get" : drawn;
-      const asked = actionOf(kind, key, `${hostId}.${round}`, seen.get(key) ?? null);
-      const { action, outcome } = await this.#record(client, hostId, asked);
-      unanswered = outcome === "ok" ? null : key;
+      const key: string = failedKey ?? `shared-${keyEpoch}-${random.integer(0, KEYS - 1)}`;
+      const kind = failedKey !== null || keyEpoch !== epoch ? "get" : randomKind;
+      const request = actionOf(kind, key, `${hostId}.${round}`, seen.get(key) ?? null);
+      const { action, outcome } = await this.#record(client, hostId, request);
+      failedKey = outcome === "ok" ? null : key;
       if (outcome === "ok") remember(seen, action);
-      await pause(outcome === "ok" ? REST_MS : REST_AFTER_REFUSAL_MS);
+      await pause(outcome === "ok" ? THINK_TIME_MS : FAILURE_BACKOFF_MS);
     }
   }
 
   async #record(
     client: RaftClient,
     hostId: number,
-    asked: Action,
-    timeoutMs = PATIENCE_MS,
+    request: Action,
+    timeoutMs = TIMEOUT_MS,
   ): Promise<{ action: Action; outcome: Outcome }> {
     const call = this.#nowNs();
-    const answer = await carryOut(client, asked, timeoutMs);
-    this.operations.push({ client: hostId, ...answer, call, return: this.#nowNs() });
-    return answer;
+    const result = await executeAction(client, request, timeoutMs);
+    this.operations.push({ client: hostId, ...result, call, return: this.#nowNs() });
+    return result;
   }
 }
 

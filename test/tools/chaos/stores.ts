@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import type { RaftClient } from "@raftarium/client";
 import { bytesOf, textOf } from "./text.ts";
 
-const PAGE = 1000n;
-const LOOK_MS = 100;
+const PAGE_SIZE = 1000n;
+const POLL_INTERVAL_MS = 100;
 const QUIET_MS = 1000;
 
 /**
@@ -20,15 +20,15 @@ export async function untilAllServe(
 ): Promise<bigint | null> {
   while (!isOver()) {
     // The read is linearizable, so a node that is excluded from the cluster cannot serve it.
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       clients.map((client) => client.range({ key: bytesOf("anything") }, { timeoutMs: 2000 })),
     );
-    const revisions = answers.map((answer) =>
-      answer.outcome === "ok" ? answer.value.header?.revision : undefined,
+    const revisions = responses.map((response) =>
+      response.outcome === "ok" ? response.value.header?.revision : undefined,
     );
     const [first] = revisions;
     if (first !== undefined && revisions.every((revision) => revision === first)) return first;
-    await pause(LOOK_MS);
+    await pause(POLL_INTERVAL_MS);
   }
   return null;
 }
@@ -41,14 +41,14 @@ export async function untilQuiet(client: RaftClient, isOver: () => boolean): Pro
   let last = "";
   let quietMs = 0;
   while (quietMs < QUIET_MS && !isOver()) {
-    await pause(LOOK_MS);
+    await pause(POLL_INTERVAL_MS);
     const revisions = (await client.status()).map(({ outcome }) =>
       outcome.outcome === "ok"
         ? `${outcome.value.raftTerm}:${outcome.value.raftAppliedIndex}`
         : "?",
     );
     const isSame = new Set(revisions).size === 1 && revisions[0] === last && last !== "?";
-    quietMs = isSame ? quietMs + LOOK_MS : 0;
+    quietMs = isSame ? quietMs + POLL_INTERVAL_MS : 0;
     last = revisions[0] ?? "";
   }
 }
@@ -74,10 +74,10 @@ async function digest(client: RaftClient, revision: bigint): Promise<string | nu
   const hash = createHash("sha256");
   let from = "\0";
   for (;;) {
-    const request = { key: bytesOf(from), rangeEnd: bytesOf("\0"), limit: PAGE, revision };
-    const answer = await client.range({ ...request, serializable: true });
-    if (answer.outcome !== "ok") return null;
-    const { kvs, more } = answer.value;
+    const request = { key: bytesOf(from), rangeEnd: bytesOf("\0"), limit: PAGE_SIZE, revision };
+    const response = await client.range({ ...request, serializable: true });
+    if (response.outcome !== "ok") return null;
+    const { kvs, more } = response.value;
     for (const { key, value, createRevision, modRevision, version } of kvs) {
       from = textOf(key);
       hash.update(

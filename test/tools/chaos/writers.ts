@@ -11,25 +11,25 @@ import { bytesOf, textOf } from "./text.ts";
  * The interval between writes to each node. The load is open-loop, because a blocked client would
  * not notice when the cluster recovers.
  */
-const EVERY_MS = 100;
-const PATIENCE_MS = 1000;
+const WRITE_INTERVAL_MS = 100;
+const TIMEOUT_MS = 1000;
 /**
  * The timeout of a write in a session, which is deduplicated and can be retried until its outcome
  * is known.
  */
-const SESSION_PATIENCE_MS = 30_000;
-const SESSION_REST_MS = 50;
-const PAGE = 1000n;
+const SESSION_TIMEOUT_MS = 30_000;
+const SESSION_THINK_TIME_MS = 50;
+const PAGE_SIZE = 1000n;
 
-export const ONCE_PREFIX = "once-";
-const AFTER_PREFIX = "once.";
+export const UNIQUE_KEY_PREFIX = "once-";
+const UNIQUE_KEY_RANGE_END = "once.";
 const valueOf = (key: string): string => `value of ${key}`;
 
-export class OnceWriters {
+export class UniqueWriteWorkload {
   readonly acknowledged = new Set<string>();
   /** The number of session writes that were sent more than once. */
-  repeatedCount = 0;
-  readonly #wrote: () => void;
+  retriedCount = 0;
+  readonly #onAcknowledged: () => void;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[];
 
@@ -38,8 +38,8 @@ export class OnceWriters {
    * @param anyNode a client that fails over among all nodes, used for the session writes
    * @param onAcknowledged called for each acknowledged write
    */
-  constructor(clients: readonly RaftClient[], anyNode: RaftClient, wrote: () => void) {
-    this.#wrote = wrote;
+  constructor(clients: readonly RaftClient[], anyNode: RaftClient, onAcknowledged: () => void) {
+    this.#onAcknowledged = onAcknowledged;
     this.#loops = [
       ...clients.map((client, index) => this.#write(client, index + 1)),
       this.#writeInSessions(anyNode),
@@ -52,14 +52,14 @@ export class OnceWriters {
   }
 
   async #write(client: RaftClient, hostId: number): Promise<void> {
-    const underWay = new Set<Promise<void>>();
+    const inFlight = new Set<Promise<void>>();
     for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
-      const key = `${ONCE_PREFIX}${hostId}-${round}`;
-      const write = this.#put(client, key, PATIENCE_MS).then(() => void underWay.delete(write));
-      underWay.add(write);
-      await pause(EVERY_MS);
+      const key = `${UNIQUE_KEY_PREFIX}${hostId}-${round}`;
+      const write = this.#put(client, key, TIMEOUT_MS).then(() => void inFlight.delete(write));
+      inFlight.add(write);
+      await pause(WRITE_INTERVAL_MS);
     }
-    await Promise.all(underWay);
+    await Promise.all(inFlight);
   }
 
   async #writeInSessions(client: RaftClient): Promise<void> {
@@ -69,20 +69,20 @@ export class OnceWriters {
         const opened = await openSession(client);
         session = opened.outcome === "ok" ? opened.value : null;
       } else {
-        const key = `${ONCE_PREFIX}session-${round}`;
-        if (!(await this.#put(session, key, SESSION_PATIENCE_MS))) session = null;
+        const key = `${UNIQUE_KEY_PREFIX}session-${round}`;
+        if (!(await this.#put(session, key, SESSION_TIMEOUT_MS))) session = null;
       }
-      await pause(SESSION_REST_MS);
+      await pause(SESSION_THINK_TIME_MS);
     }
   }
 
   async #put(client: Pick<RaftClient, "put">, key: string, timeoutMs: number): Promise<boolean> {
     const pair = { key: bytesOf(key), value: bytesOf(valueOf(key)) };
-    const answer = await client.put(pair, { timeoutMs });
-    if (timeoutMs === SESSION_PATIENCE_MS && answer.attempts > 1) this.repeatedCount += 1;
-    if (answer.outcome !== "ok") return false;
+    const response = await client.put(pair, { timeoutMs });
+    if (timeoutMs === SESSION_TIMEOUT_MS && response.attempts > 1) this.retriedCount += 1;
+    if (response.outcome !== "ok") return false;
     this.acknowledged.add(key);
-    this.#wrote();
+    this.#onAcknowledged();
     return true;
   }
 
@@ -93,29 +93,34 @@ export class OnceWriters {
    * Returns descriptions of lost, duplicated and altered writes, or null if the store did not
    * respond.
    */
-  async judge(client: RaftClient): Promise<readonly string[] | null> {
+  async check(client: RaftClient): Promise<readonly string[] | null> {
     const missing = new Set(this.acknowledged);
-    const wrong: string[] = [];
-    let from = ONCE_PREFIX;
+    const violations: string[] = [];
+    let from = UNIQUE_KEY_PREFIX;
     for (;;) {
-      const request = { key: bytesOf(from), rangeEnd: bytesOf(AFTER_PREFIX), limit: PAGE };
-      const answer = await client.range(request);
-      if (answer.outcome !== "ok") return null;
-      const { kvs, more } = answer.value;
+      const request = {
+        key: bytesOf(from),
+        rangeEnd: bytesOf(UNIQUE_KEY_RANGE_END),
+        limit: PAGE_SIZE,
+      };
+      const response = await client.range(request);
+      if (response.outcome !== "ok") return null;
+      const { kvs, more } = response.value;
       for (const { key, value, version, modRevision } of kvs) {
         from = textOf(key);
         this.found.push({ key: from, value: textOf(value), revision: Number(modRevision) });
         missing.delete(from);
-        if (version !== 1n) wrong.push(`${from} was written once but applied ${version} times`);
+        if (version !== 1n)
+          violations.push(`${from} was written once but applied ${version} times`);
         if (textOf(value) !== valueOf(from))
-          wrong.push(`${from} has a value that was never written`);
+          violations.push(`${from} has a value that was never written`);
       }
       if (!more) break;
       from += "\0";
     }
-    if (missing.size === 0) return wrong;
+    if (missing.size === 0) return violations;
     const examples = [...missing].slice(0, 3).join(", ");
     const all = `${missing.size} of ${this.acknowledged.size} acknowledged writes are lost: ${examples}`;
-    return [missing.size > 3 ? `${all}, …` : all, ...wrong];
+    return [missing.size > 3 ? `${all}, …` : all, ...violations];
   }
 }
