@@ -6,7 +6,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { openNamespace, type Namespace } from "../e2e/network/namespace.ts";
 import { openNetwork } from "../e2e/network/network.ts";
-import { root } from "../e2e/package/installed.ts";
+import { root } from "../e2e/package/external-project.ts";
 import { eventually, type Running } from "../e2e/processes/spawn.ts";
 import { Image, missingBuildPrerequisite } from "./container.ts";
 

@@ -9,7 +9,7 @@ import { chownSync, copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync }
 import { join } from "node:path";
 import type { Namespace } from "../e2e/network/namespace.ts";
 import { missingPrerequisite } from "../e2e/network/namespace.ts";
-import { packTarball, root } from "../e2e/package/installed.ts";
+import { packTarball, root } from "../e2e/package/external-project.ts";
 import { run, type Running } from "../e2e/processes/spawn.ts";
 
 const DEBIAN = "docker.io/library/debian:trixie-slim";

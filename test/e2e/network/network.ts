@@ -10,7 +10,7 @@
  *     await network.close();
  */
 import { namespaceOf, openNamespace, type Namespace } from "./namespace.ts";
-import { nftablesScript } from "./rules.ts";
+import { nftablesScript } from "./firewall.ts";
 
 export interface Host {
   /** Host ids start at 1. */

@@ -11,7 +11,7 @@ import { ObserverService } from "@raftarium/protocol/observer";
 import type { Member, TestCluster } from "../../e2e/processes/cluster.ts";
 import { eventually } from "../../e2e/processes/spawn.ts";
 import { quantile, runLoad } from "./load.ts";
-import { appliedIndex, residentMb } from "./processes.ts";
+import { appliedIndex, residentMb } from "./node-stats.ts";
 
 const ENTRIES = 100_000;
 const CLIENTS = 256;

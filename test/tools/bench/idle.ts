@@ -1,7 +1,7 @@
 /** Measures the CPU and memory usage of an idle three-node cluster. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RestartableCluster } from "./against.ts";
-import { cpuTimeUs, residentMb } from "./processes.ts";
+import type { RestartableCluster } from "./compare.ts";
+import { cpuTimeUs, residentMb } from "./node-stats.ts";
 
 /** The delay before measuring, which lets startup work finish. */
 const SETTLING_MS = 60_000;

@@ -3,7 +3,7 @@
  */
 import type { TestCluster } from "../../e2e/processes/cluster.ts";
 import { runLoad } from "./load.ts";
-import { residentMb } from "./processes.ts";
+import { residentMb } from "./node-stats.ts";
 
 const PUTS = 1_000_000;
 const KEYS = 10_000;

@@ -5,8 +5,8 @@
 import { join } from "node:path";
 import { startCluster } from "../../e2e/processes/cluster.ts";
 import { startPlayground } from "../../e2e/processes/playground.ts";
-import { AB_COMPARISON, compare, benchClusters, type ComparisonRow } from "./against.ts";
-import { startObserverClient, type ObservationCounts } from "./watcher.ts";
+import { AB_COMPARISON, compare, benchClusters, type ComparisonRow } from "./compare.ts";
+import { startObserverClient, type ObservationCounts } from "./observer-client.ts";
 
 export async function measureObservers(
   directory: string,

@@ -17,7 +17,7 @@ import { startCluster, type Member, type TestCluster } from "../../e2e/processes
 import { freePorts } from "../../e2e/processes/ports.ts";
 import { eventually } from "../../e2e/processes/spawn.ts";
 import { PUTS_PER_TXN, VALUE_BYTES, fill } from "./fill.ts";
-import { appliedIndex } from "./processes.ts";
+import { appliedIndex } from "./node-stats.ts";
 
 const CALL_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 250;

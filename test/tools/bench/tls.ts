@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { startCluster } from "../../e2e/processes/cluster.ts";
-import { AB_COMPARISON, compare, benchClusters, type ComparisonRow } from "./against.ts";
+import { AB_COMPARISON, compare, benchClusters, type ComparisonRow } from "./compare.ts";
 
 export async function measureTls(
   directory: string,

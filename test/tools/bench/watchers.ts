@@ -7,7 +7,7 @@ import { KV, Watch } from "@raftarium/protocol/etcd";
 import { callUnary, toMethodDefinition } from "@raftarium/grpc";
 import { startCluster, type Member } from "../../e2e/processes/cluster.ts";
 import { eventually } from "../../e2e/processes/spawn.ts";
-import { cpuTimeUs } from "./processes.ts";
+import { cpuTimeUs } from "./node-stats.ts";
 
 const WATCHERS = 100;
 /** Watchers share connections, as the watchers of one program would. */

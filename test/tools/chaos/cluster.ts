@@ -6,8 +6,8 @@ import { print } from "../../support/command.ts";
 import { openNetwork, type Network } from "../../e2e/network/network.ts";
 import { nodeProgram } from "../../e2e/processes/cluster.ts";
 import { isQuorumConnected } from "./availability.ts";
-import { addressOf, ChaosNode } from "./machine.ts";
-import type { RunLog } from "./record.ts";
+import { addressOf, ChaosNode } from "./node.ts";
+import type { RunLog } from "./run-log.ts";
 
 const CALL_TIMEOUT_MS = 3000;
 

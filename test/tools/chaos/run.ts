@@ -6,18 +6,18 @@ import { mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { print } from "../../support/command.ts";
-import { injectFault } from "./carry-faults.ts";
+import { injectFault } from "./nemesis.ts";
 import { startChaosCluster, type ChaosCluster } from "./cluster.ts";
-import { checkCluster, checkHistory } from "./judge.ts";
+import { checkCluster, checkHistory } from "./checks.ts";
 import type { Options } from "./options.ts";
 import { scheduleFor } from "./plan-actions.ts";
 import type { PlannedFault } from "./plan.ts";
-import { WatchAndLockWorkload } from "./programs.ts";
-import { RunLog } from "./record.ts";
-import { RegisterWorkload } from "./sharers.ts";
+import { WatchAndLockWorkload } from "./watch-lock-workload.ts";
+import { RunLog } from "./run-log.ts";
+import { RegisterWorkload } from "./register-workload.ts";
 import { untilAllServe, untilQuiet } from "./stores.ts";
 import { report, summaryOf } from "./summary.ts";
-import { UniqueWriteWorkload } from "./writers.ts";
+import { UniqueWriteWorkload } from "./unique-write-workload.ts";
 
 const START_TIMEOUT_MS = 60_000;
 /** The time allowed after the schedule for unfinished recovery work, such as replacing a member. */

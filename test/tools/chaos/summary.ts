@@ -1,13 +1,13 @@
 /** Prints the final report of a chaos run. */
 import { relative } from "node:path";
 import { print } from "../../support/command.ts";
-import type { Verdict } from "./judge.ts";
+import type { Verdict } from "./checks.ts";
 import type { Options } from "./options.ts";
 import { FAULT_KINDS } from "./plan.ts";
-import type { WatchAndLockWorkload } from "./programs.ts";
-import type { RunLog } from "./record.ts";
-import type { RegisterWorkload } from "./sharers.ts";
-import type { UniqueWriteWorkload } from "./writers.ts";
+import type { WatchAndLockWorkload } from "./watch-lock-workload.ts";
+import type { RunLog } from "./run-log.ts";
+import type { RegisterWorkload } from "./register-workload.ts";
+import type { UniqueWriteWorkload } from "./unique-write-workload.ts";
 
 const EXIT_VIOLATION = 1;
 const EXIT_INCONCLUSIVE = 2;

@@ -8,7 +8,7 @@ import type { RaftClient } from "@raftarium/client";
 import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 import { ACTIONS, actionOf, remember } from "../../e2e/processes/actions.ts";
-import { executeAction } from "./carry-out.ts";
+import { executeAction } from "./execute-action.ts";
 
 const KEYS = 4;
 /**

@@ -1,7 +1,7 @@
 /** Replaces a member that lost its data directory, as an operator would (docs/membership.md). */
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
-import type { ChaosNode, Peer } from "./machine.ts";
+import type { ChaosNode, Peer } from "./node.ts";
 
 const RETRY_MS = 200;
 

@@ -6,7 +6,7 @@ import type { RaftClient } from "@raftarium/client";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../e2e/processes/spawn.ts";
 import { compareStores } from "./stores.ts";
-import { UniqueWriteWorkload } from "./writers.ts";
+import { UniqueWriteWorkload } from "./unique-write-workload.ts";
 import { bytesOf, textOf } from "./text.ts";
 
 interface StoredValue {

@@ -6,11 +6,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { checkLinearizable, formatHistory, historyPage } from "@raftarium/linearizability";
 import type { ChaosCluster } from "./cluster.ts";
-import type { WatchAndLockWorkload } from "./programs.ts";
-import type { RunLog } from "./record.ts";
-import type { RegisterWorkload } from "./sharers.ts";
+import type { WatchAndLockWorkload } from "./watch-lock-workload.ts";
+import type { RunLog } from "./run-log.ts";
+import type { RegisterWorkload } from "./register-workload.ts";
 import { compareStores, untilAllServe } from "./stores.ts";
-import type { UniqueWriteWorkload } from "./writers.ts";
+import type { UniqueWriteWorkload } from "./unique-write-workload.ts";
 
 export interface Verdict {
   /** Descriptions of the violations that were found, including lost writes. */

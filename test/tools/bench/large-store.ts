@@ -4,9 +4,9 @@
  */
 import { Client, credentials } from "@grpc/grpc-js";
 import { eventually } from "../../e2e/processes/spawn.ts";
-import type { RestartableCluster } from "./against.ts";
+import type { RestartableCluster } from "./compare.ts";
 import { VALUE_BYTES, fill } from "./fill.ts";
-import { appliedIndex, cpuTimeUs, residentMb } from "./processes.ts";
+import { appliedIndex, cpuTimeUs, residentMb } from "./node-stats.ts";
 
 const KEYS = 1_000_000;
 const KEYS_PER_LINE = 100_000;

@@ -2,8 +2,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
 import type { Network } from "../../e2e/network/network.ts";
-import type { ChaosNode } from "./machine.ts";
-import { replaceMember } from "./members.ts";
+import type { ChaosNode } from "./node.ts";
+import { replaceMember } from "./replace-member.ts";
 import { describeFault, type ChaosFault, type Target } from "./plan.ts";
 
 export interface FaultContext {

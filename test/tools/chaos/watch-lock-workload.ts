@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { setMaxListeners } from "node:events";
 import { lock, watch, type RaftClient } from "@raftarium/client";
 import { WatchJudge, type WatchedEvent, type Written } from "@raftarium/checker";
-import { UNIQUE_KEY_PREFIX } from "./writers.ts";
+import { UNIQUE_KEY_PREFIX } from "./unique-write-workload.ts";
 import { bytesOf, textOf } from "./text.ts";
 
 const WATCHES = 1000;

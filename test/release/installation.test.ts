@@ -7,7 +7,7 @@ import { chromium } from "playwright-core";
 import sirv from "sirv";
 import { afterAll, expect, test } from "vitest";
 import { findBrowser } from "../e2e/browser/find-browser.ts";
-import { ExternalProject, packTarball, root } from "../e2e/package/installed.ts";
+import { ExternalProject, packTarball, root } from "../e2e/package/external-project.ts";
 import { playgroundOf } from "../e2e/processes/playground.ts";
 
 const projects: ExternalProject[] = [];

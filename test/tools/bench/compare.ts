@@ -14,7 +14,7 @@ import {
   type LoadResult,
   type Operation,
 } from "./load.ts";
-import { cpuTimeUs } from "./processes.ts";
+import { cpuTimeUs } from "./node-stats.ts";
 
 /** A cluster under measurement. */
 export interface BenchCluster extends Pick<LoadOptions, "trust"> {
