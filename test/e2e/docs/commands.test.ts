@@ -56,15 +56,15 @@ async function runBlock(terminals: Terminals, block: Block): Promise<void> {
  * The `starts=` names of all background setups. The empty string stands for commands that need
  * none.
  */
-const setups = new Set(shellBlocks.map(({ annotations: marks }) => marks.get("starts") ?? ""));
+const setups = new Set(shellBlocks.map(({ annotations }) => annotations.get("starts") ?? ""));
 
 describe.each([...setups])("commands in the docs, with the background setup '%s'", (setup) => {
   let terminals: Terminals;
   beforeAll(async () => {
     if (missingPrerequisite() !== undefined) return;
     terminals = await Terminals.open();
-    for (const { annotations: marks, text } of blocks) {
-      const file = marks.get("file");
+    for (const { annotations, text } of blocks) {
+      const file = annotations.get("file");
       if (file !== undefined) terminals.save(file, text);
     }
     for (const block of shellBlocks) {
@@ -72,7 +72,7 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
         await runBlock(terminals, block);
     }
     const starting = shellBlocks.find(
-      ({ annotations: marks }) => setup !== "" && marks.get("starts") === setup,
+      ({ annotations }) => setup !== "" && annotations.get("starts") === setup,
     );
     if (starting !== undefined) await runBlock(terminals, starting);
   });
@@ -97,10 +97,10 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
   }
 
   for (const block of shellBlocks) {
-    const { annotations: marks } = block;
+    const { annotations } = block;
     if (
-      (marks.get("with") ?? "") !== setup ||
-      ["starts", "before", "after"].some((m) => marks.has(m))
+      (annotations.get("with") ?? "") !== setup ||
+      ["starts", "before", "after"].some((m) => annotations.has(m))
     )
       continue;
     testBlock(block);

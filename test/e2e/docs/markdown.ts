@@ -30,9 +30,9 @@ const ANNOTATION = /([a-z]+)(?:=("[^"]*"|\S+))?/g;
 function blocksOf(file: string, markdown: string): Block[] {
   return [...markdown.matchAll(FENCED)].map(
     ({ index, 1: language = "", 2: infoString = "", 3: text = "" }) => ({
-      place: `${file}:${markdown.slice(0, index).split("\n").length}`,
+      location: `${file}:${markdown.slice(0, index).split("\n").length}`,
       language,
-      marks: new Map(
+      annotations: new Map(
         [...infoString.matchAll(ANNOTATION)].map(([, name = "", value = ""]) => [
           name,
           value.replaceAll('"', ""),

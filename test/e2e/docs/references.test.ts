@@ -16,7 +16,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 
 /** The `pnpm` commands in skipped blocks and in inline code. */
 const mentionedCommands = [
-  ...shellBlocks.filter(({ annotations: marks }) => marks.has("skip")).flatMap(commandsOf),
+  ...shellBlocks.filter(({ annotations }) => annotations.has("skip")).flatMap(commandsOf),
   ...documents.flatMap(({ text }) =>
     [...text.matchAll(/`(pnpm [^`]+)`/g)].map(([, code = ""]) => code),
   ),

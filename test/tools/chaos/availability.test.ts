@@ -39,7 +39,7 @@ describe("Availability", () => {
   }
 
   test("the longest outage excludes time during which no quorum was connected", () => {
-    const { longest, connectedShare: joinedShare } = summarize(
+    const { longest, connectedShare } = summarize(
       [100, 200, 750, 900],
       [
         [0, true],
@@ -48,11 +48,11 @@ describe("Availability", () => {
       ],
     );
     expect(longest).toEqual({ fromMs: 750, lastingMs: 150 });
-    expect(joinedShare).toBe(0.55);
+    expect(connectedShare).toBe(0.55);
   });
 
   test("an outage continues across changes that keep the quorum, until the end of the run", () => {
-    const { longest, recoveryP99Ms: recoveryMs99 } = summarize(
+    const { longest, recoveryP99Ms } = summarize(
       [100],
       [
         [0, true],
@@ -60,6 +60,6 @@ describe("Availability", () => {
       ],
     );
     expect(longest).toEqual({ fromMs: 100, lastingMs: 900 });
-    expect(recoveryMs99).toBe(600);
+    expect(recoveryP99Ms).toBe(600);
   });
 });

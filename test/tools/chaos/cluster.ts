@@ -36,14 +36,14 @@ export async function startChaosCluster(
   runLog: RunLog,
 ): Promise<ChaosCluster> {
   const program = await nodeProgram();
-  const network = await openNetwork(hostCount, process.pid, () => changed());
+  const network = await openNetwork(hostCount, process.pid, () => recordQuorum());
   const founders = network.hosts.map((host) => ({ id: host.id, address: addressOf(host) }));
-  const changed = (): void => {
+  const recordQuorum = (): void => {
     const healthy = nodes.filter((node) => node.healthy).map(({ host }) => host.id);
     const connected = isQuorumConnected(hostCount, healthy, (a, b) => network.reaches(a, b));
     runLog.availability.recordChange(runLog.nowMs(), connected);
   };
-  const endedByItself = ({ host, nodeId, logFile }: ChaosNode, reason: string): void => {
+  const onUnexpectedExit = ({ host, nodeId, logFile }: ChaosNode, reason: string): void => {
     if (!runLog.recordUnexpectedExit(reason)) return;
     print(`node ${nodeId} on host ${host.id} exited unexpectedly: ${reason}; see ${logFile}`);
   };
@@ -54,8 +54,8 @@ export async function startChaosCluster(
         program,
         directory,
         founders,
-        onChange: changed,
-        onUnexpectedExit: endedByItself,
+        onChange: recordQuorum,
+        onUnexpectedExit,
       }),
   );
   const addresses = nodes.map(({ address }) => address);
@@ -72,7 +72,7 @@ export async function startChaosCluster(
     nodes,
     clients: clients.slice(0, -1),
     anyNode: clients.at(-1) as RaftClient,
-    recordQuorum: changed,
+    recordQuorum,
     async stop() {
       for (const connection of connections) connection.close();
       await Promise.all(nodes.map((node) => node.kill()));

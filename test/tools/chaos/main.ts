@@ -37,9 +37,9 @@ async function main(options: Options): Promise<number> {
 }
 
 function printPlan(options: Options): number {
-  const { tracks, skipped: leftOut } = scheduleFor(options);
-  if (leftOut.length > 0)
-    print(`skipping actions that chaos runs do not support: ${leftOut.join(", ")}`);
+  const { tracks, skipped } = scheduleFor(options);
+  if (skipped.length > 0)
+    print(`skipping actions that chaos runs do not support: ${skipped.join(", ")}`);
   for (const { fromMs, untilMs, fault } of tracks.flat().toSorted((a, b) => a.fromMs - b.fromMs)) {
     const [from, until] = [fromMs, untilMs].map((ms) => (ms / 1000).toFixed(1).padStart(7));
     print(`${from} s to ${until} s  ${describeFault(fault)}`);

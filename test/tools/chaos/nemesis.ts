@@ -75,7 +75,7 @@ async function wipeAndCut(
   { target, lagging }: Extract<ChaosFault, { kind: "wipe-and-cut" }>,
   context: FaultContext,
 ): Promise<ActiveFault | null> {
-  const { network, client, recordFault: log, isOver } = context;
+  const { network, client, recordFault, isOver } = context;
   const node = reserveHost(target, context, "disk");
   if (node === null) return null;
   const wipedId = node.host.id;
@@ -84,7 +84,7 @@ async function wipeAndCut(
     .map(({ id }) => id)
     .filter((id) => id !== wipedId && !behind.includes(id));
   const cut = { kind: "partition", sides: [behind, [wipedId, ...others]] } as const;
-  const cutEnded = log(describeFault(cut));
+  const cutEnded = recordFault(describeFault(cut));
   await network.partition(...cut.sides);
   const enough = context.writeCount() + LAG_WRITES;
   const untilMs = performance.now() + LAG_MS_MAX;
@@ -116,10 +116,10 @@ function reserveHost(
   { nodes }: FaultContext,
   resource: "process" | "disk",
 ): ChaosNode | null {
-  const wipedCount = nodes.filter(({ reserved: taken }) => taken === "disk").length;
+  const wipedCount = nodes.filter(({ reserved }) => reserved === "disk").length;
   if (resource === "disk" && wipedCount + 1 > (nodes.length - 1) / 2) return null;
   const inOrder = [...nodes.slice(hostId - 1), ...nodes.slice(0, hostId - 1)];
-  const node = inOrder.find(({ reserved: taken }) => taken === null) ?? null;
+  const node = inOrder.find(({ reserved }) => reserved === null) ?? null;
   if (node !== null) node.reserved = resource;
   return node;
 }

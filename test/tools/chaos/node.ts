@@ -85,7 +85,7 @@ export class ChaosNode {
     this.#config = { peers: founders };
   }
 
-  /** True if the node can take part in a quorum, disregarding network faults. */
+  /** True if the node can participate in a quorum, disregarding network faults. */
   get healthy(): boolean {
     return this.#serving && this.#isVoter && !this.#paused && !this.#full;
   }

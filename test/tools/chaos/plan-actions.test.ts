@@ -7,15 +7,15 @@ import { describeFault } from "./plan.ts";
 /** Schedules one action per second and returns descriptions of the resulting faults. */
 function planOf(...actions: readonly ClusterAction[]) {
   const timed = actions.map((action, at) => ({ atUs: at * 1_000_000, action }));
-  const { tracks, skipped: leftOut } = planActions(timed);
+  const { tracks, skipped } = planActions(timed);
   const faults = tracks.flat().map(({ fromMs, untilMs, fault }) => {
     return `${fromMs / 1000} to ${untilMs / 1000}: ${describeFault(fault)}`;
   });
-  return { faults, leftOut };
+  return { faults, skipped };
 }
 
 test("each saved action becomes a fault that lasts until it is undone or the run ends", () => {
-  const { faults, leftOut } = planOf(
+  const { faults, skipped } = planOf(
     { kind: "crash", nodeId: 1 },
     { kind: "partition", groups: [[2], [1, 3]] },
     { kind: "restart", nodeId: 1 },
@@ -28,7 +28,7 @@ test("each saved action becomes a fault that lasts until it is undone or the run
     "1 to 3: cut: 2 | 1 3",
     "4 to 10: disk of host 3 full",
   ]);
-  expect(leftOut).toEqual(["step"]);
+  expect(skipped).toEqual(["step"]);
 });
 
 test("a set of faulty links becomes a partition, a one-way cut or packet loss", () => {

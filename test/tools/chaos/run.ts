@@ -90,9 +90,9 @@ async function runFaultSchedule(
 ): Promise<void> {
   const { tracks, totalMs } = scheduleFor(options);
   const isOver = (): boolean => runLog.nowMs() > totalMs + HEAL_TIMEOUT_MS;
-  const log = (label: string): (() => void) => runLog.recordFault(label);
+  const recordFault = (label: string): (() => void) => runLog.recordFault(label);
   const writeCount = (): number => writers.acknowledged.size;
-  const context = { ...cluster, client: cluster.anyNode, writeCount, log, isOver };
+  const context = { ...cluster, client: cluster.anyNode, writeCount, recordFault, isOver };
   const until = (atMs: number): Promise<unknown> =>
     setTimeout(Math.max(0, atMs - runLog.nowMs()), null, { signal: stopping }).catch(() => null);
   const followTrack = async (track: readonly PlannedFault[]): Promise<void> => {
@@ -103,7 +103,7 @@ async function runFaultSchedule(
       if (stopping.aborted || beginMs >= totalMs) return;
       const active = await injectFault(fault, context);
       if (active === null) continue;
-      const ended = log(active.label);
+      const ended = recordFault(active.label);
       await until(Math.min(totalMs, beginMs + untilMs - fromMs));
       await active.end();
       ended();

@@ -18,14 +18,10 @@ const secondsOf = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
 export function summaryOf(
   runLog: RunLog,
   { operations }: RegisterWorkload,
-  { acknowledged, retriedCount: repeatedCount }: UniqueWriteWorkload,
-  { eventCount: heardCount, lockedCount }: WatchAndLockWorkload,
+  { acknowledged, retriedCount }: UniqueWriteWorkload,
+  { eventCount, lockedCount }: WatchAndLockWorkload,
 ): readonly string[] {
-  const {
-    longest,
-    recoveryP99Ms: recoveryMs99,
-    connectedShare: joinedShare,
-  } = runLog.availability.summary(runLog.nowMs());
+  const { longest, recoveryP99Ms, connectedShare } = runLog.availability.summary(runLog.nowMs());
   const succeeded = operations.filter(({ outcome }) => outcome === "ok").length;
   const during = runLog.faults
     .filter(
@@ -35,13 +31,13 @@ export function summaryOf(
     )
     .map(({ label }) => label);
   return [
-    `faults: ${runLog.faults.length}; a quorum was connected for ${Math.round(joinedShare * 100)} % of the time`,
+    `faults: ${runLog.faults.length}; a quorum was connected for ${Math.round(connectedShare * 100)} % of the time`,
     `${succeeded} of ${operations.length} operations on shared keys succeeded; ` +
-      `${acknowledged.size} writes to unique keys were acknowledged, and ${repeatedCount} were retried in a session`,
-    `watches received ${heardCount} events; locks were acquired ${lockedCount} times`,
+      `${acknowledged.size} writes to unique keys were acknowledged, and ${retriedCount} were retried in a session`,
+    `watches received ${eventCount} events; locks were acquired ${lockedCount} times`,
     `longest time without a write while a quorum was connected: ${secondsOf(longest.durationMs)}, ` +
       `starting at ${secondsOf(longest.fromMs)} (${during.join(", ") || "no fault"})`,
-    `p99 time from the start or end of a fault to the next write: ${secondsOf(recoveryMs99)}`,
+    `p99 time from the start or end of a fault to the next write: ${secondsOf(recoveryP99Ms)}`,
     `longest event loop stall of the test process: ${secondsOf(runLog.longestStallMs)}`,
   ];
 }
@@ -57,8 +53,8 @@ interface Report {
 /** Prints the statistics and verdicts, and returns the exit code. */
 export function report({ options, directory, summary, runLog, verdicts }: Report): number {
   const exits = [...runLog.unexpectedExits.values()].map(
-    ({ reason: why, count }) =>
-      `a node exited unexpectedly ${count === 1 ? "once" : `${count} times`}: ${why}`,
+    ({ reason, count }) =>
+      `a node exited unexpectedly ${count === 1 ? "once" : `${count} times`}: ${reason}`,
   );
   const violations = [...verdicts.flatMap(({ violations }) => violations), ...exits];
   const inconclusive = verdicts.flatMap(({ inconclusive }) => inconclusive);

@@ -2,6 +2,7 @@
  * Converts keys and values to and from plain UTF-8. The functions of @raftarium/bytes are meant for
  * display instead.
  */
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
