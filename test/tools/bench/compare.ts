@@ -96,7 +96,7 @@ export const AB_COMPARISON = {
     clients: [64, 256],
     seconds: 1,
     rounds: 15,
-    warmingSeconds: WARM_UP_SECONDS,
+    warmUpSeconds: WARM_UP_SECONDS,
   },
 } as const;
 

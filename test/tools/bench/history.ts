@@ -190,7 +190,7 @@ export async function benchHistory(
   const rows: HistoryRow[] = [];
   try {
     const trivialFile = join(directory, "nothing.jsonl");
-    const action = { historyCase: "get", key: "x", value: null } as const;
+    const action = { kind: "get", key: "x", value: null } as const;
     writeFileSync(
       trivialFile,
       formatHistory([{ client: 1, action, call: 0, return: 1, outcome: "ok" }]),
