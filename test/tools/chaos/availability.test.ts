@@ -47,7 +47,7 @@ describe("Availability", () => {
         [700, true],
       ],
     );
-    expect(longest).toEqual({ fromMs: 750, lastingMs: 150 });
+    expect(longest).toEqual({ fromMs: 750, durationMs: 150 });
     expect(connectedShare).toBe(0.55);
   });
 
@@ -59,7 +59,7 @@ describe("Availability", () => {
         [400, true],
       ],
     );
-    expect(longest).toEqual({ fromMs: 100, lastingMs: 900 });
+    expect(longest).toEqual({ fromMs: 100, durationMs: 900 });
     expect(recoveryP99Ms).toBe(600);
   });
 });
