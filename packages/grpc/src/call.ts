@@ -1,8 +1,9 @@
 /**
  * The interface between request handlers and the transports that deliver requests to them.
  *
- * Five adapters implement it: unary gRPC on node:http2 (plain-calls.ts), grpc-js (grpc-js-calls.ts), the
- * JSON gateway (json-calls.ts) and, in the server, forwarded requests and calls between services.
+ * Five adapters implement it: unary gRPC on node:http2 (unary-fast-path.ts), grpc-js
+ * (grpc-js-calls.ts), the JSON gateway (json-calls.ts) and, in the server, forwarded requests and
+ * calls between services.
  */
 import type {
   DescMethodBiDiStreaming,

@@ -1,7 +1,7 @@
-/** How long a client waits, as its headers say. */
+/** Parses a client's deadline from the `grpc-timeout` header. */
 import type { IncomingHttpHeaders } from "node:http";
 
-/** Milliseconds. */
+/** The length of each `grpc-timeout` unit in milliseconds. */
 const UNITS: Readonly<Record<string, number>> = {
   H: 3_600_000,
   M: 60_000,
@@ -11,7 +11,10 @@ const UNITS: Readonly<Record<string, number>> = {
   n: 0.000_001,
 };
 
-/** Infinite if the client set none. The client itself ends a call that takes longer. */
+/**
+ * Returns the deadline in milliseconds since the epoch, or Infinity if the client set none. The
+ * client is responsible for cancelling a call that exceeds its deadline.
+ */
 export function deadlineIn(headers: IncomingHttpHeaders): number {
   const timeout = String(headers["grpc-timeout"] ?? "");
   const ms = Number(timeout.slice(0, -1)) * (UNITS[timeout.slice(-1)] ?? Number.NaN);

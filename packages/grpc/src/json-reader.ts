@@ -1,17 +1,18 @@
-/** Requests as JSON, read as etcd reads them: numbers of 64 bits are whole. */
+/** Parses JSON request bodies as etcd does, without rounding 64-bit integers. */
 import { fromJson } from "@bufbuild/protobuf";
 import type { DescMessage, JsonValue, MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { NESTING_MAX } from "./guard.ts";
 import { StatusError } from "./status-error.ts";
 
-/** Strings, so that what is in them is skipped, and what messages begin and end with. */
+/** Matches braces, and whole string literals so that braces inside strings are skipped. */
 const MARKS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/gs;
 
 /**
- * The messages of a request's body: none, one or, for a stream, one after the other.
+ * Parses the messages in a request body. The body may be empty, hold one message or, for a
+ * streaming call, hold several in a row.
  *
- * @throws StatusError saying what can't be read.
+ * @throws StatusError with INVALID_ARGUMENT if the body cannot be parsed.
  */
 export function readMessages<D extends DescMessage>(desc: D, body: string): MessageShape<D>[] {
   try {
@@ -51,7 +52,10 @@ function objectsIn(body: string): string[] {
   return rest.trim() === "" ? objects : [...objects, rest];
 }
 
-/** A number beyond 2^53 stays the text that it was: a lease's id that was rounded is another lease. */
+/**
+ * A JSON reviver that keeps integers beyond 2^53 as their source text. Rounding a lease id would
+ * make it refer to a different lease.
+ */
 const keepWhole = (_key: string, value: unknown, { source }: { readonly source: string }) =>
   typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d+$/.test(source)
     ? source

@@ -1,3 +1,4 @@
+/** Tests the incremental JSON writer against protobuf-es, and the HTTP paths of etcd's methods. */
 import { create, toBinary, toJson } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -10,27 +11,30 @@ const methods = [KV, Watch, Lease, Cluster, Maintenance, Auth].flatMap((service)
   ...service.methods,
 ]);
 
-test("each of etcd's methods has a path, but the one that has none in etcd", () => {
+test("every etcd method has an HTTP path except RangeStream, which has none in etcd either", () => {
   const without = methods.filter((method) => httpPathsOf(method).length === 0);
   expect(without.map(({ name }) => name)).toEqual(["RangeStream"]);
 });
 
-// Transactions have themselves in them: test/e2e/parity asks for such.
+// TxnResponse is recursive, so the generator cannot build it. test/e2e/parity covers it.
 const outputs = new Map(methods.map(({ output }) => [output.typeName.replace(/.*\./, ""), output]));
 outputs.delete("TxnResponse");
 
-test.each([...outputs])("%s is written as the library writes it", (_name, output) => {
-  fc.assert(
-    fc.property(messageOf(output), (fields) => {
-      const message = create(output, fields as never);
-      const text = [...writeJson(output, toBinary(output, message))].join("");
-      expect(JSON.parse(text)).toEqual(toJson(output, message, { useProtoFieldName: true }));
-    }),
-    { numRuns: 20 },
-  );
-});
+test.each([...outputs])(
+  "writeJson produces the same JSON as protobuf-es for %s",
+  (_name, output) => {
+    fc.assert(
+      fc.property(messageOf(output), (fields) => {
+        const message = create(output, fields as never);
+        const text = [...writeJson(output, toBinary(output, message))].join("");
+        expect(JSON.parse(text)).toEqual(toJson(output, message, { useProtoFieldName: true }));
+      }),
+      { numRuns: 20 },
+    );
+  },
+);
 
-test("a long answer comes in pieces", () => {
+test("writeJson yields a large response in several chunks", () => {
   const { output } = KV.method.range;
   const kvs = Array.from({ length: 1000 }, () => ({ value: new Uint8Array(1000) }));
   const pieces = [...writeJson(output, toBinary(output, create(output, { kvs })))];

@@ -1,12 +1,13 @@
 /**
- * Protobuf's JSON mapping, right from the wire's bytes and in steps: the library takes a second for some
- * megabytes, in which the node would stand still. A property test holds it to the library.
+ * Converts protobuf wire bytes to protobuf's JSON mapping incrementally. protobuf-es would block
+ * the event loop for a second on a message of a few megabytes. A property test checks that both
+ * produce the same JSON.
  */
 import { ScalarType, type DescField, type DescMessage } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { viewAsBuffer } from "./service.ts";
 
-/** So many characters are made before others get their turn. */
+/** The number of characters to produce before yielding a chunk. */
 const PIECE_LENGTH = 64 * 1024;
 
 const SCALARS: Partial<Record<ScalarType, (reader: BinaryReader) => string>> = {
@@ -19,7 +20,10 @@ const SCALARS: Partial<Record<ScalarType, (reader: BinaryReader) => string>> = {
   [ScalarType.BYTES]: (reader) => `"${viewAsBuffer(reader.bytes()).toString("base64")}"`,
 };
 
-/** A message as JSON, in pieces. Names are the protos' own; fields that are left out stay so. */
+/**
+ * Yields a message as chunks of JSON text. Field names are spelled as in the proto file, and fields
+ * that are absent on the wire are omitted.
+ */
 export function* writeJson(
   desc: DescMessage,
   bytes: Uint8Array,
@@ -42,7 +46,8 @@ class JsonWriter {
       const [number, wireType] = reader.tag();
       const field = desc.fields.find((each) => each.number === number);
       if (field === undefined) {
-        // Of a later version. etcd's numbers are of these two kinds.
+        // Skip an unknown field from a newer version. etcd uses only length-delimited and varint
+        // fields.
         if (wireType === WireType.LengthDelimited) reader.bytes();
         else reader.uint64();
         continue;
@@ -68,7 +73,7 @@ class JsonWriter {
     if (field?.fieldKind === "list") this.text += "]";
   }
 
-  /** One, or a list of numbers that came as one field. */
+  /** Writes one scalar value, or all values of a packed repeated field. */
   #scalars(field: DescField, reader: BinaryReader, wireType: WireType): void {
     const isPacked =
       wireType === WireType.LengthDelimited &&
@@ -92,6 +97,7 @@ function scalar({ scalar: type, enum: words, name }: DescField, reader: BinaryRe
     return word === undefined ? String(number) : `"${word}"`;
   }
   const write = SCALARS[type!];
-  if (write === undefined) throw new TypeError(`${name}: ${ScalarType[type!]} is not written here`);
+  if (write === undefined)
+    throw new TypeError(`${name}: the JSON writer does not support the type ${ScalarType[type!]}`);
   return write(reader);
 }

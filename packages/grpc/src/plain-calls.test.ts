@@ -1,4 +1,4 @@
-/** Calls that are handled without grpc-js, as grpc-js's client sees them. */
+/** Tests the unary fast path with grpc-js and node:http2 clients. */
 import { once } from "node:events";
 import { connect, constants, type ClientHttp2Session } from "node:http2";
 import { connect as connectSocket, createServer } from "node:net";
@@ -10,7 +10,10 @@ import { listen, servePuts, type Put } from "./testing/servers.ts";
 import { StatusError, callUnary } from "./index.ts";
 
 const key = new TextEncoder().encode("fruit");
-/** A server whose puts are handled by `put`; `dial` with a client's options makes a client. */
+/**
+ * Starts a server that handles Put with `put`. The returned `dial` creates a client with the given
+ * options.
+ */
 async function serve(put: Put, options: ServerOptions = {}) {
   const { address } = await servePuts(put, options);
   const dial = (options = {}): Client => {
@@ -27,7 +30,7 @@ const PUT = {
   "content-type": "application/grpc",
 };
 
-/** For what grpc-js's client doesn't do. */
+/** Opens a raw HTTP/2 session, for requests that a grpc-js client would never send. */
 function openSession(address: string): ClientHttp2Session {
   const session = connect(`http://${address}`);
   onTestFinished(() => session.destroy());
@@ -40,7 +43,7 @@ const errorOf = (call: Promise<unknown>): Promise<ServiceError> =>
     (error: unknown) => error as ServiceError,
   );
 
-test("plain calls are handled here, compressed ones by grpc-js, and the answers are the same", async () => {
+test("uncompressed calls take the fast path, compressed calls go to grpc-js, and both get the same response", async () => {
   const byLibrary: boolean[] = [];
   const { dial } = await serve((call, done) => {
     byLibrary.push(call.constructor.name === "GrpcJsCall");
@@ -60,7 +63,7 @@ test("plain calls are handled here, compressed ones by grpc-js, and the answers 
   expect(byLibrary).toEqual([false, true]);
 });
 
-test("a call whose answer nobody reads is not over", async () => {
+test("a call does not close until the client has read its response", async () => {
   const over = vi.fn();
   const asked = vi.fn();
   const { address, dial } = await serve((call, done) => {
@@ -69,7 +72,7 @@ test("a call whose answer nobody reads is not over", async () => {
     call.onClose(over);
     done(null, { prevKv: { value: new Uint8Array(32 * 1024 * 1024) } });
   });
-  // A line that can be stopped: more is on its way then than the system keeps.
+  // This TCP proxy holds back the response, which is larger than the kernel's socket buffers.
   const line = createServer((client) => {
     const server = connectSocket(Number(address.split(":")[1]), "127.0.0.1");
     client.pipe(server).on("error", () => undefined);
@@ -92,7 +95,7 @@ test("a call whose answer nobody reads is not over", async () => {
   const stream = session.request(PUT);
   stream.resume().end(Buffer.alloc(5));
   await expect.poll(() => asked).toHaveBeenCalledOnce();
-  // The server has had its turn with whatever can be sent.
+  // These round trips give the server time to send as much of the response as it can.
   const other = dial();
   for (let count = 0; count < 10; count += 1) await callUnary(other, KV.method.put, { key });
   expect(over).not.toHaveBeenCalled();
@@ -100,7 +103,7 @@ test("a call whose answer nobody reads is not over", async () => {
   await expect.poll(() => over).toHaveBeenCalledOnce();
 });
 
-test("an error arrives with its code, text and metadata", async () => {
+test("a handler's error reaches the client with its code, details and metadata", async () => {
   const metadata = new Metadata();
   metadata.set("raftarium-outcome", "failed");
   const { dial } = await serve((_call, done) =>
@@ -111,7 +114,7 @@ test("an error arrives with its code, text and metadata", async () => {
   expect(error.metadata.get("raftarium-outcome")).toEqual(["failed"]);
 });
 
-test("a message that is too large, or none, never reaches the handler", async () => {
+test("an oversized or badly framed message is rejected before it reaches the handler", async () => {
   const put = vi.fn();
   const { address, dial } = await serve(put);
   const large = errorOf(callUnary(dial(), KV.method.put, { key, value: new Uint8Array(1e6) }));
@@ -127,12 +130,13 @@ test("a message that is too large, or none, never reaches the handler", async ()
   const short = send([0, 0, 0, 0, 9, 1]);
   short.stream.end();
   expect(await short.headers).toMatchObject(refused);
-  // More than was announced is refused at once, not gathered until the client ends.
+  // Bytes beyond the declared length are rejected immediately, not buffered until the client ends
+  // the stream.
   expect(await send([0, 0, 0, 0, 1, 1, 2]).headers).toMatchObject(refused);
   expect(put).not.toHaveBeenCalled();
 });
 
-test("a refused message leaves its stream to others, though the client never ends it", async () => {
+test("the stream of a rejected request is closed even if the client never ends it", async () => {
   const { address, dial } = await serve((_call, done) => done(null, {}), {
     "grpc.max_concurrent_streams": 2,
   });
@@ -151,12 +155,12 @@ test("a refused message leaves its stream to others, though the client never end
     await once(stream.resume(), "close");
     expect(stream.rstCode).toBe(0);
   }
-  // What gRPC's own clients make of it.
+  // A grpc-js client still receives the error details.
   const error = await errorOf(callUnary(dial(), KV.method.put, { value: new Uint8Array(1e6) }));
   expect(error.details).toMatch(/^Received message larger than max/);
 });
 
-test("a client that cancels thousands of calls keeps its connection, and what else is on it", async () => {
+test("a client that cancels thousands of calls keeps its connection and its other open calls", async () => {
   const asked: (() => void)[] = [];
   const { address } = await serve((_call, done) => asked.push(() => done(null, {})));
   const session = openSession(address);
@@ -174,13 +178,13 @@ test("a client that cancels thousands of calls keeps its connection, and what el
   expect((await other)[0]).toMatchObject({ "grpc-status": "0" });
 });
 
-test("a handler learns that the client gave up", async () => {
+test("a handler is notified when the client cancels the call", async () => {
   const cancelled = vi.fn();
   const client = new AbortController();
   const { dial } = await serve((call, done) => {
     call.onClose(() => {
       cancelled(call.cancelled);
-      // Nobody is there to read it.
+      // Responding to a cancelled call must be harmless.
       done(null, {});
     });
     client.abort();

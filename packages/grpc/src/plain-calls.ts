@@ -1,8 +1,8 @@
 /**
- * Unary calls as nearly all clients send them, on node:http2 itself. grpc-js's server makes a stream, a
- * timer, interceptors and copies of all headers for each call, which the services here have no use for:
- * without them a call costs about half. What is unusual (compressed requests, streams, unknown methods)
- * goes on to grpc-js.
+ * The fast path for uncompressed unary calls, served directly on node:http2. For every call,
+ * grpc-js creates a stream, a timer, interceptors and copies of all headers, which our services do
+ * not need. Skipping them roughly halves the cost of a call. Compressed requests, streaming calls
+ * and unknown methods fall back to grpc-js.
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
@@ -23,9 +23,10 @@ import type { UnaryMethod } from "./service.ts";
 import { StatusError } from "./status-error.ts";
 
 /**
- * From now on the server has plain calls of these methods handled here (see takeStreams).
+ * Serves uncompressed calls of the given unary methods on the fast path. The conditions of
+ * `takeStreams` apply.
  *
- * @returns how many are under way: their answers have not left.
+ * @returns a function that returns the number of calls in flight.
  */
 export function servePlainCalls(
   server: Server,
@@ -39,7 +40,7 @@ export function servePlainCalls(
     const call = new PlainCall(method, stream, headers);
     stream.on("data", (bytes: Buffer) => call.take(bytes, messageBytesMax));
     stream.on("end", () => call.handle());
-    // The stream closes after an error, and that is all there is to know.
+    // An error is always followed by the "close" event, so it needs no handling of its own.
     stream.on("error", ignore);
     openCount += 1;
     stream.on("close", () => {
@@ -51,7 +52,7 @@ export function servePlainCalls(
 }
 
 const ignore = (): void => undefined;
-/** A longer answer leaves piece by piece. */
+/** Responses larger than this are sent in chunks. */
 const WHOLE_BYTES_MAX = 64 * 1024;
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -64,14 +65,17 @@ class PlainCall implements Call, Caller {
   readonly #method: UnaryMethod;
   readonly #headers: IncomingHttpHeaders;
   readonly #connection: Connection;
-  /** The message as it came: usually that is all of it. */
+  /** The first bytes received, including the length prefix. Usually this is the whole message. */
   #head = NOTHING;
   #rest: Buffer[] | null = null;
   #byteCount = 0;
   #trailers: OutgoingHttpHeaders | undefined;
-  /** Somebody wants to know when it is over. */
+  /** True once a listener has been registered with `onClose`. */
   #isAwaited = false;
-  /** Not null: the answer is on its way, and they are called when it has left. */
+  /**
+   * The close listeners to call once the response has been flushed. Null unless a response is being
+   * sent.
+   */
   #whenLeft: (() => void)[] | null = null;
 
   constructor(method: UnaryMethod, stream: ServerHttp2Stream, headers: IncomingHttpHeaders) {
@@ -93,7 +97,10 @@ class PlainCall implements Call, Caller {
     } else if (this.#byteCount > PREFIX_BYTES + length) this.#stop(this.#notOne());
   }
 
-  /** The client has sent all. */
+  /**
+   * Decodes the request and runs the handler. Called when the client has closed its side of the
+   * stream.
+   */
   handle(): void {
     if (this.answered || this.cancelled) return;
     const bytes = this.#rest === null ? this.#head : Buffer.concat([this.#head, ...this.#rest]);
@@ -183,7 +190,7 @@ class PlainCall implements Call, Caller {
   #notOne(): StatusError {
     const metadata = new Metadata();
     metadata.set(OUTCOME_HEADER, "failed");
-    const text = `${this.#method.path}: expected one plain message, got ${this.#byteCount} bytes`;
+    const text = `${this.#method.path}: expected one uncompressed message, got ${this.#byteCount} bytes`;
     return new StatusError(Status.INTERNAL, text, metadata);
   }
 

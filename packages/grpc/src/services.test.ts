@@ -1,4 +1,6 @@
-/** Health and reflection, called directly; test/e2e/parity has real clients call them. */
+/**
+ * Tests the health and reflection handlers directly. test/e2e/parity tests them with real clients.
+ */
 import { EventEmitter } from "node:events";
 import { fromBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
@@ -23,7 +25,7 @@ class FakeCall extends EventEmitter {
   paused = false;
 
   write(message: unknown): boolean {
-    if (this.ended) throw new Error("written after its end");
+    if (this.ended) throw new Error("the handler wrote to the call after ending it");
     this.written.push(message);
     return this.written.length < 3;
   }
@@ -57,7 +59,7 @@ class FakeCall extends EventEmitter {
   }
 }
 
-test("a watcher of one service hears of that one, each change once", () => {
+test("a health watcher receives each status change of its own service exactly once", () => {
   const health = createHealth();
   const [kv, all] = [new FakeCall("kv"), new FakeCall("")];
   for (const call of [kv, all]) health.implementation.watch(call as never);
@@ -100,7 +102,7 @@ function ask(messageRequest: ServerReflectionRequest["messageRequest"]): Answer[
   createReflection([PlaygroundService]).serverReflectionInfo(call as never);
   call.emit("data", { host: "here", messageRequest });
   const [answer] = call.written as Answer[];
-  if (answer === undefined) throw new Error("no answer");
+  if (answer === undefined) throw new Error("expected a reflection response, got none");
   return answer.messageResponse;
 }
 
@@ -118,16 +120,16 @@ test.each([
   "raftarium.playground.v1.PlaygroundService",
   "raftarium.playground.v1.PlaygroundService.SetLink",
   "raftarium.playground.v1.SetLinkRequest",
-])("the file of %s comes with all that it imports", (symbol) => {
+])("reflection returns the file that defines %s together with its transitive imports", (symbol) => {
   expect(filesOf(ask({ case: "fileContainingSymbol", value: symbol }))).toEqual(PLAYGROUND_FILES);
 });
 
-test("a file is found by its name", () => {
+test("reflection finds a file by its name", () => {
   const name = "raftarium/raft/v1/raft.proto";
   expect(filesOf(ask({ case: "fileByFilename", value: name }))).toEqual([name]);
 });
 
-test("who doesn't read the answers is not asked for more questions", () => {
+test("reflection stops reading requests while the client is not reading responses", () => {
   const call = new FakeCall();
   createReflection([PlaygroundService]).serverReflectionInfo(call as never);
   const question = { host: "here", messageRequest: { case: "listServices", value: "" } };
@@ -139,7 +141,7 @@ test("who doesn't read the answers is not asked for more questions", () => {
   expect(call.paused).toBe(false);
 });
 
-test("what is not there, and what is not asked, gets an error and not the end of the stream", () => {
+test("reflection returns an error response, not a stream error, for an unknown name or an empty request", () => {
   const unknown = ask({ case: "fileContainingSymbol", value: "some.Thing" });
   expect(unknown).toEqual({
     case: "errorResponse",

@@ -4,4 +4,17 @@
  *
  * @deprecated Import `@raftarium/grpc` instead.
  */
+import * as grpc from "../../grpc/src/index.ts";
+
 export * from "../../grpc/src/index.ts";
+
+/** @deprecated Use `Chunks` from `@raftarium/grpc`. */
+export const Pieces = grpc.Pieces;
+/** @deprecated Use `Chunks` from `@raftarium/grpc`. */
+export type Pieces = grpc.Pieces;
+/** @deprecated Use `encodeResponse` from `@raftarium/grpc`. */
+export const encodeAnswer = grpc.encodeAnswer;
+/** @deprecated Use `callBidiStream` from `@raftarium/grpc`. */
+export const callBothWays = grpc.callBothWays;
+/** @deprecated Use `serveUnaryFastPath` from `@raftarium/grpc`. */
+export const servePlainCalls = grpc.servePlainCalls;

@@ -1,15 +1,24 @@
-/** Text files as people save them: UTF-8 or UTF-16, with or without a mark, with any line ends. */
+/**
+ * Decodes text files in UTF-8 or UTF-16, with or without a byte order mark, and with any line
+ * endings.
+ */
 
-/** A million operations of a history, or hours of a recording. */
+/**
+ * The maximum size of a text file: enough for a history of a million operations, or hours of
+ * recording.
+ */
 export const TEXT_BYTES_MAX = 128 * 1024 * 1024;
 
-/** Of what has more than that, packed or not. */
+/**
+ * The error message for a file whose text exceeds `TEXT_BYTES_MAX`, whether or not the file is
+ * compressed.
+ */
 export const TOO_LARGE = `expected at most ${TEXT_BYTES_MAX / 1024 / 1024} MiB of text, got more`;
 
-/** What keeps bytes from being read as text, in a sentence. */
+/** Thrown when the bytes of a file cannot be decoded as text. */
 export class EncodingError extends Error {
   override readonly name = "EncodingError";
-  /** From 1. */
+  /** The 1-based number of the offending line. */
   readonly line: number;
 
   constructor(line: number, message: string) {
@@ -19,19 +28,20 @@ export class EncodingError extends Error {
 }
 
 /**
- * The text without its byte order mark, each line ended by `\n`.
+ * Decodes a text file, dropping the byte order mark and normalizing line endings to `\n`.
  *
- * @throws EncodingError naming the first line that is no text, or that there is too much. Other encodings are not guessed: too
- *   many of them fit the same bytes.
+ * @throws EncodingError if the file is too large or a line is not valid text. Other encodings are
+ *   not guessed, because too many of them accept the same bytes.
  */
 export function textOfFile(bytes: Uint8Array): string {
   if (bytes.length > TEXT_BYTES_MAX) throw new EncodingError(1, TOO_LARGE);
   const encoding = encodingOf(bytes);
   try {
-    // The decoder drops the mark.
+    // TextDecoder drops the byte order mark.
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll(/\r\n?/g, "\n");
   } catch {
-    if (encoding !== "utf-8") throw new EncodingError(1, `expected ${encoding}, got a part of it`);
+    if (encoding !== "utf-8")
+      throw new EncodingError(1, `expected ${encoding}, got invalid or truncated text`);
     const { line, content } = firstBadLine(bytes);
     const guess = new TextDecoder("windows-1252").decode(content).trim().slice(0, SHOWN_MAX);
     // The line of a configuration file that holds the token must not be quoted.
@@ -43,8 +53,8 @@ export function textOfFile(bytes: Uint8Array): string {
 const SHOWN_MAX = 60;
 
 /**
- * By the first bytes of a file. UTF-16 without a mark shows by its zeros: a file begins with an ASCII
- * character.
+ * Detects a file's encoding from its first two bytes. UTF-16 without a byte order mark is
+ * recognized by a zero byte, assuming that the file starts with an ASCII character.
  */
 export function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";

@@ -1,17 +1,17 @@
-/** What has no end is refused, in bounded memory. */
+/** Tests that endless files and streams are rejected in bounded memory. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readCertificates, readSmallFile, upTo } from "./bounded-files.ts";
 
-test("a device is no small file, and what can't be read says why", () => {
+test("readSmallFile rejects an endless device and reports a missing file", () => {
   expect(() => readSmallFile("/dev/zero")).toThrow("expected at most 256 KiB, got more");
   expect(readSmallFile("/dev/null")).toHaveLength(0);
   expect(() => readSmallFile("/dev/none")).toThrow("ENOENT");
 });
 
-test("certificates may be a system's list of authorities, with a company's own", () => {
+test("readCertificates accepts a large CA bundle but rejects an endless device", () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-authorities-"));
   const file = join(directory, "ca.crt");
   writeFileSync(file, "A".repeat(500_000));
@@ -19,7 +19,7 @@ test("certificates may be a system's list of authorities, with a company's own",
   expect(() => readCertificates("/dev/zero")).toThrow("expected at most 4 MiB, got more");
 });
 
-test("a stream is read up to its limit, and not beyond", async () => {
+test("limitStream stops reading an endless stream as soon as it exceeds the limit", async () => {
   let given = 0;
   const endless = (async function* () {
     for (;;) {

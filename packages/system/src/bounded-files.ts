@@ -1,14 +1,20 @@
 /**
- * Files and streams that people name: a film or a device may be among them, so no more is read than could be
- * meant.
+ * Reads user-specified files and streams with a size limit, because a path may name a huge file or
+ * an endless device by mistake.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import { encodingOf } from "@raftarium/protocol/file-text";
 
 const PIECE_BYTES = 64 * 1024;
-/** A configuration with a hundred peers and a page of comments takes a tenth of it; keys and tokens less. */
+/**
+ * The size limit for configuration, key and token files. A configuration with 100 peers and a page
+ * of comments takes a tenth of it.
+ */
 const SMALL_BYTES_MAX = 256 * 1024;
-/** A system's list of authorities takes 220 kB, and companies add to it. */
+/**
+ * The size limit for PEM files. A system CA bundle is about 220 kB, and companies add their own CAs
+ * to it.
+ */
 const CERTIFICATES_BYTES_MAX = 4 * 1024 * 1024;
 
 export class TooLongError extends Error {
@@ -20,7 +26,11 @@ export class TooLongError extends Error {
   }
 }
 
-/** @throws Error of the file system; TooLongError */
+/**
+ * Reads a file of at most `bytesMax` bytes.
+ *
+ * @throws TooLongError if the file is larger, or a file system error if it is unreadable.
+ */
 export function readFileUpTo(file: string, bytesMax: number): Buffer {
   const descriptor = openSync(file, "r");
   try {
@@ -38,22 +48,24 @@ export function readFileUpTo(file: string, bytesMax: number): Buffer {
   }
 }
 
-/** @throws as `readFileUpTo` does */
+/** Reads a configuration, key or token file. Throws the same errors as `readFileUpTo`. */
 export function readSmallFile(file: string): Buffer {
   return readFileUpTo(file, SMALL_BYTES_MAX);
 }
 
 /**
- * Reads certificates or a key in PEM form. UTF-16 and byte order marks become the plain UTF-8 that OpenSSL reads.
- *
- * @throws as `readFileUpTo` does
+ * Reads certificates or a key in PEM format. Text in UTF-16 or with a byte order mark is converted
+ * to the plain UTF-8 that OpenSSL requires. Throws the same errors as `readFileUpTo`.
  */
 export function readCertificates(file: string): Buffer {
   const bytes = readFileUpTo(file, CERTIFICATES_BYTES_MAX);
   return Buffer.from(new TextDecoder(encodingOf(bytes)).decode(bytes));
 }
 
-/** @throws TooLongError, once there was more */
+/**
+ * Yields the chunks of a stream, and throws TooLongError as soon as their total length exceeds
+ * `bytesMax`.
+ */
 export async function* upTo<Piece extends string | Uint8Array>(
   stream: AsyncIterable<Piece>,
   bytesMax: number,

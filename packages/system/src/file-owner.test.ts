@@ -1,3 +1,4 @@
+/** Tests finding the live process that owns a PID file. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, utimesSync, writeFileSync } from "node:fs";
@@ -7,7 +8,7 @@ import { expect, test } from "vitest";
 import { ownerOf } from "./file-owner.ts";
 import { fromPs, readProcess, startedMs } from "./process-table.ts";
 
-test("a file belongs to the process that wrote its id, and not to the next one with that id", async () => {
+test("a PID file is owned by the process that wrote it, not by a later process that reuses the PID", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-owner-"));
   const file = join(directory, "lock");
   expect(await ownerOf(file)).toBeNull();
@@ -25,7 +26,7 @@ test("a file belongs to the process that wrote its id, and not to the next one w
   }
 });
 
-test("ps and /proc have the same time of a process's start", async () => {
+test("ps and /proc report the same start time for a process", async () => {
   const found = [await readProcess(process.pid), await fromPs(process.pid)];
   const [one = 0, other = 0] = found.map((facts) =>
     facts === null ? Number.NaN : startedMs(facts),

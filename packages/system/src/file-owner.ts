@@ -1,13 +1,16 @@
-/** Whether whoever wrote its process id into a file still runs. */
+/** Finds the live process that owns a PID file. */
 import { readFileSync, statSync } from "node:fs";
 import { readProcess, startedMs } from "./process-table.ts";
 
-/** Start times are exact to the second. */
+/**
+ * The tolerance for comparing times, because process start times are accurate only to about a
+ * second.
+ */
 const TOLERANCE_MS = 2_000;
 
 /**
- * The process that wrote its id into this file; null: there is no such file, or that process has ended.
- * Systems give ids to others later: one that began after the file was written did not write it.
+ * Returns the PID in a PID file, or null if the file does not exist or its writer has exited. PIDs
+ * are reused, so a process that started after the file was written does not count as its writer.
  */
 export async function ownerOf(file: string): Promise<number | null> {
   let pid: number;
@@ -23,7 +26,7 @@ export async function ownerOf(file: string): Promise<number | null> {
     const facts = await readProcess(pid);
     return facts === null || startedMs(facts) > writtenMs + TOLERANCE_MS ? null : pid;
   } catch {
-    // The system doesn't say: it may be the one.
+    // The process cannot be inspected, so assume that it is the owner.
     return pid;
   }
 }

@@ -1,4 +1,7 @@
-/** How our commands for Node.js begin, and with whom they end. */
+/**
+ * Process utilities for our Node.js commands: the compile cache, launcher monitoring, PID files and
+ * safe output.
+ */
 export { ownerOf } from "./file-owner.ts";
 export { keepCompiled } from "./keep-compiled.ts";
 export { onLaunchersEnd } from "./launchers.ts";

@@ -1,11 +1,12 @@
+/** Enables the Node.js compile cache to shorten startup. */
 import { enableCompileCache } from "node:module";
 import { fileURLToPath } from "node:url";
 
 /**
- * What this thread imports from now on starts in half the time, from the second run on. Where
- * nothing can be written, nothing is kept.
+ * Enables the compile cache for this thread, which halves the load time of later imports from the
+ * second run on. Nothing is cached if the directory is not writable.
  *
- * @returns the directory, for processes that shall share it (NODE_COMPILE_CACHE).
+ * @returns the cache directory, which child processes can share through NODE_COMPILE_CACHE.
  */
 export function keepCompiled(): string {
   const directory =

@@ -1,3 +1,4 @@
+/** Tests that a process detects the exit of the package runners that started it. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +9,10 @@ import { isLauncher, lacksNpx, LOOK_MS } from "./launchers.ts";
 import { fromPs, readProcess } from "./process-table.ts";
 
 const program = fileURLToPath(import.meta.resolve("./testing/ended-with-launchers.ts"));
-/** Runs what it is told, and passes nothing on: as npx does with SIGTERM. */
+/**
+ * A fake launcher that runs its arguments as a command and, like npx with SIGTERM, forwards no
+ * signals.
+ */
 const RUNNER = `
 require("node:child_process").spawn(process.argv[2], process.argv.slice(3), { stdio: "inherit" });
 setInterval(() => {}, 60_000);
@@ -22,13 +26,15 @@ beforeAll(() => {
 });
 
 interface Started {
-  /** The one on top. */
+  /** The outermost process of the chain. */
   readonly top: ChildProcess;
-  /** The next line of any of them. */
+  /** Returns the next line that any process in the chain prints. */
   readonly line: () => Promise<string>;
 }
 
-/** Starts our program below all of these, the first on top, and waits until it runs. */
+/**
+ * Starts the test program under a chain of launchers, outermost first, and waits until it is ready.
+ */
 async function start(above: readonly string[]): Promise<Started & { readonly pid: number }> {
   const [first, ...rest] = [
     ...above.flatMap((name) =>
@@ -39,7 +45,8 @@ async function start(above: readonly string[]): Promise<Started & { readonly pid
     process.execPath,
     program,
   ];
-  // A process group of their own: what outlives the first is ended with it.
+  // Use a separate process group, so that cleanup also kills the processes that outlive the
+  // outermost one.
   const top = spawn(first, rest, { stdio: ["ignore", "pipe", "inherit"], detached: true });
   onTestFinished(() => void process.kill(-(top.pid ?? 0), "SIGKILL"));
   const lines: string[] = [];
@@ -61,7 +68,7 @@ async function start(above: readonly string[]): Promise<Started & { readonly pid
 }
 
 test.each(["SIGTERM", "SIGKILL"] as const)(
-  "%s to npx, with a shell and pnpm between it and us, ends us, too",
+  "sending %s to npx ends a program that runs below it through a shell and pnpm",
   async (signal) => {
     const { top, line } = await start(["npx", "sh", "pnpm"]);
     top.kill(signal);
@@ -69,14 +76,15 @@ test.each(["SIGTERM", "SIGKILL"] as const)(
   },
 );
 
-test("the end of a shell, or of some other program, ends nothing", async () => {
+test("a program keeps running when a shell or another ancestor that is not a launcher exits", async () => {
   const { top, line, pid } = await start(["other", "sh", "pnpm"]);
   const pnpm = await parentOf(pid);
   const shell = await parentOf(pnpm);
   top.kill("SIGKILL");
   process.kill(shell, "SIGKILL");
   await expect.poll(() => parentOf(pnpm)).not.toBe(shell);
-  // Long enough to have been seen. Had it counted, its end would come before the answer.
+  // Wait for two polls. Had the program reacted to the exits, it would print "ends" before it
+  // responds to the signal.
   await new Promise((resolve) => {
     setTimeout(resolve, 2 * LOOK_MS);
   });
@@ -100,11 +108,11 @@ test.each([
   ["bash", false],
   ["node test/support/run.ts pnpm", false],
   ["vim npm", false],
-])("%s: %s", (commandLine, expected) => {
+])("isLauncher for the command line '%s' returns %s", (commandLine, expected) => {
   expect(isLauncher(commandLine.split(" "))).toBe(expected);
 });
 
-test("npx that ended before we began is missed, where pnpm came by it", () => {
+test("an npx that exited before startup is detected if pnpm runs from the npx cache", () => {
   const pnpm = { words: ["pnpm", "start"] };
   const npx = { words: ["npm", "exec", "pnpm@12", "start"] };
   const fetched = "/home-of/someone/.npm/_npx/9c70/node_modules/pnpm/pnpm";
@@ -115,7 +123,7 @@ test("npx that ended before we began is missed, where pnpm came by it", () => {
   expect(lacksNpx([pnpm], undefined)).toBe(false);
 });
 
-test("ps says the same as /proc, and both know who has ended", async () => {
+test("ps and /proc both report the parent of a live process, and null for an exited one", async () => {
   const own = await readProcess(process.pid);
   expect(own?.parentPid).toBe(process.ppid);
   const byPs = await fromPs(process.pid);

@@ -1,22 +1,31 @@
 /**
- * Hears of the end of the package runners that started this process. `npx pnpm start` is three
- * processes above ours, and a signal to the first reaches neither pnpm nor us.
+ * Detects the exit of the package runners (launchers) that started this process. `npx pnpm start`
+ * puts three processes above ours, and a signal sent to the first reaches neither pnpm nor this
+ * process.
  */
 import { basename } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { readProcess, type ProcessFacts } from "./process-table.ts";
 
-/** `raftarium` itself, too: on an old Node.js it starts again on a newer one. */
+/**
+ * Matches launcher program names. `raftarium` is one too, because on an old Node.js it re-executes
+ * itself with a newer one.
+ */
 const LAUNCHER = /^(npm|npx|pnpm|pnpx|pn|pnx|yarn|yarnpkg|corepack|raftarium)(-cli)?(\.[cm]?js)?$/;
 const NODE = /^node(js)?$/;
 
-/** How often it is looked whether they are still there. /proc costs next to nothing, ps a process. */
+/**
+ * The interval at which launchers are polled. Reading /proc is nearly free, whereas ps spawns a
+ * process.
+ */
 export const LOOK_MS = process.platform === "linux" ? 250 : 1_000;
 
 /**
- * Calls `end` once, as soon as an npx, npm or pnpm above this process has ended.
+ * Calls `onExit` once, as soon as a launcher such as npx, npm or pnpm among this process's
+ * ancestors has exited.
  *
- * @param known called when it knows who is above: the end of one that came before is missed
+ * @param onReady called once the ancestors have been identified. A launcher that exits before then
+ *   may be missed.
  */
 export function onLaunchersEnd(end: () => void, known: () => void = () => {}): void {
   void untilLauncherEnded(known).then(end);
@@ -31,7 +40,10 @@ async function untilLauncherEnded(known: () => void): Promise<void> {
   while (await areAlive(launchers));
 }
 
-/** From the parent up, as they are now: later on those whose parent ends get another. */
+/**
+ * Returns the current ancestors, parent first. The chain changes later, because orphaned processes
+ * are reparented.
+ */
 async function ancestors(): Promise<ProcessFacts[]> {
   const found: ProcessFacts[] = [];
   let pid = process.ppid;
@@ -44,7 +56,7 @@ async function ancestors(): Promise<ProcessFacts[]> {
   return found;
 }
 
-/** Whether a command line is that of a program that runs packages' commands. */
+/** Returns true if the command line is that of a package runner. */
 export function isLauncher(words: readonly string[]): boolean {
   const [program = "", ...args] = words;
   if (LAUNCHER.test(basename(program))) return true;
@@ -52,7 +64,7 @@ export function isLauncher(words: readonly string[]): boolean {
   return NODE.test(basename(program)) && script !== undefined && LAUNCHER.test(basename(script));
 }
 
-/** pnpm comes from the folder that npx keeps, but the npx that fetched it has ended meanwhile. */
+/** Returns true if pnpm runs from npx's cache but the npx that started it has already exited. */
 export function lacksNpx(
   launchers: readonly Pick<ProcessFacts, "words">[],
   runner: string | undefined,
@@ -63,7 +75,7 @@ export function lacksNpx(
 
 async function areAlive(launchers: readonly ProcessFacts[]): Promise<boolean> {
   const alive = launchers.map(async (launcher) => {
-    // What can't be read now is read at the next look.
+    // If the process cannot be read now, assume that it is alive until the next poll.
     const now = await readProcess(launcher.pid).catch(() => launcher);
     return now?.started === launcher.started;
   });

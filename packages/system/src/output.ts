@@ -1,7 +1,9 @@
+/** Writes terminal and log output safely. */
 import { shown, visible } from "@raftarium/bytes";
 
 /**
- * Goes on when output can't be written: the terminal was closed, or the disk with the log is full.
+ * Ignores write errors on stdout and stderr, so that a closed terminal or a full log disk does not
+ * end the process.
  */
 export function outliveOutput(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
@@ -10,17 +12,20 @@ export function outliveOutput(): void {
 const KEPT = "\n\t";
 
 /**
- * Writes lines for people. Users' text in them, such as a name in a file, can't steer the terminal, nor
- * whoever shows a log.
+ * Writes a line of human-readable output. Control characters are neutralized, so that untrusted
+ * text, such as a name from a file, cannot inject commands into a terminal or a log viewer.
  */
 export function say(stream: NodeJS.WriteStream, text: string): void {
   stream.write(`${printed(text, stream)}\n`);
 }
 
-/** The same text as `say` writes it. */
+/** Returns the text sanitized for the stream, exactly as `printLine` would write it. */
 export function printed(text: string, stream: { readonly isTTY?: boolean }): string {
   return stream.isTTY === true ? shown(text, KEPT) : visible(text, KEPT);
 }
 
-/** For commander's `configureOutput`: what it complains of repeats what was typed. */
+/**
+ * Options for commander's `configureOutput` that sanitize its error messages, which echo user
+ * input.
+ */
 export const saidErrors = { writeErr: (text: string) => say(process.stderr, text.trimEnd()) };

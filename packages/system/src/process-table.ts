@@ -1,27 +1,37 @@
-/** What the system says of a process: Linux in /proc, others by ps(1). */
+/** Reads information about a process from /proc on Linux, and from ps(1) on other systems. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 
 export interface ProcessFacts {
   readonly pid: number;
   readonly parentPid: number;
-  /** Together with the pid it names one process for ever: pids are used again. */
+  /**
+   * The start time in the system's own format. PIDs are reused, so only the PID and the start time
+   * together identify a process.
+   */
   readonly started: string;
-  /** Its command line, program first; or the title that it gave itself. */
+  /** The command line with the program first, or the title that the process has set for itself. */
   readonly words: readonly string[];
 }
 
 /**
- * Null: it has ended, even if its parent has yet to notice. Rejects if the system has no answer now.
+ * Returns information about a process, or null if it has exited, even if it is still a zombie.
+ * Rejects if the system cannot be queried.
  */
 export async function readProcess(pid: number): Promise<ProcessFacts | null> {
   return process.platform === "linux" ? fromProc(pid) : fromPs(pid);
 }
 
-/** Of a process's `started`, where that counts from the machine's start: Linux, on every machine. */
+/**
+ * The unit of process start times in /proc, which count clock ticks since boot. It is the same on
+ * every Linux host.
+ */
 const TICKS_PER_SECOND = 100;
 
-/** When it was started by the machine's clock, milliseconds, to the second or so. NaN: unknown. */
+/**
+ * Returns the start time of a process in milliseconds since the epoch, accurate to about a second,
+ * or NaN if it is unknown.
+ */
 export function startedMs({ started }: ProcessFacts): number {
   if (!/^\d+$/.test(started)) return Date.parse(started);
   const booted = /^btime (\d+)$/m.exec(readFileSync("/proc/stat", "utf8"))?.[1];
@@ -32,11 +42,12 @@ function fromProc(pid: number): ProcessFacts | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const commandLine = readFileSync(`/proc/${pid}/cmdline`, "utf8");
-    // proc(5). The second field, the program's name in parentheses, may itself contain anything.
+    // See proc(5). The second field is the program name in parentheses, which may contain any
+    // character.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const [state = "", parentPid = ""] = fields;
     if (isOver(state)) return null;
-    // A title stands in the place of the whole command line, as one word with spaces.
+    // A process title replaces the whole command line with a single argument that contains spaces.
     const [program = "", ...rest] = commandLine.split("\0");
     const words = program.startsWith("/") ? [program] : program.split(" ");
     return {
@@ -52,18 +63,18 @@ function fromProc(pid: number): ProcessFacts | null {
   }
 }
 
-/** Exported for the tests: Linux has a ps, too. */
+/** Reads a process with ps(1). Exported so that tests can also run it on Linux. */
 export async function fromPs(pid: number): Promise<ProcessFacts | null> {
   const columns = "ppid=,state=,lstart=,command=";
   const output = await new Promise<string>((resolve, reject) => {
     const env = { ...process.env, LC_ALL: "C" };
     execFile("ps", ["-ww", "-o", columns, "-p", String(pid)], { env }, (error, stdout) => {
-      // Exit code 1: there is no such process.
+      // ps exits with code 1 if there is no such process.
       if (error === null || error.code === 1) resolve(stdout);
       else reject(error);
     });
   });
-  // lstart is five words: Fri Dec 18 23:39:33 2026.
+  // The lstart column has five words, such as "Fri Dec 18 23:39:33 2026".
   const found = /^\s*(\d+)\s+(\S+)\s+((?:\S+\s+){4}\S+)\s+(.*)$/m.exec(output);
   if (found === null) return null;
   const [, parentPid = "", state = "", started = "", command = ""] = found;
@@ -71,7 +82,7 @@ export async function fromPs(pid: number): Promise<ProcessFacts | null> {
   return { pid, parentPid: Number(parentPid), started, words: command.trim().split(/\s+/) };
 }
 
-/** A zombie, or dead. */
+/** Returns true if the process state is zombie or dead. */
 function isOver(state: string): boolean {
   return /^[ZX]/.test(state);
 }

@@ -1,4 +1,4 @@
-/** Certificates for tests, made when they run, by openssl. */
+/** Generates test certificates at run time with openssl. */
 import { execFileSync } from "node:child_process";
 import { join, parse } from "node:path";
 
@@ -9,23 +9,24 @@ export interface CertificateOf {
 
 export interface TestAuthority {
   readonly file: string;
-  /** Both kinds are made like this in docs/security.md. */
+  /** Issues a node certificate. `node` and `client` follow the instructions in docs/security.md. */
   node(name: string, names?: string): CertificateOf;
   client(name: string): CertificateOf;
   /** Issues a certificate with exactly these extensions, in OpenSSL's syntax. */
   issue(name: string, extensions: readonly string[]): CertificateOf;
   /** Creates an intermediate CA below this one. Its `file` holds only its own certificate. */
   intermediate(name: string, extensions?: readonly string[]): TestAuthority;
-  /** The same certificate, but its time has passed. */
+  /** Issues an expired certificate with the same name and key as the given one. */
   expire(certificate: CertificateOf): CertificateOf;
 }
 
 const KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"];
 
 /**
- * A CA with its files in that directory.
+ * Creates a CA that writes its files to `directory`.
  *
- * @param signing further arguments of `openssl req` for the CA's own certificate; by default it is self-signed
+ * @param signing further arguments of `openssl req` for the CA's own certificate; by default it is
+ *   self-signed
  */
 export function createAuthority(
   directory: string,

@@ -1,4 +1,4 @@
-/** Servers for tests, on whatever port is free. */
+/** Starts test servers on free loopback ports. */
 import { once } from "node:events";
 import type { AddressInfo, Server as NetServer } from "node:net";
 import { promisify } from "node:util";
@@ -8,13 +8,13 @@ import { KV } from "@raftarium/protocol/etcd";
 import { addHandlers, servePlainCalls, unaryMethods } from "../index.ts";
 import type { ServiceHandlers } from "../index.ts";
 
-/** Returns the port. */
+/** Starts listening on a free loopback port and returns the port. */
 export async function listen(server: NetServer): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as AddressInfo).port;
 }
 
-/** The same for gRPC. Returns the address. */
+/** Binds a gRPC server without TLS, by default to a free loopback port, and returns its address. */
 export async function bind(server: Server, address = "127.0.0.1:0"): Promise<string> {
   const bindTo = promisify(server.bindAsync.bind(server));
   return `127.0.0.1:${await bindTo(address, ServerCredentials.createInsecure())}`;
@@ -22,7 +22,7 @@ export async function bind(server: Server, address = "127.0.0.1:0"): Promise<str
 
 export type Put = ServiceHandlers<typeof KV>["put"];
 
-/** Until the test ends: a server that is asked for puts, and handles them without grpc-js. */
+/** Starts a KV server that handles Put on the unary fast path and shuts down when the test ends. */
 export async function servePuts(
   put: Put,
   options: ServerOptions = {},

@@ -1,3 +1,4 @@
+/** Tests loading, validating and reloading TLS certificate files. */
 import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,7 +30,7 @@ const problemWith = (files: object): string => {
   }
 };
 
-test("what is wrong with a file is reported, with what to do", () => {
+test("an unusable or suspect TLS file is reported with its cause and a remedy", () => {
   const { certFile, keyFile } = first;
   const open = join(directory, "open.key");
   copyFileSync(keyFile, open);
@@ -54,7 +55,7 @@ test("what is wrong with a file is reported, with what to do", () => {
   );
 });
 
-test("new files are used from the next connection on, and half of them change nothing", () => {
+test("rotated TLS files apply from the next connection, and a half-finished rotation is ignored", () => {
   const certFile = join(directory, "used.crt");
   const keyFile = join(directory, "used.key");
   copyFileSync(first.certFile, certFile);
@@ -67,7 +68,7 @@ test("new files are used from the next connection on, and half of them change no
   expect(files.context).toBe(before);
   expect(files.context).toBe(before);
   expect(news).toEqual([
-    expect.stringContaining("found another; what was read before stays in use"),
+    expect.stringContaining("found another; the previously loaded files stay in use"),
   ]);
   copyFileSync(second.keyFile, keyFile);
   expect(files.context).not.toBe(before);
@@ -77,10 +78,10 @@ test("new files are used from the next connection on, and half of them change no
   expect(files.context).toBeDefined();
 });
 
-test("once a day it is logged that a certificate is about to expire", () => {
+test("a certificate that is about to expire is logged once a day", () => {
   const news: string[] = [];
   const files = new CertificateFiles(first, (text) => news.push(text));
-  // They are made for 30 days.
+  // Test certificates are valid for 30 days.
   vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 20 * 86_400_000 });
   onTestFinished(() => void vi.useRealTimers());
   expect(files.context).toBe(files.context);

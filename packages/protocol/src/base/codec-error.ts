@@ -1,7 +1,13 @@
-/** Bytes or values that mean nothing in this protocol. Nothing of them was used. */
+/**
+ * Thrown for bytes or values that are invalid in this protocol. No part of the invalid input has
+ * been used.
+ */
 export class CodecError extends Error {
   override readonly name = "CodecError";
-  /** Where: the full name of the message or field, `raftarium.raft.v1.Envelope.sequence`. */
+  /**
+   * The fully qualified name of the invalid message or field, such as
+   * `raftarium.raft.v1.Envelope.sequence`.
+   */
   readonly field: string;
   readonly expected: string;
   readonly found: string;

@@ -1,9 +1,9 @@
-/** What our plain objects ask of the wire, as the compiler sees it. */
+/** Compares our plain object types with their generated protobuf messages at compile time. */
 type Camel<Name extends string> = Name extends `${infer First}-${infer Rest}`
   ? `${First}${Capitalize<Camel<Rest>>}`
   : Name;
 
-/** The message of one case of a oneof. */
+/** The message type of one case of a oneof. */
 type CaseOf<Wire, Kind extends string> = Extract<
   Wire,
   { case: Camel<Kind>; value: unknown }
@@ -16,7 +16,10 @@ type PathOf<Wire, Name extends string> = Wire extends { $typeName: infer Type ex
   ? `${Type}.${Name}`
   : never;
 
-/** Goes through all fields, and kinds, of an object and of its message. */
+/**
+ * Walks all fields and union variants of `Plain` alongside `Wire`, and collects those that are
+ * nullable or missing from `Wire`.
+ */
 type Found<Plain, Wire> = Plain extends Value
   ? never
   : Plain extends readonly unknown[]
@@ -24,7 +27,7 @@ type Found<Plain, Wire> = Plain extends Value
     : Plain extends { readonly kind: infer Kind extends string }
       ? [Wire] extends [{ case?: unknown }]
         ? [CaseOf<Wire, Kind>] extends [never]
-          ? ["homeless", Kind]
+          ? ["missing", Kind]
           : Found<Omit<Plain, "kind">, CaseOf<Wire, Kind>>
         : FoundIn<Plain, Wire>
       : FoundIn<Plain, Wire>;
@@ -33,12 +36,15 @@ type FoundIn<Plain, Wire> = {
     | (null extends Plain[Name] ? ["nullable", PathOf<Wire, Name>] : never)
     | (Name extends keyof Wire
         ? Found<NonNullable<Plain[Name]>, NonNullable<Wire[Name]>>
-        : ["homeless", PathOf<Wire, Name>]);
+        : ["missing", PathOf<Wire, Name>]);
 }[keyof Plain & string];
 
 type PathsOf<All, What> = All extends [What, infer Path] ? Path : never;
 
-/** `NodeView.term`, for each field that `Plain` has and the wire lacks; never: none. */
-export type Homeless<Plain, Wire> = PathsOf<Found<Plain, Wire>, "homeless">;
-/** The same for each field that may be null. */
+/**
+ * The paths, such as `NodeView.term`, of the fields of `Plain` that `Wire` lacks, or `never` if
+ * there are none.
+ */
+export type Homeless<Plain, Wire> = PathsOf<Found<Plain, Wire>, "missing">;
+/** The protobuf paths of the fields of `Plain` that can be null. */
 export type Nullable<Plain, Wire> = PathsOf<Found<Plain, Wire>, "nullable">;

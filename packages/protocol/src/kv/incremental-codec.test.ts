@@ -1,4 +1,4 @@
-/** Answers in pieces say what the generated code says of them. */
+/** Tests the incremental response encoders against the generated code. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
@@ -17,7 +17,7 @@ import { integer } from "../testing/arbitraries.ts";
 
 const ANSWERER = { clusterId: 2n ** 62n + 5n, memberId: 3n, raftTerm: 7n };
 
-// Short, and longer than a piece that is copied.
+// Generates both short values, which are copied, and long ones, which become chunks of their own.
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   fc.integer({ min: 0, max: 20_000 }).map((length) => new Uint8Array(length).fill(7)),
@@ -63,7 +63,7 @@ const { operation } = fc.letrec<{ operation: OperationResponse }>((tie) => ({
   ),
 }));
 
-test("the answer to a write or a transaction", () => {
+test("an incrementally encoded put, delete or transaction response decodes to the expected message", () => {
   fc.assert(
     fc.property(operation, (response) => {
       if (response.kind === "range") return;
@@ -82,7 +82,7 @@ test("the answer to a write or a transaction", () => {
   );
 });
 
-test("the answer to a range, key by key", () => {
+test("a range response encoded key by key decodes to the expected message", () => {
   fc.assert(
     fc.property(range, (response) => {
       const answer = new RangeAnswer();

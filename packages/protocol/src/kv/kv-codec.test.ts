@@ -1,4 +1,6 @@
-/** Puts and ranges by hand against the generated code: the same bytes, the same values, or no answer. */
+/**
+ * Tests that the hand-written put and range codecs either match the generated code or return null.
+ */
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
@@ -42,7 +44,7 @@ function reads<D extends DescMessage>(
   const write = (value: MessageInitShape<D>): Uint8Array<ArrayBuffer> =>
     toBinary(desc, create(desc, value)).slice();
 
-  test("reads what is usual", () => {
+  test("the hand-written decoder decodes every common request", () => {
     fc.assert(
       fc.property(usual, (value) => {
         expect(read(write(value))).toEqual(create(desc, value));
@@ -50,7 +52,7 @@ function reads<D extends DescMessage>(
     );
   });
 
-  test("of all else, and of damaged bytes, it reads what the generated code reads, or nothing", () => {
+  test("the hand-written decoder matches the generated code or returns null for uncommon and corrupted requests", () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
     let readCount = 0;
     fc.assert(
@@ -91,14 +93,17 @@ describe("RangeRequest", () => {
   reads(RangeRequestSchema, readRangeRequest, usual, unusual);
 });
 
-/** `usual` is written by hand; of anything it writes the generated code's bytes, or nothing. */
+/**
+ * Defines tests that `write` encodes every `common` message, and never produces bytes that differ
+ * from the generated code's.
+ */
 function writes<D extends DescMessage>(
   desc: D,
   write: (value: MessageInitShape<D>) => Uint8Array | null,
   usual: Arbitrary<MessageInitShape<D>>,
   unusual: Arbitrary<MessageInitShape<D>>,
 ): void {
-  test("writes what is usual", () => {
+  test("the hand-written encoder matches the generated code for every common response", () => {
     fc.assert(
       fc.property(usual, (value) => {
         expect(write(value)).toEqual(toBinary(desc, create(desc, value)));
@@ -106,7 +111,7 @@ function writes<D extends DescMessage>(
     );
   });
 
-  test("of all else it writes what the generated code writes, or nothing", () => {
+  test("the hand-written encoder matches the generated code or returns null for uncommon responses", () => {
     fc.assert(
       fc.property(unusual, (value) => {
         const found = write(value);

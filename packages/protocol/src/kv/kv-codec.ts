@@ -1,6 +1,7 @@
 /**
- * Puts and ranges of one key as a server meets them, by hand: their requests read, their responses
- * written. Null where a message is not of the usual kind, or a bad one: the generated code reads it then.
+ * Hand-written server-side codecs for puts and single-key ranges, which decode requests and encode
+ * responses. Each returns null for an uncommon or invalid message, which then falls back to the
+ * generated code.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type {
@@ -14,10 +15,13 @@ import { RangeRequest_SortOrder, RangeRequest_SortTarget } from "../gen/etcdserv
 import { WireReader, WireWriter, lengthTag, varintTag } from "../base/wire.ts";
 
 const EMPTY = new Uint8Array(0);
-/** A response without keys and values. */
+/** An upper bound on the size of a response, excluding its key and value. */
 const BYTES_MAX = 120;
 
-/** Two byte strings and one flag, which is all that most requests have; null: there is more. */
+/**
+ * Reads a request that has only two bytes fields and one flag, as most do. Returns null if it has
+ * any other field or is malformed.
+ */
 function readPlain(bytes: Uint8Array<ArrayBuffer>, flagTag: number) {
   const reader = new WireReader(bytes);
   const end = bytes.length;
@@ -94,7 +98,10 @@ export function writeRangeResponse(
   return writeHeader(writer, response.header) ? writer.finish() : null;
 }
 
-/** False: there is none, or an unusual one. */
+/**
+ * Writes the response header. Returns false if the header is missing or its cluster id is out of
+ * range.
+ */
 function writeHeader(
   writer: WireWriter,
   header: MessageInitShape<typeof ResponseHeaderSchema> | undefined,
@@ -110,11 +117,17 @@ function writeHeader(
   return true;
 }
 
-/** A cluster's id is always the same, and takes more than a safe integer. */
+/**
+ * The encoded cluster id is cached, because it never changes and is too large for
+ * `WireWriter.number`.
+ */
 let lastClusterId = 0n;
 let lastClusterIdField: Uint8Array = EMPTY;
 
-/** With its tag. Null: more than 64 bits, or below 0. */
+/**
+ * Returns the encoded cluster id field with its tag, or null if the id is not an unsigned 64-bit
+ * integer.
+ */
 function clusterIdField(clusterId = 0n): Uint8Array | null {
   if (clusterId === lastClusterId) return lastClusterIdField;
   if (clusterId < 0n || clusterId >= 2n ** 64n) return null;

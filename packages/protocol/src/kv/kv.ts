@@ -1,6 +1,6 @@
 /**
- * etcd's messages and the key-value machine's words, in both directions. 64-bit integers outside
- * of the safe ones become the nearest safe one: no revision ever gets there.
+ * Converts between etcd's KV messages and the types of the key-value state machine. 64-bit integers
+ * are clamped to the safe integer range, which no revision ever exceeds.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { COMPARE_RESULTS, COMPARE_TARGETS, ERRORS, SORT_ORDERS, SORT_TARGETS } from "@raftarium/kv";
@@ -10,7 +10,7 @@ import type { KeyValueSchema } from "../gen/mvccpb/kv_pb.ts";
 
 export { prefixEnd } from "@raftarium/kv";
 
-/** Who answers, for the header of every response. */
+/** The identity and term of the responding node, which go into every response header. */
 export interface Answerer {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -102,7 +102,8 @@ function compareFromWire(wire: Etcd.Compare): Kv.Compare | Kv.KvFailure {
         `${COMPARE_TARGETS.length - 1}, got ${wire.result} and ${wire.target}`,
     };
   }
-  // What is compared with must be of the target's own kind; anything else counts as zero.
+  // The operand must be set in the field that matches the compare target. Otherwise it counts as
+  // zero.
   if (target === "value") {
     const operand = targetUnion.case === "value" ? targetUnion.value : new Uint8Array(0);
     return { key, rangeEnd, result, target, operand };
@@ -172,7 +173,7 @@ function resultsOf({ succeeded, responses }: Kv.TxnResponse) {
   return { succeeded, responses: responses.map(operationToWire) };
 }
 
-/** Inside of a txn the header has nothing but the revision, as in etcd. */
+/** As in etcd, the header of a response inside a transaction holds only the revision. */
 const NOBODY: Answerer = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
 
 function operationToWire(
@@ -188,7 +189,7 @@ function operationToWire(
         response: { case: "responseDeleteRange", value: deleteRangeToWire(response, NOBODY) },
       };
     case "txn":
-      // A nested txn's header is empty altogether, as in etcd.
+      // As in etcd, the header of a nested transaction is completely empty.
       return { response: { case: "responseTxn", value: { header: {}, ...resultsOf(response) } } };
   }
 }

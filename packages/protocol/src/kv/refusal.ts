@@ -1,25 +1,35 @@
 /**
- * What nodes say of a refusal in its trailers, beside etcd's code and text: for programs, which
- * must not read sentences.
+ * The trailers that nodes add to etcd's status code and message when they reject a request, so that
+ * programs need not parse error messages.
  */
 
-/** `failed` (it has not taken effect and never will) or `unknown`. */
+/**
+ * The outcome of the request: `failed` if it has not taken effect and never will, otherwise
+ * `unknown`.
+ */
 export const OUTCOME_HEADER = "raftarium-outcome";
-/** A `RefusalReason`, where a program may want to act on it. */
+/** Carries a `RefusalReason` if the rejection is one that a program may want to handle. */
 export const REASON_HEADER = "raftarium-reason";
 
 /**
- * What to do, for people. It follows no text of etcd's, because its clients compare that as a whole.
+ * Carries human-readable advice. The advice is not appended to etcd's error messages because etcd
+ * clients compare those exactly.
  */
 export const ADVICE_HEADER = "raftarium-advice";
 
 /**
- * `session-not-open`: open another session. `removed`: the node left the cluster, others may be
- * members. `members-silent`: the leader hears too few of those who would vote after the change.
+ * A machine-readable reason for a rejection.
+ *
+ * - `session-not-open`: the client must open a new session.
+ * - `removed`: the node has left the cluster, but other endpoints may still be members.
+ * - `members-silent`: the leader is in contact with too few voters of the proposed configuration.
  */
 export type RefusalReason = "session-not-open" | "removed" | "members-silent";
 
-/** Whether an error names this reason. Metadata of Connect; Headers will do as well. */
+/**
+ * Returns true if the error carries the given reason. Accepts Connect's metadata or any `Headers`
+ * object.
+ */
 export function isRefusedFor(
   reason: RefusalReason,
   { metadata }: { readonly metadata: { get(name: string): unknown } },

@@ -1,4 +1,7 @@
-/** The codec by hand against the generated one: the same bytes, the same values, or no answer. */
+/**
+ * Tests that the hand-written AppendEntries codec either matches the generated code or returns
+ * null.
+ */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import { envelope as sent, heartbeat } from "@raftarium/node/testing";
@@ -15,7 +18,7 @@ const usual = envelope(fc.oneof(messages["append-entries"], messages["append-ent
 const generated = (value: Envelope): Uint8Array =>
   toBinary(FrameSchema, frameToWire({ kind: "envelope", envelope: value }));
 
-/** What the generated code makes of it; null if it refuses. */
+/** Decodes an envelope with the generated code. Returns null if the bytes are rejected. */
 function generatedReading(bytes: Uint8Array): Envelope | null {
   try {
     const frame = frameFromWire(fromBinary(FrameSchema, bytes));
@@ -25,7 +28,7 @@ function generatedReading(bytes: Uint8Array): Envelope | null {
   }
 }
 
-test("writes the bytes that the generated code writes", () => {
+test("encodeAppendFrame produces the same bytes as the generated code", () => {
   fc.assert(
     fc.property(usual, (value) => {
       expect(encodeAppendFrame(value)).toEqual(generated(value));
@@ -33,7 +36,7 @@ test("writes the bytes that the generated code writes", () => {
   );
 });
 
-test("reads what the generated code writes", () => {
+test("decodeAppendFrame decodes the bytes that the generated code produces", () => {
   fc.assert(
     fc.property(usual, (value) => {
       expect(decodeAppendFrame(generated(value))).toEqual(value);
@@ -41,7 +44,7 @@ test("reads what the generated code writes", () => {
   );
 });
 
-test("of bytes that were damaged it reads what the generated code reads, or nothing", () => {
+test("decodeAppendFrame matches the generated code or returns null for corrupted bytes", () => {
   let readCount = 0;
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
   fc.assert(
@@ -58,10 +61,10 @@ test("of bytes that were damaged it reads what the generated code reads, or noth
   expect(readCount).toBeGreaterThan(100);
 });
 
-describe("leaves to the generated code", () => {
+describe("fallback to the generated code", () => {
   const others = Object.entries(messages).filter(([type]) => !type.startsWith("append-entries"));
 
-  test.each(others)("%s", (_type, message) => {
+  test.each(others)("the append codec returns null for a %s message", (_type, message) => {
     fc.assert(
       fc.property(envelope(message), (value) => {
         expect(encodeAppendFrame(value)).toBeNull();
@@ -70,7 +73,7 @@ describe("leaves to the generated code", () => {
     );
   });
 
-  test("what has no counterpart, which is refused with the field's name", () => {
+  test("encodeAppendFrame returns null for an invalid value, and encodeFrame then names the field", () => {
     const bad = fc.constantFrom<unknown>(-1, 1.5, Number.NaN, 2 ** 53, "1", null, undefined);
     fc.assert(
       fc.property(usual, bad, fc.nat(), (value, wrong, at) => {
@@ -89,7 +92,7 @@ describe("leaves to the generated code", () => {
     );
   });
 
-  test("two messages in one envelope, of which only the last counts", () => {
+  test("decodeAppendFrame returns null for an envelope with two messages, of which the last one wins", () => {
     const [first, second] = [1, 2].map((term) => generated(sent(heartbeat(term))));
     const both = Uint8Array.of(
       0x12,
@@ -102,7 +105,7 @@ describe("leaves to the generated code", () => {
   });
 });
 
-test("a varint is read back, whatever its size, and however little room was made for it", () => {
+test("a varint of any size round-trips, even if the writer starts with no capacity", () => {
   for (let exponent = 0; exponent <= 53; exponent += 1) {
     for (const value of [2 ** exponent - 1, 2 ** exponent, 2 ** exponent + 1]) {
       if (value > Number.MAX_SAFE_INTEGER || value === 0) continue;

@@ -1,7 +1,8 @@
 /**
- * Frames of appends and of their answers, by hand: a leader writes each entry once for each peer,
- * and each peer reads it. `node test/tools/bench/codec.ts` compares with the generated code, which does
- * everything else; the bytes are the same.
+ * A hand-written codec for AppendEntries frames and their responses. They are the hot path, because
+ * a leader encodes every entry once per peer. The bytes are identical to those of the generated
+ * code, which handles all other messages. `node test/tools/bench/codec.ts` compares the speed of
+ * the two.
  */
 import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
 import type { Envelope } from "./envelope.ts";
@@ -18,7 +19,10 @@ const ENVELOPE_NUMBERS = numberFields(1, 2, 3, 4, 5);
 const APPEND_NUMBERS = numberFields(1, 2, 3, 5, 6);
 const RESPONSE_NUMBERS = numberFields(1, 2, 3, 4, 5, 6, 7, 8, 9);
 
-/** By field, of the message of each kind that is being read: to make them anew costs more than to read. */
+/**
+ * Scratch arrays for the message being decoded, indexed by field number. They are reused because
+ * allocating costs more than decoding.
+ */
 const ENVELOPE_VALUES = new Float64Array(10);
 const APPEND_VALUES = new Float64Array(10);
 const RESPONSE_VALUES = new Float64Array(10);
@@ -30,11 +34,14 @@ const KIND_NUMBERS: Readonly<Record<EntryKind, number>> = {
 };
 const KINDS: readonly (EntryKind | undefined)[] = [undefined, "command", "no-op", "configuration"];
 
-/** All but its data: an entry, and an envelope with its message. */
+/** Upper bounds on the encoded size of an entry and of a frame, excluding their payloads. */
 const ENTRY_BYTES_MAX = 40;
 const FRAME_BYTES_MAX = 160;
 
-/** Null: not one of these, or with values that only the generated code knows how to refuse. */
+/**
+ * Encodes an AppendEntries request or response. Returns null for other messages, and for invalid
+ * values so that the generic encoder reports the error.
+ */
 export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> | null {
   const { message } = envelope;
   let writer: WireWriter;
@@ -55,7 +62,10 @@ export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> |
   return writer.finish();
 }
 
-/** Null, and left to the generated code: another kind of frame, an unusual one, or a bad one. */
+/**
+ * Decodes an AppendEntries request or response. Returns null for any other, uncommon or malformed
+ * frame, which the generated code then handles.
+ */
 export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
   const reader = new WireReader(bytes);
   const end = bytes.length;
@@ -64,7 +74,7 @@ export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
   const tag = reader.numbers(end, ENVELOPE_NUMBERS, values);
   if (tag !== APPEND && tag !== RESPONSE) return null;
   const message = tag === APPEND ? readAppend(reader, end) : readResponse(reader, end);
-  // Another message would take its place.
+  // Fall back if another message follows, because in protobuf the last member of a oneof wins.
   if (reader.numbers(end, ENVELOPE_NUMBERS, values) !== 0 || !reader.ok) return null;
   return {
     source: values[1]!,
@@ -121,7 +131,10 @@ function readAppend(reader: WireReader, within: number): AppendEntries {
 
 const NO_DATA = new Uint8Array(0);
 
-/** There are many: one by one it is quicker than by `numbers`. */
+/**
+ * Decodes one entry. Entries are numerous, and reading their fields one by one is faster than
+ * `WireReader.numbers`.
+ */
 function readEntry(reader: WireReader, within: number): Entry {
   const end = reader.lengthEnd(within);
   let [index, term] = [0, 0];

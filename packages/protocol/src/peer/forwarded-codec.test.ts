@@ -1,4 +1,4 @@
-/** The codec by hand against the generated one. */
+/** Tests the hand-written codec for forwarded requests against the generated code. */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -31,7 +31,7 @@ const frames = fc.oneof(
   }),
 );
 
-test("writes the bytes that the generated code writes, and reads them", () => {
+test("forwarded frames encode to the same bytes as with the generated code, and round-trip", () => {
   fc.assert(
     fc.property(frames, (frame) => {
       const bytes = encodeFrame(frame);
@@ -42,13 +42,13 @@ test("writes the bytes that the generated code writes, and reads them", () => {
   );
 });
 
-test("a later version's fields are passed over", () => {
+test("an unknown field in a forwarded request falls back to the generated code, which skips it", () => {
   const frame = {
     kind: "requests",
     requests: [{ id: 1, method: "/a/B", message: new Uint8Array(2), patienceMs: 5, headers: [] }],
   } as const;
   const bytes = encodeFrame(frame);
-  // Field 15 of the request: a number.
+  // Append an unknown varint field with number 15 to the request.
   const later = Uint8Array.of(...bytes, 0x78, 7);
   later[1] = (later[1] as number) + 2;
   later[3] = (later[3] as number) + 2;

@@ -1,4 +1,4 @@
-/** Actions as calls of a live cluster: for the page and the client tool. */
+/** Converts fault actions to RPCs on a live cluster, for the web UI and the command-line client. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { callNameOf, type CalledAction, type StayingClient } from "@raftarium/faults";
 import type { RunCondition } from "@raftarium/observer";
@@ -26,7 +26,10 @@ export function callOf(action: CalledAction): ActionCall {
   return { method, request };
 }
 
-/** Those of the request: the action's own, and those of what it is named after. */
+/**
+ * Returns the request fields for an action: its own fields, merged with those of the nested object
+ * named after its kind.
+ */
 function fieldsOf(action: CalledAction): object {
   switch (action.kind) {
     case "partition":
@@ -42,7 +45,10 @@ function fieldsOf(action: CalledAction): object {
   }
 }
 
-/** Throws CodecError if it says nothing that there is. */
+/**
+ * Converts a SetClientRequest to a plain object. Throws CodecError if the client action is
+ * unspecified or unknown.
+ */
 export function clientFromWire(wire: SetClientRequest): StayingClient {
   const client = mirror.toPlain(SetClientRequestSchema, wire) as StayingClient;
   return { ...client, nodeId: client.nodeId || null };

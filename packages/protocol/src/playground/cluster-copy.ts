@@ -1,19 +1,22 @@
 /**
- * A live cluster, copied in the midst of things, on its way to a simulation. What is in a node's
- * memory travels as text that only the same version understands.
+ * Decodes a copy of a live cluster, from which a simulation can continue. Each node's in-memory
+ * state is serialized as text that only the same version can read.
  */
 import type { DiskFault, LinkView, RaftTiming } from "@raftarium/faults";
 import { parse, stringify } from "devalue";
 import type { CopyClusterResponse } from "../gen/raftarium/playground/v1/playground_pb.ts";
 import { linkFromWire, timingFromWire } from "./observation.ts";
 
-/** What runs in a process, and what waits at its gate. */
+/** The in-memory state of a node's process, and the messages that are waiting at its gate. */
 export interface CopiedMemory<Process, Message> {
   readonly running: Process;
   readonly messages: readonly Message[];
 }
 
-/** With the types of whoever made it, and takes it. */
+/**
+ * A decoded copy of a cluster. The type parameters are the process and message types that the
+ * producer and the consumer share.
+ */
 export interface CopiedCluster<Process, Message> {
   readonly cluster: string;
   readonly nodes: readonly {
@@ -29,13 +32,13 @@ export interface CopiedCluster<Process, Message> {
     readonly clockRate: number;
     readonly running: Process | null;
   }[];
-  /** In the order in which they are due. */
+  /** The messages in flight, ordered by the time at which they are due. */
   readonly messages: readonly Message[];
   readonly links: readonly LinkView[];
   readonly timing: RaftTiming | null;
 }
 
-/** Equal as long as the memory is. */
+/** Serializes a node's in-memory state. The text stays the same for as long as the state does. */
 export function memoryToText(memory: CopiedMemory<unknown, unknown>): string {
   return stringify(memory);
 }

@@ -1,3 +1,4 @@
+/** Tests the conversion of observations to and from their protobuf messages. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { Observation } from "@raftarium/observer";
@@ -22,36 +23,44 @@ import {
 import type { Homeless } from "../base/field-positions.ts";
 import { messageOf } from "../testing/wire.ts";
 
-type NoPlaceFor<Lost extends string> = [Lost] extends [never] ? true : `no place for ${Lost}`;
+type NoPlaceFor<Lost extends string> = [Lost] extends [never]
+  ? true
+  : `no protobuf field for ${Lost}`;
 
-test("all that an observation holds has its place on the wire", () => {
-  // Else the compiler names what has none.
+test("every field of an observation has a corresponding protobuf field", () => {
+  // If a field is missing from the proto, this line fails to compile and the error names the field.
   const isWhole: NoPlaceFor<Homeless<Observation, WireObservation>> = true;
   expect(isWhole).toBe(true);
 });
 
-describe("an observation comes back as it came from the wire", () => {
+describe("observation round trip", () => {
   const [body] = ObservationSchema.oneofs;
-  test.each(body!.fields.map((field) => [field.name, field] as const))("%s", (_name, field) => {
-    const message = messageOf(ObservationSchema);
-    const value = messageOf(field.message!).map((each) => ({ case: field.localName, value: each }));
-    const wire = fc.tuple(message, value).map(([rest, one]) => ({ ...rest, body: one }));
-    fc.assert(
-      fc.property(wire, (sent) => {
-        const plain = observationFromWire(sent as unknown as WireObservation);
-        const again = fromBinary(
-          ObservationSchema,
-          toBinary(ObservationSchema, observationToWire(plain)),
-        );
-        expect(observationFromWire(again)).toEqual(plain);
-        expect(equals(ObservationSchema, again, sent as unknown as WireObservation)).toBe(true);
-      }),
-      { numRuns: 50 },
-    );
-  });
+  test.each(body!.fields.map((field) => [field.name, field] as const))(
+    "a %s observation round-trips through the wire format",
+    (_name, field) => {
+      const message = messageOf(ObservationSchema);
+      const value = messageOf(field.message!).map((each) => ({
+        case: field.localName,
+        value: each,
+      }));
+      const wire = fc.tuple(message, value).map(([rest, one]) => ({ ...rest, body: one }));
+      fc.assert(
+        fc.property(wire, (sent) => {
+          const plain = observationFromWire(sent as unknown as WireObservation);
+          const again = fromBinary(
+            ObservationSchema,
+            toBinary(ObservationSchema, observationToWire(plain)),
+          );
+          expect(observationFromWire(again)).toEqual(plain);
+          expect(equals(ObservationSchema, again, sent as unknown as WireObservation)).toBe(true);
+        }),
+        { numRuns: 50 },
+      );
+    },
+  );
 });
 
-test("a link to be set is read from the request", () => {
+test("linkFromWire converts a SetLinkRequest to a LinkView", () => {
   const request = create(SetLinkRequestSchema, {
     source: 1n,
     target: 2n,
@@ -70,7 +79,7 @@ test("a link to be set is read from the request", () => {
   });
 });
 
-test("roles and healths have words; UNSPECIFIED has none", () => {
+test("Role and Health values convert to names, and UNSPECIFIED converts to null", () => {
   expect(roles.fromWire(Role.PRE_CANDIDATE)).toBe("pre-candidate");
   expect(roles.toWire("learner")).toBe(Role.LEARNER);
   expect(roles.fromWire(Role.UNSPECIFIED)).toBeNull();
@@ -86,8 +95,8 @@ const decode = (init: MessageInitShape<typeof ObservationSchema>) => () =>
 const decodeRole = (role: number) =>
   decode({ body: { case: "roleChanged", value: { role: role as Role } } });
 
-describe("what has no counterpart is refused, with the name of the field", () => {
-  test("a number beyond the safe integers", () => {
+describe("invalid observations", () => {
+  test("observationFromWire rejects an unsafe integer and names the field", () => {
     const far = decode({ nodeId: 2n ** 53n, body: { case: "gap", value: {} } });
     expect(far).toThrow(
       "cannot decode raftarium.observer.v1.Observation.node_id: " +
@@ -96,22 +105,22 @@ describe("what has no counterpart is refused, with the name of the field", () =>
     expect(far).toThrow(CodecError);
   });
 
-  test("no body", () => {
+  test("observationFromWire rejects an observation without a body", () => {
     expect(decode({})).toThrow(/Observation\.body: expected one of role-changed, .*, got nothing/);
   });
 
-  test("an enum's zero value, and one that is not known", () => {
+  test("observationFromWire rejects an unspecified or unknown enum value", () => {
     expect(decodeRole(0)).toThrow(/RoleChanged\.role: expected one of 1 \(follower\), .*, got 0/);
     expect(decodeRole(77)).toThrow(/got 77/);
   });
 
-  test("a message that is missing", () => {
+  test("observationFromWire rejects an observation that lacks a required nested message", () => {
     expect(decode({ body: { case: "progressChanged", value: {} } })).toThrow(
       /ProgressChanged\.progress: expected a value, got nothing/,
     );
   });
 
-  test("on the way out: numbers, kinds and types that do not fit", () => {
+  test("observationToWire rejects out-of-range numbers, unknown kinds and wrong types", () => {
     const stamp = { nodeId: 1, incarnation: 1, sequence: 1, timeUs: 0 };
     const encode =
       (body: object, overrides: object = {}) =>

@@ -1,10 +1,15 @@
 /**
- * What an address of the page shows. The page starts with that, and its server decides by it who may
- * frame the page: so the two can't differ.
+ * The data source that a web UI URL selects. The web UI starts with this source, and its server
+ * uses it to decide who may embed the UI in a frame. Both use this module so that they cannot
+ * disagree.
  */
 export type ShownSource = "lesson" | "simulation" | "life" | "recording" | "output" | "cluster";
 
-/** @param isAlone the page is served as files: there is no cluster behind it. */
+/**
+ * Returns the data source that the query parameters select.
+ *
+ * @param isStatic true if the web UI is served as static files, with no cluster behind it.
+ */
 export function shownSource(parameters: URLSearchParams, isAlone = false): ShownSource {
   if (parameters.has("lesson") && (isAlone || !parameters.has("real"))) return "lesson";
   if (parameters.has("simulate")) return "simulation";
@@ -15,16 +20,19 @@ export function shownSource(parameters: URLSearchParams, isAlone = false): Shown
 }
 
 /**
- * Pages of courses write `&amp;` in their links, and some write it twice: what stands behind it would be
- * left out without a word, and another cluster be shown.
+ * Replaces `&amp;` with `&` in a query. Course websites escape their links, some of them twice, so
+ * later parameters would otherwise be silently ignored and the wrong cluster shown.
  */
 export function withoutEntities(query: string): string {
   return query.replaceAll("&amp;", "&");
 }
 
-/** The parameters of a request's URL, as the page finds them in its address. */
+/**
+ * Parses the query parameters of a request URL in the same way as the web UI parses its own
+ * location.
+ */
 export function parametersOf(url: string): URLSearchParams {
   const begin = url.indexOf("?");
-  // Only the first question mark begins a query; the next ones are part of it.
+  // Only the first question mark starts the query. Any later ones are part of it.
   return new URLSearchParams(begin === -1 ? "" : withoutEntities(url.slice(begin)));
 }

@@ -1,4 +1,4 @@
-/** Arbitrary messages of the wire, by their descriptors, for property tests. */
+/** Builds fast-check generators of protobuf messages from their descriptors, for property tests. */
 import { ScalarType, type DescField, type DescMessage } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
@@ -15,7 +15,10 @@ const SCALARS: Partial<Record<ScalarType, Arbitrary<unknown>>> = {
   [ScalarType.STRING]: text,
 };
 
-/** Each field has something in it, or nothing if it is optional. */
+/**
+ * Returns a generator of messages in which every field is set, except that optional fields may be
+ * absent.
+ */
 export function messageOf(desc: DescMessage): Arbitrary<Record<string, unknown>> {
   const fields = desc.members.map((member) => {
     if (member.kind === "field") return [member.localName, fieldOf(member)] as const;

@@ -2,7 +2,8 @@
 // @generated from file authpb/auth.proto (package authpb, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are those of etcd v3's API, so that its clients fit.
+// This file was written for Raftarium. Its names and field numbers match the etcd v3 API, so that
+// etcd clients work unchanged.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -19,7 +20,7 @@ export const file_authpb_auth: GenFile = /*@__PURE__*/
  */
 export type UserAddOptions = Message<"authpb.UserAddOptions"> & {
   /**
-   * The user can't log in with one, only by a certificate.
+   * If true, the user has no password and can authenticate only with a client certificate.
    *
    * @generated from field: bool no_password = 1;
    */
@@ -48,7 +49,7 @@ export type Permission = Message<"authpb.Permission"> & {
   key: Uint8Array;
 
   /**
-   * As in a RangeRequest.
+   * The end of the key range, with the same meaning as in RangeRequest.
    *
    * @generated from field: bytes range_end = 3;
    */

@@ -2,7 +2,8 @@
 // @generated from file etcdserverpb/rpc.proto (package etcdserverpb, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are those of etcd v3's API, so that its clients fit.
+// This file was written for Raftarium. Its names and field numbers match the etcd v3 API, so that
+// etcd clients work unchanged.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -61,21 +62,22 @@ export type RangeRequest = Message<"etcdserverpb.RangeRequest"> & {
   key: Uint8Array;
 
   /**
-   * Empty: one key. A single zero byte: all keys from `key` on.
+   * The exclusive end of the range. An empty value selects only `key`, and a single zero byte
+   * selects all keys from `key` on.
    *
    * @generated from field: bytes range_end = 2;
    */
   rangeEnd: Uint8Array;
 
   /**
-   * 0: no limit.
+   * The maximum number of keys to return, or 0 for no limit.
    *
    * @generated from field: int64 limit = 3;
    */
   limit: bigint;
 
   /**
-   * 0: the newest.
+   * The revision to read at, or 0 for the latest.
    *
    * @generated from field: int64 revision = 4;
    */
@@ -92,7 +94,7 @@ export type RangeRequest = Message<"etcdserverpb.RangeRequest"> & {
   sortTarget: RangeRequest_SortTarget;
 
   /**
-   * Answer from the asked node's state as it is, however old.
+   * If true, the node serves the read from its local state, which may be stale.
    *
    * @generated from field: bool serializable = 7;
    */
@@ -228,7 +230,7 @@ export type RangeResponse = Message<"etcdserverpb.RangeResponse"> & {
   more: boolean;
 
   /**
-   * Of all keys in the range, whatever the limit.
+   * The total number of keys in the range, regardless of the limit.
    *
    * @generated from field: int64 count = 4;
    */
@@ -247,7 +249,7 @@ export const RangeResponseSchema: GenMessage<RangeResponse> = /*@__PURE__*/
  */
 export type RangeStreamResponse = Message<"etcdserverpb.RangeStreamResponse"> & {
   /**
-   * Header, count and more come with the last part.
+   * One part of the result. Only the last part has `header`, `count` and `more`.
    *
    * @generated from field: etcdserverpb.RangeResponse range_response = 1;
    */
@@ -743,21 +745,22 @@ export type WatchCreateRequest = Message<"etcdserverpb.WatchCreateRequest"> & {
   key: Uint8Array;
 
   /**
-   * As of a range.
+   * The end of the key range, with the same meaning as in RangeRequest.
    *
    * @generated from field: bytes range_end = 2;
    */
   rangeEnd: Uint8Array;
 
   /**
-   * The first revision that is sent. 0: the one after this answer's.
+   * The first revision to send events for. If 0, the watch starts after the revision in the create
+   * response.
    *
    * @generated from field: int64 start_revision = 3;
    */
   startRevision: bigint;
 
   /**
-   * Say now and then that nothing happened.
+   * If true, the node periodically sends a response without events while the watch is idle.
    *
    * @generated from field: bool progress_notify = 4;
    */
@@ -774,14 +777,14 @@ export type WatchCreateRequest = Message<"etcdserverpb.WatchCreateRequest"> & {
   prevKv: boolean;
 
   /**
-   * 0: the node chooses.
+   * The id for the new watch, or 0 to let the node choose one.
    *
    * @generated from field: int64 watch_id = 7;
    */
   watchId: bigint;
 
   /**
-   * Large answers may come in several.
+   * If true, the node may split a large response into several fragments.
    *
    * @generated from field: bool fragment = 8;
    */
@@ -839,7 +842,7 @@ export const WatchCancelRequestSchema: GenMessage<WatchCancelRequest> = /*@__PUR
   messageDesc(file_etcdserverpb_rpc, 17);
 
 /**
- * Is answered once all watches of the stream have been sent everything.
+ * WatchProgressRequest asks for a response once all watches on the stream have caught up.
  *
  * @generated from message etcdserverpb.WatchProgressRequest
  */
@@ -858,7 +861,7 @@ export const WatchProgressRequestSchema: GenMessage<WatchProgressRequest> = /*@_
  */
 export type WatchResponse = Message<"etcdserverpb.WatchResponse"> & {
   /**
-   * All up to its revision was sent.
+   * All events up to the revision in this header have been sent.
    *
    * @generated from field: etcdserverpb.ResponseHeader header = 1;
    */
@@ -880,7 +883,8 @@ export type WatchResponse = Message<"etcdserverpb.WatchResponse"> & {
   canceled: boolean;
 
   /**
-   * What the watch wanted to know is gone; from this revision on it can be had.
+   * Set if the events that the watch needs have been compacted. It is the earliest revision that
+   * can still be watched.
    *
    * @generated from field: int64 compact_revision = 5;
    */
@@ -892,7 +896,7 @@ export type WatchResponse = Message<"etcdserverpb.WatchResponse"> & {
   cancelReason: string;
 
   /**
-   * More of the same revision follows.
+   * True if more events of the same revision follow in the next response.
    *
    * @generated from field: bool fragment = 7;
    */
@@ -916,14 +920,14 @@ export const WatchResponseSchema: GenMessage<WatchResponse> = /*@__PURE__*/
  */
 export type LeaseGrantRequest = Message<"etcdserverpb.LeaseGrantRequest"> & {
   /**
-   * Seconds.
+   * The requested time to live, in seconds.
    *
    * @generated from field: int64 TTL = 1;
    */
   TTL: bigint;
 
   /**
-   * 0: the node chooses.
+   * The id for the new lease, or 0 to let the node choose one.
    *
    * @generated from field: int64 ID = 2;
    */
@@ -1057,7 +1061,7 @@ export type LeaseTimeToLiveRequest = Message<"etcdserverpb.LeaseTimeToLiveReques
   ID: bigint;
 
   /**
-   * List its keys, too.
+   * If true, the response also lists the keys attached to the lease.
    *
    * @generated from field: bool keys = 2;
    */
@@ -1086,7 +1090,7 @@ export type LeaseTimeToLiveResponse = Message<"etcdserverpb.LeaseTimeToLiveRespo
   ID: bigint;
 
   /**
-   * Seconds that are left; -1: there is no such lease.
+   * The remaining time to live in seconds, or -1 if the lease does not exist.
    *
    * @generated from field: int64 TTL = 3;
    */
@@ -1693,7 +1697,7 @@ export const HashResponseSchema: GenMessage<HashResponse> = /*@__PURE__*/
  */
 export type HashKVRequest = Message<"etcdserverpb.HashKVRequest"> & {
   /**
-   * 0: the newest.
+   * The revision to hash at, or 0 for the latest.
    *
    * @generated from field: int64 revision = 1;
    */
@@ -1722,7 +1726,7 @@ export type HashKVResponse = Message<"etcdserverpb.HashKVResponse"> & {
   hash: number;
 
   /**
-   * -1: nothing was compacted.
+   * The revision of the last compaction, or -1 if there has been none.
    *
    * @generated from field: int64 compact_revision = 3;
    */
@@ -1764,7 +1768,7 @@ export type SnapshotResponse = Message<"etcdserverpb.SnapshotResponse"> & {
   header?: ResponseHeader | undefined;
 
   /**
-   * About how much is still to come; 0 with the last piece.
+   * The approximate number of bytes still to be sent, or 0 in the last chunk.
    *
    * @generated from field: uint64 remaining_bytes = 2;
    */
@@ -1925,7 +1929,7 @@ export type AuthStatusResponse = Message<"etcdserverpb.AuthStatusResponse"> & {
   enabled: boolean;
 
   /**
-   * Goes up with every change of users and roles.
+   * Increases with every change to users or roles.
    *
    * @generated from field: uint64 authRevision = 3;
    */
@@ -2063,7 +2067,7 @@ export type AuthUserAddRequest = Message<"etcdserverpb.AuthUserAddRequest"> & {
   options?: UserAddOptions | undefined;
 
   /**
-   * In place of the password, once a node has made it of that.
+   * The password hash, which replaces `password` once a node has computed it.
    *
    * @generated from field: string hashedPassword = 4;
    */
@@ -2593,7 +2597,8 @@ export const KV: GenService<{
     output: typeof RangeResponseSchema;
   },
   /**
-   * What Range answers, in parts. Not by HTTP.
+   * RangeStream returns the result of a Range in several messages. The JSON gateway does not serve
+   * it.
    *
    * @generated from rpc etcdserverpb.KV.RangeStream
    */
@@ -2642,7 +2647,7 @@ export const KV: GenService<{
  */
 export const Watch: GenService<{
   /**
-   * Many watches on one stream.
+   * Watch multiplexes any number of watches on one stream.
    *
    * @generated from rpc etcdserverpb.Watch.Watch
    */
@@ -2675,7 +2680,8 @@ export const Lease: GenService<{
     output: typeof LeaseRevokeResponseSchema;
   },
   /**
-   * Each request is answered: with a time to live of 0 if there is no such lease.
+   * LeaseKeepAlive renews leases. Every request gets a response, with a TTL of 0 if the lease does
+   * not exist.
    *
    * @generated from rpc etcdserverpb.Lease.LeaseKeepAlive
    */
@@ -2822,13 +2828,14 @@ export const Maintenance: GenService<{
   serviceDesc(file_etcdserverpb_rpc, 4);
 
 /**
- * Users, their roles, and what those may do with which keys.
+ * Auth manages role-based access control (RBAC): users, their roles, and the roles' permissions on
+ * key ranges.
  *
  * @generated from service etcdserverpb.Auth
  */
 export const Auth: GenService<{
   /**
-   * From then on every request needs a user.
+   * AuthEnable turns auth on, after which every request must be authenticated.
    *
    * @generated from rpc etcdserverpb.Auth.AuthEnable
    */
@@ -2854,7 +2861,7 @@ export const Auth: GenService<{
     output: typeof AuthStatusResponseSchema;
   },
   /**
-   * Gives a token, to be sent with every request.
+   * Authenticate returns a token that the client sends with each later request.
    *
    * @generated from rpc etcdserverpb.Auth.Authenticate
    */

@@ -2,7 +2,8 @@
 // @generated from file mvccpb/kv.proto (package mvccpb, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are those of etcd v3's API, so that its clients fit.
+// This file was written for Raftarium. Its names and field numbers match the etcd v3 API, so that
+// etcd clients work unchanged.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -24,21 +25,21 @@ export type KeyValue = Message<"mvccpb.KeyValue"> & {
   key: Uint8Array;
 
   /**
-   * Revision of the last creation of this key.
+   * The revision at which the key was most recently created.
    *
    * @generated from field: int64 create_revision = 2;
    */
   createRevision: bigint;
 
   /**
-   * Revision of the last change of this key.
+   * The revision at which the key was most recently modified.
    *
    * @generated from field: int64 mod_revision = 3;
    */
   modRevision: bigint;
 
   /**
-   * Changes since the creation; 1 for a new key.
+   * The number of writes to the key since it was created, which is 1 for a new key.
    *
    * @generated from field: int64 version = 4;
    */
@@ -72,7 +73,7 @@ export type Event = Message<"mvccpb.Event"> & {
   type: Event_EventType;
 
   /**
-   * Of a deletion just the key, and the revision that deleted it.
+   * The key after the event. For a deletion, only the key and the revision of the deletion are set.
    *
    * @generated from field: mvccpb.KeyValue kv = 2;
    */

@@ -2,7 +2,8 @@
 // @generated from file v3electionpb/election.proto (package v3electionpb, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are those of etcd v3's API, so that its clients fit.
+// This file was written for Raftarium. Its names and field numbers match the etcd v3 API, so that
+// etcd clients work unchanged.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -83,7 +84,7 @@ export type LeaderKey = Message<"v3electionpb.LeaderKey"> & {
   key: Uint8Array;
 
   /**
-   * That created the key: another leader has another one.
+   * The revision that created the key, which is different for each leader.
    *
    * @generated from field: int64 rev = 3;
    */
@@ -219,7 +220,7 @@ export const ProclaimResponseSchema: GenMessage<ProclaimResponse> = /*@__PURE__*
  */
 export const Election: GenService<{
   /**
-   * Answers when the caller leads, however long that takes.
+   * Campaign blocks until the caller is the leader of the election, however long that takes.
    *
    * @generated from rpc v3electionpb.Election.Campaign
    */
@@ -229,7 +230,7 @@ export const Election: GenService<{
     output: typeof CampaignResponseSchema;
   },
   /**
-   * Another value, if the caller still leads.
+   * Proclaim updates the leader's value, provided that the caller is still the leader.
    *
    * @generated from rpc v3electionpb.Election.Proclaim
    */
@@ -247,7 +248,7 @@ export const Election: GenService<{
     output: typeof LeaderResponseSchema;
   },
   /**
-   * Whoever leads, from now on.
+   * Observe streams the leader of the election as it changes.
    *
    * @generated from rpc v3electionpb.Election.Observe
    */

@@ -2,7 +2,8 @@
 // @generated from file v3lockpb/lock.proto (package v3lockpb, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are those of etcd v3's API, so that its clients fit.
+// This file was written for Raftarium. Its names and field numbers match the etcd v3 API, so that
+// etcd clients work unchanged.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -27,7 +28,7 @@ export type LockRequest = Message<"v3lockpb.LockRequest"> & {
   name: Uint8Array;
 
   /**
-   * The lock is given up when this lease ends. 0: one of 60 seconds is made.
+   * The lease whose end releases the lock. If 0, the node grants a 60-second lease.
    *
    * @generated from field: int64 lease = 2;
    */
@@ -51,7 +52,7 @@ export type LockResponse = Message<"v3lockpb.LockResponse"> & {
   header?: ResponseHeader | undefined;
 
   /**
-   * Exists for as long as the caller has the lock.
+   * A key that exists for as long as the caller holds the lock.
    *
    * @generated from field: bytes key = 2;
    */
@@ -104,7 +105,7 @@ export const UnlockResponseSchema: GenMessage<UnlockResponse> = /*@__PURE__*/
  */
 export const Lock: GenService<{
   /**
-   * Answers when the caller has the lock, however long that takes.
+   * Lock blocks until the caller holds the lock, however long that takes.
    *
    * @generated from rpc v3lockpb.Lock.Lock
    */

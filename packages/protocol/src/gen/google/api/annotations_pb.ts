@@ -2,8 +2,8 @@
 // @generated from file google/api/annotations.proto (package google.api, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are Google's, as far as they are used here: which path a
-// method has where it is asked by HTTP and JSON.
+// This file was written for Raftarium. It declares the subset of Google's annotations that maps a
+// method to its HTTP paths for the JSON gateway, with Google's names and field numbers.
 
 import type { GenExtension, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { extDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

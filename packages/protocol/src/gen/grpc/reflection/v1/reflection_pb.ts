@@ -2,7 +2,8 @@
 // @generated from file grpc/reflection/v1/reflection.proto (package grpc.reflection.v1, syntax proto3)
 /* eslint-disable */
 
-// Written by this project; names and numbers are those of the gRPC server reflection protocol.
+// This file was written for Raftarium. Its names and field numbers match the gRPC server reflection
+// protocol.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
