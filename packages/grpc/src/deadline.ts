@@ -15,7 +15,7 @@ const UNITS: Readonly<Record<string, number>> = {
  * Returns the deadline in milliseconds since the epoch, or Infinity if the client set none. The
  * client is responsible for cancelling a call that exceeds its deadline.
  */
-export function deadlineIn(headers: IncomingHttpHeaders): number {
+export function parseDeadline(headers: IncomingHttpHeaders): number {
   const timeout = String(headers["grpc-timeout"] ?? "");
   const ms = Number(timeout.slice(0, -1)) * (UNITS[timeout.slice(-1)] ?? Number.NaN);
   return timeout === "" || Number.isNaN(ms) ? Infinity : Date.now() + ms;

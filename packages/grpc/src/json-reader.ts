@@ -6,7 +6,7 @@ import { NESTING_MAX } from "./guard.ts";
 import { StatusError } from "./status-error.ts";
 
 /** Matches braces, and whole string literals so that braces inside strings are skipped. */
-const MARKS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/gs;
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/gs;
 
 /**
  * Parses the messages in a request body. The body may be empty, hold one message or, for a
@@ -16,7 +16,7 @@ const MARKS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/gs;
  */
 export function readMessages<D extends DescMessage>(desc: D, body: string): MessageShape<D>[] {
   try {
-    return valuesIn(body).map((value) =>
+    return parseValues(body).map((value) =>
       fromJson(desc, value, { ignoreUnknownFields: true, recursionLimit: NESTING_MAX }),
     );
   } catch (error) {
@@ -25,24 +25,24 @@ export function readMessages<D extends DescMessage>(desc: D, body: string): Mess
   }
 }
 
-function valuesIn(body: string): JsonValue[] {
+function parseValues(body: string): JsonValue[] {
   if (body.trim() === "") return [];
   try {
     return [parse(body)];
   } catch (error) {
-    const objects = objectsIn(body);
+    const objects = splitObjects(body);
     if (objects.length < 2) throw error;
     return objects.map(parse);
   }
 }
 
-function objectsIn(body: string): string[] {
+function splitObjects(body: string): string[] {
   const objects: string[] = [];
   let depth = 0;
   let start = 0;
-  for (const { 0: mark, index } of body.matchAll(MARKS)) {
-    if (mark === "{") depth += 1;
-    if (mark !== "}") continue;
+  for (const { 0: token, index } of body.matchAll(TOKENS)) {
+    if (token === "{") depth += 1;
+    if (token !== "}") continue;
     depth -= 1;
     if (depth > 0) continue;
     objects.push(body.slice(start, index + 1));
@@ -56,10 +56,14 @@ function objectsIn(body: string): string[] {
  * A JSON reviver that keeps integers beyond 2^53 as their source text. Rounding a lease id would
  * make it refer to a different lease.
  */
-const keepWhole = (_key: string, value: unknown, { source }: { readonly source: string }) =>
+const preserveLargeIntegers = (
+  _key: string,
+  value: unknown,
+  { source }: { readonly source: string },
+) =>
   typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d+$/.test(source)
     ? source
     : value;
 
 const parse = (text: string): JsonValue =>
-  JSON.parse(text, keepWhole as (key: string, value: unknown) => unknown) as JsonValue;
+  JSON.parse(text, preserveLargeIntegers as (key: string, value: unknown) => unknown) as JsonValue;

@@ -37,7 +37,7 @@ test.each([...outputs])(
 test("writeJson yields a large response in several chunks", () => {
   const { output } = KV.method.range;
   const kvs = Array.from({ length: 1000 }, () => ({ value: new Uint8Array(1000) }));
-  const pieces = [...writeJson(output, toBinary(output, create(output, { kvs })))];
-  expect(pieces.length).toBeGreaterThan(10);
-  expect(JSON.parse(pieces.join(""))).toMatchObject({ kvs: { length: 1000 } });
+  const chunks = [...writeJson(output, toBinary(output, create(output, { kvs })))];
+  expect(chunks.length).toBeGreaterThan(10);
+  expect(JSON.parse(chunks.join(""))).toMatchObject({ kvs: { length: 1000 } });
 });

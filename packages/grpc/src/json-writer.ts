@@ -8,7 +8,7 @@ import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { viewAsBuffer } from "./service.ts";
 
 /** The number of characters to produce before yielding a chunk. */
-const PIECE_LENGTH = 64 * 1024;
+const CHUNK_LENGTH = 64 * 1024;
 
 const SCALARS: Partial<Record<ScalarType, (reader: BinaryReader) => string>> = {
   [ScalarType.INT64]: (reader) => `"${reader.int64()}"`,
@@ -61,7 +61,7 @@ class JsonWriter {
       if (field.message !== undefined) {
         yield* this.message(field.message, reader, reader.uint32() + reader.pos);
       } else this.#scalars(field, reader, wireType);
-      if (this.text.length < PIECE_LENGTH) continue;
+      if (this.text.length < CHUNK_LENGTH) continue;
       yield this.text;
       this.text = "";
     }
@@ -90,11 +90,11 @@ class JsonWriter {
   }
 }
 
-function scalar({ scalar: type, enum: words, name }: DescField, reader: BinaryReader): string {
-  if (words !== undefined) {
+function scalar({ scalar: type, enum: enumDesc, name }: DescField, reader: BinaryReader): string {
+  if (enumDesc !== undefined) {
     const number = reader.int32();
-    const word = words.value[number]?.name;
-    return word === undefined ? String(number) : `"${word}"`;
+    const valueName = enumDesc.value[number]?.name;
+    return valueName === undefined ? String(number) : `"${valueName}"`;
   }
   const write = SCALARS[type!];
   if (write === undefined)

@@ -44,9 +44,9 @@ const errorOf = (call: Promise<unknown>): Promise<ServiceError> =>
   );
 
 test("uncompressed calls take the fast path, compressed calls go to grpc-js, and both get the same response", async () => {
-  const byLibrary: boolean[] = [];
+  const usedGrpcJs: boolean[] = [];
   const { dial } = await serve((call, done) => {
-    byLibrary.push(call.constructor.name === "GrpcJsCall");
+    usedGrpcJs.push(call.constructor.name === "GrpcJsCall");
     expect(call.caller.header("raftarium-session")).toBe("7");
     expect(call.caller.peer).toMatch(/^127\.0\.0\.1:\d+$/);
     expect(Math.abs(call.deadlineMs - Date.now() - 60_000)).toBeLessThan(30_000);
@@ -57,23 +57,23 @@ test("uncompressed calls take the fast path, compressed calls go to grpc-js, and
   for (const options of [{}, { "grpc.default_compression_algorithm": 2 }]) {
     const settings = { metadata, deadline: Date.now() + 60_000 };
     const request = { key, value: new Uint8Array(500) };
-    const answer = await callUnary(dial(options), KV.method.put, request, settings);
-    expect(answer.header?.revision).toBe(500n);
+    const response = await callUnary(dial(options), KV.method.put, request, settings);
+    expect(response.header?.revision).toBe(500n);
   }
-  expect(byLibrary).toEqual([false, true]);
+  expect(usedGrpcJs).toEqual([false, true]);
 });
 
 test("a call does not close until the client has read its response", async () => {
-  const over = vi.fn();
-  const asked = vi.fn();
+  const onClose = vi.fn();
+  const received = vi.fn();
   const { address, dial } = await serve((call, done) => {
     if (call.request.key.length > 0) return done(null, {});
-    asked();
-    call.onClose(over);
+    received();
+    call.onClose(onClose);
     done(null, { prevKv: { value: new Uint8Array(32 * 1024 * 1024) } });
   });
   // This TCP proxy holds back the response, which is larger than the kernel's socket buffers.
-  const line = createServer((client) => {
+  const proxy = createServer((client) => {
     const server = connectSocket(Number(address.split(":")[1]), "127.0.0.1");
     client.pipe(server).on("error", () => undefined);
     server.on("readable", () => undefined);
@@ -84,23 +84,23 @@ test("a call does not close until the client has read its response", async () =>
         .on("error", () => undefined);
   });
   let resume = (): unknown => undefined;
-  const port = await listen(line);
+  const port = await listen(proxy);
   const settings = { initialWindowSize: 2 ** 31 - 1 };
   const session = connect(`http://127.0.0.1:${port}`, { settings });
   onTestFinished(() => {
     session.destroy();
-    line.close();
+    proxy.close();
   });
   session.on("connect", () => session.setLocalWindowSize(2 ** 31 - 1));
   const stream = session.request(PUT);
   stream.resume().end(Buffer.alloc(5));
-  await expect.poll(() => asked).toHaveBeenCalledOnce();
+  await expect.poll(() => received).toHaveBeenCalledOnce();
   // These round trips give the server time to send as much of the response as it can.
   const other = dial();
   for (let count = 0; count < 10; count += 1) await callUnary(other, KV.method.put, { key });
-  expect(over).not.toHaveBeenCalled();
+  expect(onClose).not.toHaveBeenCalled();
   resume();
-  await expect.poll(() => over).toHaveBeenCalledOnce();
+  await expect.poll(() => onClose).toHaveBeenCalledOnce();
 });
 
 test("a handler's error reaches the client with its code, details and metadata", async () => {
@@ -126,13 +126,13 @@ test("an oversized or badly framed message is rejected before it reaches the han
     stream.write(Buffer.from(bytes));
     return { stream, headers };
   };
-  const refused = { "grpc-status": String(status.INTERNAL) };
+  const rejected = { "grpc-status": String(status.INTERNAL) };
   const short = send([0, 0, 0, 0, 9, 1]);
   short.stream.end();
-  expect(await short.headers).toMatchObject(refused);
+  expect(await short.headers).toMatchObject(rejected);
   // Bytes beyond the declared length are rejected immediately, not buffered until the client ends
   // the stream.
-  expect(await send([0, 0, 0, 0, 1, 1, 2]).headers).toMatchObject(refused);
+  expect(await send([0, 0, 0, 0, 1, 1, 2]).headers).toMatchObject(rejected);
   expect(put).not.toHaveBeenCalled();
 });
 
@@ -141,7 +141,7 @@ test("the stream of a rejected request is closed even if the client never ends i
     "grpc.max_concurrent_streams": 2,
   });
   const session = openSession(address);
-  const ask = (bytes: Buffer) => {
+  const sendRequest = (bytes: Buffer) => {
     const stream = session.request(PUT);
     stream.write(bytes);
     return stream;
@@ -149,7 +149,7 @@ test("the stream of a rejected request is closed even if the client never ends i
   await once(session, "remoteSettings");
   const large = Buffer.from([0, 0, 1, 0, 0, 7]);
   for (let count = 0; count < 5; count += 1) {
-    const stream = ask(large);
+    const stream = sendRequest(large);
     const [headers] = (await once(stream, "response")) as [Record<string, string>];
     expect(headers["grpc-status"]).toBe(String(status.RESOURCE_EXHAUSTED));
     await once(stream.resume(), "close");
@@ -161,20 +161,20 @@ test("the stream of a rejected request is closed even if the client never ends i
 });
 
 test("a client that cancels thousands of calls keeps its connection and its other open calls", async () => {
-  const asked: (() => void)[] = [];
-  const { address } = await serve((_call, done) => asked.push(() => done(null, {})));
+  const received: (() => void)[] = [];
+  const { address } = await serve((_call, done) => received.push(() => done(null, {})));
   const session = openSession(address);
-  const ask = () => {
+  const sendRequest = () => {
     const stream = session.request(PUT);
     return stream.on("error", () => undefined).end(Buffer.alloc(5));
   };
-  const other = once(ask(), "trailers");
+  const other = once(sendRequest(), "trailers");
   for (let round = 1; round <= 4; round += 1) {
-    const calls = Array.from({ length: 500 }, ask);
-    await expect.poll(() => asked.length).toBe(1 + round * 500);
+    const calls = Array.from({ length: 500 }, sendRequest);
+    await expect.poll(() => received.length).toBe(1 + round * 500);
     for (const call of calls) call.close(constants.NGHTTP2_CANCEL);
   }
-  asked[0]?.();
+  received[0]?.();
   expect((await other)[0]).toMatchObject({ "grpc-status": "0" });
 });
 

@@ -11,11 +11,11 @@ import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { Pieces } from "@raftarium/protocol/chunks";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
 import { connectionOf, type Connection } from "./connection.ts";
-import { deadlineIn } from "./deadline.ts";
+import { parseDeadline } from "./deadline.ts";
 import {
   PREFIX_BYTES,
-  answerInPieces,
-  answerStream,
+  sendChunkedResponse,
+  sendResponse,
   refuseStream,
   takeStreams,
 } from "./http2-streams.ts";
@@ -37,8 +37,8 @@ export function servePlainCalls(
   takeStreams(server, (stream, headers) => {
     const method = methods.get(headers[":path"] ?? "");
     if (method === undefined) return false;
-    const call = new PlainCall(method, stream, headers);
-    stream.on("data", (bytes: Buffer) => call.take(bytes, messageBytesMax));
+    const call = new FastPathCall(method, stream, headers);
+    stream.on("data", (bytes: Buffer) => call.receive(bytes, messageBytesMax));
     stream.on("end", () => call.handle());
     // An error is always followed by the "close" event, so it needs no handling of its own.
     stream.on("error", ignore);
@@ -53,30 +53,30 @@ export function servePlainCalls(
 
 const ignore = (): void => undefined;
 /** Responses larger than this are sent in chunks. */
-const WHOLE_BYTES_MAX = 64 * 1024;
-const NOTHING: Buffer = Buffer.alloc(0);
+const UNCHUNKED_BYTES_MAX = 64 * 1024;
+const EMPTY: Buffer = Buffer.alloc(0);
 
 /** The `Call` adapter for the fast path. It is its own Caller, which saves an allocation per request. */
-class PlainCall implements Call, Caller {
+class FastPathCall implements Call, Caller {
   readonly stream: ServerHttp2Stream;
   readonly caller: Caller = this;
   request: unknown = null;
-  answered = false;
+  responded = false;
   readonly #method: UnaryMethod;
   readonly #headers: IncomingHttpHeaders;
   readonly #connection: Connection;
   /** The first bytes received, including the length prefix. Usually this is the whole message. */
-  #head = NOTHING;
+  #head = EMPTY;
   #rest: Buffer[] | null = null;
   #byteCount = 0;
   #trailers: OutgoingHttpHeaders | undefined;
   /** True once a listener has been registered with `onClose`. */
-  #isAwaited = false;
+  #hasCloseListener = false;
   /**
    * The close listeners to call once the response has been flushed. Null unless a response is being
    * sent.
    */
-  #whenLeft: (() => void)[] | null = null;
+  #flushListeners: (() => void)[] | null = null;
 
   constructor(method: UnaryMethod, stream: ServerHttp2Stream, headers: IncomingHttpHeaders) {
     this.#method = method;
@@ -85,7 +85,7 @@ class PlainCall implements Call, Caller {
     this.#connection = connectionOf(stream.session);
   }
 
-  take(bytes: Buffer, messageBytesMax: number): void {
+  receive(bytes: Buffer, messageBytesMax: number): void {
     this.#byteCount += bytes.length;
     if (this.#head.length >= PREFIX_BYTES) (this.#rest ??= []).push(bytes);
     else this.#head = this.#head.length === 0 ? bytes : Buffer.concat([this.#head, bytes]);
@@ -93,8 +93,9 @@ class PlainCall implements Call, Caller {
     const length = this.#head.readUInt32BE(1);
     if (length > messageBytesMax) {
       const text = `Received message larger than max (${length} vs. ${messageBytesMax})`;
-      this.#stop(new StatusError(Status.RESOURCE_EXHAUSTED, text));
-    } else if (this.#byteCount > PREFIX_BYTES + length) this.#stop(this.#notOne());
+      this.#discardAndReject(new StatusError(Status.RESOURCE_EXHAUSTED, text));
+    } else if (this.#byteCount > PREFIX_BYTES + length)
+      this.#discardAndReject(this.#framingError());
   }
 
   /**
@@ -102,20 +103,20 @@ class PlainCall implements Call, Caller {
    * stream.
    */
   handle(): void {
-    if (this.answered || this.cancelled) return;
+    if (this.responded || this.cancelled) return;
     const bytes = this.#rest === null ? this.#head : Buffer.concat([this.#head, ...this.#rest]);
     if (
       bytes.length < PREFIX_BYTES ||
       bytes[0] !== 0 ||
       bytes.length !== PREFIX_BYTES + bytes.readUInt32BE(1)
     ) {
-      this.#refuse(this.#notOne());
+      this.#reject(this.#framingError());
       return;
     }
     this.request = this.#method.read(bytes.subarray(PREFIX_BYTES));
-    this.#method.handle(this, (error, answer) => {
-      if (error === null) this.#answer(answer);
-      else this.#refuse(error);
+    this.#method.handle(this, (error, response) => {
+      if (error === null) this.#respond(response);
+      else this.#reject(error);
     });
   }
 
@@ -137,14 +138,14 @@ class PlainCall implements Call, Caller {
   }
 
   get deadlineMs(): number {
-    return deadlineIn(this.#headers);
+    return parseDeadline(this.#headers);
   }
 
   onClose(listener: () => void): () => void {
-    this.#isAwaited = true;
+    this.#hasCloseListener = true;
     const closed = (): void => {
-      if (this.#whenLeft === null) listener();
-      else this.#whenLeft.push(listener);
+      if (this.#flushListeners === null) listener();
+      else this.#flushListeners.push(listener);
     };
     this.stream.once("close", closed);
     return () => void this.stream.off("close", closed);
@@ -154,49 +155,49 @@ class PlainCall implements Call, Caller {
     this.#trailers = { [LOG_INDEX_HEADER]: String(index) };
   }
 
-  #answer(answer: unknown): void {
-    if (this.answered || this.cancelled) return;
-    this.answered = true;
-    const message = answer instanceof Pieces ? answer : this.#method.write(answer);
-    if (message.length > WHOLE_BYTES_MAX) {
-      this.#whenLeft = [];
-      const pieces = message instanceof Pieces ? message : Pieces.of(message);
-      answerInPieces(this.stream, pieces, () => this.#left(), this.#trailers);
-    } else this.#answerWhole(message instanceof Pieces ? message.join() : message);
+  #respond(response: unknown): void {
+    if (this.responded || this.cancelled) return;
+    this.responded = true;
+    const message = response instanceof Pieces ? response : this.#method.write(response);
+    if (message.length > UNCHUNKED_BYTES_MAX) {
+      this.#flushListeners = [];
+      const chunks = message instanceof Pieces ? message : Pieces.of(message);
+      sendChunkedResponse(this.stream, chunks, () => this.#onFlushed(), this.#trailers);
+    } else this.#respondUnchunked(message instanceof Pieces ? message.join() : message);
   }
 
-  #answerWhole(message: Uint8Array): void {
+  #respondUnchunked(message: Uint8Array): void {
     const framed = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
     framed[0] = 0;
     framed.writeUInt32BE(message.length, 1);
     framed.set(message, PREFIX_BYTES);
-    if (this.#isAwaited) {
-      this.#whenLeft = [];
-      answerStream(this.stream, framed, () => this.#left(), this.#trailers);
-    } else answerStream(this.stream, framed, undefined, this.#trailers);
+    if (this.#hasCloseListener) {
+      this.#flushListeners = [];
+      sendResponse(this.stream, framed, () => this.#onFlushed(), this.#trailers);
+    } else sendResponse(this.stream, framed, undefined, this.#trailers);
   }
 
-  #left(): void {
-    const listeners = this.#whenLeft ?? [];
-    this.#whenLeft = null;
+  #onFlushed(): void {
+    const listeners = this.#flushListeners ?? [];
+    this.#flushListeners = null;
     for (const listener of listeners) listener();
   }
 
-  #stop(error: StatusError): void {
+  #discardAndReject(error: StatusError): void {
     this.stream.removeAllListeners("data").resume();
-    this.#refuse(error);
+    this.#reject(error);
   }
 
-  #notOne(): StatusError {
+  #framingError(): StatusError {
     const metadata = new Metadata();
     metadata.set(OUTCOME_HEADER, "failed");
     const text = `${this.#method.path}: expected one uncompressed message, got ${this.#byteCount} bytes`;
     return new StatusError(Status.INTERNAL, text, metadata);
   }
 
-  #refuse(error: StatusError): void {
-    if (this.answered || this.cancelled) return;
-    this.answered = true;
+  #reject(error: StatusError): void {
+    if (this.responded || this.cancelled) return;
+    this.responded = true;
     refuseStream(this.stream, error);
   }
 }

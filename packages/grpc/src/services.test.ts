@@ -86,7 +86,7 @@ test("a health watcher receives each status change of its own service exactly on
   expect(all.written).toHaveLength(3);
 });
 
-interface Answer {
+interface ReflectionResponse {
   readonly messageResponse: {
     readonly case: string;
     readonly value: {
@@ -97,16 +97,18 @@ interface Answer {
   };
 }
 
-function ask(messageRequest: ServerReflectionRequest["messageRequest"]): Answer["messageResponse"] {
+function reflect(
+  messageRequest: ServerReflectionRequest["messageRequest"],
+): ReflectionResponse["messageResponse"] {
   const call = new FakeCall();
   createReflection([PlaygroundService]).serverReflectionInfo(call as never);
   call.emit("data", { host: "here", messageRequest });
-  const [answer] = call.written as Answer[];
-  if (answer === undefined) throw new Error("expected a reflection response, got none");
-  return answer.messageResponse;
+  const [response] = call.written as ReflectionResponse[];
+  if (response === undefined) throw new Error("expected a reflection response, got none");
+  return response.messageResponse;
 }
 
-const filesOf = ({ value }: Answer["messageResponse"]): string[] =>
+const filesOf = ({ value }: ReflectionResponse["messageResponse"]): string[] =>
   value.fileDescriptorProto.map((bytes) => fromBinary(FileDescriptorProtoSchema, bytes).name);
 
 const PLAYGROUND_FILES = [
@@ -121,20 +123,22 @@ test.each([
   "raftarium.playground.v1.PlaygroundService.SetLink",
   "raftarium.playground.v1.SetLinkRequest",
 ])("reflection returns the file that defines %s together with its transitive imports", (symbol) => {
-  expect(filesOf(ask({ case: "fileContainingSymbol", value: symbol }))).toEqual(PLAYGROUND_FILES);
+  expect(filesOf(reflect({ case: "fileContainingSymbol", value: symbol }))).toEqual(
+    PLAYGROUND_FILES,
+  );
 });
 
 test("reflection finds a file by its name", () => {
   const name = "raftarium/raft/v1/raft.proto";
-  expect(filesOf(ask({ case: "fileByFilename", value: name }))).toEqual([name]);
+  expect(filesOf(reflect({ case: "fileByFilename", value: name }))).toEqual([name]);
 });
 
 test("reflection stops reading requests while the client is not reading responses", () => {
   const call = new FakeCall();
   createReflection([PlaygroundService]).serverReflectionInfo(call as never);
-  const question = { host: "here", messageRequest: { case: "listServices", value: "" } };
+  const request = { host: "here", messageRequest: { case: "listServices", value: "" } };
   for (const paused of [false, false, true]) {
-    call.emit("data", question);
+    call.emit("data", request);
     expect(call.paused).toBe(paused);
   }
   call.emit("drain");
@@ -142,7 +146,7 @@ test("reflection stops reading requests while the client is not reading response
 });
 
 test("reflection returns an error response, not a stream error, for an unknown name or an empty request", () => {
-  const unknown = ask({ case: "fileContainingSymbol", value: "some.Thing" });
+  const unknown = reflect({ case: "fileContainingSymbol", value: "some.Thing" });
   expect(unknown).toEqual({
     case: "errorResponse",
     value: {
@@ -150,9 +154,11 @@ test("reflection returns an error response, not a stream error, for an unknown n
       errorMessage: "cannot find symbol some.Thing: expected one that is served here",
     },
   });
-  expect(ask({ case: "fileByFilename", value: "a.proto" }).value.errorCode).toBe(status.NOT_FOUND);
-  expect(ask({ case: "allExtensionNumbersOfType", value: "a.B" }).value.errorCode).toBe(
+  expect(reflect({ case: "fileByFilename", value: "a.proto" }).value.errorCode).toBe(
     status.NOT_FOUND,
   );
-  expect(ask({ case: undefined }).value.errorCode).toBe(status.INVALID_ARGUMENT);
+  expect(reflect({ case: "allExtensionNumbersOfType", value: "a.B" }).value.errorCode).toBe(
+    status.NOT_FOUND,
+  );
+  expect(reflect({ case: undefined }).value.errorCode).toBe(status.INVALID_ARGUMENT);
 });

@@ -20,16 +20,16 @@ test("readCertificates accepts a large CA bundle but rejects an endless device",
 });
 
 test("limitStream stops reading an endless stream as soon as it exceeds the limit", async () => {
-  let given = 0;
+  let chunkCount = 0;
   const endless = (async function* () {
     for (;;) {
-      given += 1;
+      chunkCount += 1;
       yield "1234567890";
     }
   })();
   const read = async (): Promise<void> => {
-    for await (const piece of upTo(endless, 1024)) expect(piece).toHaveLength(10);
+    for await (const chunk of upTo(endless, 1024)) expect(chunk).toHaveLength(10);
   };
   await expect(read()).rejects.toThrow("expected at most 1 KiB, got more");
-  expect(given).toBe(103);
+  expect(chunkCount).toBe(103);
 });

@@ -5,7 +5,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { encodingOf } from "@raftarium/protocol/file-text";
 
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 /**
  * The size limit for configuration, key and token files. A configuration with 100 peers and a page
  * of comments takes a tenth of it.
@@ -34,12 +34,12 @@ export class TooLongError extends Error {
 export function readFileUpTo(file: string, bytesMax: number): Buffer {
   const descriptor = openSync(file, "r");
   try {
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     for (let length = 0; length <= bytesMax;) {
-      const piece = Buffer.allocUnsafe(PIECE_BYTES);
-      const count = readSync(descriptor, piece);
-      if (count === 0) return Buffer.concat(pieces);
-      pieces.push(piece.subarray(0, count));
+      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+      const count = readSync(descriptor, chunk);
+      if (count === 0) return Buffer.concat(chunks);
+      chunks.push(chunk.subarray(0, count));
       length += count;
     }
     throw new TooLongError(bytesMax);
@@ -66,14 +66,14 @@ export function readCertificates(file: string): Buffer {
  * Yields the chunks of a stream, and throws TooLongError as soon as their total length exceeds
  * `bytesMax`.
  */
-export async function* upTo<Piece extends string | Uint8Array>(
-  stream: AsyncIterable<Piece>,
+export async function* upTo<Chunk extends string | Uint8Array>(
+  stream: AsyncIterable<Chunk>,
   bytesMax: number,
-): AsyncGenerator<Piece> {
+): AsyncGenerator<Chunk> {
   let length = 0;
-  for await (const piece of stream) {
-    length += piece.length;
+  for await (const chunk of stream) {
+    length += chunk.length;
     if (length > bytesMax) throw new TooLongError(bytesMax);
-    yield piece;
+    yield chunk;
   }
 }

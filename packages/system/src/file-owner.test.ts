@@ -28,9 +28,7 @@ test("a PID file is owned by the process that wrote it, not by a later process t
 
 test("ps and /proc report the same start time for a process", async () => {
   const found = [await readProcess(process.pid), await fromPs(process.pid)];
-  const [one = 0, other = 0] = found.map((facts) =>
-    facts === null ? Number.NaN : startedMs(facts),
-  );
+  const [one = 0, other = 0] = found.map((info) => (info === null ? Number.NaN : startedMs(info)));
   expect(Math.abs(one - other)).toBeLessThan(2_000);
   expect(Math.abs(one - (Date.now() - performance.now()))).toBeLessThan(30_000);
 });

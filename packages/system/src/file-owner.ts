@@ -21,17 +21,17 @@ export async function ownerOf(file: string): Promise<number | null> {
   } catch {
     return null;
   }
-  if (!Number.isSafeInteger(pid) || pid <= 0 || !isTaken(pid)) return null;
+  if (!Number.isSafeInteger(pid) || pid <= 0 || !isPidInUse(pid)) return null;
   try {
-    const facts = await readProcess(pid);
-    return facts === null || startedMs(facts) > writtenMs + TOLERANCE_MS ? null : pid;
+    const info = await readProcess(pid);
+    return info === null || startedMs(info) > writtenMs + TOLERANCE_MS ? null : pid;
   } catch {
     // The process cannot be inspected, so assume that it is the owner.
     return pid;
   }
 }
 
-function isTaken(pid: number): boolean {
+function isPidInUse(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {

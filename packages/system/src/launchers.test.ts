@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { isLauncher, lacksNpx, LOOK_MS } from "./launchers.ts";
+import { isLauncher, hasNpxExited, POLL_INTERVAL_MS } from "./launchers.ts";
 import { fromPs, readProcess } from "./process-table.ts";
 
 const program = fileURLToPath(import.meta.resolve("./testing/ended-with-launchers.ts"));
@@ -35,9 +35,9 @@ interface Started {
 /**
  * Starts the test program under a chain of launchers, outermost first, and waits until it is ready.
  */
-async function start(above: readonly string[]): Promise<Started & { readonly pid: number }> {
+async function start(ancestors: readonly string[]): Promise<Started & { readonly pid: number }> {
   const [first, ...rest] = [
-    ...above.flatMap((name) =>
+    ...ancestors.flatMap((name) =>
       name === "sh"
         ? ["sh", "-c", '"$@"; :', "sh"]
         : [process.execPath, join(directory, `${name}.cjs`)],
@@ -86,7 +86,7 @@ test("a program keeps running when a shell or another ancestor that is not a lau
   // Wait for two polls. Had the program reacted to the exits, it would print "ends" before it
   // responds to the signal.
   await new Promise((resolve) => {
-    setTimeout(resolve, 2 * LOOK_MS);
+    setTimeout(resolve, 2 * POLL_INTERVAL_MS);
   });
   process.kill(pid, "SIGUSR2");
   expect(await line()).toBe("still here");
@@ -116,11 +116,11 @@ test("an npx that exited before startup is detected if pnpm runs from the npx ca
   const pnpm = { words: ["pnpm", "start"] };
   const npx = { words: ["npm", "exec", "pnpm@12", "start"] };
   const fetched = "/home-of/someone/.npm/_npx/9c70/node_modules/pnpm/pnpm";
-  expect(lacksNpx([pnpm], fetched)).toBe(true);
-  expect(lacksNpx([pnpm, npx], fetched)).toBe(false);
-  expect(lacksNpx([pnpm], "/usr/bin/pnpm")).toBe(false);
-  expect(lacksNpx([], fetched)).toBe(false);
-  expect(lacksNpx([pnpm], undefined)).toBe(false);
+  expect(hasNpxExited([pnpm], fetched)).toBe(true);
+  expect(hasNpxExited([pnpm, npx], fetched)).toBe(false);
+  expect(hasNpxExited([pnpm], "/usr/bin/pnpm")).toBe(false);
+  expect(hasNpxExited([], fetched)).toBe(false);
+  expect(hasNpxExited([pnpm], undefined)).toBe(false);
 });
 
 test("ps and /proc both report the parent of a live process, and null for an exited one", async () => {

@@ -5,7 +5,7 @@
  */
 import { basename } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { readProcess, type ProcessFacts } from "./process-table.ts";
+import { readProcess, type ProcessInfo } from "./process-table.ts";
 
 /**
  * Matches launcher program names. `raftarium` is one too, because on an old Node.js it re-executes
@@ -18,7 +18,7 @@ const NODE = /^node(js)?$/;
  * The interval at which launchers are polled. Reading /proc is nearly free, whereas ps spawns a
  * process.
  */
-export const LOOK_MS = process.platform === "linux" ? 250 : 1_000;
+export const POLL_INTERVAL_MS = process.platform === "linux" ? 250 : 1_000;
 
 /**
  * Calls `onExit` once, as soon as a launcher such as npx, npm or pnpm among this process's
@@ -27,16 +27,16 @@ export const LOOK_MS = process.platform === "linux" ? 250 : 1_000;
  * @param onReady called once the ancestors have been identified. A launcher that exits before then
  *   may be missed.
  */
-export function onLaunchersEnd(end: () => void, known: () => void = () => {}): void {
-  void untilLauncherEnded(known).then(end);
+export function onLaunchersEnd(onExit: () => void, onReady: () => void = () => {}): void {
+  void waitForLauncherExit(onReady).then(onExit);
 }
 
-async function untilLauncherEnded(known: () => void): Promise<void> {
-  const launchers = (await ancestors()).filter(({ words }) => isLauncher(words));
-  known();
+async function waitForLauncherExit(onReady: () => void): Promise<void> {
+  const launchers = (await ancestors()).filter(({ argv: words }) => isLauncher(words));
+  onReady();
   if (launchers.length === 0) return new Promise(() => undefined);
-  if (lacksNpx(launchers, process.env["npm_execpath"])) return;
-  do await setTimeout(LOOK_MS, null, { ref: false });
+  if (hasNpxExited(launchers, process.env["npm_execpath"])) return;
+  do await setTimeout(POLL_INTERVAL_MS, null, { ref: false });
   while (await areAlive(launchers));
 }
 
@@ -44,36 +44,36 @@ async function untilLauncherEnded(known: () => void): Promise<void> {
  * Returns the current ancestors, parent first. The chain changes later, because orphaned processes
  * are reparented.
  */
-async function ancestors(): Promise<ProcessFacts[]> {
-  const found: ProcessFacts[] = [];
+async function ancestors(): Promise<ProcessInfo[]> {
+  const found: ProcessInfo[] = [];
   let pid = process.ppid;
   while (pid > 0) {
-    const facts = await readProcess(pid).catch(() => null);
-    if (facts === null) break;
-    found.push(facts);
-    pid = facts.parentPid;
+    const info = await readProcess(pid).catch(() => null);
+    if (info === null) break;
+    found.push(info);
+    pid = info.parentPid;
   }
   return found;
 }
 
 /** Returns true if the command line is that of a package runner. */
-export function isLauncher(words: readonly string[]): boolean {
-  const [program = "", ...args] = words;
+export function isLauncher(argv: readonly string[]): boolean {
+  const [program = "", ...args] = argv;
   if (LAUNCHER.test(basename(program))) return true;
-  const script = args.find((word) => !word.startsWith("-"));
+  const script = args.find((arg) => !arg.startsWith("-"));
   return NODE.test(basename(program)) && script !== undefined && LAUNCHER.test(basename(script));
 }
 
 /** Returns true if pnpm runs from npx's cache but the npx that started it has already exited. */
-export function lacksNpx(
-  launchers: readonly Pick<ProcessFacts, "words">[],
+export function hasNpxExited(
+  launchers: readonly Pick<ProcessInfo, "words">[],
   runner: string | undefined,
 ): boolean {
   if (launchers.length === 0 || runner?.includes("/_npx/") !== true) return false;
-  return !launchers.some(({ words }) => words.some((word) => /^np[mx]\b/.test(basename(word))));
+  return !launchers.some(({ argv: words }) => words.some((arg) => /^np[mx]\b/.test(basename(arg))));
 }
 
-async function areAlive(launchers: readonly ProcessFacts[]): Promise<boolean> {
+async function areAlive(launchers: readonly ProcessInfo[]): Promise<boolean> {
   const alive = launchers.map(async (launcher) => {
     // If the process cannot be read now, assume that it is alive until the next poll.
     const now = await readProcess(launcher.pid).catch(() => launcher);

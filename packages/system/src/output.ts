@@ -9,7 +9,7 @@ export function outliveOutput(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
 }
 
-const KEPT = "\n\t";
+const ALLOWED_CONTROL_CHARACTERS = "\n\t";
 
 /**
  * Writes a line of human-readable output. Control characters are neutralized, so that untrusted
@@ -21,7 +21,9 @@ export function say(stream: NodeJS.WriteStream, text: string): void {
 
 /** Returns the text sanitized for the stream, exactly as `printLine` would write it. */
 export function printed(text: string, stream: { readonly isTTY?: boolean }): string {
-  return stream.isTTY === true ? shown(text, KEPT) : visible(text, KEPT);
+  return stream.isTTY === true
+    ? shown(text, ALLOWED_CONTROL_CHARACTERS)
+    : visible(text, ALLOWED_CONTROL_CHARACTERS);
 }
 
 /**

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 
-export interface ProcessFacts {
+export interface ProcessInfo {
   readonly pid: number;
   readonly parentPid: number;
   /**
@@ -11,14 +11,14 @@ export interface ProcessFacts {
    */
   readonly started: string;
   /** The command line with the program first, or the title that the process has set for itself. */
-  readonly words: readonly string[];
+  readonly argv: readonly string[];
 }
 
 /**
  * Returns information about a process, or null if it has exited, even if it is still a zombie.
  * Rejects if the system cannot be queried.
  */
-export async function readProcess(pid: number): Promise<ProcessFacts | null> {
+export async function readProcess(pid: number): Promise<ProcessInfo | null> {
   return process.platform === "linux" ? fromProc(pid) : fromPs(pid);
 }
 
@@ -32,13 +32,13 @@ const TICKS_PER_SECOND = 100;
  * Returns the start time of a process in milliseconds since the epoch, accurate to about a second,
  * or NaN if it is unknown.
  */
-export function startedMs({ started }: ProcessFacts): number {
+export function startedMs({ started }: ProcessInfo): number {
   if (!/^\d+$/.test(started)) return Date.parse(started);
   const booted = /^btime (\d+)$/m.exec(readFileSync("/proc/stat", "utf8"))?.[1];
   return (Number(booted) + Number(started) / TICKS_PER_SECOND) * 1000;
 }
 
-function fromProc(pid: number): ProcessFacts | null {
+function fromProc(pid: number): ProcessInfo | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const commandLine = readFileSync(`/proc/${pid}/cmdline`, "utf8");
@@ -46,15 +46,15 @@ function fromProc(pid: number): ProcessFacts | null {
     // character.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const [state = "", parentPid = ""] = fields;
-    if (isOver(state)) return null;
+    if (hasExited(state)) return null;
     // A process title replaces the whole command line with a single argument that contains spaces.
     const [program = "", ...rest] = commandLine.split("\0");
-    const words = program.startsWith("/") ? [program] : program.split(" ");
+    const leadingArgs = program.startsWith("/") ? [program] : program.split(" ");
     return {
       pid,
       parentPid: Number(parentPid),
       started: fields[19] ?? "",
-      words: [...words, ...rest],
+      argv: [...leadingArgs, ...rest],
     };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? error.code : "";
@@ -64,7 +64,7 @@ function fromProc(pid: number): ProcessFacts | null {
 }
 
 /** Reads a process with ps(1). Exported so that tests can also run it on Linux. */
-export async function fromPs(pid: number): Promise<ProcessFacts | null> {
+export async function fromPs(pid: number): Promise<ProcessInfo | null> {
   const columns = "ppid=,state=,lstart=,command=";
   const output = await new Promise<string>((resolve, reject) => {
     const env = { ...process.env, LC_ALL: "C" };
@@ -78,11 +78,11 @@ export async function fromPs(pid: number): Promise<ProcessFacts | null> {
   const found = /^\s*(\d+)\s+(\S+)\s+((?:\S+\s+){4}\S+)\s+(.*)$/m.exec(output);
   if (found === null) return null;
   const [, parentPid = "", state = "", started = "", command = ""] = found;
-  if (isOver(state)) return null;
-  return { pid, parentPid: Number(parentPid), started, words: command.trim().split(/\s+/) };
+  if (hasExited(state)) return null;
+  return { pid, parentPid: Number(parentPid), started, argv: command.trim().split(/\s+/) };
 }
 
 /** Returns true if the process state is zombie or dead. */
-function isOver(state: string): boolean {
+function hasExited(state: string): boolean {
   return /^[ZX]/.test(state);
 }

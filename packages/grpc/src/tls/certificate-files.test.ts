@@ -60,30 +60,30 @@ test("rotated TLS files apply from the next connection, and a half-finished rota
   const keyFile = join(directory, "used.key");
   copyFileSync(first.certFile, certFile);
   copyFileSync(first.keyFile, keyFile);
-  const news: string[] = [];
-  const files = new CertificateFiles({ certFile, keyFile }, (text) => news.push(text));
+  const messages: string[] = [];
+  const files = new CertificateFiles({ certFile, keyFile }, (text) => messages.push(text));
   const before = files.context;
   expect(files.context).toBe(before);
   copyFileSync(second.certFile, certFile);
   expect(files.context).toBe(before);
   expect(files.context).toBe(before);
-  expect(news).toEqual([
+  expect(messages).toEqual([
     expect.stringContaining("found another; the previously loaded files stay in use"),
   ]);
   copyFileSync(second.keyFile, keyFile);
   expect(files.context).not.toBe(before);
-  expect(news.at(-1)).toBe(`read ${certFile}, ${keyFile} again: new connections use it`);
+  expect(messages.at(-1)).toBe(`read ${certFile}, ${keyFile} again: new connections use it`);
   writeFileSync(keyFile, "");
   rmSync(certFile);
   expect(files.context).toBeDefined();
 });
 
 test("a certificate that is about to expire is logged once a day", () => {
-  const news: string[] = [];
-  const files = new CertificateFiles(first, (text) => news.push(text));
+  const messages: string[] = [];
+  const files = new CertificateFiles(first, (text) => messages.push(text));
   // Test certificates are valid for 30 days.
   vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 20 * 86_400_000 });
   onTestFinished(() => void vi.useRealTimers());
   expect(files.context).toBe(files.context);
-  expect(news).toEqual([expect.stringContaining("this certificate expires")]);
+  expect(messages).toEqual([expect.stringContaining("this certificate expires")]);
 });

@@ -15,7 +15,7 @@ import { RangeAnswer, answerInSteps } from "./incremental-codec.ts";
 import { deleteRangeToWire, putToWire, rangeToWire, txnToWire } from "./kv.ts";
 import { integer } from "../testing/arbitraries.ts";
 
-const ANSWERER = { clusterId: 2n ** 62n + 5n, memberId: 3n, raftTerm: 7n };
+const RESPONDER = { clusterId: 2n ** 62n + 5n, memberId: 3n, raftTerm: 7n };
 
 // Generates both short values, which are copied, and long ones, which become chunks of their own.
 const bytes = fc.oneof(
@@ -67,15 +67,15 @@ test("an incrementally encoded put, delete or transaction response decodes to th
   fc.assert(
     fc.property(operation, (response) => {
       if (response.kind === "range") return;
-      const written = finish(answerInSteps(response, ANSWERER)).join();
+      const written = finish(answerInSteps(response, RESPONDER)).join();
       if (response.kind === "put") {
-        const expected = create(PutResponseSchema, putToWire(response, ANSWERER));
+        const expected = create(PutResponseSchema, putToWire(response, RESPONDER));
         expect(fromBinary(PutResponseSchema, written)).toEqual(expected);
       } else if (response.kind === "txn") {
-        const expected = create(TxnResponseSchema, txnToWire(response, ANSWERER));
+        const expected = create(TxnResponseSchema, txnToWire(response, RESPONDER));
         expect(fromBinary(TxnResponseSchema, written)).toEqual(expected);
       } else {
-        const expected = create(DeleteRangeResponseSchema, deleteRangeToWire(response, ANSWERER));
+        const expected = create(DeleteRangeResponseSchema, deleteRangeToWire(response, RESPONDER));
         expect(fromBinary(DeleteRangeResponseSchema, written)).toEqual(expected);
       }
     }),
@@ -85,12 +85,12 @@ test("an incrementally encoded put, delete or transaction response decodes to th
 test("a range response encoded key by key decodes to the expected message", () => {
   fc.assert(
     fc.property(range, (response) => {
-      const answer = new RangeAnswer();
-      for (const kv of response.kvs) answer.take(kv);
-      const pieces = answer.finish(response, ANSWERER);
-      expect(pieces.length).toBe(pieces.join().length);
-      const expected = create(RangeResponseSchema, rangeToWire(response, ANSWERER));
-      expect(fromBinary(RangeResponseSchema, pieces.join())).toEqual(expected);
+      const encoder = new RangeAnswer();
+      for (const kv of response.kvs) encoder.take(kv);
+      const chunks = encoder.finish(response, RESPONDER);
+      expect(chunks.length).toBe(chunks.join().length);
+      const expected = create(RangeResponseSchema, rangeToWire(response, RESPONDER));
+      expect(fromBinary(RangeResponseSchema, chunks.join())).toEqual(expected);
     }),
   );
 });
@@ -100,10 +100,10 @@ test("a key with a negative lease id is encoded with the correct length prefix",
   const key = Uint8Array.of(1);
   const kv = { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: -5n };
   const response = { kind: "range", revision: 2, kvs: [kv], more: false, count: 1 } as const;
-  const answer = new RangeAnswer();
-  answer.take(kv);
-  const expected = create(RangeResponseSchema, rangeToWire(response, ANSWERER));
-  const written = Buffer.from(answer.finish(response, ANSWERER).join());
+  const encoder = new RangeAnswer();
+  encoder.take(kv);
+  const expected = create(RangeResponseSchema, rangeToWire(response, RESPONDER));
+  const written = Buffer.from(encoder.finish(response, RESPONDER).join());
   const field = toBinary(RangeResponseSchema, create(RangeResponseSchema, { kvs: expected.kvs }));
   expect(written.toString("hex")).toContain(Buffer.from(field).toString("hex"));
 });

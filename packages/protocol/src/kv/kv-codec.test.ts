@@ -21,32 +21,37 @@ import {
 import { integer } from "../testing/arbitraries.ts";
 
 const bytes = fc.uint8Array({ maxLength: 300 });
-const whole = integer.map(BigInt);
+const safeBigInt = integer.map(BigInt);
 const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 const uint64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
 const bool = fc.boolean();
 
-const header = fc.record({ clusterId: uint64, memberId: whole, revision: whole, raftTerm: whole });
+const header = fc.record({
+  clusterId: uint64,
+  memberId: safeBigInt,
+  revision: safeBigInt,
+  raftTerm: safeBigInt,
+});
 const keyValue = fc.record({
   key: bytes,
   value: bytes,
-  createRevision: whole,
-  modRevision: whole,
-  version: whole,
+  createRevision: safeBigInt,
+  modRevision: safeBigInt,
+  version: safeBigInt,
 });
 
-function reads<D extends DescMessage>(
+function testDecoder<D extends DescMessage>(
   desc: D,
   read: (found: Uint8Array<ArrayBuffer>) => MessageShape<D> | null,
-  usual: Arbitrary<MessageInitShape<D>>,
-  unusual: Arbitrary<MessageInitShape<D>>,
+  common: Arbitrary<MessageInitShape<D>>,
+  uncommon: Arbitrary<MessageInitShape<D>>,
 ): void {
   const write = (value: MessageInitShape<D>): Uint8Array<ArrayBuffer> =>
     toBinary(desc, create(desc, value)).slice();
 
   test("the hand-written decoder decodes every common request", () => {
     fc.assert(
-      fc.property(usual, (value) => {
+      fc.property(common, (value) => {
         expect(read(write(value))).toEqual(create(desc, value));
       }),
     );
@@ -56,9 +61,9 @@ function reads<D extends DescMessage>(
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
     let readCount = 0;
     fc.assert(
-      fc.property(fc.oneof(usual, unusual), damage, (value, places) => {
+      fc.property(fc.oneof(common, uncommon), damage, (value, corruptions) => {
         const damaged = write(value);
-        for (const [at, byte] of places)
+        for (const [at, byte] of corruptions)
           if (damaged.length > 0) damaged[at % damaged.length] = byte;
         const found = read(damaged);
         if (found === null) return;
@@ -72,14 +77,14 @@ function reads<D extends DescMessage>(
 }
 
 describe("PutRequest", () => {
-  const usual = fc.record({ key: bytes, value: bytes, prevKv: bool });
-  const unusual = fc.record({ key: bytes, lease: int64, ignoreValue: bool, ignoreLease: bool });
-  reads(PutRequestSchema, readPutRequest, usual, unusual);
+  const common = fc.record({ key: bytes, value: bytes, prevKv: bool });
+  const uncommon = fc.record({ key: bytes, lease: int64, ignoreValue: bool, ignoreLease: bool });
+  testDecoder(PutRequestSchema, readPutRequest, common, uncommon);
 });
 
 describe("RangeRequest", () => {
-  const usual = fc.record({ key: bytes, rangeEnd: bytes, serializable: bool });
-  const unusual = fc.record({
+  const common = fc.record({ key: bytes, rangeEnd: bytes, serializable: bool });
+  const uncommon = fc.record({
     key: bytes,
     limit: int64,
     revision: int64,
@@ -90,22 +95,22 @@ describe("RangeRequest", () => {
     minModRevision: int64,
     maxCreateRevision: int64,
   });
-  reads(RangeRequestSchema, readRangeRequest, usual, unusual);
+  testDecoder(RangeRequestSchema, readRangeRequest, common, uncommon);
 });
 
 /**
  * Defines tests that `write` encodes every `common` message, and never produces bytes that differ
  * from the generated code's.
  */
-function writes<D extends DescMessage>(
+function testEncoder<D extends DescMessage>(
   desc: D,
   write: (value: MessageInitShape<D>) => Uint8Array | null,
-  usual: Arbitrary<MessageInitShape<D>>,
-  unusual: Arbitrary<MessageInitShape<D>>,
+  common: Arbitrary<MessageInitShape<D>>,
+  uncommon: Arbitrary<MessageInitShape<D>>,
 ): void {
   test("the hand-written encoder matches the generated code for every common response", () => {
     fc.assert(
-      fc.property(usual, (value) => {
+      fc.property(common, (value) => {
         expect(write(value)).toEqual(toBinary(desc, create(desc, value)));
       }),
     );
@@ -113,7 +118,7 @@ function writes<D extends DescMessage>(
 
   test("the hand-written encoder matches the generated code or returns null for uncommon responses", () => {
     fc.assert(
-      fc.property(unusual, (value) => {
+      fc.property(uncommon, (value) => {
         const found = write(value);
         if (found !== null) expect(found).toEqual(toBinary(desc, create(desc, value)));
       }),
@@ -139,25 +144,25 @@ const anyKeyValue = fc.record(
 );
 
 describe("PutResponse", () => {
-  const unusual = fc.record({
+  const uncommon = fc.record({
     header: anyHeader,
     prevKv: fc.option(anyKeyValue, { nil: undefined }),
   });
-  writes(
+  testEncoder(
     PutResponseSchema,
     writePutResponse,
     fc.record({ header }),
-    unusual as Arbitrary<MessageInitShape<typeof PutResponseSchema>>,
+    uncommon as Arbitrary<MessageInitShape<typeof PutResponseSchema>>,
   );
 });
 
 describe("RangeResponse", () => {
   const kvs = fc.array(keyValue, { maxLength: 1 });
-  const unusual = fc.record({ header: anyHeader, kvs: fc.array(anyKeyValue), count: int64 });
-  writes(
+  const uncommon = fc.record({ header: anyHeader, kvs: fc.array(anyKeyValue), count: int64 });
+  testEncoder(
     RangeResponseSchema,
     writeRangeResponse,
-    fc.record({ header, kvs, more: bool, count: whole }),
-    unusual as Arbitrary<MessageInitShape<typeof RangeResponseSchema>>,
+    fc.record({ header, kvs, more: bool, count: safeBigInt }),
+    uncommon as Arbitrary<MessageInitShape<typeof RangeResponseSchema>>,
   );
 });

@@ -22,7 +22,7 @@ const BYTES_MAX = 120;
  * Reads a request that has only two bytes fields and one flag, as most do. Returns null if it has
  * any other field or is malformed.
  */
-function readPlain(bytes: Uint8Array<ArrayBuffer>, flagTag: number) {
+function readCommonFields(bytes: Uint8Array<ArrayBuffer>, flagTag: number) {
   const reader = new WireReader(bytes);
   const end = bytes.length;
   let first = EMPTY;
@@ -39,17 +39,17 @@ function readPlain(bytes: Uint8Array<ArrayBuffer>, flagTag: number) {
 }
 
 export function readPutRequest(bytes: Uint8Array<ArrayBuffer>): PutRequest | null {
-  const plain = readPlain(bytes, varintTag(4));
-  if (plain === null) return null;
-  const { first: key, second: value, flag: prevKv } = plain;
+  const fields = readCommonFields(bytes, varintTag(4));
+  if (fields === null) return null;
+  const { first: key, second: value, flag: prevKv } = fields;
   const rest = { lease: 0n, prevKv, ignoreValue: false, ignoreLease: false };
   return { $typeName: "etcdserverpb.PutRequest", key, value, ...rest };
 }
 
 export function readRangeRequest(bytes: Uint8Array<ArrayBuffer>): RangeRequest | null {
-  const plain = readPlain(bytes, varintTag(7));
-  if (plain === null) return null;
-  const { first: key, second: rangeEnd, flag: serializable } = plain;
+  const fields = readCommonFields(bytes, varintTag(7));
+  if (fields === null) return null;
+  const { first: key, second: rangeEnd, flag: serializable } = fields;
   return {
     $typeName: "etcdserverpb.RangeRequest",
     key,

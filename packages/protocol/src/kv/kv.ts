@@ -25,16 +25,16 @@ export function rangeFromWire(wire: Etcd.RangeRequest): Kv.RangeRequest | Kv.KvF
     kind: "range",
     key: wire.key,
     rangeEnd: wire.rangeEnd,
-    limit: numberOf(wire.limit),
-    revision: numberOf(wire.revision),
+    limit: toSafeInteger(wire.limit),
+    revision: toSafeInteger(wire.revision),
     sortOrder,
     sortTarget,
     keysOnly: wire.keysOnly,
     countOnly: wire.countOnly,
-    minModRevision: numberOf(wire.minModRevision),
-    maxModRevision: numberOf(wire.maxModRevision),
-    minCreateRevision: numberOf(wire.minCreateRevision),
-    maxCreateRevision: numberOf(wire.maxCreateRevision),
+    minModRevision: toSafeInteger(wire.minModRevision),
+    maxModRevision: toSafeInteger(wire.maxModRevision),
+    minCreateRevision: toSafeInteger(wire.minCreateRevision),
+    maxCreateRevision: toSafeInteger(wire.maxCreateRevision),
   };
 }
 
@@ -48,20 +48,20 @@ export function deleteRangeFromWire(wire: Etcd.DeleteRangeRequest): Kv.DeleteRan
 }
 
 export function compactFromWire(wire: Etcd.CompactionRequest): Kv.CompactRequest {
-  return { kind: "compact", revision: numberOf(wire.revision) };
+  return { kind: "compact", revision: toSafeInteger(wire.revision) };
 }
 
 export function txnFromWire(wire: Etcd.TxnRequest): Kv.TxnRequest | Kv.KvFailure {
-  const compare = all(wire.compare, compareFromWire);
+  const compare = convertAll(wire.compare, compareFromWire);
   if ("ok" in compare) return compare;
-  const success = all(wire.success, operationFromWire);
+  const success = convertAll(wire.success, operationFromWire);
   if ("ok" in success) return success;
-  const failure = all(wire.failure, operationFromWire);
+  const failure = convertAll(wire.failure, operationFromWire);
   if ("ok" in failure) return failure;
   return { kind: "txn", compare, success, failure };
 }
 
-function all<From, To extends object>(
+function convertAll<From, To extends object>(
   items: readonly From[],
   convert: (item: From) => To | Kv.KvFailure,
 ): readonly To[] | Kv.KvFailure {
@@ -114,7 +114,7 @@ function compareFromWire(wire: Etcd.Compare): Kv.Compare | Kv.KvFailure {
   }
   const { case: field, value } = targetUnion;
   const fits = field === OPERAND_FIELDS[target] && typeof value === "bigint";
-  return { key, rangeEnd, result, target, operand: fits ? numberOf(value) : 0 };
+  return { key, rangeEnd, result, target, operand: fits ? toSafeInteger(value) : 0 };
 }
 
 const OPERAND_FIELDS = {
@@ -125,10 +125,10 @@ const OPERAND_FIELDS = {
 
 export function rangeToWire(
   response: Kv.RangeResponse,
-  answerer: Answerer,
+  responder: Answerer,
 ): MessageInitShape<typeof Etcd.RangeResponseSchema> {
   return {
-    header: headerToWire(response.revision, answerer),
+    header: headerToWire(response.revision, responder),
     kvs: response.kvs.map(keyValueToWire),
     more: response.more,
     count: BigInt(response.count),
@@ -137,19 +137,19 @@ export function rangeToWire(
 
 export function putToWire(
   response: Kv.PutResponse,
-  answerer: Answerer,
+  responder: Answerer,
 ): MessageInitShape<typeof Etcd.PutResponseSchema> {
-  const header = headerToWire(response.revision, answerer);
+  const header = headerToWire(response.revision, responder);
   if (response.prevKv === null) return { header };
   return { header, prevKv: keyValueToWire(response.prevKv) };
 }
 
 export function deleteRangeToWire(
   response: Kv.DeleteRangeResponse,
-  answerer: Answerer,
+  responder: Answerer,
 ): MessageInitShape<typeof Etcd.DeleteRangeResponseSchema> {
   return {
-    header: headerToWire(response.revision, answerer),
+    header: headerToWire(response.revision, responder),
     deleted: BigInt(response.deleted),
     prevKvs: response.prevKvs.map(keyValueToWire),
   };
@@ -157,16 +157,16 @@ export function deleteRangeToWire(
 
 export function compactToWire(
   response: Kv.CompactResponse,
-  answerer: Answerer,
+  responder: Answerer,
 ): MessageInitShape<typeof Etcd.CompactionResponseSchema> {
-  return { header: headerToWire(response.revision, answerer) };
+  return { header: headerToWire(response.revision, responder) };
 }
 
 export function txnToWire(
   response: Kv.TxnResponse,
-  answerer: Answerer,
+  responder: Answerer,
 ): MessageInitShape<typeof Etcd.TxnResponseSchema> {
-  return { header: headerToWire(response.revision, answerer), ...resultsOf(response) };
+  return { header: headerToWire(response.revision, responder), ...resultsOf(response) };
 }
 
 function resultsOf({ succeeded, responses }: Kv.TxnResponse) {
@@ -174,19 +174,19 @@ function resultsOf({ succeeded, responses }: Kv.TxnResponse) {
 }
 
 /** As in etcd, the header of a response inside a transaction holds only the revision. */
-const NOBODY: Answerer = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
+const NO_RESPONDER: Answerer = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
 
 function operationToWire(
   response: Kv.OperationResponse,
 ): MessageInitShape<typeof Etcd.ResponseOpSchema> {
   switch (response.kind) {
     case "range":
-      return { response: { case: "responseRange", value: rangeToWire(response, NOBODY) } };
+      return { response: { case: "responseRange", value: rangeToWire(response, NO_RESPONDER) } };
     case "put":
-      return { response: { case: "responsePut", value: putToWire(response, NOBODY) } };
+      return { response: { case: "responsePut", value: putToWire(response, NO_RESPONDER) } };
     case "delete-range":
       return {
-        response: { case: "responseDeleteRange", value: deleteRangeToWire(response, NOBODY) },
+        response: { case: "responseDeleteRange", value: deleteRangeToWire(response, NO_RESPONDER) },
       };
     case "txn":
       // As in etcd, the header of a nested transaction is completely empty.
@@ -196,9 +196,9 @@ function operationToWire(
 
 export function headerToWire(
   revision: number,
-  answerer: Answerer,
+  responder: Answerer,
 ): MessageInitShape<typeof Etcd.ResponseHeaderSchema> {
-  const { clusterId, memberId, raftTerm } = answerer;
+  const { clusterId, memberId, raftTerm } = responder;
   return { clusterId, memberId, revision: BigInt(revision), raftTerm };
 }
 
@@ -215,7 +215,7 @@ function keyValueToWire(kv: Kv.KeyValue): MessageInitShape<typeof KeyValueSchema
 
 const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
-function numberOf(value: bigint): number {
+function toSafeInteger(value: bigint): number {
   if (value > SAFE_MAX) return Number.MAX_SAFE_INTEGER;
   return value < -SAFE_MAX ? Number.MIN_SAFE_INTEGER : Number(value);
 }

@@ -13,13 +13,15 @@ import { FrameSchema } from "../gen/raftarium/raft/v1/raft_pb.ts";
 import { envelope, messages } from "../testing/arbitraries.ts";
 import { WireReader, WireWriter } from "../base/wire.ts";
 
-const usual = envelope(fc.oneof(messages["append-entries"], messages["append-entries-response"]));
+const appendEnvelope = envelope(
+  fc.oneof(messages["append-entries"], messages["append-entries-response"]),
+);
 
-const generated = (value: Envelope): Uint8Array =>
+const encodeWithGenerated = (value: Envelope): Uint8Array =>
   toBinary(FrameSchema, frameToWire({ kind: "envelope", envelope: value }));
 
 /** Decodes an envelope with the generated code. Returns null if the bytes are rejected. */
-function generatedReading(bytes: Uint8Array): Envelope | null {
+function decodeWithGenerated(bytes: Uint8Array): Envelope | null {
   try {
     const frame = frameFromWire(fromBinary(FrameSchema, bytes));
     return frame.kind === "envelope" ? frame.envelope : null;
@@ -30,16 +32,16 @@ function generatedReading(bytes: Uint8Array): Envelope | null {
 
 test("encodeAppendFrame produces the same bytes as the generated code", () => {
   fc.assert(
-    fc.property(usual, (value) => {
-      expect(encodeAppendFrame(value)).toEqual(generated(value));
+    fc.property(appendEnvelope, (value) => {
+      expect(encodeAppendFrame(value)).toEqual(encodeWithGenerated(value));
     }),
   );
 });
 
 test("decodeAppendFrame decodes the bytes that the generated code produces", () => {
   fc.assert(
-    fc.property(usual, (value) => {
-      expect(decodeAppendFrame(generated(value))).toEqual(value);
+    fc.property(appendEnvelope, (value) => {
+      expect(decodeAppendFrame(encodeWithGenerated(value))).toEqual(value);
     }),
   );
 });
@@ -48,13 +50,13 @@ test("decodeAppendFrame matches the generated code or returns null for corrupted
   let readCount = 0;
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
   fc.assert(
-    fc.property(usual, damage, (value, places) => {
-      const bytes = generated(value);
-      for (const [at, byte] of places) bytes[at % bytes.length] = byte;
+    fc.property(appendEnvelope, damage, (value, corruptions) => {
+      const bytes = encodeWithGenerated(value);
+      for (const [at, byte] of corruptions) bytes[at % bytes.length] = byte;
       const read = decodeAppendFrame(bytes);
       if (read === null) return;
       readCount += 1;
-      expect(read).toEqual(generatedReading(bytes));
+      expect(read).toEqual(decodeWithGenerated(bytes));
     }),
     { numRuns: 3000 },
   );
@@ -68,7 +70,7 @@ describe("fallback to the generated code", () => {
     fc.assert(
       fc.property(envelope(message), (value) => {
         expect(encodeAppendFrame(value)).toBeNull();
-        expect(decodeAppendFrame(generated(value))).toBeNull();
+        expect(decodeAppendFrame(encodeWithGenerated(value))).toBeNull();
       }),
     );
   });
@@ -76,7 +78,7 @@ describe("fallback to the generated code", () => {
   test("encodeAppendFrame returns null for an invalid value, and encodeFrame then names the field", () => {
     const bad = fc.constantFrom<unknown>(-1, 1.5, Number.NaN, 2 ** 53, "1", null, undefined);
     fc.assert(
-      fc.property(usual, bad, fc.nat(), (value, wrong, at) => {
+      fc.property(appendEnvelope, bad, fc.nat(), (value, wrong, at) => {
         const numbers = Object.keys(value).filter((name) => name !== "message");
         const name = numbers[at % numbers.length] ?? "source";
         const broken = { ...value, [name]: wrong } as unknown as Envelope;
@@ -93,14 +95,14 @@ describe("fallback to the generated code", () => {
   });
 
   test("decodeAppendFrame returns null for an envelope with two messages, of which the last one wins", () => {
-    const [first, second] = [1, 2].map((term) => generated(sent(heartbeat(term))));
+    const [first, second] = [1, 2].map((term) => encodeWithGenerated(sent(heartbeat(term))));
     const both = Uint8Array.of(
       0x12,
       first!.length - 2 + 4,
       ...first!.slice(2),
       ...second!.slice(-4),
     );
-    expect(generatedReading(both)?.message.term).toBe(2);
+    expect(decodeWithGenerated(both)?.message.term).toBe(2);
     expect(decodeAppendFrame(both)).toBeNull();
   });
 });

@@ -108,8 +108,8 @@ function writeAppend(message: AppendEntries): WireWriter {
   return writer;
 }
 
-function readAppend(reader: WireReader, within: number): AppendEntries {
-  const end = reader.lengthEnd(within);
+function readAppend(reader: WireReader, parentEnd: number): AppendEntries {
+  const end = reader.lengthEnd(parentEnd);
   const entries: Entry[] = [];
   const values = APPEND_VALUES.fill(0);
   for (;;) {
@@ -135,8 +135,8 @@ const NO_DATA = new Uint8Array(0);
  * Decodes one entry. Entries are numerous, and reading their fields one by one is faster than
  * `WireReader.numbers`.
  */
-function readEntry(reader: WireReader, within: number): Entry {
-  const end = reader.lengthEnd(within);
+function readEntry(reader: WireReader, parentEnd: number): Entry {
+  const end = reader.lengthEnd(parentEnd);
   let [index, term] = [0, 0];
   let kind: EntryKind | undefined;
   let data: Uint8Array = NO_DATA;
@@ -166,9 +166,9 @@ function writeResponse(message: AppendEntriesResponse): WireWriter {
   return writer;
 }
 
-function readResponse(reader: WireReader, within: number): AppendEntriesResponse {
+function readResponse(reader: WireReader, parentEnd: number): AppendEntriesResponse {
   const values = RESPONSE_VALUES.fill(0);
-  const other = reader.numbers(reader.lengthEnd(within), RESPONSE_NUMBERS, values);
+  const other = reader.numbers(reader.lengthEnd(parentEnd), RESPONSE_NUMBERS, values);
   if (other !== 0) reader.ok = false;
   return {
     type: "append-entries-response",

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeFrame, encodeFrame, frameFromWire, frameToWire } from "./frame.ts";
 import { FrameSchema } from "../gen/raftarium/raft/v1/raft_pb.ts";
-import { decodePassed } from "./forwarded-codec.ts";
+import { decodeForwardedFrame } from "./forwarded-codec.ts";
 
 const number = fc.oneof(fc.nat(300), fc.maxSafeNat());
 const logIndex = number.filter((index) => index > 0);
@@ -36,7 +36,7 @@ test("forwarded frames encode to the same bytes as with the generated code, and 
     fc.property(frames, (frame) => {
       const bytes = encodeFrame(frame);
       expect(bytes).toEqual(toBinary(FrameSchema, frameToWire(frame)));
-      expect(decodePassed(bytes)).toEqual(frame);
+      expect(decodeForwardedFrame(bytes)).toEqual(frame);
       expect(frameFromWire(fromBinary(FrameSchema, bytes))).toEqual(frame);
     }),
   );
@@ -52,6 +52,6 @@ test("an unknown field in a forwarded request falls back to the generated code, 
   const later = Uint8Array.of(...bytes, 0x78, 7);
   later[1] = (later[1] as number) + 2;
   later[3] = (later[3] as number) + 2;
-  expect(decodePassed(later)).toBeNull();
+  expect(decodeForwardedFrame(later)).toBeNull();
   expect(decodeFrame(later)).toEqual(frame);
 });

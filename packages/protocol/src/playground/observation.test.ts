@@ -20,17 +20,17 @@ import {
   observationToWire,
   roles,
 } from "./observation.ts";
-import type { Homeless } from "../base/field-positions.ts";
+import type { MissingFields } from "../base/field-positions.ts";
 import { messageOf } from "../testing/wire.ts";
 
-type NoPlaceFor<Lost extends string> = [Lost] extends [never]
+type ExpectNoneMissing<Missing extends string> = [Missing] extends [never]
   ? true
-  : `no protobuf field for ${Lost}`;
+  : `no protobuf field for ${Missing}`;
 
 test("every field of an observation has a corresponding protobuf field", () => {
   // If a field is missing from the proto, this line fails to compile and the error names the field.
-  const isWhole: NoPlaceFor<Homeless<Observation, WireObservation>> = true;
-  expect(isWhole).toBe(true);
+  const isComplete: ExpectNoneMissing<MissingFields<Observation, WireObservation>> = true;
+  expect(isComplete).toBe(true);
 });
 
 describe("observation round trip", () => {

@@ -10,13 +10,13 @@ export type ShownSource = "lesson" | "simulation" | "life" | "recording" | "outp
  *
  * @param isStatic true if the web UI is served as static files, with no cluster behind it.
  */
-export function shownSource(parameters: URLSearchParams, isAlone = false): ShownSource {
-  if (parameters.has("lesson") && (isAlone || !parameters.has("real"))) return "lesson";
+export function shownSource(parameters: URLSearchParams, isStatic = false): ShownSource {
+  if (parameters.has("lesson") && (isStatic || !parameters.has("real"))) return "lesson";
   if (parameters.has("simulate")) return "simulation";
   if (parameters.has("life")) return "life";
   if (parameters.has("recording")) return "recording";
   if (parameters.has("output")) return "output";
-  return isAlone ? "simulation" : "cluster";
+  return isStatic ? "simulation" : "cluster";
 }
 
 /**

@@ -23,7 +23,7 @@ export function messageOf(desc: DescMessage): Arbitrary<Record<string, unknown>>
   const fields = desc.members.map((member) => {
     if (member.kind === "field") return [member.localName, fieldOf(member)] as const;
     const cases = member.fields.map((each) =>
-      fc.record({ case: fc.constant(each.localName), value: one(each) }),
+      fc.record({ case: fc.constant(each.localName), value: valueOf(each) }),
     );
     return [member.localName, fc.oneof(...cases)] as const;
   });
@@ -31,13 +31,17 @@ export function messageOf(desc: DescMessage): Arbitrary<Record<string, unknown>>
 }
 
 function fieldOf(field: DescField): Arbitrary<unknown> {
-  if (field.fieldKind === "list") return fc.array(one(field), { maxLength: 3 });
-  if (field.fieldKind === "map") return fc.dictionary(uint32.map(String), one(field));
-  return field.proto.proto3Optional ? fc.option(one(field), { nil: undefined }) : one(field);
+  if (field.fieldKind === "list") return fc.array(valueOf(field), { maxLength: 3 });
+  if (field.fieldKind === "map") return fc.dictionary(uint32.map(String), valueOf(field));
+  return field.proto.proto3Optional
+    ? fc.option(valueOf(field), { nil: undefined })
+    : valueOf(field);
 }
 
-function one({ scalar, enum: words, message }: DescField): Arbitrary<unknown> {
+function valueOf({ scalar, enum: enumDesc, message }: DescField): Arbitrary<unknown> {
   if (scalar !== undefined) return SCALARS[scalar]!;
   if (message !== undefined) return messageOf(message);
-  return fc.constantFrom(...words.values.map((value) => value.number).filter((each) => each > 0));
+  return fc.constantFrom(
+    ...enumDesc.values.map((value) => value.number).filter((each) => each > 0),
+  );
 }
