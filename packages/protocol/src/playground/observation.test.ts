@@ -20,7 +20,7 @@ import {
   observationToWire,
   roles,
 } from "./observation.ts";
-import type { MissingFields } from "../base/field-positions.ts";
+import type { MissingFields } from "../base/field-coverage.ts";
 import { messageOf } from "../testing/wire.ts";
 
 type ExpectNoneMissing<Missing extends string> = [Missing] extends [never]

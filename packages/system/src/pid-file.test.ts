@@ -5,7 +5,7 @@ import { mkdtempSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ownerOf } from "./file-owner.ts";
+import { ownerOf } from "./pid-file.ts";
 import { fromPs, readProcess, startedMs } from "./process-table.ts";
 
 test("a PID file is owned by the process that wrote it, not by a later process that reuses the PID", async () => {
