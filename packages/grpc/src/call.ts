@@ -40,7 +40,7 @@ export interface Call<Request = unknown> {
   readonly caller: Caller;
   /** The client's deadline in milliseconds since the epoch; Infinity if it set none. */
   readonly deadlineMs: number;
-  /** True once nobody waits for a response any more. */
+  /** True once the client no longer waits for a response. */
   readonly cancelled: boolean;
   /**
    * Calls `listener` once when the call is over, however it ended, and its response holds no more

@@ -113,8 +113,8 @@ test.each([
 });
 
 test("an npx that exited before startup is detected if pnpm runs from the npx cache", () => {
-  const pnpm = { words: ["pnpm", "start"] };
-  const npx = { words: ["npm", "exec", "pnpm@12", "start"] };
+  const pnpm = { argv: ["pnpm", "start"] };
+  const npx = { argv: ["npm", "exec", "pnpm@12", "start"] };
   const fetched = "/home-of/someone/.npm/_npx/9c70/node_modules/pnpm/pnpm";
   expect(hasNpxExited([pnpm], fetched)).toBe(true);
   expect(hasNpxExited([pnpm, npx], fetched)).toBe(false);

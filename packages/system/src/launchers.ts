@@ -32,7 +32,7 @@ export function onLaunchersEnd(onExit: () => void, onReady: () => void = () => {
 }
 
 async function waitForLauncherExit(onReady: () => void): Promise<void> {
-  const launchers = (await ancestors()).filter(({ argv: words }) => isLauncher(words));
+  const launchers = (await ancestors()).filter(({ argv }) => isLauncher(argv));
   onReady();
   if (launchers.length === 0) return new Promise(() => undefined);
   if (hasNpxExited(launchers, process.env["npm_execpath"])) return;
@@ -66,11 +66,11 @@ export function isLauncher(argv: readonly string[]): boolean {
 
 /** Returns true if pnpm runs from npx's cache but the npx that started it has already exited. */
 export function hasNpxExited(
-  launchers: readonly Pick<ProcessInfo, "words">[],
+  launchers: readonly Pick<ProcessInfo, "argv">[],
   runner: string | undefined,
 ): boolean {
   if (launchers.length === 0 || runner?.includes("/_npx/") !== true) return false;
-  return !launchers.some(({ argv: words }) => words.some((arg) => /^np[mx]\b/.test(basename(arg))));
+  return !launchers.some(({ argv }) => argv.some((arg) => /^np[mx]\b/.test(basename(arg))));
 }
 
 async function areAlive(launchers: readonly ProcessInfo[]): Promise<boolean> {

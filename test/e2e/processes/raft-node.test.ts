@@ -275,7 +275,7 @@ test("a transaction that is nested too deeply is refused with how deep it may be
   for (const depth of [60, 3000]) {
     expect(await nested(depth)).toMatchObject({
       code: Status.INVALID_ARGUMENT,
-      details: expect.stringContaining("expected at most 100 messages within one another"),
+      details: expect.stringContaining("expected at most 100 levels of nested messages"),
     });
   }
 });

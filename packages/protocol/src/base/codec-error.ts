@@ -1,3 +1,5 @@
+/** The error type of all codecs in this package. */
+
 /**
  * Thrown for bytes or values that are invalid in this protocol. No part of the invalid input has
  * been used.

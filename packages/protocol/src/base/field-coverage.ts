@@ -1,4 +1,5 @@
 /** Compares our plain object types with their generated protobuf messages at compile time. */
+
 type Camel<Name extends string> = Name extends `${infer First}-${infer Rest}`
   ? `${First}${Capitalize<Camel<Rest>>}`
   : Name;

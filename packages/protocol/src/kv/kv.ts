@@ -11,11 +11,14 @@ import type { KeyValueSchema } from "../gen/mvccpb/kv_pb.ts";
 export { prefixEnd } from "@raftarium/kv";
 
 /** The identity and term of the responding node, which go into every response header. */
-export interface Answerer {
+export interface Responder {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly raftTerm: bigint;
 }
+
+/** @deprecated Use `Responder`. */
+export type Answerer = Responder;
 
 export function rangeFromWire(wire: Etcd.RangeRequest): Kv.RangeRequest | Kv.KvFailure {
   const sortOrder = SORT_ORDERS[wire.sortOrder];
@@ -125,7 +128,7 @@ const OPERAND_FIELDS = {
 
 export function rangeToWire(
   response: Kv.RangeResponse,
-  responder: Answerer,
+  responder: Responder,
 ): MessageInitShape<typeof Etcd.RangeResponseSchema> {
   return {
     header: headerToWire(response.revision, responder),
@@ -137,7 +140,7 @@ export function rangeToWire(
 
 export function putToWire(
   response: Kv.PutResponse,
-  responder: Answerer,
+  responder: Responder,
 ): MessageInitShape<typeof Etcd.PutResponseSchema> {
   const header = headerToWire(response.revision, responder);
   if (response.prevKv === null) return { header };
@@ -146,7 +149,7 @@ export function putToWire(
 
 export function deleteRangeToWire(
   response: Kv.DeleteRangeResponse,
-  responder: Answerer,
+  responder: Responder,
 ): MessageInitShape<typeof Etcd.DeleteRangeResponseSchema> {
   return {
     header: headerToWire(response.revision, responder),
@@ -157,14 +160,14 @@ export function deleteRangeToWire(
 
 export function compactToWire(
   response: Kv.CompactResponse,
-  responder: Answerer,
+  responder: Responder,
 ): MessageInitShape<typeof Etcd.CompactionResponseSchema> {
   return { header: headerToWire(response.revision, responder) };
 }
 
 export function txnToWire(
   response: Kv.TxnResponse,
-  responder: Answerer,
+  responder: Responder,
 ): MessageInitShape<typeof Etcd.TxnResponseSchema> {
   return { header: headerToWire(response.revision, responder), ...resultsOf(response) };
 }
@@ -174,7 +177,7 @@ function resultsOf({ succeeded, responses }: Kv.TxnResponse) {
 }
 
 /** As in etcd, the header of a response inside a transaction holds only the revision. */
-const NO_RESPONDER: Answerer = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
+const NO_RESPONDER: Responder = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
 
 function operationToWire(
   response: Kv.OperationResponse,
@@ -196,7 +199,7 @@ function operationToWire(
 
 export function headerToWire(
   revision: number,
-  responder: Answerer,
+  responder: Responder,
 ): MessageInitShape<typeof Etcd.ResponseHeaderSchema> {
   const { clusterId, memberId, raftTerm } = responder;
   return { clusterId, memberId, revision: BigInt(revision), raftTerm };

@@ -1,3 +1,5 @@
+/** Determines which data source a web UI URL selects. */
+
 /**
  * The data source that a web UI URL selects. The web UI starts with this source, and its server
  * uses it to decide who may embed the UI in a frame. Both use this module so that they cannot

@@ -1,6 +1,6 @@
 /** The header of every etcd response, which names the answering node. */
 import type { NodeApi, NodeId, Term } from "@raftarium/node";
-import type { Answerer } from "@raftarium/protocol/kv";
+import type { Responder } from "@raftarium/protocol/kv";
 
 /** 64-bit FNV-1a of the cluster's name, its highest bit cleared; never 0. */
 export function clusterIdOf(clusterName: string): bigint {
@@ -13,7 +13,7 @@ export function clusterIdOf(clusterName: string): bigint {
 
 export class ResponseHeaders {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus">;
-  #answerer: Answerer;
+  #answerer: Responder;
   #term: Term = 0;
 
   constructor(clusterName: string, nodeId: NodeId, node: Pick<NodeApi<unknown>, "basicStatus">) {
@@ -30,7 +30,7 @@ export class ResponseHeaders {
    *
    * @param askedId the node that the client asked; null: this one
    */
-  inTerm(term: Term, askedId: NodeId | null = null): Answerer {
+  inTerm(term: Term, askedId: NodeId | null = null): Responder {
     if (term !== this.#term) {
       this.#term = term;
       this.#answerer = { ...this.#answerer, raftTerm: BigInt(term) };
@@ -38,7 +38,7 @@ export class ResponseHeaders {
     return askedId === null ? this.#answerer : { ...this.#answerer, memberId: BigInt(askedId) };
   }
 
-  now(): Answerer {
+  now(): Responder {
     return this.inTerm(this.#node.basicStatus().term);
   }
 }

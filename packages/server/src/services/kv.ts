@@ -23,7 +23,7 @@ import type {
 import type { Pieces, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@raftarium/protocol/etcd";
-import type { Answerer } from "@raftarium/protocol/kv";
+import type { Responder } from "@raftarium/protocol/kv";
 import {
   compactFromWire,
   compactToWire,
@@ -171,7 +171,7 @@ function writeKind<I extends DescMessage, O extends DescMessage, Kind extends Kv
   kind: Kind,
   toWire: (
     response: Extract<KvResponse, { readonly kind: Kind }>,
-    answerer: Answerer,
+    answerer: Responder,
   ) => MessageInitShape<O> | Steps<Pieces>,
 ): WriteKind<I, O, KvResult> {
   return {
