@@ -3,19 +3,19 @@ import java.time.*;
 import java.util.*;
 import java.util.stream.*;
 
-/** Prints what one node of your Raft does: mvn test | npx raftarium see */
+/** Logs the events of one Raft node. Usage: mvn test | npx raftarium see */
 public class See {
     private final Object node, life = System.nanoTime();
     private Map<String, Object> last;
     private List<String> log = List.of();
 
-    /** For each start of a node. peers: how many nodes there are if they are called 0, 1, 2...; else a list of their names. */
+    /** Create one at each start of a node. peers is a list of the node names, or their count if they are 0, 1, 2... */
     public See(Object node, Object peers) {
         this.node = node;
         print("start", Map.of("peers", peers));
     }
-    /** Before each unlock(), or at the end of each synchronized method. vote: -1 for nobody; commit: how many entries are
-     *  committed; first: the index of the log's first entry, from 1. */
+    /** Call before each unlock(), or at the end of each synchronized method. vote is -1 if there is none, commit is the
+     *  number of committed entries, and first is the 1-based index of the log's first entry. */
     public void state(Object role, long term, Object vote, long commit, List<?> log, int first) {
         Map<String, Object> state = Map.of("role", role.toString(), "term", term, "vote", vote, "commit", commit, "first", first);
         List<String> now = new ArrayList<>(Collections.nCopies(first, ""));
@@ -25,7 +25,7 @@ public class See {
         boolean same = from >= Math.max(now.size(), this.log.size());
         if (same && state.equals(last)) return;
         this.log = now; last = state;
-        print("state", state, same ? Map.of() : Map.of("from", from, "log", log.subList(from - first, log.size()))); // only what differs
+        print("state", state, same ? Map.of() : Map.of("from", from, "log", log.subList(from - first, log.size()))); // print only the log suffix that changed
     }
     public void sent(Object to, Object message) { print("send", Map.of("to", to, "message", message)); }
     public void got(Object from, Object message) { print("got", Map.of("from", from, "message", message)); }

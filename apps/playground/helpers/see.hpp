@@ -1,4 +1,4 @@
-// Prints what one node of your Raft does: ./my_test | npx raftarium see
+// Logs the events of one Raft node. Usage: ./my_test | npx raftarium see
 #pragma once
 #include <algorithm>
 #include <chrono>
@@ -25,10 +25,10 @@ class See {
     std::fflush(stdout);
   }
 public:
-  // Make one whenever a node starts. Nodes are called 0, 1, 2...; peers: how many there are.
+  // Create one at each start of a node. Nodes are numbered 0, 1, 2..., and peers is their count.
   See(long node, long peers) : node(node) { print("start", json("peers", peers)); }
-  // Before each unlock. vote: -1 for nobody; commit: how many entries are committed; first: the index of entries[0], from 1;
-  // read: [](const Entry &entry) { return std::pair(entry.term, entry.command); }, with the command as a string.
+  // Call before each unlock. vote is -1 if there is none, commit counts the committed entries, first is the 1-based index of entries[0],
+  // and read is like [](const Entry &entry) { return std::pair(entry.term, entry.command); }, with the command as a string.
   template <class Log, class Read> void state(const char *role, long term, long vote, long commit, const Log &entries, Read read, size_t first = 1) {
     std::vector<std::string> now(first);
     for (const auto &entry : entries) {
@@ -39,11 +39,11 @@ public:
     while (from < std::min(now.size(), log.size()) && now[from] == log[from]) from++;
     std::string state = json("role", std::quoted(role), "term", term, "vote", vote, "commit", commit, "first", first), changed;
     for (size_t at = from; at < now.size(); at++) changed += (at > from ? "," : "") + now[at];
-    if (from < std::max(now.size(), log.size())) changed = json("from", from, "log", "[" + changed + "]"); // from there on, it is another
+    if (from < std::max(now.size(), log.size())) changed = json("from", from, "log", "[" + changed + "]"); // print only the log suffix that changed
     if (changed + state != last) print("state", state + changed);
     last = state, log = now;
   }
-  // A message by its fields: see.sent(1, "term", args.term, "candidateId", args.candidateId, "lastLogIndex", args.lastLogIndex)
+  // Pass a message as field names and values: see.sent(1, "term", args.term, "candidateId", args.candidateId, "lastLogIndex", args.lastLogIndex)
   template <class... Fields> void sent(long to, const Fields &...all) const { print("send", json("to", to, "message", "{" + json(all...).substr(1) + "}")); }
   template <class... Fields> void got(long from, const Fields &...all) const { print("got", json("from", from, "message", "{" + json(all...).substr(1) + "}")); }
 };

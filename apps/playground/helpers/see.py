@@ -1,11 +1,11 @@
-"""Prints what one node of your Raft does: python my_test.py | npx raftarium see"""
+"""Logs the events of one Raft node. Usage: python my_test.py | npx raftarium see"""
 import json
 import sys
 import time
 
 
 class See:
-    """Make one whenever a node starts. peers: how many nodes there are if they are called 0, 1, 2...; else their names."""
+    """Create one at each start of a node. peers is the node names, or their count if they are 0, 1, 2..."""
 
     def __init__(self, node, peers):
         self.node, self.life = node, time.time_ns() // 1000
@@ -13,13 +13,13 @@ class See:
         self._print("start", peers=peers)
 
     def state(self, role, term, vote, commit, log, first=1):
-        """Before each lock.release(); without a lock, at the end of each handler, timer and reply.
-        vote: None for nobody; commit: how many entries are committed; first: the index of log[0], from 1."""
+        """Call before each lock.release(), or without a lock, at the end of each handler, timer and reply.
+        vote is None if there is none, commit counts the committed entries, and first is the 1-based index of log[0]."""
         last, now, same = (str(role), term, vote, commit, first), [None] * first + list(log), first
         while same < min(len(now), len(self.log)) and now[same] == self.log[same]:
             same += 1
         changed = {}
-        if same < max(len(now), len(self.log)):  # from here on, the log is another
+        if same < max(len(now), len(self.log)):  # print only the log suffix that changed
             changed = {"from": same, "log": now[same:]}
         if changed or last != self.last:
             self.last, self.log = last, now

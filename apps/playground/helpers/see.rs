@@ -1,8 +1,8 @@
-//! Prints what one node of your Raft does: cargo test -- --nocapture | npx raftarium see
+//! Logs the events of one Raft node. Usage: cargo test -- --nocapture | npx raftarium see
 use std::fmt::{Debug, Display};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// A message: fields!(term: args.term, candidate_id: args.candidate_id, entries: args.entries.len())
+/// Formats a message: fields!(term: args.term, candidate_id: args.candidate_id, entries: args.entries.len())
 #[macro_export]
 macro_rules! fields {
     ($($name:ident: $value:expr),* $(,)?) => { [$(format!("\"{}\":{}", stringify!($name), $value)),*].join(",") };
@@ -15,14 +15,14 @@ fn now_us() -> u128 {
 }
 
 impl See {
-    /// Make one whenever a node starts. Nodes are called 0, 1, 2...; peers: how many there are.
+    /// Create one at each start of a node. Nodes are numbered 0, 1, 2..., and peers is their count.
     pub fn new(node: usize, peers: usize) -> See {
         let see = See { node, life: now_us(), last: String::new(), log: Vec::new() };
         see.print("start", format!("\"peers\":{peers}"));
         see
     }
-    /// Before the lock's guard is dropped. vote: -1 for nobody; commit: how many entries are committed; log: the term and
-    /// the command of each entry; first: the index of the first, from 1.
+    /// Call before dropping the lock's guard. vote is -1 if there is none, commit counts the committed entries, log yields
+    /// each entry's term and command, and first is the 1-based index of the first entry.
     pub fn state<C: Display>(&mut self, role: impl Debug, term: u64, vote: i64, commit: usize, log: impl Iterator<Item = (u64, C)>, first: usize) {
         let mut state = format!("\"role\":\"{role:?}\",\"term\":{term},\"vote\":{vote},\"commit\":{commit},\"first\":{first}");
         let plain = |command: C| command.to_string().replace('\\', "\\\\").replace('"', "\\\"").replace(char::is_control, " ");
@@ -30,7 +30,7 @@ impl See {
         let now: Vec<String> = std::iter::repeat(String::new()).take(first).chain(entries).collect();
         let from = (first..now.len()).find(|&at| self.log.get(at) != Some(&now[at])).unwrap_or(now.len());
         let last = state.clone();
-        if from < now.len().max(self.log.len()) { // from here on, the log is another
+        if from < now.len().max(self.log.len()) { // print only the log suffix that changed
             state += &format!(",\"from\":{from},\"log\":[{}]", now[from..].join(","));
         } else if last == self.last { return; }
         (self.last, self.log) = (last, now);

@@ -1,4 +1,4 @@
-/** `pnpm attach`: the page on nodes that run already; it is built from its sources if they are newer. */
+/** Entry point of `pnpm attach`, which serves the web UI for nodes that are already running. */
 import { fileURLToPath } from "node:url";
 import { keepCompiled } from "@raftarium/system";
 

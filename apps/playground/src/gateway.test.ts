@@ -1,3 +1,4 @@
+/** Tests the gateway's token check, TLS and keep-alive timeout. */
 import { once } from "node:events";
 import { mkdtempSync, readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
@@ -10,7 +11,7 @@ import { CertificateFiles } from "@raftarium/grpc/tls";
 import { expect, onTestFinished, test } from "vitest";
 import { listenGateway } from "./gateway.ts";
 
-/** The status that a request for a WebSocket is answered with. */
+/** Sends a WebSocket upgrade request and returns the response's status code. */
 function upgrade(port: number, headers: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, "127.0.0.1");
@@ -18,26 +19,26 @@ function upgrade(port: number, headers: readonly string[]): Promise<string> {
       socket.destroy();
       resolve(String(data).split(" ")[1] ?? "");
     });
-    const asked = [`Host: localhost:${port}`, "Connection: Upgrade", "Upgrade: websocket"];
-    socket.write(`GET /any HTTP/1.1\r\n${[...asked, ...headers].join("\r\n")}\r\n\r\n`);
+    const upgradeHeaders = [`Host: localhost:${port}`, "Connection: Upgrade", "Upgrade: websocket"];
+    socket.write(`GET /any HTTP/1.1\r\n${[...upgradeHeaders, ...headers].join("\r\n")}\r\n\r\n`);
   });
 }
 
-test("where other machines reach it, calls and sockets need the token", async () => {
+test("a gateway that listens beyond loopback requires the token for requests and WebSockets", async () => {
   const gateway = await listenGateway(0, [], "0.0.0.0");
   onTestFinished(() => gateway.close());
   const { port, token } = gateway;
   const authorization = `Bearer ${token?.text}`;
   const url = `http://127.0.0.1:${port}/`;
   expect((await fetch(url)).status).toBe(403);
-  // It is only starting; but it answers, and has a browser come again.
+  // The gateway is still starting, so it tells the browser to reload.
   const early = await fetch(url, { headers: { authorization } });
   expect([early.status, early.headers.get("refresh")]).toEqual([503, "1"]);
   expect(await upgrade(port, [])).toBe("403");
   expect(await upgrade(port, [`Authorization: ${authorization}`])).toBe("404");
 });
 
-test("with a certificate it speaks https, and its own page's origin is that", async () => {
+test("a gateway with a certificate serves HTTPS and accepts only its https origin", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-gateway-"));
   const authority = createAuthority(directory);
   const certificate = new CertificateFiles(authority.node("page"));
@@ -53,14 +54,14 @@ test("with a certificate it speaks https, and its own page's origin is that", as
   expect(await statusFor(own.replace("https", "http"))).toBe(403);
 });
 
-test("on this machine alone there is none", async () => {
+test("a gateway on loopback requires no token", async () => {
   const gateway = await listenGateway(0);
   onTestFinished(() => gateway.close());
   expect(gateway.token).toBeNull();
   expect((await fetch(`http://127.0.0.1:${gateway.port}/`)).status).toBe(503);
 });
 
-test("an idle connection is ended by whoever uses it, proxies included, and not by us", async () => {
+test("the gateway's keep-alive timeout is over a minute, so clients and proxies close first", async () => {
   const gateway = await listenGateway(0);
   onTestFinished(() => gateway.close());
   const { headers } = await fetch(`http://127.0.0.1:${gateway.port}/`);

@@ -1,13 +1,13 @@
 /**
- * The playground: a supervised cluster of real processes, and the page that shows and breaks it.
- * `pnpm dev` and `pnpm start` run this; `--help` lists the flags.
+ * Entry point of `pnpm start` and `pnpm dev`, which run a supervised cluster of real processes and
+ * serve the web UI for it.
  */
 import { fileURLToPath } from "node:url";
 import { keepCompiled } from "@raftarium/system";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 
-// The nodes, processes of ours, share it.
+// The node processes inherit the compile cache.
 process.env["NODE_COMPILE_CACHE"] = keepCompiled();
 
 const [{ run }, { checkoutParts }, { addBugOption }] = await Promise.all([

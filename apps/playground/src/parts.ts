@@ -1,28 +1,32 @@
-import type { Page } from "./gateway.ts";
+/** Types for the assets that a playground needs: the node program and the web UI. */
+import type { WebUi } from "./gateway.ts";
 import type { PlaygroundOptions } from "./base/options.ts";
 
-/** What a playground starts and serves: a checkout builds it, an installed package has it. */
-export interface Parts {
-  /** Where data goes without --data-dir. */
+/**
+ * The programs that a playground runs and serves. A checkout builds them, and the npm package ships
+ * them.
+ */
+export interface Assets {
+  /** The parent directory for node data if --data-dir is not given. */
   readonly freshDir: string;
-  /** Gives the path of the node's program. */
+  /** Returns the path of the node program. */
   readonly nodeProgram: () => Promise<string>;
-  /** One node runs another program, which has a known bug. Left out: none does. */
+  /** Builds a program with a known bug for one node to run. Omitted unless --bug is given. */
   readonly buggyNode?: () => Promise<BuggyNode>;
-  /** @param port of the gateway that will serve it. */
-  readonly page: (port: number) => Promise<Page>;
+  /** Returns the web UI, given the port of the gateway that will serve it. */
+  readonly page: (port: number) => Promise<WebUi>;
 }
 
 export interface BuggyNode {
   readonly nodeId: number;
-  /** The bug in a sentence. */
+  /** A one-sentence description of the bug. */
   readonly bug: string;
   readonly program: string;
 }
 
-export interface PartsOptions extends PlaygroundOptions {
-  /** Reports problems that a person should know of, though nothing else fails. */
+export interface StartOptions extends PlaygroundOptions {
+  /** Reports a non-fatal problem to the user. */
   readonly report: (text: string) => void;
 }
 
-export type PartsOf = (options: PartsOptions) => Parts;
+export type AssetsFactory = (options: StartOptions) => Assets;

@@ -1,43 +1,43 @@
-/** From the command line to a running playground, and to its end. */
+/** Runs a playground from command-line arguments, and shuts it down on a signal. */
 import { ConnectError } from "@connectrpc/connect";
 import { CommanderError } from "commander";
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { parseAttachOptions } from "./attached/options.ts";
 import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
-import { isEverywhere } from "./http/page-address.ts";
-import type { PartsOf } from "./parts.ts";
+import { isWildcard } from "./http/page-address.ts";
+import type { AssetsFactory } from "./parts.ts";
 import { startPlayground } from "./playground.ts";
 
-/** Any end takes at most 3 s. */
-const END_MS_MAX = 2_900;
+/** Forces an exit, so that shutdown never takes more than 3 s. */
+const SHUTDOWN_MS_MAX = 2_900;
 
 /**
- * Runs a playground until a signal ends this process. Says on standard output when it is ready,
- * and on standard error what keeps it from that; then the exit code is 1.
+ * Runs a playground until the process receives a signal. Prints the URL on stdout when ready. If
+ * startup fails, prints the error on stderr and exits with code 1.
  *
- * @param extend adds options that there are only here.
- * @returns once it is ready: where its nodes keep what they write.
+ * @param extend adds command-line options that are specific to the caller.
+ * @returns the directory with the nodes' data, once the playground is ready.
  */
 export function run(
   args: readonly string[],
-  partsOf: PartsOf,
+  createAssets: AssetsFactory,
   extend?: Parameters<typeof parseOptions>[1],
 ): Promise<string> {
-  return runWith(() => parseOptions(args, extend), partsOf);
+  return runWith(() => parseOptions(args, extend), createAssets);
 }
 
-/** The same on nodes that run already: `raftarium attach`. */
-export function runAttached(args: readonly string[], partsOf: PartsOf): Promise<string> {
-  return runWith(() => parseAttachOptions(args), partsOf);
+/** Like `run`, but attaches to nodes that are already running (`raftarium attach`). */
+export function runAttached(args: readonly string[], createAssets: AssetsFactory): Promise<string> {
+  return runWith(() => parseAttachOptions(args), createAssets);
 }
 
 async function runWith(
   parse: () => PlaygroundOptions | Promise<PlaygroundOptions>,
-  partsOf: PartsOf,
+  createAssets: AssetsFactory,
 ): Promise<string> {
   outliveOutput();
   try {
-    return await start(await parse(), partsOf);
+    return await start(await parse(), createAssets);
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode);
     say(process.stderr, ConnectError.from(error).rawMessage);
@@ -47,32 +47,35 @@ async function runWith(
 
 const report = (text: string): void => say(process.stderr, text);
 
-async function start(options: PlaygroundOptions, partsOf: PartsOf): Promise<string> {
-  const started = startPlayground({ ...options, report }, partsOf);
-  let ending = false;
+async function start(options: PlaygroundOptions, createAssets: AssetsFactory): Promise<string> {
+  const started = startPlayground({ ...options, report }, createAssets);
+  let shuttingDown = false;
 
-  const end = async () => {
-    if (ending) return;
-    ending = true;
-    setTimeout(() => process.exit(0), END_MS_MAX).unref();
+  const shutDown = async () => {
+    if (shuttingDown) return;
+    shuttingDown = true;
+    setTimeout(() => process.exit(0), SHUTDOWN_MS_MAX).unref();
     await started.then(
       (playground) => playground.close(),
       () => {},
     );
     process.exit(0);
   };
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => void end());
-  // SIGHUP: the terminal was closed.
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => void shutDown());
+  // SIGHUP means that the terminal was closed.
   process.on("SIGHUP", () => {
-    if (!options.keepRunning) void end();
+    if (!options.keepRunning) void shutDown();
   });
-  if (!options.keepRunning) onLaunchersEnd(() => void end());
+  if (!options.keepRunning) onLaunchersEnd(() => void shutDown());
 
   const playground = await started;
   await playground.ready;
-  if (!ending) say(process.stdout, `Raftarium is ready at ${playground.address}`);
-  if (!ending && isEverywhere(options.listen)) {
-    say(process.stdout, "From other machines: the same, with this one's IP address for localhost");
+  if (!shuttingDown) say(process.stdout, `Raftarium is ready at ${playground.address}`);
+  if (!shuttingDown && isWildcard(options.listen)) {
+    say(
+      process.stdout,
+      "From other hosts, use the same URL with this host's IP address in place of localhost",
+    );
   }
   return playground.directory;
 }

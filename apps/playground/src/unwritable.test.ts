@@ -1,4 +1,4 @@
-/** A checkout in which the user may not write, as one that was installed for everybody. */
+/** Tests a read-only checkout, such as one that was installed system-wide. */
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ beforeAll(() => {
   checkout = mkdtempSync(join(tmpdir(), "raftarium-unwritable-"));
   mkdirSync(join(checkout, "app/dist"), { recursive: true });
   for (const path of ["app/dist", "app", ""]) chmodSync(join(checkout, path), 0o555);
-  // No mode keeps root out.
+  // Root ignores file permissions, so switch to an unprivileged user.
   if (isRoot) process.seteuid?.(65_534);
 });
 
@@ -22,7 +22,7 @@ afterAll(() => {
   for (const path of ["", "app", "app/dist"]) chmodSync(join(checkout, path), 0o755);
 });
 
-test("what is built goes among the data instead, if there is a place for them", () => {
+test("build output goes to the data directory, if there is one, when the checkout is read-only", () => {
   const dist = join(checkout, "app/dist");
   expect(buildDirectory(dist, "/data")).toBe("/data/built/dist");
   expect(buildDirectory(join(checkout, "app/new/page"), "/data")).toBe("/data/built/page");
@@ -33,16 +33,14 @@ test("what is built goes among the data instead, if there is a place for them", 
 });
 
 test.each([
-  [null, "name one with --data-dir"],
-  ["data", "name another with --data-dir"],
+  [null, "choose one with --data-dir"],
+  ["data", "choose another with --data-dir"],
 ])(
-  "with --data-dir %s the nodes' data find no place, and it is said what helps",
+  "an unwritable data directory (--data-dir %s) is reported with a remedy",
   async (name, advice) => {
     const options = { nodes: 1, leaseReads: false, prefer: null, port: 0, anyPorts: true };
     const dataDir = name === null ? null : join(checkout, name);
     const prepared = prepareClusterDirectory({ ...options, dataDir, freshDir: checkout });
-    await expect(prepared).rejects.toThrow(
-      `expected a directory that this user may write in, got EACCES; ${advice}`,
-    );
+    await expect(prepared).rejects.toThrow(`expected a writable directory, got EACCES; ${advice}`);
   },
 );

@@ -1,4 +1,6 @@
-/** `raftarium agent`: from its files to running nodes, and to their end. */
+/**
+ * Implements `raftarium agent`, which starts nodes from configuration files and supervises them.
+ */
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
@@ -8,12 +10,15 @@ import { parseAgentOptions, type AgentOptions } from "./options.ts";
 import { serve } from "./server.ts";
 
 const EXIT_USAGE = 64;
-/** As container/kubernetes.yaml has it: a small computer may read a large directory for a while. */
+/**
+ * The startup timeout, as in container/kubernetes.yaml. A slow host can take minutes to load a
+ * large data directory.
+ */
 const START_MS_MAX = 300_000;
-/** As in docs/configuration.md, Memory. */
+/** Node.js flags for a node process. See "Memory" in docs/configuration.md. */
 const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalWarning"];
 
-/** @param program of a node. Runs until a signal ends it. */
+/** Runs the agent until it receives a signal. `program` is the path of the node program. */
 export async function agent(args: readonly string[], program: string): Promise<void> {
   outliveOutput();
   try {
@@ -27,43 +32,43 @@ export async function agent(args: readonly string[], program: string): Promise<v
 
 async function start(options: AgentOptions, program: string): Promise<void> {
   const { host, port, tls } = options;
-  const specs = options.files.map((file) => specOf(file, program));
-  const supervisor = createSupervisor({ onChange: print, startMsMax: START_MS_MAX });
+  const specs = options.files.map((file) => nodeSpecOf(file, program));
+  const supervisor = createSupervisor({ onChange: printHealth, startMsMax: START_MS_MAX });
   for (const spec of specs) supervisor.add(spec);
-  const served = await serve(supervisor, options);
-  // The nodes report to a page where we are.
+  const listener = await serve(supervisor, options);
+  // The nodes inherit this variable and report the agent's scheme and port to `raftarium attach`.
   process.env[AGENT_VARIABLE] = `${tls === null ? "http" : "https"}:${port}`;
 
-  let ending = false;
-  const end = async (): Promise<void> => {
-    if (ending) return;
-    ending = true;
+  let shuttingDown = false;
+  const shutDown = async (): Promise<void> => {
+    if (shuttingDown) return;
+    shuttingDown = true;
     const running = supervisor.views().filter(({ pid }) => pid !== 0);
-    // They hand leadership over.
+    // Stop the nodes gracefully, so that a leader transfers its leadership.
     await Promise.allSettled(running.map(({ nodeId }) => supervisor.stop(nodeId)));
-    await Promise.all([supervisor.close(), served.close()]);
+    await Promise.all([supervisor.close(), listener.close()]);
     process.exit(0);
   };
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
-    process.on(signal, () => void end());
-  onLaunchersEnd(() => void end());
+    process.on(signal, () => void shutDown());
+  onLaunchersEnd(() => void shutDown());
 
   await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
   say(process.stdout, `The agent is ready at ${host}:${port}`);
 }
 
-function print({ nodeId, health, pid, cause, lastWords }: ProcessView): void {
-  const more = [pid === 0 ? "" : `pid ${pid}`, cause, lastWords].filter((words) => words !== "");
-  say(process.stdout, `node ${nodeId}: ${[health, ...more].join(", ")}`);
+function printHealth({ nodeId, health, pid, cause, lastWords }: ProcessView): void {
+  const details = [pid === 0 ? "" : `pid ${pid}`, cause, lastWords].filter((detail) => detail !== "");
+  say(process.stdout, `node ${nodeId}: ${[health, ...details].join(", ")}`);
 }
 
-function specOf(file: string, program: string): NodeSpec {
+function nodeSpecOf(file: string, program: string): NodeSpec {
   const { config } = loadConfig(file);
   return {
     nodeId: config.id,
     address: config.listen,
     command: process.execPath,
-    // What started us is ours to watch.
+    // The agent monitors the parent terminal or runner, so the node must not.
     args: [...NODE_FLAGS, program, "--config", file, "--keep-running"],
     logFile: `${config.dataDir}.log`,
   };

@@ -1,8 +1,8 @@
-/** `pnpm agent`. */
+/** Entry point of `pnpm agent`. */
 import { fileURLToPath } from "node:url";
 import { keepCompiled } from "@raftarium/system";
 
-// The nodes, processes of ours, share it.
+// The node processes inherit the compile cache.
 process.env["NODE_COMPILE_CACHE"] = keepCompiled();
 const { agent } = await import("./agent.ts");
 await agent(

@@ -1,4 +1,4 @@
-/** The agent's port: PlaygroundService, as far as it is about processes. */
+/** The agent's HTTP server, which implements the process control RPCs of PlaygroundService. */
 import { createServer as createPlainServer, type IncomingMessage } from "node:http";
 import { createServer as createTlsServer, type Server } from "node:https";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
@@ -8,28 +8,29 @@ import { PlaygroundService } from "@raftarium/protocol/playground";
 import { CertificateFiles, type TlsFiles } from "@raftarium/grpc/tls";
 import type { Supervisor } from "@raftarium/supervisor";
 import { TCP_KEEP_ALIVE } from "@raftarium/server/net/port";
-import { refusal } from "../http/origin-guard.ts";
-import { listenOnAddress, type Listening } from "../http/localhost.ts";
-import { explainErrors } from "../base/errors.ts";
+import { checkOrigin } from "../http/origin-guard.ts";
+import { listenOnAddress, type Listener } from "../http/localhost.ts";
+import { mapErrorCodes } from "../base/errors.ts";
 import { createToken } from "../http/token.ts";
 import type { AgentOptions } from "./options.ts";
 
-/** Rejects with a sentence if the port can't be had. */
+/** Starts the agent's server. Rejects if the port is unavailable. */
 export function serve(
   supervisor: Supervisor,
   { host, port, token, tls }: AgentOptions,
-): Promise<Listening> {
+): Promise<Listener> {
   const server = tls === null ? createPlainServer(TCP_KEEP_ALIVE) : createRenewingServer(tls);
-  const known = token === null ? null : createToken(tls !== null, token);
+  const accessToken = token === null ? null : createToken(tls !== null, token);
   const handle = connectNodeAdapter({
-    routes: (router) => router.service(PlaygroundService, processesOf(supervisor)),
-    interceptors: [explainErrors],
+    routes: (router) => router.service(PlaygroundService, processHandlers(supervisor)),
+    interceptors: [mapErrorCodes],
     grpc: false,
   });
   server.on("request", (request: IncomingMessage, response) => {
     const { headers } = request;
-    // No page of somebody else's has the token; without one it must not reach this machine.
-    const reason = known === null ? refusal(headers, port) : known.refusal(headers);
+    // A third-party web page cannot know the token. Without a token, the origin check keeps such
+    // pages out.
+    const reason = accessToken === null ? checkOrigin(headers, port) : accessToken.check(headers);
     if (reason === null) return handle(request, response);
     response.writeHead(403, { "content-type": "text/plain; charset=utf-8" });
     response.end(`${reason}\n`);
@@ -48,14 +49,14 @@ function createRenewingServer(files: TlsFiles): Server {
   return server;
 }
 
-const onNode =
-  (act: (nodeId: number) => unknown) =>
+const nodeHandler =
+  (operation: (nodeId: number) => unknown) =>
   async ({ nodeId }: { readonly nodeId: bigint }): Promise<Record<string, never>> => {
-    await act(Number(nodeId));
+    await operation(Number(nodeId));
     return {};
   };
 
-function processesOf(supervisor: Supervisor) {
+function processHandlers(supervisor: Supervisor) {
   return {
     getCluster: () => ({
       nodes: supervisor.views().map(({ nodeId, address, pid, incarnation, health }) => ({
@@ -66,10 +67,10 @@ function processesOf(supervisor: Supervisor) {
         health: healths.toWire(health),
       })),
     }),
-    crashNode: onNode((nodeId) => supervisor.crash(nodeId)),
-    restartNode: onNode((nodeId) => supervisor.start(nodeId)),
-    pauseNode: onNode((nodeId) => supervisor.pause(nodeId)),
-    resumeNode: onNode((nodeId) => supervisor.resume(nodeId)),
-    stopNode: onNode((nodeId) => supervisor.stop(nodeId)),
+    crashNode: nodeHandler((nodeId) => supervisor.crash(nodeId)),
+    restartNode: nodeHandler((nodeId) => supervisor.start(nodeId)),
+    pauseNode: nodeHandler((nodeId) => supervisor.pause(nodeId)),
+    resumeNode: nodeHandler((nodeId) => supervisor.resume(nodeId)),
+    stopNode: nodeHandler((nodeId) => supervisor.stop(nodeId)),
   };
 }

@@ -1,22 +1,24 @@
-/** The agent of a machine (`raftarium agent`), which has a hand on the processes that it started. */
+/**
+ * Client for a host's agent (`raftarium agent`), which controls the node processes that it started.
+ */
 import { ConnectError, createClient, type Client, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import type { Health } from "@raftarium/observer";
 import { healths } from "@raftarium/protocol";
 import { readCertificates } from "@raftarium/system/bounded-files";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { failed } from "../base/errors.ts";
-import type { HandAction } from "./hand-commands.ts";
+import { unavailable } from "../base/errors.ts";
+import type { ProcessAction } from "./hand-commands.ts";
 
-export interface AgentAccess {
+export interface AgentCredentials {
   readonly agentToken?: string | undefined;
-  /** The CA that signed its certificate. */
+  /** The path of the CA certificate that signed the agent's certificate. */
   readonly cacert?: string | undefined;
 }
 
-/** Ending may take 3 s, and a start a while. */
-const ACT_MS_MAX = 60_000;
-const LOOK_MS_MAX = 2_000;
+/** The timeout of a process action. Stopping a node can take 3 s, and starting one much longer. */
+const ACTION_MS_MAX = 60_000;
+const PROBE_MS_MAX = 2_000;
 
 const CALLS = {
   start: "restartNode",
@@ -24,49 +26,60 @@ const CALLS = {
   pause: "pauseNode",
   resume: "resumeNode",
   stop: "stopNode",
-} as const satisfies Record<HandAction, keyof Client<typeof PlaygroundService>>;
+} as const satisfies Record<ProcessAction, keyof Client<typeof PlaygroundService>>;
 
-export interface AgentLink {
-  act(action: HandAction, nodeId: number): Promise<void>;
-  /** How the agent finds the process; undefined: it gives no answer. */
+export interface AgentClient {
+  perform(action: ProcessAction, nodeId: number): Promise<void>;
+  /**
+   * Returns the health of a process according to the agent, or undefined if the agent does not
+   * respond.
+   */
   healthOf(nodeId: number): Promise<Health | undefined>;
 }
 
 /**
- * @param place as a node reports it: `https:7090`
- * @param address of that node, whose machine is the agent's, too
+ * Creates a client for the agent that started a node.
+ *
+ * @param endpoint the agent's scheme and port as the node reports them, such as `https:7090`.
+ * @param address the node's address. The agent runs on the same host.
  */
-export function linkToAgent(place: string, address: string, access: AgentAccess): AgentLink {
-  const [scheme = "", port = ""] = place.split(":");
+export function createAgentClient(
+  endpoint: string,
+  address: string,
+  access: AgentCredentials,
+): AgentClient {
+  const [scheme = "", port = ""] = endpoint.split(":");
   const baseUrl = `${scheme}://${address.slice(0, address.lastIndexOf(":"))}:${port}`;
   const { agentToken, cacert } = access;
-  const showToken: Interceptor = (next) => (request) => {
-    // Never without TLS, by which it is certain who gets it, but to this machine itself.
+  const addToken: Interceptor = (next) => (request) => {
+    // This interceptor is installed only with TLS, which authenticates the recipient of the token.
     if (agentToken !== undefined) request.header.set("authorization", `Bearer ${agentToken}`);
     return next(request);
   };
   const transport = createConnectTransport({
     baseUrl,
     httpVersion: "1.1",
-    interceptors: scheme === "https" ? [showToken] : [],
+    interceptors: scheme === "https" ? [addToken] : [],
     nodeOptions: { agent: false, ...(cacert !== undefined && { ca: readCertificates(cacert) }) },
   });
   const agent = createClient(PlaygroundService, transport);
   return {
-    async act(action, nodeId) {
+    async perform(action, nodeId) {
       const request = { nodeId: BigInt(nodeId) };
       try {
-        await agent[CALLS[action]](request, { timeoutMs: ACT_MS_MAX });
+        await agent[CALLS[action]](request, { timeoutMs: ACTION_MS_MAX });
       } catch (error) {
         const { rawMessage } = ConnectError.from(error);
-        throw failed(`cannot ${action} node ${nodeId} by the agent at ${baseUrl}: ${rawMessage}`);
+        throw unavailable(
+          `cannot ${action} node ${nodeId} through the agent at ${baseUrl}: ${rawMessage}`,
+        );
       }
     },
     async healthOf(nodeId) {
-      const look = agent.getCluster({}, { timeoutMs: LOOK_MS_MAX });
-      const { nodes } = await look.catch(() => ({ nodes: [] }));
-      const found = nodes.find(({ id }) => id === BigInt(nodeId));
-      return found && (healths.fromWire(found.health) ?? undefined);
+      const response = agent.getCluster({}, { timeoutMs: PROBE_MS_MAX });
+      const { nodes } = await response.catch(() => ({ nodes: [] }));
+      const node = nodes.find(({ id }) => id === BigInt(nodeId));
+      return node && (healths.fromWire(node.health) ?? undefined);
     },
   };
 }

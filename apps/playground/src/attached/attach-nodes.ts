@@ -1,6 +1,6 @@
 /**
- * Nodes that run already, here or on other machines: found from any one of them, and watched as those that
- * the playground starts itself.
+ * Attaches to a running cluster, local or remote. Discovers all members from any one address and
+ * observes them like the nodes that the playground starts itself.
  */
 import { createClient } from "@connectrpc/connect";
 import { bestInformed, leaderOf, nodeById, type ClusterNode } from "@raftarium/observer";
@@ -12,31 +12,34 @@ import { createMemberChanges } from "../local/member-changes.ts";
 import type { MergeOptions } from "../observations/merge.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { AttachOptions } from "../base/options.ts";
-import type { ShownNodes } from "../local/own-nodes.ts";
-import { notNow } from "../base/errors.ts";
+import type { NodeSet } from "../local/own-nodes.ts";
+import { failedPrecondition } from "../base/errors.ts";
 import { AttachedProcesses } from "./attached-processes.ts";
 import { UserLogin } from "./user-login.ts";
-import { Watching } from "./watching.ts";
+import { NodeMonitor } from "./watching.ts";
 
-/** Packets that were lost are sent again after 200 ms and more. */
+/**
+ * Merge settings for remote nodes. The window is longer because TCP retransmits after 200 ms or
+ * more.
+ */
 export const ATTACHED_MERGE: MergeOptions = { windowUs: 150_000, waitUsMax: 500_000 };
 
-const MEMBERS_MS = 1_000;
-/** The page opens without those that can't be reached. */
-const ALL_MS_MAX = 3_000;
+const MEMBERSHIP_POLL_MS = 1_000;
+/** How long startup waits for all members. The web UI then opens without the unreachable ones. */
+const DISCOVERY_MS_MAX = 3_000;
 
 interface AttachNodesOptions extends AttachOptions {
   readonly stream: ObservationStream;
   readonly report: (text: string) => void;
 }
 
-export function attachNodes({ addresses, stream, ...options }: AttachNodesOptions): ShownNodes {
-  const ending = new AbortController();
+export function attachNodes({ addresses, stream, ...options }: AttachNodesOptions): NodeSet {
+  const shutdown = new AbortController();
   let processes!: AttachedProcesses;
   const { token, user, cacert, cert, key } = options;
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key };
-  const watching = new Watching({
+  const monitor = new NodeMonitor({
     access: {
       token,
       login: user && new UserLogin(user),
@@ -54,92 +57,97 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
     leaseReads: false,
     attached: {
       processes: (onChange) => (processes = new AttachedProcesses(onChange, options)),
-      wayTo: (nodeId) => watching.wayTo(nodeId),
-      requireControl(what, nodeIds) {
-        if (watching.isEtcd) throw notNow(`cannot ${what}: etcd has no way to do that`);
-        processes.requireControl(what, nodeIds);
+      linkOptionsOf: (nodeId) => monitor.linkOptionsOf(nodeId),
+      requireControl(operation, nodeIds) {
+        if (monitor.isEtcd)
+          throw failedPrecondition(`cannot ${operation}: etcd does not support this`);
+        processes.requireControl(operation, nodeIds);
       },
     },
   });
   const known = stream.when((view) => view.nodes.some((node) => node.known));
 
-  /** Those who join are found, and those who were removed and ended are forgotten. */
+  /** Polls the membership, to discover new members and to forget removed ones that have stopped. */
   async function followMembers(): Promise<void> {
-    while (!ending.signal.aborted) {
+    while (!shutdown.signal.aborted) {
       const leader = leaderOf(stream.view());
       const memberIds = membersOf(leader ?? bestInformed(stream.view()));
-      if (!watching.isEtcd && memberIds.some((nodeId) => !processes.has(nodeId))) {
-        const found = await addressesIn(cluster).catch(() => []);
-        for (const { nodeId, address } of found) {
-          if (!processes.has(nodeId)) watching.watch(address, nodeId);
+      if (!monitor.isEtcd && memberIds.some((nodeId) => !processes.has(nodeId))) {
+        const members = await listPeerAddresses(cluster).catch(() => []);
+        for (const { nodeId, address } of members) {
+          if (!processes.has(nodeId)) monitor.addTarget(address, nodeId);
         }
       }
       for (const { nodeId, health } of leader === undefined ? [] : processes.views()) {
         if (!memberIds.includes(nodeId) && health !== "running") await cluster.remove(nodeId);
       }
-      await sleep(MEMBERS_MS);
+      await sleep(MEMBERSHIP_POLL_MS);
     }
   }
 
   return {
     cluster,
     known,
-    membership: membershipFromAfar(cluster, ending.signal, () => watching.isEtcd),
+    membership: attachedMembership(cluster, shutdown.signal, () => monitor.isEtcd),
     directory: {
       name: "",
       dataDirOf() {
-        throw notNow("cannot copy the cluster: its disks are on other machines");
+        throw failedPrecondition(
+          "cannot copy the cluster: the disks of attached nodes are not accessible",
+        );
       },
     },
-    async begin() {
+    async start() {
       cluster.announce();
-      for (const address of addresses) watching.watch(address);
+      for (const address of addresses) monitor.addTarget(address);
       await known;
       void followMembers();
       const all = stream.when((view) =>
         membersOf(bestInformed(view)).every((nodeId) => nodeById(view, nodeId)?.known === true),
       );
-      await Promise.race([all, sleep(ALL_MS_MAX)]);
+      await Promise.race([all, sleep(DISCOVERY_MS_MAX)]);
     },
     async close() {
-      ending.abort();
-      watching.close();
+      shutdown.abort();
+      monitor.close();
       await cluster.close();
     },
   };
 }
 
-function membershipFromAfar(
+function attachedMembership(
   cluster: Cluster,
-  ending: AbortSignal,
+  shutdown: AbortSignal,
   isEtcd: () => boolean,
-): ShownNodes["membership"] {
-  const changes = createMemberChanges(cluster, ending);
+): NodeSet["membership"] {
+  const changes = createMemberChanges(cluster, shutdown);
   return {
     add: async () => {
-      throw notNow(
-        "cannot add a node from here: it needs a machine. There, write its file with join: true, " +
-          "add it (raftarium client member add HOST:PORT --learner) and start it; the page finds it",
+      throw failedPrecondition(
+        "cannot add a node to an attached cluster from here. On its host, write a configuration file with join: true, " +
+          "add it (raftarium client member add HOST:PORT --learner) and start it; it is then discovered automatically",
       );
     },
     wipe: async (nodeId) => {
-      throw notNow(
-        `cannot wipe node ${nodeId} from here: its disk is on another machine. Remove it from the ` +
-          "cluster, end it there, delete its data directory, and let it join under a new id",
+      throw failedPrecondition(
+        `cannot wipe node ${nodeId} from here: its disk is on another host. Remove it from the ` +
+          "cluster, stop it, delete its data directory, and let it join with a new id",
       );
     },
     async remove(nodeId) {
       if (isEtcd())
-        throw notNow("cannot remove a member of etcd from here: etcdctl member remove does");
+        throw failedPrecondition(
+          "cannot remove a member of etcd from here: use etcdctl member remove",
+        );
       await changes.remove(`remove node ${nodeId}`, nodeId);
     },
   };
 }
 
-/** Where the members listen for each other. */
-async function addressesIn(cluster: Cluster) {
-  const asked = createClient(EtcdCluster, cluster.route(null).transport);
-  const { members } = await asked.memberList({}, { timeoutMs: MEMBERS_MS });
+/** Returns the peer address of each member. */
+async function listPeerAddresses(cluster: Cluster) {
+  const client = createClient(EtcdCluster, cluster.route(null).transport);
+  const { members } = await client.memberList({}, { timeoutMs: MEMBERSHIP_POLL_MS });
   return members.flatMap(({ ID, peerURLs }) =>
     peerURLs.slice(0, 1).map((url) => ({ nodeId: Number(ID), address: new URL(url).host })),
   );

@@ -1,6 +1,6 @@
 /**
- * What etcd keeps to itself, and can be known all the same: what this page asked of its members, how long
- * that took, and what a watch of our own at each of them hears.
+ * Derives client observations for an etcd cluster, which reports none itself. They cover the web
+ * UI's own requests with their latency, and the events of a watch that is opened at each member.
  */
 import { ConnectError, type Interceptor, type Transport } from "@connectrpc/connect";
 import { createRaftClient, outcomeOf, watch, type ClientUser } from "@raftarium/client";
@@ -13,12 +13,15 @@ import { nowUs } from "../base/clock.ts";
 
 type Emit = (body: ObservationBody) => void;
 
-const US = { address: "", agent: "raftarium-attach" };
+const OWN_CLIENT = { address: "", agent: "raftarium-attach" };
 const ALL_KEYS = new Uint8Array(1);
-/** Changes are reported together, so often. */
+/** The interval at which watch events are reported as a batch. */
 const REPORT_MS = 100;
 
-/** The page names its requests. */
+/**
+ * Returns an interceptor that emits observations for requests with a request id, which the web UI
+ * sets.
+ */
 export function reportingRequests(emit: Emit): Interceptor {
   return (next) => async (request) => {
     const requestId = request.header.get(REQUEST_ID_HEADER);
@@ -39,18 +42,18 @@ export function reportingRequests(emit: Emit): Interceptor {
         durationUs: Math.round(nowUs() - sinceUs),
       });
     try {
-      const answer = await next(request);
+      const response = await next(request);
       finish("ok", "");
-      return answer;
+      return response;
     } catch (error) {
-      const found = ConnectError.from(error);
-      finish(outcomeOf(found), found.rawMessage);
+      const connectError = ConnectError.from(error);
+      finish(outcomeOf(connectError), connectError.rawMessage);
       throw error;
     }
   };
 }
 
-/** null: the page has no other words for it. */
+/** Converts a KV request to an operation. Returns null for requests that are not reported. */
 function operationOf(method: string, message: unknown): Operation | null {
   switch (method) {
     case "Put":
@@ -66,7 +69,7 @@ function operationOf(method: string, message: unknown): Operation | null {
   }
 }
 
-/** Resolves when it is ended; rejects if the member lets nobody watch. */
+/** Watches all keys at one member until `signal` aborts. Rejects if the member denies the watch. */
 export async function watchMember(
   transport: Transport,
   emit: Emit,
@@ -79,10 +82,10 @@ export async function watchMember(
   let timer: NodeJS.Timeout | undefined;
   const report = (): void => {
     timer = undefined;
-    emit({ kind: "watcher-notified", client: US, count, description });
+    emit({ kind: "watcher-notified", client: OWN_CLIENT, count, description });
     count = 0;
   };
-  const watchers = [{ client: US, ranges: ["all keys"], count: 1 }];
+  const watchers = [{ client: OWN_CLIENT, ranges: ["all keys"], count: 1 }];
   emit({ kind: "watchers-changed", watchers, otherCount: 0 });
   for await (const { key, kv } of watch(client, { key: ALL_KEYS, rangeEnd: ALL_KEYS, signal })) {
     const change = kv === null ? { kind: "delete-range" as const, key } : putOf(key, kv.value);

@@ -1,6 +1,6 @@
 /**
- * Members of a real etcd cluster, as far as etcd reports it: who leads which term, how far each has come, how much
- * it stores, and alarms. It has no word for messages, votes, timers and entries, so none are shown.
+ * Builds node views from the status API of a real etcd cluster: leader, term, indexes, database
+ * size and alarms. etcd does not expose messages, votes, timers or log entries, so none are shown.
  */
 import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
 import { BLANK_NODE, type NodeView } from "@raftarium/observer";
@@ -11,62 +11,64 @@ export type Query = <I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
 ) => Promise<MessageShape<O>>;
 
-/** What one member answered. */
-export interface EtcdSight {
+/** The result of probing one etcd member. */
+export interface EtcdProbeResult {
   readonly kind: "etcd";
   readonly memberId: bigint;
   readonly members: readonly Member[];
   readonly status: StatusResponse;
 }
 
-export async function lookAtEtcd(query: Query): Promise<EtcdSight> {
+export async function probeEtcd(query: Query): Promise<EtcdProbeResult> {
   const { header, members } = await query(Cluster.method.memberList);
   const status = await query(Maintenance.method.status);
   return { kind: "etcd", memberId: header?.memberId ?? 0n, members, status };
 }
 
-/** etcd's ids have twenty digits; the page counts from 1, in the order of the members' names. */
-export class EtcdNumbers {
-  readonly #numbers = new Map<bigint, number>();
+/**
+ * Maps etcd's 64-bit member ids to node ids that count from 1, in the order of the member names.
+ */
+export class EtcdNodeIds {
+  readonly #nodeIds = new Map<bigint, number>();
 
-  /** Whoever joins later gets the next number. */
-  learn(members: readonly Member[]): void {
-    const named = members.toSorted((one, other) => one.name.localeCompare(other.name));
-    for (const { ID } of named)
-      if (!this.#numbers.has(ID)) this.#numbers.set(ID, this.#numbers.size + 1);
+  /** Assigns the next node ids to the members that have none yet. */
+  assign(members: readonly Member[]): void {
+    const sorted = members.toSorted((one, other) => one.name.localeCompare(other.name));
+    for (const { ID } of sorted)
+      if (!this.#nodeIds.has(ID)) this.#nodeIds.set(ID, this.#nodeIds.size + 1);
   }
 
-  /** 0: nobody. */
+  /** Returns the node id of a member, or 0 if the member is unknown. */
   of(memberId: bigint): number {
-    return this.#numbers.get(memberId) ?? 0;
+    return this.#nodeIds.get(memberId) ?? 0;
   }
 }
 
-/** Where clients reach the members. */
+/** Returns the client address of each member. */
 export function addressesOf(
   members: readonly Member[],
-  numbers: EtcdNumbers,
+  nodeIds: EtcdNodeIds,
 ): readonly { readonly nodeId: number; readonly address: string }[] {
   return members.flatMap(({ ID, clientURLs }) =>
-    clientURLs.slice(0, 1).map((url) => ({ nodeId: numbers.of(ID), address: new URL(url).host })),
+    clientURLs.slice(0, 1).map((url) => ({ nodeId: nodeIds.of(ID), address: new URL(url).host })),
   );
 }
 
 export function viewOfEtcd(
-  { memberId, members, status }: EtcdSight,
-  numbers: EtcdNumbers,
+  { memberId, members, status }: EtcdProbeResult,
+  nodeIds: EtcdNodeIds,
 ): NodeView {
   const idsOf = (learners: boolean) =>
-    members.filter(({ isLearner }) => isLearner === learners).map(({ ID }) => numbers.of(ID));
+    members.filter(({ isLearner }) => isLearner === learners).map(({ ID }) => nodeIds.of(ID));
   const isLeader = status.leader === memberId;
-  // Of its log it says how far that is committed.
+  // The commit index is the only log position that etcd reports.
   const index = Number(status.raftIndex);
   return {
     ...BLANK_NODE,
-    nodeId: numbers.of(memberId),
+    nodeId: nodeIds.of(memberId),
     role: isLeader ? "leader" : status.isLearner ? "learner" : "follower",
     term: Number(status.raftTerm),
-    leaderId: numbers.of(status.leader) || null,
+    leaderId: nodeIds.of(status.leader) || null,
     commitIndex: index,
     lastIndex: index,
     durableIndex: index,

@@ -1,15 +1,18 @@
-/** What to type on a node's machine, where this page has no hand. */
+/**
+ * Formats the shell commands for controlling a node that has no agent, to be run on the node's
+ * host.
+ */
 import type { ProcessView } from "@raftarium/supervisor";
 
-/** Of a node that reports them. */
+/** The process details that a node reports about itself. */
 export interface ReportedProcess {
   readonly pid: number;
   readonly configFile: string;
 }
 
-export type HandAction = "start" | "crash" | "pause" | "resume" | "stop";
+export type ProcessAction = "start" | "crash" | "pause" | "resume" | "stop";
 
-const SIGNALS: Readonly<Record<Exclude<HandAction, "start">, string>> = {
+const SIGNALS: Readonly<Record<Exclude<ProcessAction, "start">, string>> = {
   crash: "-KILL ",
   pause: "-STOP ",
   resume: "-CONT ",
@@ -17,31 +20,31 @@ const SIGNALS: Readonly<Record<Exclude<HandAction, "start">, string>> = {
 };
 
 function commandOf(
-  action: HandAction,
+  action: ProcessAction,
   address: string,
   reported: ReportedProcess | null,
   isEtcd: boolean,
 ): string {
-  if (action === "start" && isEtcd) return "etcd, with the options that it had";
+  if (action === "start" && isEtcd) return "etcd, with the same options as before";
   if (action === "start")
-    return `raftarium node --config ${quoted(reported?.configFile ?? "FILE")}`;
+    return `raftarium node --config ${shellQuote(reported?.configFile ?? "FILE")}`;
   const port = address.slice(address.lastIndexOf(":") + 1);
   return `kill ${SIGNALS[action]}${reported?.pid ?? `$(lsof -t -i tcp:${port} -s tcp:listen)`}`;
 }
 
-/** The sentence about something that can only be done on the node's machine. */
-export function byHand(
-  action: HandAction,
+/** Returns the error message for an action that must be performed manually on the node's host. */
+export function manualActionMessage(
+  action: ProcessAction,
   { nodeId, address }: ProcessView,
   reported: ReportedProcess | null,
   isEtcd: boolean,
 ): string {
   return (
-    `cannot ${action} node ${nodeId} from here: this page did not start it. On its machine ` +
-    `(${address}), type: ${commandOf(action, address, reported, isEtcd)}`
+    `cannot ${action} node ${nodeId} from here: it was not started by an agent. On its host ` +
+    `(${address}), run: ${commandOf(action, address, reported, isEtcd)}`
   );
 }
 
-function quoted(path: string): string {
+function shellQuote(path: string): string {
   return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,4 +1,7 @@
-/** Looks at one address, again and again: which node is there, whether it answers, and what its clock says. */
+/**
+ * Probes one address periodically to learn which node is there, whether it responds, and what its
+ * clock reads.
+ */
 import { create } from "@bufbuild/protobuf";
 import {
   Client,
@@ -15,88 +18,97 @@ import { ATTACH_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
 import { nowUs, sleep } from "../base/clock.ts";
 import { hostIn, identityOf, type CertificateFiles } from "@raftarium/grpc/tls";
-import { lookAtEtcd, type EtcdSight, type Query } from "./etcd.ts";
+import { probeEtcd, type EtcdProbeResult, type Query } from "./etcd.ts";
 import type { LinkOptions } from "../cluster/node-link.ts";
 
-const LOOK_MS = 1_000;
-/** Without a pause: the quickest answer says most about its clock. */
-const FIRST_LOOKS = 5;
-/** Longer than a lost packet takes to be sent again. */
-const ANSWER_MS_MAX = 2_000;
+const PROBE_INTERVAL_MS = 1_000;
+/**
+ * The number of initial probes sent back to back. The fastest round trip gives the best clock
+ * offset.
+ */
+const INITIAL_PROBES = 5;
+/** The probe timeout, which is longer than a TCP retransmission. */
+const PROBE_MS_MAX = 2_000;
 
-/** What was found at an address. */
-export type Sight =
+/** The result of probing an address. */
+export type ProbeResult =
   | {
       readonly kind: "node";
       readonly nodeId: number;
-      /** null: it is of a version that doesn't report it. */
+      /** Null if the node's version does not implement GetProcess. */
       readonly process: GetProcessResponse | null;
-      readonly askedUs: number;
-      readonly answeredUs: number;
+      readonly requestUs: number;
+      readonly responseUs: number;
     }
-  | EtcdSight
-  /** The machine answers, and nothing listens there. */
-  | { readonly kind: "nothing"; readonly cause: string }
-  | { readonly kind: "silence"; readonly cause: string };
+  | EtcdProbeResult
+  /** The host is reachable but refused the connection. */
+  | { readonly kind: "refused"; readonly cause: string }
+  | { readonly kind: "unresponsive"; readonly cause: string };
 
-export interface Looking {
+export interface Prober {
   readonly address: string;
-  /** Looks at once. */
-  hurry(): void;
+  /** Sends the next probe immediately. */
+  probeNow(): void;
   close(): void;
 }
 
-/** grpc-js waits longer and longer before it tries again, and reports the last error meanwhile. */
-const RETRYING = {
-  "grpc.initial_reconnect_backoff_ms": LOOK_MS / 2,
-  "grpc.max_reconnect_backoff_ms": LOOK_MS,
-  // By default the name that is asked for is the host, also where that is an IP address.
+/**
+ * Channel options. They cap the reconnect backoff, during which grpc-js keeps returning the last
+ * error.
+ */
+const CHANNEL_OPTIONS = {
+  "grpc.initial_reconnect_backoff_ms": PROBE_INTERVAL_MS / 2,
+  "grpc.max_reconnect_backoff_ms": PROBE_INTERVAL_MS,
+  // By default the TLS server name (SNI) is the host, even if that is an IP address.
   "grpc.ssl_target_name_override": "node.invalid",
 };
 
-function trustIn(address: string, certificates?: CertificateFiles): ChannelCredentials {
+function channelCredentials(address: string, certificates?: CertificateFiles): ChannelCredentials {
   if (certificates === undefined) return credentials.createInsecure();
   const checkServerIdentity = identityOf(hostIn(address));
   return credentials.createFromSecureContext(certificates.context, { checkServerIdentity });
 }
 
-export function keepLooking(
+export function startProber(
   address: string,
   access: Pick<LinkOptions, "token" | "login" | "certificates">,
-  onSight: (sight: Sight) => void,
-): Looking {
-  const dial = (): Client => new Client(address, trustIn(address, access.certificates), RETRYING);
+  onResult: (result: ProbeResult) => void,
+): Prober {
+  const dial = (): Client =>
+    new Client(address, channelCredentials(address, access.certificates), CHANNEL_OPTIONS);
   let client = dial();
   const closed = new AbortController();
   const { signal } = closed;
-  let quickLooks = FIRST_LOOKS;
-  /** null: not known, or it may be another by now. */
+  let initialProbesLeft = INITIAL_PROBES;
+  /** The node id from the last probe, or null if that probe found no node. */
   let nodeId: number | null = null;
   let hurry: (() => void) | null = null;
 
-  async function follow(): Promise<void> {
+  async function probeLoop(): Promise<void> {
     while (!signal.aborted) {
-      const rushed = new Promise<void>((resolve) => {
+      const woken = new Promise<void>((resolve) => {
         hurry = resolve;
       });
-      const sight = await look(queryOf(client, access), address, nodeId);
-      nodeId = sight.kind === "node" ? sight.nodeId : null;
+      const result = await probe(queryOf(client, access), address, nodeId);
+      nodeId = result.kind === "node" ? result.nodeId : null;
       if (signal.aborted) return;
-      onSight(sight);
-      if (sight.kind === "silence") {
-        // What was lost on its way keeps an old connection silent for long.
+      onResult(result);
+      if (result.kind === "unresponsive") {
+        // Reconnect, because after packet loss TCP backoff keeps the old connection stalled for a
+        // long time.
         client.close();
         client = dial();
       }
-      quickLooks -= 1;
-      if (sight.kind !== "node" || quickLooks <= 0) await Promise.race([sleep(LOOK_MS), rushed]);
+      initialProbesLeft -= 1;
+      if (result.kind !== "node" || initialProbesLeft <= 0)
+        await Promise.race([sleep(PROBE_INTERVAL_MS), woken]);
     }
   }
 
-  void follow();
+  void probeLoop();
   return {
     address,
-    hurry: () => hurry?.(),
+    probeNow: () => hurry?.(),
     close() {
       closed.abort();
       client.close();
@@ -109,7 +121,7 @@ function queryOf(client: Client, { token, login }: Pick<LinkOptions, "token" | "
     const metadata = new Metadata();
     if (token !== undefined) metadata.set(ATTACH_HEADER, token);
     if (userToken !== "") metadata.set(TOKEN_HEADER, userToken);
-    return { metadata, deadline: Date.now() + ANSWER_MS_MAX };
+    return { metadata, deadline: Date.now() + PROBE_MS_MAX };
   };
   return (method) => {
     const request = (userToken: string) =>
@@ -121,42 +133,43 @@ function queryOf(client: Client, { token, login }: Pick<LinkOptions, "token" | "
   };
 }
 
-async function look(query: Query, address: string, knownId: number | null): Promise<Sight> {
-  const askedUs = nowUs();
+async function probe(query: Query, address: string, knownId: number | null): Promise<ProbeResult> {
+  const requestUs = nowUs();
   try {
     const process = await query(ObserverService.method.getProcess);
     const nodeId = Number(process.nodeId);
-    return { kind: "node", nodeId, process, askedUs, answeredUs: nowUs() };
+    return { kind: "node", nodeId, process, requestUs, responseUs: nowUs() };
   } catch (error) {
     const { code, details } = error as ServiceError;
-    if (code !== Status.UNIMPLEMENTED) return blindness(error, address);
-    // Nodes of 0.1.0 know the service, and not yet this call.
+    if (code !== Status.UNIMPLEMENTED) return failedProbe(error, address);
+    // Nodes of version 0.1.0 have the service but not this method. etcd lacks the whole service.
     if (details.includes("unknown service")) {
-      return lookAtEtcd(query).catch((again: unknown) => blindness(again, address));
+      return probeEtcd(query).catch((etcdError: unknown) => failedProbe(etcdError, address));
     }
-    // It lives. To ask more each time would be a client's request, which the page shows.
+    // The node is alive. Skip MemberList, which would appear in the web UI as a client request at
+    // each probe.
     if (knownId !== null) {
-      return { kind: "node", nodeId: knownId, process: null, askedUs, answeredUs: nowUs() };
+      return { kind: "node", nodeId: knownId, process: null, requestUs, responseUs: nowUs() };
     }
   }
   try {
     const { header } = await query(EtcdCluster.method.memberList);
     const nodeId = Number(header?.memberId);
-    return { kind: "node", nodeId, process: null, askedUs, answeredUs: nowUs() };
+    return { kind: "node", nodeId, process: null, requestUs, responseUs: nowUs() };
   } catch (error) {
-    return blindness(error, address);
+    return failedProbe(error, address);
   }
 }
 
-function blindness(error: unknown, address: string): Sight {
+function failedProbe(error: unknown, address: string): ProbeResult {
   const { code, details } = error as ServiceError;
   if (details.includes("ECONNREFUSED")) {
-    return { kind: "nothing", cause: `nothing listens at ${address}` };
+    return { kind: "refused", cause: `nothing listens at ${address}` };
   }
   if (details === NO_TOKEN) {
-    return { kind: "silence", cause: "auth is enabled: expected --user NAME, got none" };
+    return { kind: "unresponsive", cause: "auth is enabled: expected --user NAME, got none" };
   }
-  const isLate = code === Status.DEADLINE_EXCEEDED || code === Status.CANCELLED;
-  const cause = isLate ? `${address} is paused, cut off from here, or gone` : details;
-  return { kind: "silence", cause };
+  const timedOut = code === Status.DEADLINE_EXCEEDED || code === Status.CANCELLED;
+  const cause = timedOut ? `${address} is paused, unreachable or down` : details;
+  return { kind: "unresponsive", cause };
 }

@@ -1,13 +1,13 @@
-/** The command line of `raftarium attach`. */
+/** Parses the command line of `raftarium attach`. */
 import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
 import { parseToken, readTokenFile } from "@raftarium/grpc/token-file";
 import { Command, InvalidArgumentError } from "commander";
 import { saidErrors } from "@raftarium/system";
 import {
   PORT_MAX,
-  beyondHere,
-  whole,
-  withPageOptions,
+  externalAddress,
+  integerParser,
+  withWebUiOptions,
   type PlaygroundOptions,
 } from "../base/options.ts";
 
@@ -17,13 +17,16 @@ Examples:
   raftarium attach pi1:7101,pi2:7101 --token-file token.txt
   raftarium attach 127.0.0.1:7101 --user root
 
-A node that listens beyond its own machine is watched only with its token: attach.token in its
-configuration file. Here it is read from a file, or from RAFTARIUM_TOKEN.
+A node that listens on a non-loopback address requires its token, which is attach.token in its
+configuration file. Pass the token with --token-file or in RAFTARIUM_TOKEN.
 
 The user and the password may also be in RAFTARIUM_USER and RAFTARIUM_PASSWORD, or in ETCDCTL_USER
 and ETCDCTL_PASSWORD.`;
 
-interface Typed extends Pick<PlaygroundOptions, "port" | "allowOrigin" | "keepRunning" | "dev"> {
+interface ParsedFlags extends Pick<
+  PlaygroundOptions,
+  "port" | "allowOrigin" | "keepRunning" | "dev"
+> {
   readonly listen: string;
   readonly user?: string;
   readonly password?: string;
@@ -34,41 +37,50 @@ interface Typed extends Pick<PlaygroundOptions, "port" | "allowOrigin" | "keepRu
   readonly key?: string;
 }
 
-/** All that can be typed. */
+/** Defines the arguments and options of `raftarium attach`. */
 export function createAttachCommand(): Command {
   const command = new Command()
     .configureOutput(saidErrors)
     .name("raftarium attach")
     .description(
-      "Opens the page on nodes that run already, here or on other machines. One of them is enough: the\n" +
-        "other members are found, those that join later, too.",
+      "Serve the web UI for a cluster that is already running, on this or other hosts. One address is\n" +
+        "enough: the other members are discovered, including those that join later.",
     )
-    .argument("<addresses...>", "where some members listen: HOST:PORT", addresses)
-    .option("--port <port>", "the page's port (0: any)", whole(0, PORT_MAX), 7100)
+    .argument("<addresses...>", "addresses of one or more members, as HOST:PORT", parseAddresses)
+    .option(
+      "--port <port>",
+      "port of the web UI (0 picks a free port)",
+      integerParser(0, PORT_MAX),
+      7100,
+    )
     .option(
       "--user <name[:password]>",
       "the user, if auth is enabled; prompts for a missing password",
     )
     .option("--password <password>", "the password of --user")
-    .option("--token-file <file>", "what the nodes ask of those who watch them is in this file")
+    .option("--token-file <file>", "file with the nodes' attach.token")
     .option(
       "--agent-token-file <file>",
-      "what the agents on their machines ask of those who crash and restart them is in this file",
+      "file with the agents' token, which is needed to crash and restart nodes",
     )
-    .option("--cacert <file>", "the CA that signed the certificates of nodes and agents (TLS)")
-    .option("--cert <file>", "our own certificate")
-    .option("--key <file>", "its key")
+    .option(
+      "--cacert <file>",
+      "CA certificate that signed the TLS certificates of the nodes and agents",
+    )
+    .option("--cert <file>", "TLS client certificate")
+    .option("--key <file>", "private key for --cert")
     .addHelpText("after", EXAMPLES);
-  return withPageOptions(command);
+  return withWebUiOptions(command);
 }
 
-/** @throws CommanderError: what there is to say has been written. */
+/** @throws CommanderError after printing the help text or a usage error. */
 export async function parseAttachOptions(args: readonly string[]): Promise<PlaygroundOptions> {
   const command = createAttachCommand();
   command.parse([...args], { from: "user" });
   const { user, password, tokenFile, agentTokenFile, cacert, cert, key, listen, ...options } =
-    command.opts<Typed>();
-  const token = tokenFile === undefined ? tokenInEnvironment() : read(command, tokenFile, "grpc");
+    command.opts<ParsedFlags>();
+  const token =
+    tokenFile === undefined ? tokenInEnvironment() : readToken(command, tokenFile, "grpc");
   const credentials = credentialsOf({ user, password }, process.env);
   return {
     ...options,
@@ -77,12 +89,13 @@ export async function parseAttachOptions(args: readonly string[]): Promise<Playg
     speed: 1,
     leaseReads: false,
     prefer: null,
-    listen: beyondHere(listen),
+    listen: externalAddress(listen),
     attach: {
       addresses: command.processedArgs[0] as readonly string[],
       token,
       user: credentials && (await withPassword(credentials, readSecret)),
-      agentToken: agentTokenFile === undefined ? undefined : read(command, agentTokenFile, "http"),
+      agentToken:
+        agentTokenFile === undefined ? undefined : readToken(command, agentTokenFile, "http"),
       cacert,
       cert,
       key,
@@ -95,7 +108,7 @@ function tokenInEnvironment(): string | undefined {
   return text === undefined ? undefined : parseToken(text, "RAFTARIUM_TOKEN", "grpc");
 }
 
-function read(command: Command, file: string, protocol: "grpc" | "http"): string {
+function readToken(command: Command, file: string, protocol: "grpc" | "http"): string {
   try {
     return readTokenFile(file, protocol);
   } catch (error) {
@@ -103,13 +116,13 @@ function read(command: Command, file: string, protocol: "grpc" | "http"): string
   }
 }
 
-/** Several may be one word, with commas between them. */
-function addresses(text: string, before: readonly string[] = []): string[] {
-  const found = text.split(",").filter((each) => each !== "");
-  for (const each of found) {
+/** Parses one argument, which may be a comma-separated list of addresses. */
+function parseAddresses(text: string, before: readonly string[] = []): string[] {
+  const parsed = text.split(",").filter((each) => each !== "");
+  for (const each of parsed) {
     if (/^(\[[0-9a-f:.]+\]|[\w.-]+):\d{1,5}$/i.test(each) && URL.canParse(`http://${each}`))
       continue;
     throw new InvalidArgumentError(`Expected addresses such as 127.0.0.1:7101, got '${each}'.`);
   }
-  return [...before, ...found];
+  return [...before, ...parsed];
 }

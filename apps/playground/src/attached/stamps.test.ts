@@ -1,9 +1,10 @@
+/** Tests the conversion of remote timestamps to the local clock. */
 import * as fc from "fast-check";
 import type { Observation } from "@raftarium/observer";
 import { message } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { NodeClock } from "./node-clock.ts";
-import { onOurClock } from "./stamps.ts";
+import { toLocalTime } from "./stamps.ts";
 
 const arbitraryStep = fc.record({
   passesUs: fc.integer({ min: 1, max: 200_000 }),
@@ -13,8 +14,8 @@ const arbitraryStep = fc.record({
   backUs: fc.integer({ min: 1, max: 40_000 }),
 });
 
-/** Two machines whose clocks began at other moments and run wrong, and a third that watches. */
-class World {
+/** Simulates two hosts whose clocks have different offsets and drift, as seen from a third host. */
+class SimulatedHosts {
   readonly #shifts: readonly number[];
   readonly clocks = new Map([1, 2].map((nodeId) => [nodeId, new NodeClock()]));
 
@@ -27,12 +28,12 @@ class World {
     return Math.round(nowUs * (nodeId === 1 ? 1.0001 : 0.9999)) + (this.#shifts[nodeId - 1] ?? 0);
   }
 
-  ping(nodeId: number, nowUs: number, thereUs: number, backUs: number): void {
-    const theirUs = this.read(nodeId, nowUs + thereUs);
-    this.clocks.get(nodeId)?.compare(nowUs, theirUs, nowUs + thereUs + backUs);
+  ping(nodeId: number, nowUs: number, outboundUs: number, returnUs: number): void {
+    const remoteUs = this.read(nodeId, nowUs + outboundUs);
+    this.clocks.get(nodeId)?.addSample(nowUs, remoteUs, nowUs + outboundUs + returnUs);
   }
 
-  /** The sending and the receiving, as their nodes report them. */
+  /** Returns the send and receive observations of one message, each in its node's own time. */
   send(source: number, nowUs: number, tookUs: number): readonly [Observation, Observation] {
     const target = 3 - source;
     const stamp = { incarnation: 1, sequence: 1 };
@@ -47,46 +48,47 @@ class World {
   }
 }
 
-test("no message arrives before it was sent, and every stamp is as right as is said", () => {
+test("after conversion, no message arrives before it was sent and timestamps stay within the error bound", () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 1e12 }), { minLength: 2, maxLength: 2 }),
       fc.array(arbitraryStep, { maxLength: 60 }),
       (shifts, steps) => {
-        const world = new World(shifts);
-        const clockOf = (nodeId: number) => world.clocks.get(nodeId);
+        const hosts = new SimulatedHosts(shifts);
+        const clockOf = (nodeId: number) => hosts.clocks.get(nodeId);
         let nowUs = 100_000;
-        for (const { passesUs, does, source, thereUs, backUs } of steps) {
+        for (const { passesUs, does, source, thereUs: outboundUs, backUs: returnUs } of steps) {
           nowUs += passesUs;
           if (does === "ping") {
-            world.ping(source, nowUs, thereUs, backUs);
-            nowUs += thereUs + backUs;
+            hosts.ping(source, nowUs, outboundUs, returnUs);
+            nowUs += outboundUs + returnUs;
             continue;
           }
-          const [sent, received] = world
-            .send(source, nowUs, thereUs)
-            .map((each) => onOurClock(each, clockOf)) as [Observation, Observation];
+          const [sent, received] = hosts
+            .send(source, nowUs, outboundUs)
+            .map((each) => toLocalTime(each, clockOf)) as [Observation, Observation];
           expect(received.timeUs).toBeGreaterThanOrEqual(sent.timeUs);
           expect(received.body).toHaveProperty("sentAtUs", sent.timeUs);
-          nowUs += thereUs;
+          nowUs += outboundUs;
         }
-        // After a quick answer a stamp is as right as is said, once no earlier one is in its way.
-        world.ping(1, nowUs, 100, 100);
+        // After a fast round trip and a short wait, a converted timestamp is within the reported
+        // error.
+        hosts.ping(1, nowUs, 100, 100);
         nowUs += 100_000;
-        const [last] = world.send(1, nowUs, 100);
-        const errorUs = Math.abs(onOurClock(last, clockOf).timeUs - nowUs);
+        const [last] = hosts.send(1, nowUs, 100);
+        const errorUs = Math.abs(toLocalTime(last, clockOf).timeUs - nowUs);
         expect(errorUs).toBeLessThan((clockOf(1)?.errorUs ?? 0) + 100);
       },
     ),
   );
 });
 
-test("a machine that starts again has a clock that begins anew", () => {
+test("the clock offset is reset when the remote host reboots", () => {
   const clock = new NodeClock();
-  clock.compare(1_000_000, 900_000_000, 1_000_200);
-  expect(clock.toOurs(900_000_000)).toBe(1_000_100);
+  clock.addSample(1_000_000, 900_000_000, 1_000_200);
+  expect(clock.toLocal(900_000_000)).toBe(1_000_100);
   expect(clock.errorUs).toBe(100);
-  clock.compare(5_000_000, 30_000, 5_000_400);
-  expect(clock.toOurs(30_000)).toBe(5_000_200);
-  expect(clock.toOurs(31_000)).toBe(5_001_200);
+  clock.addSample(5_000_000, 30_000, 5_000_400);
+  expect(clock.toLocal(30_000)).toBe(5_000_200);
+  expect(clock.toLocal(31_000)).toBe(5_001_200);
 });

@@ -1,176 +1,188 @@
-/** Watches the nodes at some addresses: who is there, how they end, and what their clocks say. */
+/**
+ * Monitors attached nodes: which node is at each address, whether it is up, and its clock offset.
+ */
 import { nodeById, type ObservationBody } from "@raftarium/observer";
 import { nowUs } from "../base/clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { LinkOptions } from "../cluster/node-link.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { Way } from "../cluster/processes.ts";
+import type { AttachedLinkOptions } from "../cluster/processes.ts";
 import type { AttachedProcesses } from "./attached-processes.ts";
-import { EtcdNumbers, addressesOf, viewOfEtcd, type EtcdSight } from "./etcd.ts";
+import { EtcdNodeIds, addressesOf, viewOfEtcd, type EtcdProbeResult } from "./etcd.ts";
 import { reportingRequests, watchMember } from "./etcd-clients.ts";
-import { keepLooking, type Looking, type Sight } from "./looking.ts";
+import { startProber, type Prober, type ProbeResult } from "./looking.ts";
 import { NodeClock } from "./node-clock.ts";
-import { onOurClock } from "./stamps.ts";
+import { toLocalTime } from "./stamps.ts";
 
-/** A node gathers observations for a while before it sends them. */
-const LATE_US = 20_000;
-/** After so many looks it is gone, whatever its stream says: its machine may have been switched off. */
-const ABSENCES_MAX = 4;
-/** An error is reported anew once it is so many times better or worse. */
-const NOTABLE = 1.5;
+/**
+ * The maximum delay assumed for an observation, since a node batches observations before sending
+ * them.
+ */
+const OBSERVATION_DELAY_US_MAX = 20_000;
+/**
+ * After this many refused probes, a node counts as crashed even if its stream is still open. Its
+ * host may have been powered off.
+ */
+const REFUSED_PROBES_MAX = 4;
+/** The clock error is reported again when it changes by this factor. */
+const CLOCK_ERROR_CHANGE_FACTOR = 1.5;
 
-export interface WatchingOptions {
+export interface NodeMonitorOptions {
   readonly access: Pick<LinkOptions, "token" | "login" | "certificates">;
   readonly stream: ObservationStream;
   readonly processes: () => AttachedProcesses;
   readonly cluster: () => Pick<Cluster, "connect" | "renew" | "route">;
-  /** For people who don't look at the page. */
+  /** Prints a message on the terminal. */
   readonly report: (text: string) => void;
 }
 
-interface Watched {
-  readonly looking: Looking;
+interface Target {
+  readonly prober: Prober;
   nodeId: number | null;
-  /** So often in a row nothing listened there. */
-  absences: number;
-  /** Of an etcd: what it said last. Of nobody yet: why we wait. */
+  /** The number of refused probes since the node last responded. */
+  refusedCount: number;
+  /**
+   * The last value reported, to suppress duplicates: an etcd member's status, or the reason why the
+   * address does not respond.
+   */
   reported?: string;
 }
 
-interface KnownClock {
+interface ClockState {
   readonly clock: NodeClock;
   reportedUs: number;
 }
 
-export class Watching {
-  readonly #options: WatchingOptions;
-  readonly #clocks = new Map<number, KnownClock>();
-  readonly #watched = new Map<string, Watched>();
-  /** How the stream of each node ended. */
+export class NodeMonitor {
+  readonly #options: NodeMonitorOptions;
+  readonly #clocks = new Map<number, ClockState>();
+  readonly #targets = new Map<string, Target>();
+  /** How each node's observation stream ended. */
   readonly #ends = new Map<number, "stopped" | "crashed">();
 
-  /** Of an etcd: ends our watch at each member. */
+  /** Cancels the watch that is open at each etcd member. */
   readonly #watches = new Map<number, AbortController>();
-  /** null: it is no etcd. */
-  #etcd: EtcdNumbers | null = null;
+  /** The node ids of the etcd members, or null if the cluster is not etcd. */
+  #etcd: EtcdNodeIds | null = null;
 
-  constructor(options: WatchingOptions) {
+  constructor(options: NodeMonitorOptions) {
     this.#options = options;
   }
 
-  /** @param nodeId who should be there, if that is known. */
-  watch(address: string, nodeId: number | null = null): void {
-    const known = this.#watched.get(address);
-    if (known !== undefined) {
-      // It was named at the start, and gave no answer that says who it is.
-      known.nodeId ??= nodeId;
+  /** Starts probing an address. `nodeId` is the node expected there, if known. */
+  addTarget(address: string, nodeId: number | null = null): void {
+    const entry = this.#targets.get(address);
+    if (entry !== undefined) {
+      // The address may have been given on the command line without having responded yet.
+      entry.nodeId ??= nodeId;
       return;
     }
-    const looking = keepLooking(address, this.#options.access, (sight) =>
-      this.#see(address, sight),
+    const prober = startProber(address, this.#options.access, (result) =>
+      this.#onProbeResult(address, result),
     );
-    this.#watched.set(address, { looking, nodeId, absences: 0 });
+    this.#targets.set(address, { prober, nodeId, refusedCount: 0 });
   }
 
-  /** Its members are found by themselves. */
+  /** Whether the cluster is etcd, whose members are discovered by the probes themselves. */
   get isEtcd(): boolean {
     return this.#etcd !== null;
   }
 
-  wayTo(nodeId: number): Way {
+  linkOptionsOf(nodeId: number): AttachedLinkOptions {
     const clockOf = (id: number) => this.#clocks.get(id)?.clock;
     return {
       ...this.#options.access,
       isObserved: !this.isEtcd,
       ...(this.isEtcd && { interceptor: reportingRequests(this.#emitOf(nodeId)) }),
-      read: (observation) => {
+      convert: (observation) => {
         if (observation.body.kind === "health-changed") {
-          // Its last words.
+          // A node emits this observation only when it shuts down gracefully.
           this.#ends.set(nodeId, "stopped");
           return null;
         }
         if (!this.#options.processes().reportsClock(nodeId)) {
-          clockOf(nodeId)?.heard(observation.timeUs, nowUs(), LATE_US);
+          clockOf(nodeId)?.addOneWaySample(observation.timeUs, nowUs(), OBSERVATION_DELAY_US_MAX);
         }
-        return onOurClock(observation, clockOf);
+        return toLocalTime(observation, clockOf);
       },
       onEnd: () => {
         if (!this.#ends.has(nodeId)) this.#ends.set(nodeId, "crashed");
-        for (const each of this.#watched.values()) {
-          if (each.nodeId === nodeId) each.looking.hurry();
+        for (const each of this.#targets.values()) {
+          if (each.nodeId === nodeId) each.prober.probeNow();
         }
       },
     };
   }
 
   close(): void {
-    for (const { looking } of this.#watched.values()) looking.close();
-    for (const watch of this.#watches.values()) watch.abort();
+    for (const { prober } of this.#targets.values()) prober.close();
+    for (const addTarget of this.#watches.values()) addTarget.abort();
   }
 
-  #see(address: string, sight: Sight): void {
+  #onProbeResult(address: string, result: ProbeResult): void {
     const { processes, report } = this.#options;
-    const found = this.#watched.get(address)!;
-    if (sight.kind === "node") return this.#meet(found, sight);
-    if (sight.kind === "etcd") return this.#meetEtcd(found, sight);
-    const { nodeId } = found;
+    const target = this.#targets.get(address)!;
+    if (result.kind === "node") return this.#onNodeProbed(target, result);
+    if (result.kind === "etcd") return this.#onEtcdProbed(target, result);
+    const { nodeId } = target;
     if (nodeId === null) {
-      if (found.reported !== sight.cause) report(`Waiting for ${address}: ${sight.cause}`);
-      found.reported = sight.cause;
+      if (target.reported !== result.cause) report(`Waiting for ${address}: ${result.cause}`);
+      target.reported = result.cause;
       return;
     }
-    processes().expect(nodeId, address);
-    if (sight.kind === "silence") return void processes().lost(nodeId, "silent", sight.cause);
-    found.absences += 1;
+    processes().register(nodeId, address);
+    if (result.kind === "unresponsive")
+      return void processes().markUnreachable(nodeId, "silent", result.cause);
+    target.refusedCount += 1;
     const end = this.#ends.get(nodeId);
-    // A node that leaves takes no connections any more before its last words have come.
-    if (end === undefined && found.absences < ABSENCES_MAX) return;
-    void processes().lost(nodeId, end ?? "crashed", sight.cause);
+    // A node that is shutting down refuses connections before its final observation arrives.
+    if (end === undefined && target.refusedCount < REFUSED_PROBES_MAX) return;
+    void processes().markUnreachable(nodeId, end ?? "crashed", result.cause);
   }
 
-  #meet(found: Watched, sight: Extract<Sight, { readonly kind: "node" }>): void {
+  #onNodeProbed(target: Target, result: Extract<ProbeResult, { readonly kind: "node" }>): void {
     const { stream, cluster } = this.#options;
     const processes = this.#options.processes();
-    const { nodeId, process, askedUs, answeredUs } = sight;
-    const others = [...this.#watched.values()].filter((each) => each !== found);
-    if (others.some((each) => each.nodeId === nodeId)) return found.looking.close();
-    found.nodeId = nodeId;
-    found.absences = 0;
-    const known = this.#clocks.get(nodeId) ?? { clock: new NodeClock(), reportedUs: Infinity };
-    this.#clocks.set(nodeId, known);
-    if (process !== null) known.clock.compare(askedUs, Number(process.nowUs), answeredUs);
-    const wasThere = processes.has(nodeId) && processes.view(nodeId).health === "running";
-    const starts = nodeById(stream.view(), nodeId)?.incarnation ?? 1;
-    processes.found(nodeId, found.looking.address, process, starts);
-    this.#reportClock(nodeId, known);
-    if (wasThere) return cluster().renew(nodeId);
+    const { nodeId, process, requestUs: askedUs, responseUs: answeredUs } = result;
+    const others = [...this.#targets.values()].filter((each) => each !== target);
+    if (others.some((each) => each.nodeId === nodeId)) return target.prober.close();
+    target.nodeId = nodeId;
+    target.refusedCount = 0;
+    const entry = this.#clocks.get(nodeId) ?? { clock: new NodeClock(), reportedUs: Infinity };
+    this.#clocks.set(nodeId, entry);
+    if (process !== null) entry.clock.addSample(askedUs, Number(process.nowUs), answeredUs);
+    const wasRunning = processes.has(nodeId) && processes.view(nodeId).health === "running";
+    const lastIncarnation = nodeById(stream.view(), nodeId)?.incarnation ?? 1;
+    processes.markReachable(nodeId, target.prober.address, process, lastIncarnation);
+    this.#reportClock(nodeId, entry);
+    if (wasRunning) return cluster().renew(nodeId);
     this.#ends.delete(nodeId);
     cluster().connect(nodeId);
   }
 
-  #meetEtcd(found: Watched, sight: EtcdSight): void {
+  #onEtcdProbed(target: Target, result: EtcdProbeResult): void {
     const { stream, cluster } = this.#options;
     const processes = this.#options.processes();
-    const numbers = (this.#etcd ??= new EtcdNumbers());
-    numbers.learn(sight.members);
-    for (const { nodeId, address } of addressesOf(sight.members, numbers)) {
-      const isWatched = [...this.#watched.values()].some((each) => each.nodeId === nodeId);
-      if (!isWatched && nodeId !== numbers.of(sight.memberId)) this.watch(address, nodeId);
+    const nodeIds = (this.#etcd ??= new EtcdNodeIds());
+    nodeIds.assign(result.members);
+    for (const { nodeId, address } of addressesOf(result.members, nodeIds)) {
+      const isMonitored = [...this.#targets.values()].some((each) => each.nodeId === nodeId);
+      if (!isMonitored && nodeId !== nodeIds.of(result.memberId)) this.addTarget(address, nodeId);
     }
-    const view = viewOfEtcd(sight, numbers);
+    const view = viewOfEtcd(result, nodeIds);
     const { nodeId } = view;
-    found.nodeId = nodeId;
-    found.absences = 0;
-    const wasThere = processes.has(nodeId) && processes.view(nodeId).health === "running";
+    target.nodeId = nodeId;
+    target.refusedCount = 0;
+    const wasRunning = processes.has(nodeId) && processes.view(nodeId).health === "running";
     processes.isEtcd = true;
-    processes.found(nodeId, found.looking.address, null, 1);
-    const reported = JSON.stringify([view, sight.status.errors]);
-    if (wasThere && found.reported === reported) return;
-    found.reported = reported;
-    if (!wasThere) cluster().connect(nodeId);
-    if (!wasThere) this.#watchEtcd(nodeId, found.looking.address);
-    const program = `etcd ${sight.status.version}`;
-    const trouble = sight.status.errors.join(", ");
+    processes.markReachable(nodeId, target.prober.address, null, 1);
+    const reported = JSON.stringify([view, result.status.errors]);
+    if (wasRunning && target.reported === reported) return;
+    target.reported = reported;
+    if (!wasRunning) cluster().connect(nodeId);
+    if (!wasRunning) this.#watchEtcd(nodeId, target.prober.address);
+    const program = `etcd ${result.status.version}`;
+    const trouble = result.status.errors.join(", ");
     stream.emit(nodeId, 1, { kind: "attached", clockErrorUs: 0, program, trouble });
     stream.emit(nodeId, 1, { kind: "node-view", view });
   }
@@ -182,19 +194,23 @@ export class Watching {
   #watchEtcd(nodeId: number, address: string): void {
     const { access, cluster, report } = this.#options;
     this.#watches.get(nodeId)?.abort();
-    const ending = new AbortController();
-    this.#watches.set(nodeId, ending);
+    const abort = new AbortController();
+    this.#watches.set(nodeId, abort);
     const { transport } = cluster().route(nodeId);
-    watchMember(transport, this.#emitOf(nodeId), ending.signal, access.login?.user).catch(
+    watchMember(transport, this.#emitOf(nodeId), abort.signal, access.login?.user).catch(
       (error: Error) => report(`Cannot watch the keys at ${address}: ${error.message}`),
     );
   }
 
-  #reportClock(nodeId: number, known: KnownClock): void {
-    const { errorUs } = known.clock;
-    const ratio = errorUs / known.reportedUs;
-    if (!Number.isFinite(errorUs) || (ratio < NOTABLE && ratio > 1 / NOTABLE)) return;
-    known.reportedUs = errorUs;
+  #reportClock(nodeId: number, entry: ClockState): void {
+    const { errorUs } = entry.clock;
+    const ratio = errorUs / entry.reportedUs;
+    if (
+      !Number.isFinite(errorUs) ||
+      (ratio < CLOCK_ERROR_CHANGE_FACTOR && ratio > 1 / CLOCK_ERROR_CHANGE_FACTOR)
+    )
+      return;
+    entry.reportedUs = errorUs;
     const { incarnation } = this.#options.processes().view(nodeId);
     const clockErrorUs = Math.round(errorUs);
     this.#options.stream.emit(nodeId, incarnation, { kind: "attached", clockErrorUs });

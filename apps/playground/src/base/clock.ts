@@ -1,4 +1,9 @@
-/** The machine's monotonic clock, microseconds: the one that every node stamps with. */
+/** Helpers for time and for sequencing asynchronous tasks. */
+
+/**
+ * Returns the host's monotonic clock in microseconds. Local nodes use the same clock for their
+ * timestamps.
+ */
 export function nowUs(): number {
   return Number(process.hrtime.bigint() / 1_000n);
 }
@@ -11,17 +16,23 @@ export function sleep(ms: number): Promise<void> {
 
 const WALL_MS_MAX = 600_000;
 
-/** Cluster time as milliseconds on the wall, which are bounded: at speed 0.001 nobody waits so long. */
+/**
+ * Converts cluster time to wall-clock milliseconds. The result is capped, because it would be
+ * impractically long at very low speeds.
+ */
 export function wallMs(clusterMs: number, speed: number): number {
   return Math.min(clusterMs / speed, WALL_MS_MAX);
 }
 
-/** Lets things take turns: each begins once the one before has ended, however it did. */
-export function createTurns(): <T>(act: () => Promise<T>) => Promise<T> {
+/**
+ * Returns a function that runs tasks one at a time. Each task starts when the previous one has
+ * settled.
+ */
+export function createSerialQueue(): <T>(task: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
-  return (act) => {
-    const mine = last.then(act);
-    last = mine.catch(() => {});
-    return mine;
+  return (task) => {
+    const result = last.then(task);
+    last = result.catch(() => {});
+    return result;
   };
 }

@@ -1,6 +1,7 @@
 /**
- * Where users have rights, the playground may do everything all the same, and so may who uses its page: it
- * runs the nodes, and has their files. The nodes that it starts inherit a key, which it shows to them.
+ * The operator key, which gives the playground and its web UI full access even with auth enabled.
+ * This grants nothing new, because the playground runs the nodes and owns their files. The nodes
+ * inherit the key through the environment.
  */
 import { randomBytes } from "node:crypto";
 import type { Interceptor } from "@connectrpc/connect";
@@ -9,7 +10,7 @@ import { OPERATOR_HEADER, OPERATOR_VARIABLE } from "@raftarium/protocol/headers"
 const key = randomBytes(32).toString("base64url");
 process.env[OPERATOR_VARIABLE] = key;
 
-/** A user's own token counts more. */
+/** Adds the operator key to a request. A user's own token takes precedence over the key. */
 export const asOperator: Interceptor = (next) => (request) => {
   request.header.set(OPERATOR_HEADER, key);
   return next(request);

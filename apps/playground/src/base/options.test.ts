@@ -1,15 +1,16 @@
+/** Tests the command lines of `raftarium start` and `raftarium attach`. */
 import { CommanderError } from "commander";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { parseAttachOptions } from "../attached/options.ts";
 import { parseOptions } from "./options.ts";
 
-let said = "";
+let output = "";
 
 beforeEach(() => {
-  said = "";
+  output = "";
   for (const stream of [process.stdout, process.stderr]) {
     vi.spyOn(stream, "write").mockImplementation((text) => {
-      said += String(text);
+      output += String(text);
       return true;
     });
   }
@@ -19,7 +20,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("without flags: five nodes, port 7100, a twentieth of real time, a fresh place", () => {
+test("the defaults are five nodes, port 7100, speed 0.05 and a fresh data directory", () => {
   expect(parseOptions([])).toEqual({
     nodes: 5,
     port: 7100,
@@ -34,7 +35,7 @@ test("without flags: five nodes, port 7100, a twentieth of real time, a fresh pl
   });
 });
 
-test("all flags", () => {
+test("every playground flag is parsed into its option", () => {
   const args =
     "--nodes 3 --port 0 --data-dir there --speed 1 --lease-reads --prefer 2 --listen 0.0.0.0 --keep-running --dev " +
     "--allow-origin https://Raft.example.com/ --allow-origin http://10.0.0.1:80";
@@ -53,13 +54,13 @@ test("all flags", () => {
   });
 });
 
-test("the line's end after a token is no part of it, as in a Secret that was made by echo", async () => {
+test("a trailing newline in RAFTARIUM_TOKEN is ignored, as in a Secret created with echo", async () => {
   vi.stubEnv("RAFTARIUM_TOKEN", "shown-by-who-may-watch\n");
   onTestFinished(() => void vi.unstubAllEnvs());
   expect((await parseAttachOptions(["pi1:7101"])).attach?.token).toBe("shown-by-who-may-watch");
 });
 
-test("localhost by its names is where the page is anyway", () => {
+test("--listen with a loopback address is the same as the default", () => {
   for (const name of ["localhost", "127.0.0.1", "::1"]) {
     expect(parseOptions(["--listen", name]).listen).toBeNull();
   }
@@ -70,23 +71,23 @@ test.each([
   ["--nodes 10", "Expected a whole number from 1 to 9, got '10'."],
   ["--nodes 2.5", "Expected a whole number from 1 to 9, got '2.5'."],
   ["--port 70000", "Expected a whole number from 0 to 65535, got '70000'."],
-  ["--port 65533", "leaves no room for 5 nodes"],
+  ["--port 65533", "leaves too few ports for 5 nodes"],
   ["--speed 0", "Expected a number from 0.001 to 1, got '0'."],
   ["--speed fast", "Expected a number from 0.001 to 1, got 'fast'."],
   ["--prefer 0", "Expected a whole number from 1 to"],
-  ["--listen 0.0.0.0:80", "Expected an address of this machine without a port, such as 0.0.0.0"],
+  ["--listen 0.0.0.0:80", "Expected an address of this host without a port, such as 0.0.0.0"],
   ["--allow-origin *", "Expected an address without a path"],
   ["--allow-origin raft.example.com", "such as https://raft.example.com, got 'raft.example.com'"],
   ["--allow-origin https://*.example.com", "got 'https://*.example.com'"],
   ["--allow-origin https://raft.example.com/page", "Expected an address without a path"],
   ["--node 3", "unknown option '--node'"],
   ["now", "too many arguments"],
-])("%s: %s", (line, sentence) => {
+])("the arguments '%s' are rejected with: %s", (line, message) => {
   expect(() => parseOptions(line.split(" "))).toThrow(CommanderError);
-  expect(said).toContain(sentence);
+  expect(output).toContain(message);
 });
 
-test("help names every flag, and is no mistake", () => {
+test("--help lists every flag and exits with code 0", () => {
   expect(() => parseOptions(["--help"])).toThrow(expect.objectContaining({ exitCode: 0 }));
   for (const flag of [
     "--nodes",
@@ -100,15 +101,15 @@ test("help names every flag, and is no mistake", () => {
     "--keep-running",
     "--dev",
   ]) {
-    expect(said).toContain(flag);
+    expect(output).toContain(flag);
   }
 });
 
-test("what was typed can't steer the terminal that says it is wrong", async () => {
+test("usage errors escape terminal control characters in the arguments", async () => {
   for (const parse of [parseOptions, parseAttachOptions]) {
     await expect(async () => parse(["--\u001b[2J"])).rejects.toThrow(CommanderError);
-    expect(said).toContain("\\u{1b}[2J");
-    expect(said).not.toContain("\u001b[2J");
-    said = "";
+    expect(output).toContain("\\u{1b}[2J");
+    expect(output).not.toContain("\u001b[2J");
+    output = "";
   }
 });

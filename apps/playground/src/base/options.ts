@@ -1,132 +1,147 @@
-/** The playground's command line. */
+/** Parses the playground's command line. */
 import { isIP } from "node:net";
 import { Command, InvalidArgumentError } from "commander";
 import { saidErrors } from "@raftarium/system";
 import { NODES_MAX, SPEED_MAX, SPEED_MIN } from "@raftarium/faults";
 import { originOf } from "../http/origin-guard.ts";
 
-/** Nodes that run already. */
+/** Options for attaching to nodes that are already running. */
 export interface AttachOptions {
-  /** `host:port` of some members. */
+  /** The `host:port` addresses of one or more members. */
   readonly addresses: readonly string[];
-  /** The nodes ask their watchers for it. */
+  /** The nodes' `attach.token`. */
   readonly token?: string | undefined;
   /** The user of all requests while auth is enabled. */
   readonly user?: { readonly name: string; readonly password: string } | undefined;
-  /** The agents on their machines ask for it before they end and start nodes. */
+  /** The token that agents require for stopping and starting nodes. */
   readonly agentToken?: string | undefined;
-  /** PEM files: the CA that signed the nodes' certificates, and ours. */
+  /**
+   * Paths of PEM files: the CA that signed the nodes' certificates, and the client certificate and
+   * key.
+   */
   readonly cacert?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
 }
 
-/** As `createCommand` describes them. */
+/** The parsed command line. `createCommand` describes each flag. */
 export interface PlaygroundOptions {
   readonly nodes: number;
   readonly port: number;
-  /** Left out: it is the one that we chose. */
+  /** True if --port was given explicitly. */
   readonly portGiven?: boolean;
-  /** Null: a fresh place of our own. */
+  /** The directory for node data, or null for a fresh one. */
   readonly dataDir: string | null;
   readonly speed: number;
   readonly leaseReads: boolean;
   readonly prefer: number | null;
-  /** Where other machines reach the page; null: nowhere. */
+  /** The address that the gateway listens on, or null for loopback only. */
   readonly listen: string | null;
-  /** By https, if there are any. */
+  /** The gateway's TLS certificate and key. If set, the gateway serves HTTPS. */
   readonly certFile?: string;
   readonly keyFile?: string;
   readonly allowOrigin: readonly string[];
   readonly keepRunning: boolean;
   readonly dev: boolean;
-  /** Nodes that run already, in place of our own. */
+  /** If set, the playground attaches to running nodes instead of starting its own. */
   readonly attach?: AttachOptions;
-  /** In a checkout only. */
+  /** The known bug to inject into one node. Available only in a source checkout. */
   readonly bug?: string;
 }
 
 export const PORT_MAX = 65_535;
-/** By these no other machine reaches us. */
-const HERE: readonly string[] = ["localhost", "127.0.0.1", "::1"];
+/** Values of --listen that mean loopback only. */
+const LOOPBACK_NAMES: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 
-/** All that can be typed. */
+/** Defines the options of `raftarium start`. */
 export function createCommand(): Command {
   const command = new Command()
     .configureOutput(saidErrors)
     .name("raftarium")
     .description(
-      "A real Raft cluster that you can see and break: starts the nodes as processes of this\n" +
-        "machine, and serves the page.",
+      "Start a real Raft cluster as processes on this host, and serve a web UI for observing it and\n" +
+        "injecting faults.",
     )
-    .option("--nodes <count>", `how many nodes (1 to ${NODES_MAX})`, whole(1, NODES_MAX), 5)
+    .option(
+      "--nodes <count>",
+      `number of nodes (1 to ${NODES_MAX})`,
+      integerParser(1, NODES_MAX),
+      5,
+    )
     .option(
       "--port <port>",
-      "the page's port; the nodes take the next ones (0: any)",
-      whole(0, PORT_MAX),
+      "port of the web UI; the nodes use the following ports (0 picks free ports)",
+      integerParser(0, PORT_MAX),
       7100,
     )
-    .option("--data-dir <dir>", "keep the nodes' data here, and go on with what is there")
+    .option(
+      "--data-dir <dir>",
+      "store the nodes' data in this directory, and resume from existing data",
+    )
     .option(
       "--speed <factor>",
-      `how fast time runs in the cluster, from ${SPEED_MIN} to ${SPEED_MAX} (real time), once it ` +
-        "has its first leader",
-      speed,
+      `speed of cluster time, from ${SPEED_MIN} to ${SPEED_MAX} (real time); applies once the ` +
+        "first leader is elected",
+      parseSpeed,
       0.05,
     )
     .option(
       "--lease-reads",
-      "leaders answer reads without a round, by a lease; NOT linearizable if clocks run wrong",
+      "serve reads from a leader lease, without a quorum round; NOT linearizable if clocks drift",
       false,
     )
     .option(
       "--prefer <node>",
-      "hand leadership to this node after a calm while",
-      whole(1, Number.MAX_SAFE_INTEGER),
+      "transfer leadership to this node once the cluster is stable",
+      integerParser(1, Number.MAX_SAFE_INTEGER),
     );
-  return withPageOptions(command);
+  return withWebUiOptions(command);
 }
 
-/** Who reaches the page, and how long it stays, wherever its nodes are. */
-export function withPageOptions(command: Command): Command {
+/**
+ * Adds the options that `start` and `attach` share: network access, TLS, process lifetime and hot
+ * reload.
+ */
+export function withWebUiOptions(command: Command): Command {
   return command
     .option(
       "--listen <address>",
-      "serve the page to other machines, too: on this address of the machine, or on all (0.0.0.0); " +
-        "the address that is printed then has a token, without which nothing is answered",
-      listenAddress,
+      "serve the web UI to other hosts on this address (0.0.0.0 for all interfaces); " +
+        "every request then needs the token in the printed URL",
+      parseListenAddress,
       "localhost",
     )
-    .option("--cert-file <file>", "serve the page by https, with this certificate")
-    .option("--key-file <file>", "its key")
+    .option("--cert-file <file>", "serve the web UI over HTTPS with this certificate")
+    .option("--key-file <file>", "private key for --cert-file")
     .option(
       "--allow-origin <address>",
-      "let the page be used as this address, too, such as https://raft.example.com, behind a " +
-        "proxy or a tunnel; once for each",
-      allowedOrigin,
+      "also accept requests from this origin, such as https://raft.example.com, behind a " +
+        "proxy or a tunnel; can be repeated",
+      parseAllowedOrigin,
       [],
     )
     .option(
       "--keep-running",
-      "go on when the terminal, npx, npm or pnpm that started this ends",
+      "keep running after the parent terminal, npx, npm or pnpm exits",
       false,
     )
-    .option("--dev", "serve the page from its sources, with hot reload", false)
+    .option("--dev", "serve the web UI from its sources, with hot reload", false)
     .allowExcessArguments(false)
     .exitOverride();
 }
 
-interface Typed extends Omit<PlaygroundOptions, "dataDir" | "prefer" | "listen"> {
+interface ParsedFlags extends Omit<PlaygroundOptions, "dataDir" | "prefer" | "listen"> {
   readonly dataDir?: string;
   readonly prefer?: number;
   readonly listen: string;
 }
 
 /**
- * @param args without the program's name.
- * @param extend adds what can be typed only here.
- * @throws CommanderError: help was asked for (exitCode 0), or something is wrong (exitCode 1);
- *   what there is to say has then been written.
+ * Parses and validates the playground's command line.
+ *
+ * @param args the arguments, without the program name.
+ * @param extend adds options that are specific to the caller.
+ * @throws CommanderError after printing the help text (exitCode 0) or a usage error (exitCode 1).
  */
 export function parseOptions(
   args: readonly string[],
@@ -135,31 +150,31 @@ export function parseOptions(
   const command = createCommand();
   extend?.(command);
   command.parse([...args], { from: "user" });
-  const options = command.opts<Typed>();
+  const options = command.opts<ParsedFlags>();
   if (options.port + options.nodes > PORT_MAX) {
     command.error(
-      `error: --port ${options.port} leaves no room for ${options.nodes} nodes above it; expected ` +
+      `error: --port ${options.port} leaves too few ports for ${options.nodes} nodes above it; expected ` +
         `at most ${PORT_MAX - options.nodes}`,
     );
   }
   const { dataDir = null, prefer = null, listen } = options;
   const given = command.getOptionValueSource("port") === "cli" && { portGiven: true };
-  return { ...options, ...given, dataDir, prefer, listen: beyondHere(listen) };
+  return { ...options, ...given, dataDir, prefer, listen: externalAddress(listen) };
 }
 
-/** null: only this machine reaches us. */
-export function beyondHere(listen: string): string | null {
-  return HERE.includes(listen) ? null : listen;
+/** Returns the --listen address, or null if it is a loopback address. */
+export function externalAddress(listen: string): string | null {
+  return LOOPBACK_NAMES.includes(listen) ? null : listen;
 }
 
-function listenAddress(text: string): string {
+function parseListenAddress(text: string): string {
   if (isIP(text) !== 0 || /^[a-z0-9.-]+$/i.test(text)) return text;
   throw new InvalidArgumentError(
-    `Expected an address of this machine without a port, such as 0.0.0.0, got '${text}'.`,
+    `Expected an address of this host without a port, such as 0.0.0.0, got '${text}'.`,
   );
 }
 
-function allowedOrigin(text: string, others: readonly string[]): string[] {
+function parseAllowedOrigin(text: string, others: readonly string[]): string[] {
   const origin = originOf(text);
   if (origin !== null) return [...others, origin];
   throw new InvalidArgumentError(
@@ -167,7 +182,7 @@ function allowedOrigin(text: string, others: readonly string[]): string[] {
   );
 }
 
-export function whole(min: number, max: number): (text: string) => number {
+export function integerParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (/^[0-9]+$/.test(text) && value >= min && value <= max) return value;
@@ -175,7 +190,7 @@ export function whole(min: number, max: number): (text: string) => number {
   };
 }
 
-function speed(text: string): number {
+function parseSpeed(text: string): number {
   const value = Number(text);
   if (text.trim() !== "" && value >= SPEED_MIN && value <= SPEED_MAX) return value;
   throw new InvalidArgumentError(

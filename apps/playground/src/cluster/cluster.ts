@@ -1,41 +1,48 @@
-/** The cluster as the playground runs it: its processes, and what can be asked of them. */
+/**
+ * The playground's control plane for a cluster: node processes, connections, faults and stepping.
+ */
 import { endedTermOf } from "@raftarium/observer";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { createConnections } from "./connections.ts";
-import type { Attached } from "./processes.ts";
-import { asked, notNow } from "../base/errors.ts";
+import type { AttachedHooks } from "./processes.ts";
+import { awaitNodeCall, failedPrecondition } from "../base/errors.ts";
 import { createSettings } from "./settings.ts";
 import { createStepping } from "./stepping.ts";
 import type { TimeOptions } from "./time-settings.ts";
 
 export interface ClusterOptions extends TimeOptions {
   readonly nodes: readonly NodeSpec[];
-  /** The node that has a known bug. */
+  /** The node that runs with a known bug, if any. */
   readonly buggy?: { readonly nodeId: number; readonly bug: string } | undefined;
-  /** Others started the nodes. Left out: we do. */
-  readonly attached?: Attached;
+  /** Set if the nodes are attached. By default the playground starts them itself. */
+  readonly attached?: AttachedHooks;
 }
 
 export type Cluster = ReturnType<typeof createCluster>;
 
-/** What names a node throws, or rejects, if there is no such node. */
+/**
+ * Creates the cluster controller. Every method that takes a node id throws or rejects if the node
+ * is unknown.
+ */
 export function createCluster(options: ClusterOptions) {
   const { nodes, stream, buggy, attached } = options;
   const supervisor = attached?.processes(onChange) ?? createSupervisor({ onChange });
-  // A node that noticed a pause waits for its settings.
-  const connections = createConnections(supervisor, stream, settle, attached?.wayTo);
+  // A node that detects a pause sends a full view and waits for its settings, so send them on every
+  // view.
+  const connections = createConnections(supervisor, stream, sendSettings, attached?.linkOptionsOf);
   const settings = createSettings(supervisor, connections, options);
   for (const spec of nodes) supervisor.add(spec);
 
-  function settle(nodeId: number): void {
+  function sendSettings(nodeId: number): void {
     settings.configure(nodeId).catch(() => {});
   }
 
   function onChange({ nodeId, incarnation, ...process }: ProcessView): void {
     const { health, pid } = process;
     if (health !== "running" && health !== "paused") connections.close(nodeId);
-    // The process was resumed, by us (then this call is shared) or by somebody else.
-    else if (health === "running") settle(nodeId);
+    // The process may have been resumed externally. If `resume` did it, both share one Configure
+    // call.
+    else if (health === "running") sendSettings(nodeId);
     stream.setSilent(nodeId, health !== "running");
     if (pid === 0) settings.ended(nodeId);
     const bug = nodeId === buggy?.nodeId ? { bug: buggy.bug } : {};
@@ -46,25 +53,25 @@ export function createCluster(options: ClusterOptions) {
     await supervisor.start(nodeId);
     if (supervisor.view(nodeId).health !== "running") return;
     connections.open(nodeId);
-    await asked(nodeId, "take its configuration", settings.configure(nodeId));
+    await awaitNodeCall(nodeId, "apply its settings", settings.configure(nodeId));
   }
 
   async function resume(nodeId: number): Promise<void> {
     await supervisor.resume(nodeId);
-    await asked(nodeId, "take its configuration after a pause", settings.configure(nodeId));
+    await awaitNodeCall(nodeId, "apply its settings after a pause", settings.configure(nodeId));
   }
 
   return {
     ...settings,
-    /** A process that others started listens. */
+    /** Opens a connection to an attached node that is listening. */
     connect: (nodeId: number) => connections.open(nodeId),
-    /** It may have forgotten what was set here, or is about to. */
-    renew: settle,
+    /** Resends the settings to an attached node, on which they expire unless renewed. */
+    renew: sendSettings,
     route: connections.route,
     leader: connections.leader,
-    setLeaving: connections.setLeaving,
+    setLeaving: connections.setDraining,
     ...createStepping({ connections, stream, isFrozen: settings.frozen }),
-    /** Starts all nodes. Rejects if one of them can't be started. */
+    /** Starts all nodes. Rejects if any of them fails to start. */
     async start(): Promise<void> {
       settings.announce();
       await Promise.all(nodes.map(({ nodeId }) => restart(nodeId)));
@@ -75,32 +82,32 @@ export function createCluster(options: ClusterOptions) {
     resume,
     stop: async (nodeId: number): Promise<void> => {
       if (supervisor.view(nodeId).health === "paused") await resume(nodeId);
-      connections.setLeaving(nodeId, true);
-      await supervisor.stop(nodeId).finally(() => connections.setLeaving(nodeId, false));
+      connections.setDraining(nodeId, true);
+      await supervisor.stop(nodeId).finally(() => connections.setDraining(nodeId, false));
     },
-    /** Lets its election timer end now. */
+    /** Fires a node's election timer immediately. */
     campaign: async (nodeId: number): Promise<void> => {
       const { control } = connections.require(nodeId, "time out");
       attached?.requireControl(`time out node ${nodeId}`, [nodeId]);
       const endedTerm = endedTermOf(stream.view().nodes);
       const request = endedTerm === null ? {} : { endedTerm: BigInt(endedTerm) };
-      await asked(nodeId, "campaign", control.campaign(request));
+      await awaitNodeCall(nodeId, "campaign", control.campaign(request));
     },
     transferLeadership: async (nodeId: number): Promise<void> => {
-      connections.require(nodeId, "hand leadership to");
+      connections.require(nodeId, "transfer leadership to");
       const leaderId = connections.leaderId();
-      const refusal = (reason: string) =>
-        notNow(`cannot hand leadership to node ${nodeId}: ${reason}`);
-      if (leaderId === undefined) throw refusal("expected a leader that could, but there is none");
-      if (leaderId === nodeId) throw refusal("it is the leader already");
-      attached?.requireControl(`hand leadership to node ${nodeId}`, [leaderId]);
-      const { control } = connections.require(leaderId, "ask");
-      const handedOver = control.transferLeadership({ nodeId: BigInt(nodeId) });
-      await asked(leaderId, "hand leadership over", handedOver);
+      const rejection = (reason: string) =>
+        failedPrecondition(`cannot transfer leadership to node ${nodeId}: ${reason}`);
+      if (leaderId === undefined) throw rejection("expected a leader, but there is none");
+      if (leaderId === nodeId) throw rejection("it is already the leader");
+      attached?.requireControl(`transfer leadership to node ${nodeId}`, [leaderId]);
+      const { control } = connections.require(leaderId, "call");
+      const response = control.transferLeadership({ nodeId: BigInt(nodeId) });
+      await awaitNodeCall(leaderId, "transfer leadership", response);
     },
-    /** Makes a node known; `restart` starts it. */
+    /** Registers a node without starting it. `restart` starts it. */
     add: (spec: NodeSpec) => supervisor.add(spec),
-    /** Ends a node's process and forgets the node. */
+    /** Stops a node's process and unregisters the node. */
     async remove(nodeId: number): Promise<void> {
       const { health, incarnation } = supervisor.view(nodeId);
       if (health === "running") await supervisor.stop(nodeId);

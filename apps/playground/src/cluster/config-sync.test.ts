@@ -1,26 +1,27 @@
+/** Tests the coalescing and retrying of settings updates. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { createConfigSync } from "./config-sync.ts";
 
-let truth = 1;
+let currentSettings = 1;
 let running = true;
-let heard: number[] = [];
-let answers: { resolve: () => void; reject: (error: Error) => void }[] = [];
+let sent: number[] = [];
+let responses: { resolve: () => void; reject: (error: Error) => void }[] = [];
 
 const link = {};
-const ask = () => sync(1);
+const requestSync = () => sync(1);
 let sync: (nodeId: number) => Promise<void>;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  truth = 1;
+  currentSettings = 1;
   running = true;
-  heard = [];
-  answers = [];
+  sent = [];
+  responses = [];
   sync = createConfigSync({
     linkTo: () => (running ? link : undefined),
     send() {
-      heard.push(truth);
-      return new Promise((resolve, reject) => answers.push({ resolve, reject }));
+      sent.push(currentSettings);
+      return new Promise((resolve, reject) => responses.push({ resolve, reject }));
     },
   });
 });
@@ -29,46 +30,46 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("changes while a call is under way are sent together, as they are then", async () => {
-  const first = ask();
-  truth = 2;
-  const second = ask();
-  truth = 3;
-  const third = ask();
-  expect(heard).toEqual([1]);
-  answers[0]?.resolve();
+test("settings changes made while a send is in flight are coalesced into one send", async () => {
+  const first = requestSync();
+  currentSettings = 2;
+  const second = requestSync();
+  currentSettings = 3;
+  const third = requestSync();
+  expect(sent).toEqual([1]);
+  responses[0]?.resolve();
   await first;
-  await vi.waitFor(() => expect(heard).toEqual([1, 3]));
-  answers[1]?.resolve();
+  await vi.waitFor(() => expect(sent).toEqual([1, 3]));
+  responses[1]?.resolve();
   await Promise.all([second, third]);
-  expect(heard).toEqual([1, 3]);
+  expect(sent).toEqual([1, 3]);
 });
 
-test("a node that did not answer is asked again until it has heard", async () => {
-  const first = ask();
-  answers[0]?.reject(new Error("busy"));
+test("a failed settings send is retried until it succeeds", async () => {
+  const first = requestSync();
+  responses[0]?.reject(new Error("busy"));
   await expect(first).rejects.toThrow("busy");
-  truth = 2;
+  currentSettings = 2;
   await vi.advanceTimersByTimeAsync(500);
-  answers[1]?.reject(new Error("busy"));
+  responses[1]?.reject(new Error("busy"));
   await vi.advanceTimersByTimeAsync(500);
-  answers[2]?.resolve();
+  responses[2]?.resolve();
   await vi.advanceTimersByTimeAsync(5_000);
-  expect(heard).toEqual([1, 2, 2]);
+  expect(sent).toEqual([1, 2, 2]);
 });
 
-test("a node that is not running is sent nothing, and nobody waits for it", async () => {
+test("a sync for a node that is not running resolves without sending", async () => {
   running = false;
-  await ask();
-  expect(heard).toEqual([]);
+  await requestSync();
+  expect(sent).toEqual([]);
 });
 
-test("whoever asks after a failure is answered by the next call", async () => {
-  const first = ask();
-  const second = ask();
-  answers[0]?.reject(new Error("busy"));
+test("a sync that waits behind a failed send is resolved by the next send", async () => {
+  const first = requestSync();
+  const second = requestSync();
+  responses[0]?.reject(new Error("busy"));
   await expect(first).rejects.toThrow("busy");
-  await vi.waitFor(() => expect(heard).toHaveLength(2));
-  answers[1]?.resolve();
+  await vi.waitFor(() => expect(sent).toHaveLength(2));
+  responses[1]?.resolve();
   await second;
 });

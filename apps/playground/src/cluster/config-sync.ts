@@ -1,31 +1,37 @@
 /**
- * Keeps each node's settings (speed, links, disk, clock) in step with the playground's. A call sends
- * the settings as they are at that moment. Calls to one node don't overlap: all who ask during a call
- * share the next one.
+ * Synchronizes each node's settings (speed, links, disk, clock) with the playground's. Each RPC
+ * sends the latest settings. At most one RPC per node is in flight, and requests made meanwhile are
+ * coalesced into the next one.
  */
 export interface ConfigSyncOptions<Link> {
-  /** The connection to a running node; undefined: it can't be reached now, and need not be. */
+  /**
+   * Returns the connection to a node, or undefined if the node is not running and needs no
+   * settings.
+   */
   readonly linkTo: (nodeId: number) => Link | undefined;
-  /** Sends one node the settings that hold now. */
+  /** Sends the current settings to one node. */
   readonly send: (nodeId: number, link: Link) => Promise<void>;
 }
 
-/** How long until a node that did not answer is sent its settings again; until it answers or ends. */
-const AGAIN_MS = 500;
+/** The retry interval after a failed send. Retries continue until the node responds or stops. */
+const RETRY_MS = 500;
 
-/** Resolves once the node has settings no older than the call, or is not running. */
+/**
+ * Returns a function that resolves once a node has settings at least as recent as the call, or is
+ * not running.
+ */
 export function createConfigSync<Link>(
   options: ConfigSyncOptions<Link>,
 ): (nodeId: number) => Promise<void> {
   const { linkTo, send } = options;
-  /** The call under way, and the one after it, shared by all who ask meanwhile. */
+  /** For each node, the RPC in flight and the next one, which all waiting callers share. */
   const pending = new Map<number, { current: Promise<void>; next?: Promise<void> }>();
 
   function sync(nodeId: number): Promise<void> {
     const running = pending.get(nodeId);
     if (running !== undefined) {
-      const again = () => sync(nodeId);
-      running.next ??= running.current.then(again, again);
+      const syncAgain = () => sync(nodeId);
+      running.next ??= running.current.then(syncAgain, syncAgain);
       return running.next;
     }
     const current = sendNow(nodeId).finally(() => pending.delete(nodeId));
@@ -40,7 +46,7 @@ export function createConfigSync<Link>(
       await send(nodeId, link);
     } catch (error) {
       if (linkTo(nodeId) === link) {
-        setTimeout(() => void sync(nodeId).catch(() => {}), AGAIN_MS).unref();
+        setTimeout(() => void sync(nodeId).catch(() => {}), RETRY_MS).unref();
       }
       throw error;
     }

@@ -1,27 +1,29 @@
-/** The connections to the nodes that run, and which of them a request goes to. */
+/** Holds the connections to running nodes and routes requests to them. */
 import { leaderOf, type Observation } from "@raftarium/observer";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { openNodeLink, type NodeLink } from "./node-link.ts";
-import type { Processes, Way } from "./processes.ts";
-import { notNow } from "../base/errors.ts";
+import type { Processes, AttachedLinkOptions } from "./processes.ts";
+import { failedPrecondition } from "../base/errors.ts";
 
 export type Connections = ReturnType<typeof createConnections>;
 
 /**
- * @param onView a node sends its state as a whole: its stream has begun, or it noticed a pause.
- * @param wayTo left out: they are on this machine, and have its clock.
+ * Creates an empty set of connections.
+ *
+ * @param onView called when a node sends its full state, at the start of a stream or after a pause.
+ * @param linkOptionsOf omitted for local nodes, which share this host's clock.
  */
 export function createConnections(
   supervisor: Pick<Processes, "view" | "views">,
   stream: ObservationStream,
   onView: (nodeId: number) => void,
-  wayTo?: (nodeId: number) => Way,
+  linkOptionsOf?: (nodeId: number) => AttachedLinkOptions,
 ) {
   const links = new Map<number, NodeLink>();
-  const leaving = new Set<number>();
-  const runs = (nodeId: number) =>
+  const draining = new Set<number>();
+  const isRunning = (nodeId: number) =>
     supervisor.views().some((view) => view.nodeId === nodeId && view.health === "running");
-  const to = (nodeId: number) => (runs(nodeId) ? links.get(nodeId) : undefined);
+  const to = (nodeId: number) => (isRunning(nodeId) ? links.get(nodeId) : undefined);
   const leaderId = () => leaderOf(stream.view())?.nodeId;
 
   function close(nodeId: number): void {
@@ -33,48 +35,60 @@ export function createConnections(
     const { health } = supervisor.view(nodeId);
     const link = to(nodeId);
     if (link !== undefined) return link;
-    throw notNow(`cannot ${verb} node ${nodeId}: expected it to be running, but it is ${health}`);
+    throw failedPrecondition(
+      `cannot ${verb} node ${nodeId}: expected it to be running, but it is ${health}`,
+    );
   }
 
   return {
-    /** For a process that has just begun to listen. */
+    /** Connects to a process that has just started listening. */
     open(nodeId: number): void {
       close(nodeId);
       const { address } = supervisor.view(nodeId);
-      const way = wayTo?.(nodeId);
-      const take = (observations: readonly Observation[]) => {
-        const read = way === undefined ? observations : observations.map(way.read);
+      const linkOptions = linkOptionsOf?.(nodeId);
+      const onObservations = (observations: readonly Observation[]) => {
+        const converted =
+          linkOptions === undefined ? observations : observations.map(linkOptions.convert);
         stream.receive(
           nodeId,
-          read.filter((observation) => observation !== null),
+          converted.filter((observation) => observation !== null),
         );
         if (observations.some(({ body }) => body.kind === "node-view")) onView(nodeId);
       };
-      const link = openNodeLink(nodeId, address, take, way);
+      const link = openNodeLink(nodeId, address, onObservations, linkOptions);
       links.set(nodeId, link);
     },
     close,
-    /** Undefined: there is no such node, or it does not run. */
+    /** Returns the connection to a node, or undefined if the node is unknown or not running. */
     to,
-    /** Throws if there is no such node, or it does not run; `verb` completes "cannot … node 3". */
+    /**
+     * Returns the connection to a node, and throws if it is unknown or not running. `verb`
+     * completes the message "cannot … node 3".
+     */
     require: requireLink,
-    /** The node that leads, as far as is known. */
+    /** Returns the id of the leader according to the latest observations. */
     leaderId,
-    /** The connection to it; undefined: nobody is known to lead. */
+    /** Returns the connection to the leader, or undefined if no leader is known. */
     leader: () => to(leaderId() ?? 0),
-    /** The connection to a running node; to the leader, else to any, for `null`. */
+    /**
+     * Returns the connection to a running node. For `null`, picks the leader, or else any running
+     * node.
+     */
     route: (nodeId: number | null): NodeLink => {
-      if (nodeId !== null) return requireLink(nodeId, "ask");
+      if (nodeId !== null) return requireLink(nodeId, "call");
       const others = supervisor.views().map((view) => view.nodeId);
-      const candidates = [leaderId() ?? 0, ...others].filter((each) => !leaving.has(each));
+      const candidates = [leaderId() ?? 0, ...others].filter((each) => !draining.has(each));
       const link = candidates.map(to).find((each) => each !== undefined);
       if (link !== undefined) return link;
-      throw notNow("cannot ask any node: none is running; restart one");
+      throw failedPrecondition("cannot call any node: none is running; restart one");
     },
-    /** While a node is leaving, it gets only requests that name it. */
-    setLeaving: (nodeId: number, isLeaving: boolean): void => {
-      if (isLeaving) leaving.add(nodeId);
-      else leaving.delete(nodeId);
+    /**
+     * Marks a node as draining while it is stopped or removed. It then gets only requests addressed
+     * to it.
+     */
+    setDraining: (nodeId: number, isDraining: boolean): void => {
+      if (isDraining) draining.add(nodeId);
+      else draining.delete(nodeId);
     },
   };
 }

@@ -1,21 +1,25 @@
+/** Tests copying a frozen cluster. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { beforeEach, describe, expect, test } from "vitest";
-import { copyCluster, type CopyingOptions } from "./copying.ts";
+import { copyCluster, type CopyOptions } from "./copying.ts";
 
 let directory: string;
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "raftarium-copying-"));
 });
 
-/** One node that runs; each time it is asked it says the next of these, and the last for good. */
-function options(memories: readonly string[], frozen = true): CopyingOptions {
-  let asked = -1;
+/**
+ * Returns options for one running node that yields the given state dumps in order and then repeats
+ * the last.
+ */
+function options(dumps: readonly string[], frozen = true): CopyOptions {
+  let callIndex = -1;
   const copy = () => {
-    asked += 1;
-    return Promise.resolve({ memory: memories[Math.min(asked, memories.length - 1)] });
+    callIndex += 1;
+    return Promise.resolve({ memory: dumps[Math.min(callIndex, dumps.length - 1)] });
   };
   const cluster = {
     frozen: () => frozen,
@@ -25,15 +29,15 @@ function options(memories: readonly string[], frozen = true): CopyingOptions {
     timing: () => null,
   };
   return {
-    cluster: cluster as unknown as CopyingOptions["cluster"],
+    cluster: cluster as unknown as CopyOptions["cluster"],
     stream: { view: () => EMPTY_VIEW, caughtUp: () => Promise.resolve() },
     name: "demo",
     dataDirOf: () => directory,
   };
 }
 
-describe("a copy of the cluster", () => {
-  test("is of one moment: nothing happened while it was made", async () => {
+describe("copyCluster", () => {
+  test("a cluster copy is retried until the state is the same before and after reading the disks", async () => {
     writeFileSync(join(directory, "log-0000000001"), Buffer.from([1, 2, 0, 0]));
     writeFileSync(join(directory, "identity"), "77\n");
     const { nodes = [] } = await copyCluster(options(["a", "b", "c", "d"]));
@@ -43,13 +47,13 @@ describe("a copy of the cluster", () => {
     ]);
   });
 
-  test("is refused while time runs", async () => {
+  test("a cluster copy is rejected unless the cluster is frozen", async () => {
     await expect(copyCluster(options(["a"], false))).rejects.toThrow(
-      "cannot copy the cluster: expected time to stand still; freeze the cluster first",
+      "cannot copy the cluster: expected it to be frozen; freeze the cluster first",
     );
   });
 
-  test("is refused if there is too much of it", async () => {
+  test("a cluster copy is rejected if the disks hold more than 50 MB", async () => {
     writeFileSync(join(directory, "snapshot-0000000000000042"), Buffer.alloc(51_000_000, 1));
     await expect(copyCluster(options(["a"]))).rejects.toThrow(
       "expected at most 50 MB on the nodes' disks, found more",

@@ -1,7 +1,7 @@
 /**
- * The whole cluster at one moment, for a simulation that goes on from there. Nodes that run say what
- * is in their memory; what is on the disks is read from the data directories, whoever runs or not.
- * Nothing is changed.
+ * Takes a consistent, read-only copy of a frozen cluster, from which a simulation can continue.
+ * Running nodes provide a state dump, and the files of all nodes are read from their data
+ * directories.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,85 +13,94 @@ import type { CopyClusterResponseSchema, NodeCopySchema } from "@raftarium/proto
 import type { Cluster } from "./cluster.ts";
 import { sleep } from "../base/clock.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { notNow } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 
 type ClusterCopy = MessageInitShape<typeof CopyClusterResponseSchema>;
 type NodeCopy = MessageInitShape<typeof NodeCopySchema>;
 
-export interface CopyingOptions {
+export interface CopyOptions {
   readonly cluster: Pick<Cluster, "frozen" | "processes" | "route" | "links" | "timing">;
   readonly stream: Pick<ObservationStream, "view" | "caughtUp">;
-  /** As the nodes' files have it. */
+  /** The cluster name in the nodes' configuration files. */
   readonly name: string;
   readonly dataDirOf: (nodeId: number) => string;
 }
 
 const MB = 1_000_000;
-/** A page has to hold all of it, and to run it. */
+/** The size limit for a copy, because the browser must hold and simulate all of it. */
 const BYTES_MAX = 50 * MB;
-/** Requests that clients sent before time stood still may change something for a while. */
-const TRIES_MS_MAX = 5000;
+/** How long to retry. Requests sent before the freeze can still change state for a while. */
+const RETRY_MS_MAX = 5000;
 const RETRY_MS = 20;
-/** Storage's own files; the others in a data directory are the process's. */
+/**
+ * Matches the files of the storage layer. The other files in a data directory belong to the
+ * process.
+ */
 const STORAGE_FILE = /^(log-\d+|snapshot-\d+|durable|reserve)$/;
 
-/** Rejects with a sentence that says what could not be copied. */
-export async function copyCluster(options: CopyingOptions): Promise<ClusterCopy> {
+/** Returns a consistent copy of the cluster. Rejects with the reason if none can be taken. */
+export async function copyCluster(options: CopyOptions): Promise<ClusterCopy> {
   const { cluster, name, stream } = options;
   const buggy = stream.view().nodes.find(({ bug }) => bug !== undefined);
   if (buggy !== undefined) {
     const found = `node ${buggy.nodeId} was started with a bug that a simulation does not have`;
-    throw refusal(`expected nodes without bugs, but ${found}`);
+    throw copyError(`expected nodes without bugs, but ${found}`);
   }
-  const untilMs = performance.now() + TRIES_MS_MAX;
+  const untilMs = performance.now() + RETRY_MS_MAX;
   for (;;) {
-    if (!cluster.frozen()) throw refusal("expected time to stand still; freeze the cluster first");
-    const before = await memories(options);
-    const nodes = typeof before === "string" ? null : await withDisks(options, before);
-    const after = await memories(options);
-    // Nothing has happened meanwhile, so all of it is of one moment.
+    if (!cluster.frozen()) throw copyError("expected it to be frozen; freeze the cluster first");
+    const before = await dumpStates(options);
+    const nodes = typeof before === "string" ? null : await copyNodes(options, before);
+    const after = await dumpStates(options);
+    // Equal state dumps before and after reading the disks mean that the copy is consistent.
     if (nodes !== null && isDeepStrictEqual(before, after)) {
       const timing = cluster.timing();
       const links = cluster.links().map(linkToWire);
       return { cluster: name, nodes, links, ...(timing !== null && { timing }) };
     }
     if (performance.now() > untilMs) {
-      const reason = "expected a moment in which nothing happens, but clients write";
-      throw refusal(typeof after === "string" ? after : reason);
+      const reason = "expected it to be idle, but clients are writing";
+      throw copyError(typeof after === "string" ? after : reason);
     }
     await sleep(RETRY_MS);
   }
 }
 
-const refusal = (reason: string) => notNow(`cannot copy the cluster: ${reason}`);
+const copyError = (reason: string) => failedPrecondition(`cannot copy the cluster: ${reason}`);
 
-/** By node; empty: it does not run. Else why not all could be had. */
-async function memories({
+/**
+ * Returns each node's state dump, which is empty for a node that is not running. Returns an error
+ * message if a dump fails.
+ */
+async function dumpStates({
   cluster,
   stream,
-}: CopyingOptions): Promise<ReadonlyMap<number, string> | string> {
+}: CopyOptions): Promise<ReadonlyMap<number, string> | string> {
   await stream.caughtUp();
-  const found = new Map<number, string>();
+  const dumps = new Map<number, string>();
   let problem = "";
   await Promise.all(
     cluster.processes().map(async ({ nodeId, health }) => {
       try {
         const isRunning = health === "running";
-        found.set(nodeId, isRunning ? (await cluster.route(nodeId).control.copy({})).memory : "");
+        dumps.set(nodeId, isRunning ? (await cluster.route(nodeId).control.copy({})).memory : "");
       } catch (error) {
-        problem = `of node ${nodeId}, ${ConnectError.from(error).rawMessage}`;
+        problem = `node ${nodeId}: ${ConnectError.from(error).rawMessage}`;
       }
     }),
   );
-  return problem || found;
+  return problem || dumps;
 }
 
-/** null: a file was taken away in the midst of it. */
-async function withDisks(
-  { cluster, stream, dataDirOf }: CopyingOptions,
-  found: ReadonlyMap<number, string>,
+/**
+ * Combines the state dumps with the nodes' files. Returns null if a file was deleted during the
+ * read.
+ */
+async function copyNodes(
+  { cluster, stream, dataDirOf }: CopyOptions,
+  dumps: ReadonlyMap<number, string>,
 ): Promise<NodeCopy[] | null> {
-  const seen = new Map(stream.view().nodes.map((node) => [node.nodeId, node]));
+  const nodeViews = new Map(stream.view().nodes.map((node) => [node.nodeId, node]));
   const nodes: NodeCopy[] = [];
   let bytes = 0;
   for (const { nodeId, incarnation } of cluster.processes()) {
@@ -100,9 +109,9 @@ async function withDisks(
     if (files === null) return null;
     bytes += files.reduce((sum, { data }) => sum + data.length, 0);
     if (bytes > BYTES_MAX) {
-      throw refusal(`expected at most ${BYTES_MAX / MB} MB on the nodes' disks, found more`);
+      throw copyError(`expected at most ${BYTES_MAX / MB} MB on the nodes' disks, found more`);
     }
-    const { disk, clockRate = 1 } = seen.get(nodeId) ?? {};
+    const { disk, clockRate = 1 } = nodeViews.get(nodeId) ?? {};
     nodes.push({
       nodeId: BigInt(nodeId),
       incarnation: BigInt(incarnation),
@@ -110,7 +119,7 @@ async function withDisks(
       files,
       ...(disk !== undefined && { disk }),
       clockRate,
-      memory: found.get(nodeId) ?? "",
+      memory: dumps.get(nodeId) ?? "",
     });
   }
   return nodes;
@@ -124,12 +133,12 @@ interface FileCopy {
 
 async function readFiles(directory: string): Promise<FileCopy[] | null> {
   const files: FileCopy[] = [];
-  // A node that has lost its directory has nothing.
+  // A missing data directory counts as empty.
   const names = await readdir(directory).catch(() => []);
   for (const path of names.filter((each) => STORAGE_FILE.test(each)).toSorted()) {
     const all = await readFile(join(directory, path)).catch(() => null);
     if (all === null) return null;
-    // The log is allocated ahead of what is written.
+    // WAL segments are preallocated, so trim the trailing zeros.
     const end = all.findLastIndex((byte) => byte !== 0) + 1;
     files.push({ path, size: BigInt(all.length), data: new Uint8Array(all.subarray(0, end)) });
   }

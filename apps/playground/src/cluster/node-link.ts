@@ -1,6 +1,6 @@
 /**
- * The connection to one run of a node's process: observations come in, and control calls go out. It
- * ends with the process; the next process gets a new one.
+ * The connection to one incarnation of a node, which receives observations and sends control calls.
+ * Each new process gets a new connection.
  */
 import { createClient, type Interceptor } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
@@ -16,29 +16,29 @@ import type { UserLogin } from "../attached/user-login.ts";
 import { sleep } from "../base/clock.ts";
 import { asOperator } from "../base/operator.ts";
 
-/** A stream that broke while its process lives is opened again after this. */
+/** The delay before reopening an observation stream that broke. */
 const REOPEN_MS = 100;
-/** A node on this machine answers at once, or it is paused, or stuck. */
+/** The timeout of control calls. A local node responds immediately unless it is paused or stuck. */
 const CONTROL_MS_MAX = 5_000;
 
 export type NodeLink = ReturnType<typeof openNodeLink>;
 
 export interface LinkOptions {
-  /** The node asks its watchers for it; left out: for none. */
+  /** The node's `attach.token`, if it requires one. */
   readonly token?: string | undefined;
   /** The user of requests while auth is enabled. */
   readonly login?: UserLogin | undefined;
-  /** Left out: without TLS. */
+  /** The TLS certificates. If omitted, the connection is plaintext. */
   readonly certificates?: CertificateFiles | undefined;
-  /** False: it is not one of ours, and has no stream of observations. */
+  /** False for an etcd member, which has no observation stream. */
   readonly isObserved?: boolean;
-  /** Sees each call that goes there. */
+  /** An additional interceptor for every call to the node. */
   readonly interceptor?: Interceptor;
-  /** The stream has ended; it is opened again. */
+  /** Called when the observation stream ends, before it is reopened. */
   readonly onEnd?: () => void;
 }
 
-/** @param address host:port */
+/** Connects to the node at `address` (host:port) and subscribes to its observations. */
 export function openNodeLink(
   nodeId: number,
   address: string,
@@ -47,24 +47,25 @@ export function openNodeLink(
 ) {
   const certificates = options?.certificates ?? null;
   const baseUrl = `${certificates === null ? "http" : "https"}://${address}`;
-  // There are no pings, because a paused node answers none. Its process shows whether it is alive.
+  // HTTP/2 pings are off, because a paused node would not acknowledge them. Liveness comes from the
+  // process state.
   const sessionManager = new NodeConnection(baseUrl, { certificates });
-  const common = [showing(options), passingOn];
+  const common = [credentialsInterceptor(options), setUserAgent];
   const auth = createClient(
     Auth,
     createGrpcTransport({ baseUrl, sessionManager, interceptors: common }),
   );
   const asUser = options?.login?.interceptor((user, signal) => auth.authenticate(user, { signal }));
   const interceptors = [options?.interceptor ?? [], asUser ?? [], common].flat();
-  const way = { baseUrl, sessionManager, interceptors };
-  const transport = createGrpcTransport(way);
+  const transportOptions = { baseUrl, sessionManager, interceptors };
+  const transport = createGrpcTransport(transportOptions);
   const control = createClient(
     NodeControlService,
-    createGrpcTransport({ ...way, defaultTimeoutMs: CONTROL_MS_MAX }),
+    createGrpcTransport({ ...transportOptions, defaultTimeoutMs: CONTROL_MS_MAX }),
   );
   const closed = new AbortController();
 
-  async function follow(): Promise<void> {
+  async function streamObservations(): Promise<void> {
     const observer = createClient(ObserverService, transport);
     while (!closed.signal.aborted) {
       try {
@@ -72,7 +73,7 @@ export function openNodeLink(
           onObservations(observations.map(observationFromWire));
         }
       } catch {
-        // The process ended, or the stream is opened again below.
+        // Either the process exited and the link is closed, or the stream is reopened below.
       }
       if (closed.signal.aborted) return;
       options?.onEnd?.();
@@ -80,11 +81,11 @@ export function openNodeLink(
     }
   }
 
-  if (options?.isObserved !== false) void follow();
+  if (options?.isObserved !== false) void streamObservations();
   return {
     nodeId,
     control,
-    /** For the other services of the node. */
+    /** The transport for calling the node's other services. */
     transport,
     close() {
       closed.abort();
@@ -93,13 +94,16 @@ export function openNodeLink(
   };
 }
 
-const passingOn: Interceptor = (next) => (request) => {
+const setUserAgent: Interceptor = (next) => (request) => {
   request.header.set("user-agent", PLAYGROUND_AGENT);
   return next(request);
 };
 
-/** Who we are, to a node of ours (`undefined`) or of others. */
-function showing(options: LinkOptions | undefined): Interceptor {
+/**
+ * Returns an interceptor that adds the operator key for a local node (no `options`), or else the
+ * attach token.
+ */
+function credentialsInterceptor(options: LinkOptions | undefined): Interceptor {
   if (options === undefined) return asOperator;
   return (next) => (request) => {
     if (options.token !== undefined) request.header.set(ATTACH_HEADER, options.token);

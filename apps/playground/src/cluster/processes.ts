@@ -1,9 +1,14 @@
-/** Who runs the nodes' processes, and what can be done to them there. */
+/**
+ * The interfaces through which the playground controls node processes, whether local or attached.
+ */
 import type { Observation } from "@raftarium/observer";
 import type { NodeSpec, ProcessView } from "@raftarium/supervisor";
 import type { LinkOptions } from "./node-link.ts";
 
-/** A supervisor is one. Each method that names a node throws, or rejects, if there is no such node. */
+/**
+ * Controls node processes. `Supervisor` implements it for local nodes. Methods throw or reject for
+ * an unknown node id.
+ */
 export interface Processes {
   view(nodeId: number): ProcessView;
   views(): readonly ProcessView[];
@@ -17,16 +22,19 @@ export interface Processes {
   close(): Promise<void>;
 }
 
-/** How a node that others started is reached, and understood. */
-export interface Way extends LinkOptions {
-  /** null: it was meant for us alone. */
-  readonly read: (observation: Observation) => Observation | null;
+/** How to connect to an attached node and convert its observations. */
+export interface AttachedLinkOptions extends LinkOptions {
+  /**
+   * Converts an observation to local time. Returns null for one that must not enter the merged
+   * stream.
+   */
+  readonly convert: (observation: Observation) => Observation | null;
 }
 
-/** Nodes that others started. */
-export interface Attached {
+/** The hooks that a cluster of attached nodes provides. */
+export interface AttachedHooks {
   readonly processes: (onChange: (view: ProcessView) => void) => Processes;
-  readonly wayTo: (nodeId: number) => Way;
-  /** Throws unless these nodes may be slowed and cut off from here. */
-  readonly requireControl: (what: string, nodeIds: readonly number[]) => void;
+  readonly linkOptionsOf: (nodeId: number) => AttachedLinkOptions;
+  /** Throws unless these nodes allow remote control, such as speed changes and link faults. */
+  readonly requireControl: (operation: string, nodeIds: readonly number[]) => void;
 }

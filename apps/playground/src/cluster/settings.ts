@@ -1,6 +1,6 @@
 /**
- * The present settings of speed, freeze, links, disks and clocks. Each node gets them on every
- * change, and when it starts or resumes, before it may send.
+ * Holds the current speed, freeze state, and link, disk and clock faults. Each node receives them
+ * on every change, and before it may send messages after starting or resuming.
  */
 import { ConnectError } from "@connectrpc/connect";
 import {
@@ -16,19 +16,22 @@ import { createConfigSync } from "./config-sync.ts";
 import type { Connections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { Attached, Processes } from "./processes.ts";
-import { failed } from "../base/errors.ts";
+import type { AttachedHooks, Processes } from "./processes.ts";
+import { unavailable } from "../base/errors.ts";
 import { createTimeSettings, type TimeOptions } from "./time-settings.ts";
 
-/** Where all nodes start at once on a slow machine, the first answer takes its time. */
-const FIRST_ANSWER_MS_MAX = 60_000;
+/**
+ * The timeout of a node's first Configure call, which can be slow when all nodes start at once on a
+ * slow host.
+ */
+const FIRST_CONFIGURE_MS_MAX = 60_000;
 
 export interface SettingsOptions extends TimeOptions {
-  /** Others started the nodes: they hear nothing of us until something is set here. */
-  readonly attached?: Pick<Attached, "requireControl">;
+  /** Set for attached nodes, which receive no settings until the user first changes one. */
+  readonly attached?: Pick<AttachedHooks, "requireControl">;
 }
 
-/** A change resolves once all running nodes have it. */
+/** Creates the cluster's settings. Each change resolves once all running nodes have received it. */
 export function createSettings(
   supervisor: Pick<Processes, "view" | "views">,
   connections: Connections,
@@ -37,8 +40,8 @@ export function createSettings(
   const { stream } = options;
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
   const links = createLinkTable(nodeIds);
-  const machines = createMachines(supervisor, stream);
-  const answered = new WeakSet<NodeLink>();
+  const hostFaults = createHostFaults(supervisor, stream);
+  const configuredLinks = new WeakSet<NodeLink>();
   const { isUsed, requireControl } = createControl(options, nodeIds);
 
   const configure = createConfigSync({
@@ -50,20 +53,21 @@ export function createSettings(
         frozen: time.frozen(),
         ...(timing !== null && { timing }),
         links: links.links().flatMap((each) => (each.target === nodeId ? linkToWire(each) : [])),
-        ...machines.of(nodeId),
+        ...hostFaults.of(nodeId),
       };
-      const patience = answered.has(link) ? {} : { timeoutMs: FIRST_ANSWER_MS_MAX };
-      await link.control.configure(wire, patience);
-      answered.add(link);
+      const callOptions = configuredLinks.has(link) ? {} : { timeoutMs: FIRST_CONFIGURE_MS_MAX };
+      await link.control.configure(wire, callOptions);
+      configuredLinks.add(link);
     },
   });
 
   const configureAll = (...groups: readonly (readonly number[])[]) =>
-    inTurn(groups, configure, connections);
+    configureInOrder(groups, configure, connections);
 
   /**
-   * All nodes at once, so that none seems silent to the others. With lease reads the leader's clock
-   * must never be behind the others', or its lease would outlast their promises.
+   * Time changes go to all nodes at once, so that none appears unresponsive to the others. With
+   * lease reads the order matters: if the leader's clock fell behind, its lease would outlast the
+   * period in which followers withhold their votes.
    */
   const { announce, ...time } = createTimeSettings(
     { ...options, requireControl },
@@ -78,26 +82,28 @@ export function createSettings(
 
   const announceLinks = () => stream.emit(0, 1, { kind: "links-changed", links: links.links() });
 
-  /** @param named must all be there. */
-  async function changeLinks(named: readonly number[], change: () => void): Promise<void> {
-    for (const nodeId of named) supervisor.view(nodeId);
+  /**
+   * Applies a link change and sends it to all nodes. Throws if a node in `affectedIds` is unknown.
+   */
+  async function changeLinks(affectedIds: readonly number[], change: () => void): Promise<void> {
+    for (const nodeId of affectedIds) supervisor.view(nodeId);
     requireControl("change the network");
     change();
     announceLinks();
     await configureAll(nodeIds());
   }
 
-  async function changeMachine(fault: MachineFault): Promise<void> {
+  async function setHostFault(fault: HostFault): Promise<void> {
     supervisor.view(fault.nodeId);
     validateAction(fault, nodeIds());
     requireControl(`change node ${fault.nodeId}'s ${fault.kind}`, [fault.nodeId]);
-    machines.change(fault);
+    hostFaults.change(fault);
     await configureAll([fault.nodeId]);
   }
 
   return {
     ...time,
-    /** Several at once; the others stay. */
+    /** Sets the faults of the given links, and leaves the other links unchanged. */
     setLinks(some: readonly LinkView[]): Promise<void> {
       const named = some.flatMap(({ source, target }) => [source, target]);
       return changeLinks(named, () => links.setAll(some));
@@ -106,70 +112,81 @@ export function createSettings(
       changeLinks(groups.flat(), () => links.partition(groups)),
     heal: () => changeLinks([], () => links.heal()),
     links: () => links.links(),
-    /** Of one node's disk or clock. */
-    changeMachine,
-    /** Sends a node what holds now; resolves at once if it does not run. */
+    /** Sets a disk or clock fault on one node. */
+    setHostFault,
+    /** Sends the current settings to a node. Resolves immediately if the node is not running. */
     configure,
     announce,
-    /** A node's process ended, and its disk failure, if any, with it: the next one has a sound disk. */
-    ended: machines.ended,
-    /** The node was removed, and with it its links, disk and clock. */
+    /**
+     * Clears a node's injected write failure when its process exits, so that the next incarnation
+     * can start.
+     */
+    ended: hostFaults.ended,
+    /** Drops the link, disk and clock faults of a removed node. */
     forget(nodeId: number): void {
-      machines.forget(nodeId);
+      hostFaults.forget(nodeId);
       links.prune();
       announceLinks();
     },
   };
 }
 
-/** One group after the other. A node that has ended gets its settings at its next start. */
-async function inTurn(
+/**
+ * Sends the settings to one group of nodes after another. A stopped node gets them at its next
+ * start.
+ */
+async function configureInOrder(
   groups: readonly (readonly number[])[],
   configure: (nodeId: number) => Promise<void>,
   connections: Connections,
 ): Promise<void> {
-  const unaware: string[] = [];
+  const failures: string[] = [];
   const send = (nodeId: number) =>
     configure(nodeId).catch((error: unknown) => {
       if (connections.to(nodeId) === undefined) return;
-      unaware.push(`node ${nodeId} (${ConnectError.from(error).message})`);
+      failures.push(`node ${nodeId} (${ConnectError.from(error).message})`);
     });
   for (const group of groups) await Promise.all(group.map(send));
-  if (unaware.length === 0) return;
-  throw failed(`it is in force, but not yet known to ${unaware.join(", ")}; it will be sent again`);
+  if (failures.length === 0) return;
+  throw unavailable(
+    `the change was made but has not reached ${failures.join(", ")} yet; it will be resent`,
+  );
 }
 
-/** Whether the nodes take settings from here, and have been given any. */
+/**
+ * Tracks whether settings are sent to the nodes. For attached nodes, sending starts with the first
+ * change.
+ */
 function createControl({ attached }: SettingsOptions, nodeIds: () => readonly number[]) {
   let isUsed = attached === undefined;
   return {
     isUsed: () => isUsed,
-    /** Before anything changes. */
-    requireControl: (what: string, some: readonly number[] = nodeIds()): void => {
-      attached?.requireControl(what, some);
+    /** Throws unless the nodes allow remote control. Must be called before any setting changes. */
+    requireControl: (operation: string, some: readonly number[] = nodeIds()): void => {
+      attached?.requireControl(operation, some);
       isUsed = true;
     },
   };
 }
 
-type MachineFault = Extract<Fault, { readonly kind: "disk" | "clock" }>;
+type HostFault = Extract<Fault, { readonly kind: "disk" | "clock" }>;
 
-/** What is wrong with each node's disk and clock; sent whenever it changes. */
-function createMachines(supervisor: Pick<Processes, "view">, stream: ObservationStream) {
-  const sound = { disk: NO_DISK_FAULT, clockRate: NO_CLOCK_FAULT.rate };
-  const machines = new Map<number, typeof sound>();
-  const of = (nodeId: number) => machines.get(nodeId) ?? sound;
-  function change(fault: MachineFault): void {
+/** Tracks each node's disk and clock faults, and emits an observation for every change. */
+function createHostFaults(supervisor: Pick<Processes, "view">, stream: ObservationStream) {
+  const healthy = { disk: NO_DISK_FAULT, clockRate: NO_CLOCK_FAULT.rate };
+  const hostFaults = new Map<number, typeof healthy>();
+  const of = (nodeId: number) => hostFaults.get(nodeId) ?? healthy;
+  function change(fault: HostFault): void {
     const { nodeId } = fault;
     const before = of(nodeId);
     const { incarnation } = supervisor.view(nodeId);
     if (fault.kind === "disk") {
       const { disk } = fault;
-      machines.set(nodeId, { ...before, disk });
+      hostFaults.set(nodeId, { ...before, disk });
       stream.emit(nodeId, incarnation, { kind: "disk-changed", disk });
     } else if (fault.clock.rate !== before.clockRate) {
       const { rate } = fault.clock;
-      machines.set(nodeId, { ...before, clockRate: rate });
+      hostFaults.set(nodeId, { ...before, clockRate: rate });
       stream.emit(nodeId, incarnation, { kind: "clock-changed", rate });
     }
   }
@@ -181,6 +198,6 @@ function createMachines(supervisor: Pick<Processes, "view">, stream: Observation
       const { disk } = of(nodeId);
       if (disk.fail) change({ kind: "disk", nodeId, disk: { ...disk, fail: false } });
     },
-    forget: (nodeId: number) => void machines.delete(nodeId),
+    forget: (nodeId: number) => void hostFaults.delete(nodeId),
   };
 }

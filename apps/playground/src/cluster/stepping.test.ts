@@ -1,4 +1,4 @@
-/** Time by hand, where a busy machine reports late what was sent. */
+/** Tests stepping when a busy node reports a received message late. */
 import { createFold, type ObservationBody } from "@raftarium/observer";
 import { message, observer, running } from "@raftarium/observer/testing";
 import { StepAction, type StepRequest } from "@raftarium/protocol/control";
@@ -6,17 +6,17 @@ import { expect, test } from "vitest";
 import type { Connections } from "./connections.ts";
 import { createStepping } from "./stepping.ts";
 
-test("what was just sent comes before a later timer, however late its receiver takes it", async () => {
+test("stepping delivers a message before a later timer, even if the receiver reports it late", async () => {
   const view = createFold();
   const stamped = observer();
   const emit = (nodeId: number, body: ObservationBody) => view.apply(stamped(nodeId, body));
   for (const [nodeId, body] of running(2)) emit(nodeId, body);
   for (const nodeId of [1, 2]) emit(nodeId, { kind: "timer-held", leftUs: 300_000 });
 
-  // Node 1's request for a vote, which node 2 takes only at the third look.
+  // Node 1's vote request, which node 2 reports only at the third poll.
   const request = message(1, 2, 7, { kind: "vote" });
   const sentAtUs = 1;
-  let looks = 0;
+  let polls = 0;
   const done: { readonly nodeId: number; readonly action: StepAction }[] = [];
   function step(nodeId: number, { action }: Pick<StepRequest, "action">): void {
     if (action === StepAction.PASS) return;
@@ -25,15 +25,15 @@ test("what was just sent comes before a later timer, however late its receiver t
     else emit(2, { kind: "message-received", ...request, sentAtUs });
   }
   const linkTo = (nodeId: number) => ({
-    control: { step: (asked: StepRequest) => Promise.resolve(step(nodeId, asked)) },
+    control: { step: (stepRequest: StepRequest) => Promise.resolve(step(nodeId, stepRequest)) },
   });
   const stepping = createStepping({
     connections: { to: linkTo, require: linkTo } as unknown as Connections,
     stream: {
       view: () => view.snapshot(),
       caughtUp() {
-        looks += 1;
-        if (looks === 3) {
+        polls += 1;
+        if (polls === 3) {
           const held = { dueAtUs: 0, leftUs: 15_000, sentAtUs };
           emit(2, { kind: "message-arriving", ...request, ...held });
         }

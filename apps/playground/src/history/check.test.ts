@@ -1,13 +1,16 @@
+/** Tests the periodic linearizability check. */
 import type { Operation } from "@raftarium/checker";
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { createClientHistory } from "./client-history.ts";
-import { watchClients } from "./check.ts";
+import { monitorLinearizability } from "./check.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** What was put, and acknowledged, is read by another client later. */
+/**
+ * Returns a history in which one client's put is acknowledged and another client then reads `read`.
+ */
 function historyOf(read: string | null): readonly Operation[] {
   const put = { kind: "put", key: "fruit", value: "pear" } as const;
   const get = { kind: "get", key: "fruit", value: read } as const;
@@ -20,7 +23,7 @@ function historyOf(read: string | null): readonly Operation[] {
 async function violationsOf(read: string | null): Promise<readonly ObservationBody[]> {
   const emitted: ObservationBody[] = [];
   const history = { ...createClientHistory(() => 0), operations: () => historyOf(read) };
-  const stop = watchClients(history, {
+  const stop = monitorLinearizability(history, {
     emit: (_nodeId, _incarnation, body) => void emitted.push(body),
   });
   await vi.advanceTimersByTimeAsync(20_000);
@@ -28,7 +31,7 @@ async function violationsOf(read: string | null): Promise<readonly ObservationBo
   return emitted;
 }
 
-test("a read that misses what was acknowledged breaks a promise, which is reported once", async () => {
+test("a read that misses an acknowledged write is reported once as a linearizability violation", async () => {
   expect(await violationsOf(null)).toMatchObject([
     { kind: "invariant-violated", invariant: "linearizability" },
   ]);

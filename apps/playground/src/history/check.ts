@@ -1,38 +1,41 @@
-/** Judges now and then whether the answers that this page's clients got can all be true. */
+/** Periodically checks the history of the gateway's clients for linearizability. */
 import { checkLinearizable } from "@raftarium/checker";
 import type { ClientHistory } from "./client-history.ts";
-import { judged } from "./history-route.ts";
+import { checkHistory } from "./history-route.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 
-const EVERY_MS = 2000;
-/** A look may not keep the cluster's observations waiting. */
-const LOOK_MS_MAX = 25;
+const CHECK_INTERVAL_MS = 2000;
+/** The time budget of one check, which blocks the event loop and so delays observations. */
+const CHECK_MS_MAX = 25;
 
-/** Reports a broken promise once, with the moment when it was found. Returns what ends it. */
-export function watchClients(
+/**
+ * Starts the periodic check, which emits at most one violation. Returns a function that stops it.
+ */
+export function monitorLinearizability(
   history: ClientHistory,
   stream: Pick<ObservationStream, "emit">,
 ): () => void {
-  let judgedCount = 0;
-  let isJudging = false;
-  const look = async (): Promise<void> => {
+  let checkedCount = 0;
+  let isChecking = false;
+  const check = async (): Promise<void> => {
     const operations = history.operations();
-    const ended = operations.filter((operation) => operation.return !== null).length;
-    if (isJudging || ended === judgedCount) return;
-    judgedCount = ended;
+    const completedCount = operations.filter((operation) => operation.return !== null).length;
+    if (isChecking || completedCount === checkedCount) return;
+    checkedCount = completedCount;
     const startMs = performance.now();
-    const isOutOfTime = (): boolean => performance.now() - startMs > LOOK_MS_MAX;
+    const isOutOfTime = (): boolean => performance.now() - startMs > CHECK_MS_MAX;
     if (checkLinearizable(operations, { isOutOfTime }).verdict !== "illegal") return;
-    isJudging = true;
-    const { result } = await judged(history);
-    isJudging = false;
+    isChecking = true;
+    const { result } = await checkHistory(history);
+    isChecking = false;
     if (result.verdict !== "illegal") return;
-    clearInterval(looking);
-    // Others begin it with a capital letter, and the verdict's sentence may begin with a key.
-    const explanation = `clients got answers that can't all be so: ${result.sentence}`;
+    clearInterval(timer);
+    // The prefix is needed because consumers capitalize the explanation, and the checker's sentence
+    // may start with a key.
+    const explanation = `clients received responses that are not linearizable: ${result.sentence}`;
     stream.emit(0, 1, { kind: "invariant-violated", invariant: "linearizability", explanation });
   };
-  const looking = setInterval(() => void look(), EVERY_MS);
-  looking.unref();
-  return () => clearInterval(looking);
+  const timer = setInterval(() => void check(), CHECK_INTERVAL_MS);
+  timer.unref();
+  return () => clearInterval(timer);
 }

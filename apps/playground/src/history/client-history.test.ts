@@ -1,3 +1,4 @@
+/** Tests the recording of client operations and fault periods. */
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { checkLinearizable } from "@raftarium/checker";
@@ -19,8 +20,12 @@ beforeEach(() => {
   history = createClientHistory(() => (timeUs += 1));
 });
 
-const put = (key: string, value: string, answer = (): Promise<object> => Promise.resolve({})) =>
-  history.record("put", create(PutRequestSchema, { key: bytes(key), value: bytes(value) }), answer);
+const put = (key: string, value: string, respond = (): Promise<object> => Promise.resolve({})) =>
+  history.record(
+    "put",
+    create(PutRequestSchema, { key: bytes(key), value: bytes(value) }),
+    respond,
+  );
 const get = (
   key: string,
   value: string | null,
@@ -32,7 +37,7 @@ const get = (
   );
 };
 
-test("keeps what was asked and answered, as one client's as long as one waits for the other", async () => {
+test("sequential operations are recorded under one client id", async () => {
   await put("x", "1");
   await get("x", "1");
   expect(history.operations()).toEqual([
@@ -53,7 +58,7 @@ test("keeps what was asked and answered, as one client's as long as one waits fo
   ]);
 });
 
-test("a refusal is a failure, anything else unknown; then the client is another", async () => {
+test("a rejection is recorded as failed, and another error as unknown, which retires the client id", async () => {
   const refused = new ConnectError("no", Code.Unavailable, { "raftarium-outcome": "failed" });
   await expect(put("x", "1", () => Promise.reject(refused))).rejects.toBe(refused);
   const lost = new ConnectError("gone", Code.Unavailable);
@@ -66,21 +71,21 @@ test("a refusal is a failure, anything else unknown; then the client is another"
   ]);
 });
 
-test("a stale read is found", async () => {
+test("a history with a stale linearizable read is illegal", async () => {
   await put("x", "1");
   await put("x", "2");
   await get("x", "1");
   expect(checkLinearizable(history.operations()).verdict).toBe("illegal");
 });
 
-test("reads that promise less are left out", async () => {
+test("serializable reads and reads at a revision are excluded from the history", async () => {
   await put("x", "1");
   await get("x", null, { serializable: true });
   await get("x", null, { revision: 1n });
   expect(history.operations()).toHaveLength(1);
 });
 
-test("serializable reads are counted, and those that are certainly stale are known", async () => {
+test("serializable reads are counted, and those that are certainly stale are identified", async () => {
   const old = { serializable: true };
   await get("x", null, old);
   await put("x", "1");
@@ -90,21 +95,21 @@ test("serializable reads are counted, and those that are certainly stale are kno
   expect(history.staleReads()).toEqual([]);
   await get("x", "1", old);
   await get("x", null, old);
-  // Of a value that nobody here wrote, nothing is known.
+  // A value without a recorded write cannot be classified as stale.
   await get("x", "0", old);
   const stale = history.staleReads().map(({ read, current }) => [read.value, current]);
   expect(stale).toEqual([
     ["1", "2"],
     [null, "2"],
   ]);
-  expect([...history.unjudged()]).toEqual([["serializable-read", 6]]);
+  expect([...history.unchecked()]).toEqual([["serializable-read", 6]]);
   expect(history.foreignKeys()).toEqual([]);
   expect(checkLinearizable(history.operations()).verdict).toBe("ok");
 });
 
-test("a read is not called stale for what was still being written", async () => {
+test("a serializable read is not stale if the newer write is still in flight", async () => {
   await put("x", "1");
-  let end = (_answer: object) => {};
+  let end = (_response: object) => {};
   const writing = put("x", "2", () => new Promise((resolve) => (end = resolve)));
   await get("x", "1", { serializable: true });
   end({});
@@ -112,7 +117,7 @@ test("a read is not called stale for what was still being written", async () => 
   expect(history.staleReads()).toEqual([]);
 });
 
-test("nothing is said of keys that others write", async () => {
+test("a key is excluded from the history when a read returns an externally written value", async () => {
   await put("x", "1");
   await get("x", "of somebody else");
   await put("y", "1");
@@ -122,7 +127,7 @@ test("nothing is said of keys that others write", async () => {
   ]);
 });
 
-test("nothing is said of keys that a deleted range may have hit", async () => {
+test("keys written before a range delete are excluded from the history", async () => {
   await put("x", "1");
   const range = create(DeleteRangeRequestSchema, { key: bytes("a"), rangeEnd: bytes("y") });
   await history.record("deleteRange", range, () => Promise.resolve({}));
@@ -131,7 +136,7 @@ test("nothing is said of keys that a deleted range may have hit", async () => {
   expect(history.foreignKeys()).toEqual(["x"]);
 });
 
-test("a node that was killed is a band, to its end or to the end", () => {
+test("a crash yields a fault band that lasts until the restart, or is open-ended", () => {
   const events = observed([
     [1, killed, 111],
     [1, health("running"), 121],
@@ -143,7 +148,7 @@ test("a node that was killed is a band, to its end or to the end", () => {
   ]);
 });
 
-test("a cut between groups of nodes is named by the groups", () => {
+test("a partition's fault band is labeled with its groups of nodes", () => {
   const events = observed([
     ...[1, 2, 3].map((nodeId) => [nodeId, health("running"), 100] as const),
     [0, links(cut(1, 2), cut(2, 1), cut(3, 2), cut(2, 3)), 111],
@@ -151,7 +156,7 @@ test("a cut between groups of nodes is named by the groups", () => {
   expect(history.faults(events).map(({ label }) => label)).toEqual(["cut: 1, 3 | 2"]);
 });
 
-test("links that are cut are a band, until others are", () => {
+test("cut links yield a fault band that lasts until the set of cut links changes", () => {
   const slow = link(2, 3, { delayMs: 5 });
   const events = observed([
     [0, links(cut(1, 2), slow), 111],

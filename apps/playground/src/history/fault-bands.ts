@@ -1,4 +1,7 @@
-/** Periods in which nodes were down or paused, and links cut, for whoever draws a history. */
+/**
+ * Derives the periods in which nodes were down or paused or links were cut, for display with a
+ * history.
+ */
 import type { FaultBand } from "@raftarium/checker";
 import {
   linksByKey,
@@ -10,14 +13,17 @@ import {
 
 const CUTS_NAMED_MAX = 12;
 
-const DOWN_WORDS: Readonly<Record<string, string>> = {
+const HEALTH_LABELS: Readonly<Record<string, string>> = {
   crashed: "killed",
   paused: "paused",
   stopped: "stopped",
 };
 
-/** "cut: 1, 2 | 3, 4, 5" between groups; else each direction: "cut: 1→2". Empty: nothing is cut. */
-function cutWords(links: readonly LinkView[], nodeIds: readonly number[]): string {
+/**
+ * Formats cut links as "cut: 1, 2 | 3, 4, 5" for a partition, or else as "cut: 1→2". Returns "" if
+ * no link is cut.
+ */
+function formatCuts(links: readonly LinkView[], nodeIds: readonly number[]): string {
   const cuts = links.filter(({ cut }) => cut);
   if (cuts.length === 0) return "";
   const groups = partitionGroups(nodeIds, linksByKey(cuts));
@@ -29,19 +35,22 @@ function cutWords(links: readonly LinkView[], nodeIds: readonly number[]): strin
   return `cut: ${named.join(", ")}${cuts.length > named.length ? ", …" : ""}`;
 }
 
-/** Empty: nothing is wrong with the node. null: the observation is about something else. */
+/**
+ * Returns the fault label for an observation: "" if the fault has ended, or null if the observation
+ * is unrelated.
+ */
 function labelOf(
   nodeId: number,
   body: ObservationBody,
   nodeIds: ReadonlySet<number>,
 ): string | null {
   if (body.kind === "health-changed") {
-    const sick = DOWN_WORDS[body.health];
-    return sick === undefined ? "" : `node ${nodeId} ${sick}`;
+    const healthLabel = HEALTH_LABELS[body.health];
+    return healthLabel === undefined ? "" : `node ${nodeId} ${healthLabel}`;
   }
   if (body.kind !== "links-changed") return null;
   const sorted = [...nodeIds].toSorted((a, b) => a - b);
-  return cutWords(body.links, sorted);
+  return formatCuts(body.links, sorted);
 }
 
 export function faultBands(

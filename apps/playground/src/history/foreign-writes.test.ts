@@ -1,3 +1,4 @@
+/** Tests the detection of writes that bypassed the gateway. */
 import { intentOf, type Command, type Operation } from "@raftarium/kv";
 import type {
   CommandIntent,
@@ -7,14 +8,14 @@ import type {
   ObservationBody,
 } from "@raftarium/observer";
 import { beforeEach, expect, test } from "vitest";
-import { ForeignWrites } from "./foreign-writes.ts";
+import { ExternalWrites } from "./foreign-writes.ts";
 
 const bytes = (text: string) => Buffer.from(text);
 const name = (key: Uint8Array) => Buffer.from(key).toString();
-let writes: ForeignWrites;
+let writes: ExternalWrites;
 let index = 0;
 beforeEach(() => {
-  writes = new ForeignWrites();
+  writes = new ExternalWrites();
   index = 0;
 });
 
@@ -42,12 +43,12 @@ const txn = (...operations: Operation[]): Command => ({
   failure: operations.slice(1),
 });
 const intent = (command: Command): CommandIntent => intentOf(command)!;
-/** null: a no-op. */
+/** Creates a log entry for a command, or a no-op entry for null. */
 const entry = (command: Command | null, at = (index += 1)): EntryView => {
-  const place = { index: at, term: 1, description: "unread" };
+  const position = { index: at, term: 1, description: "unread" };
   return command === null
-    ? { ...place, kind: "no-op" }
-    : { ...place, kind: "command", intent: intent(command) };
+    ? { ...position, kind: "no-op" }
+    : { ...position, kind: "command", intent: intent(command) };
 };
 const append = (entries: readonly EntryView[], nodeId = 1) =>
   writes.observe([observed({ kind: "log-appended", entries }, nodeId)]);
@@ -59,7 +60,7 @@ function committed(...commands: Command[]): void {
 }
 const touch = (...keys: string[]) => keys.forEach((key) => writes.touch(bytes(key), name));
 
-test("what our clients wrote is theirs, each write once, whoever reports it", () => {
+test("each gateway write accounts for exactly one entry, however many nodes report it", () => {
   touch("x");
   writes.expect(intent(put("x", "1")))("ok");
   writes.expect(intent(del("x")))("unknown");
@@ -73,14 +74,14 @@ test("what our clients wrote is theirs, each write once, whoever reports it", ()
   expect(writes.keys()).toEqual(["x"]);
 });
 
-test("a write that failed accounts for no entry", () => {
+test("a failed gateway write accounts for no entry", () => {
   touch("x");
   writes.expect(intent(put("x", "1")))("fail");
   committed(put("x", "1"));
   expect(writes.keys()).toEqual(["x"]);
 });
 
-test("only what is committed counts, and only after the key is known", () => {
+test("uncommitted entries and entries from before a key was tracked are not external writes", () => {
   committed(put("x", "0"));
   touch("x");
   append([entry(put("x", "1")), entry(put("x", "2"))]);
@@ -95,15 +96,18 @@ test.each<[string, Command, string[]]>([
   ["a delete of a prefix", del("a", "b"), ["ab", "a=b"]],
   ["a delete of everything", del("\0", "\0"), ["ab", "a=b", "c"]],
   ["a put", put("a=b", "c"), ["a=b"]],
-  ["both ways of a transaction", txn(put("c", "2"), del("ab")), ["ab", "c"]],
+  ["either branch of a transaction", txn(put("c", "2"), del("ab")), ["ab", "c"]],
   ["a compaction", { kind: "compact", revision: 7 }, []],
-])("%s", (_name, command, keys) => {
-  touch("ab", "a=b", "c");
-  committed(command);
-  expect(writes.keys()).toEqual(keys);
-});
+])(
+  "%s from an external client marks exactly the keys that it can change",
+  (_name, command, keys) => {
+    touch("ab", "a=b", "c");
+    committed(command);
+    expect(writes.keys()).toEqual(keys);
+  },
+);
 
-test("a range may hold the key, and so may what is not reported", () => {
+test("range deletes and entries without an intent count as writes to unknown keys", () => {
   touch("x");
   committed(del("a", "z"), del("a", "\0"));
   expect([writes.keys(), writes.unseenCount()]).toEqual([[], 2]);
@@ -113,7 +117,7 @@ test("a range may hold the key, and so may what is not reported", () => {
   expect([writes.keys(), writes.unseenCount()]).toEqual([[], 3]);
 });
 
-test("an entry that was truncated is not taken for the one that nobody reported", () => {
+test("a truncated entry is not mistaken for the unreported entry committed at its index", () => {
   touch("x");
   append([entry(put("x", "1"))]);
   writes.observe([observed({ kind: "log-truncated", fromIndex: 1 })]);
@@ -121,7 +125,7 @@ test("an entry that was truncated is not taken for the one that nobody reported"
   expect([writes.keys(), writes.unseenCount()]).toEqual([[], 1]);
 });
 
-test("what replaces an entry that was never committed counts, too", () => {
+test("an entry that replaces a truncated entry is detected as an external write", () => {
   append([entry(put("y", "1")), entry(put("y", "2"))]);
   touch("x");
   writes.observe([observed({ kind: "log-truncated", fromIndex: 1 })]);
@@ -130,7 +134,7 @@ test("what replaces an entry that was never committed counts, too", () => {
   expect(writes.keys()).toEqual(["x"]);
 });
 
-test("what the nodes began with is no matter, however much of it they report", () => {
+test("entries that the nodes had at startup are not external writes", () => {
   const view = { lastIndex: 900, commitIndex: 0, entries: [entry(put("x", "1"), 900)] };
   writes.observe([observed({ kind: "node-view", view: view as unknown as NodeView })]);
   touch("x");
@@ -140,7 +144,7 @@ test("what the nodes began with is no matter, however much of it they report", (
   expect(writes.unseenCount()).toBe(1);
 });
 
-test("entries that no node reports are ours as long as our writes account for them", () => {
+test("unreported entries count as unseen only beyond the number of acknowledged gateway writes", () => {
   touch("x");
   writes.expect(intent(put("x", "1")))("ok");
   writes.expect(intent(put("x", "2")))("ok");
@@ -152,7 +156,7 @@ test("entries that no node reports are ours as long as our writes account for th
   expect(writes.unseenCount()).toBe(1);
 });
 
-test("what one node leaves out another may report", () => {
+test("an entry that one node omits is still detected when another node reports it", () => {
   touch("x");
   commit(1);
   expect(writes.unseenCount()).toBe(1);
@@ -161,7 +165,7 @@ test("what one node leaves out another may report", () => {
   expect([writes.keys(), writes.unseenCount()]).toEqual([["x"], 0]);
 });
 
-test("holes are counted however much follows them", () => {
+test("missing entries stay counted after 50,000 later entries", () => {
   touch("x");
   index = 2;
   for (let round = 0; round < 50; round += 1) {
@@ -170,7 +174,7 @@ test("holes are counted however much follows them", () => {
   expect(writes.unseenCount()).toBe(2);
 });
 
-test("keys that are too long to be shown whole", () => {
+test("an external write is detected for a key that observations abbreviate", () => {
   const long = "a".repeat(70);
   touch(long);
   committed(put(long, "1"));

@@ -1,52 +1,55 @@
 /**
- * Finds out which committed entries this page's clients wrote, and which came from elsewhere, such
- * as a node's own port. Nodes report what each entry does to keys, and the same is known of our
- * clients' writes: an entry that equals none of them is somebody else's. What a key held before it
- * was first used here does not matter.
+ * Detects committed writes that bypassed the gateway, such as those sent directly to a node. Nodes
+ * report each entry's effect on keys, and an entry that matches no write of the gateway's clients
+ * is external. Writes to a key before its first use through the gateway are ignored.
  */
 import { textOf } from "@raftarium/kv";
 import type { CommandIntent, EntryView, KeyWrite, Observation } from "@raftarium/observer";
 
 /**
- * The most entries that are kept while an earlier one is missing, in case another node reports it
- * yet.
+ * The maximum number of indexes tracked beyond a missing entry, in case another node still reports
+ * it.
  */
 const COUNTED_MAX = 20_000;
 
-/** Entries that a node has reported, and not yet as committed. */
+/** The entries that a node has appended but not yet reported as committed, by index. */
 type Log = Map<number, EntryView>;
 
-export class ForeignWrites {
-  /** Our keys as nodes report them, by name. */
+export class ExternalWrites {
+  /**
+   * The keys used through the gateway. Maps each key's name in the history to its form in
+   * observations.
+   */
   readonly #touched = new Map<string, string>();
-  readonly #foreign = new Set<string>();
-  /** How many writes of ours have not been seen as entries yet, by what they do. */
+  readonly #externalKeys = new Set<string>();
+  /** The number of gateway writes not yet matched to a log entry, by fingerprint. */
   readonly #expected = new Map<string, number>();
   readonly #logs = new Map<number, Log>();
   /**
-   * Committed entries that were reported: all up to `through` but for a counted number, and these.
+   * The indexes above `#through` of committed entries already processed. All entries up to
+   * `#through` were processed, except for `#missed` of them.
    */
   readonly #counted = new Set<number>();
   #through = 0;
   #missed = 0;
   #isBegun = false;
-  /** The highest index that nodes already had when they were first seen. */
+  /** The highest last index of any node when it was first observed. */
   #startIndex = 0;
   #commitIndex = 0;
   #okCount = 0;
   #matchedCount = 0;
   #unreadableCount = 0;
 
-  /** From now on our clients use this key. `name`: what `keys` calls it. */
+  /** Starts tracking a key that a gateway client uses. `name` formats the key for `keys()`. */
   touch(key: Uint8Array, name: (key: Uint8Array) => string): void {
     this.#begin();
     this.#touched.set(name(key), textOf(key));
   }
 
-  /** A write of ours begins; call the returned function with its outcome, if there is one. */
+  /** Registers a gateway write. Call the returned function with the write's outcome. */
   expect(intent: CommandIntent): (outcome: "ok" | "fail" | "unknown") => void {
     this.#begin();
-    const name = nameOf(intent);
+    const name = fingerprintOf(intent);
     this.#expected.set(name, (this.#expected.get(name) ?? 0) + 1);
     return (outcome) => {
       if (outcome === "ok") this.#okCount += 1;
@@ -81,15 +84,15 @@ export class ForeignWrites {
     }
   }
 
-  /** Keys that others wrote after they were first touched here. */
+  /** Returns the keys that were written externally after tracking began for them. */
   keys(): readonly string[] {
-    return [...this.#foreign];
+    return [...this.#externalKeys];
   }
 
-  /** The number of entries that others may have written to keys that no node named. */
+  /** Returns the number of committed entries that may be external writes to unknown keys. */
   unseenCount(): number {
     const unseen = this.#commitIndex - this.#through - this.#counted.size + this.#missed;
-    // Acknowledged writes of ours are among the missing entries.
+    // Acknowledged gateway writes that were never matched account for some of the missing entries.
     return (
       Math.max(0, unseen - Math.max(0, this.#okCount - this.#matchedCount)) + this.#unreadableCount
     );
@@ -102,14 +105,14 @@ export class ForeignWrites {
     this.#commitIndex = this.#through;
   }
 
-  /** Counts each entry once, whichever node reports it first. */
+  /** Processes a committed entry once, whichever node reports it first. */
   #committed({ index, kind, intent }: EntryView): void {
     if (!this.#isBegun || index <= this.#through || this.#counted.has(index)) return;
     this.#counted.add(index);
-    this.#settle(0);
-    while (this.#counted.size > COUNTED_MAX) this.#settle(1);
+    this.#advanceThrough(0);
+    while (this.#counted.size > COUNTED_MAX) this.#advanceThrough(1);
     if (kind !== "command") return;
-    const name = intent === undefined ? "" : nameOf(intent);
+    const name = intent === undefined ? "" : fingerprintOf(intent);
     const count = this.#expected.get(name) ?? 0;
     if (count > 0) {
       this.#matchedCount += 1;
@@ -117,17 +120,20 @@ export class ForeignWrites {
       else this.#expected.set(name, count - 1);
       return;
     }
-    const answers = [...this.#touched].map(
-      ([key, shown]) => [key, changes(intent, shown)] as const,
+    const effects = [...this.#touched].map(
+      ([key, observedKey]) => [key, changes(intent, observedKey)] as const,
     );
-    for (const [key, answer] of answers) if (answer === "yes") this.#foreign.add(key);
-    if (answers.some(([, answer]) => answer === "perhaps")) this.#unreadableCount += 1;
+    for (const [key, effect] of effects) if (effect === "yes") this.#externalKeys.add(key);
+    if (effects.some(([, effect]) => effect === "perhaps")) this.#unreadableCount += 1;
   }
 
-  /** Moves `through` past this many missing entries, and then as far as it can. */
-  #settle(over: number): void {
-    this.#through += over;
-    this.#missed += over;
+  /**
+   * Advances `#through` past `skipCount` missing entries, and then past all consecutive processed
+   * ones.
+   */
+  #advanceThrough(skipCount: number): void {
+    this.#through += skipCount;
+    this.#missed += skipCount;
     while (this.#counted.delete(this.#through + 1)) this.#through += 1;
   }
 
@@ -148,19 +154,19 @@ export class ForeignWrites {
   }
 }
 
-/** Equal for equal writes. */
-function nameOf({ writes, conditional }: CommandIntent): string {
+/** Returns a string that is the same for identical writes. */
+function fingerprintOf({ writes, conditional }: CommandIntent): string {
   return JSON.stringify([
     conditional,
     ...writes.map(({ key, scope, deletes, value }) => [key, scope, deletes, value]),
   ]);
 }
 
-/** Whether an entry of somebody else's changes this key. */
+/** Whether an external entry changes the given key. */
 function changes(intent: CommandIntent | undefined, key: string): "yes" | "no" | "perhaps" {
   if (intent === undefined) return "perhaps";
-  const isIt = (write: KeyWrite): boolean =>
+  const matchesKey = (write: KeyWrite): boolean =>
     write.scope === "prefix" ? key.startsWith(write.key) : write.key === key;
-  if (intent.writes.some(isIt)) return "yes";
+  if (intent.writes.some(matchesKey)) return "yes";
   return intent.writes.some(({ scope }) => scope === "range") ? "perhaps" : "no";
 }

@@ -1,3 +1,4 @@
+/** Tests the routes that serve and check the client history. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { create } from "@bufbuild/protobuf";
 import { checkLinearizable, parseHistory, withDoubts } from "@raftarium/checker";
@@ -29,7 +30,7 @@ beforeEach(() => {
   history = createClientHistory(() => (timeUs += 1));
 });
 
-/** Acknowledged, and reported by a node. */
+/** Records an acknowledged put and the observations of its commit. */
 async function put(key: string, value: string): Promise<void> {
   const request = create(PutRequestSchema, { key: bytes(key), value: bytes(value) });
   await history.record("put", request, () => Promise.resolve({}));
@@ -40,7 +41,7 @@ const getNothing = (key: string) =>
     Promise.resolve(create(RangeResponseSchema, {})),
   );
 
-/** undefined: the node reports only that there is something. */
+/** Emits the commit of one entry. If `intent` is undefined, the entry's contents are omitted. */
 function committed(intent: CommandIntent | undefined): void {
   index += 1;
   const run = { firstIndex: index, count: 1, term: 1 };
@@ -51,8 +52,8 @@ function committed(intent: CommandIntent | undefined): void {
   history.observe([emit(1, body), emit(1, commits(index))]);
 }
 
-/** What the page's gateway answers. */
-function ask(url: string, recorded: readonly Observation[] = []): Promise<string> {
+/** Sends a GET request to the history routes and returns the body. */
+function get(url: string, recorded: readonly Observation[] = []): Promise<string> {
   const page = { handle: () => {}, close: () => Promise.resolve() };
   const gateway = withHistory(page, history, { recorded: () => recorded });
   return new Promise((resolve) => {
@@ -64,72 +65,74 @@ function ask(url: string, recorded: readonly Observation[] = []): Promise<string
   });
 }
 
-test("a value that is gone although nobody took it away is found", async () => {
+test("the history page reports a lost write as not linearizable", async () => {
   await put("x", "1");
   await getNothing("x");
-  expect(await ask("/history.html")).toContain("<h1>Not linearizable</h1>");
+  expect(await get("/history.html")).toContain("<h1>Not linearizable</h1>");
 });
 
-test("says what it did not judge, and that a stale serializable read is allowed, and why", async () => {
-  expect(await ask("/history.html")).toContain("so nothing was checked");
+test("the history lists unchecked requests and explains why a stale serializable read is allowed", async () => {
+  expect(await get("/history.html")).toContain("so nothing was checked");
   await put("x", "1");
-  expect(await ask("/history.html")).toContain("Every response is consistent");
+  expect(await get("/history.html")).toContain("Every response is consistent");
   const request = create(RangeRequestSchema, { key: bytes("x"), serializable: true });
   await history.record("range", request, () => Promise.resolve(create(RangeResponseSchema, {})));
-  const page = await ask("/history.html");
+  const page = await get("/history.html");
   expect(page).toContain("<h1>Linearizable</h1>");
   expect(page).toContain("Every checked response is consistent with one sequential order");
-  expect(page).toContain("not judged: 1 serializable read<");
+  expect(page).toContain("not checked: 1 serializable read<");
   expect(page).toContain("Client 1 read x = nothing when x = &quot;1&quot; had been acknowledged");
   expect(page).toContain("stale, and allowed");
-  const { notes } = parseHistory(await ask("/history.jsonl"));
-  expect(notes.join(" ")).toMatch(/not judged: 1 serializable read .*stale, and allowed.*majority/);
+  const { notes } = parseHistory(await get("/history.jsonl"));
+  expect(notes.join(" ")).toMatch(
+    /not checked: 1 serializable read .*stale, and allowed.*majority/,
+  );
 });
 
-test("what another deleted at a node's own port is left out, and named", async () => {
+test("a key that an external client deleted is excluded from the history and named in a note", async () => {
   await put("x", "1");
   committed(intentOf({ kind: "delete-range", key: bytes("x") }));
   await getNothing("x");
   await put("y", "1");
-  const page = await ask("/history.html");
+  const page = await get("/history.html");
   expect(page).toContain("<h1>Linearizable</h1>");
-  expect(page).toContain("keys left out, because others wrote them: x<");
+  expect(page).toContain("keys excluded because of external writes: x<");
   expect(page).toContain("1 operation of 1 client on 1 key");
-  const { history: kept, notes, doubts } = parseHistory(await ask("/history.jsonl"));
+  const { history: kept, notes, doubts } = parseHistory(await get("/history.jsonl"));
   expect(kept).toMatchObject([{ action: { key: "y" } }]);
-  expect(notes).toEqual(["keys left out, because others wrote them: x"]);
+  expect(notes).toEqual(["keys excluded because of external writes: x"]);
   expect(doubts).toEqual([]);
 });
 
-test("what is reported only after the question counts, too", async () => {
+test("the history check accounts for an external write that is reported after the request", async () => {
   await put("x", "1");
   await getNothing("x");
-  const page = ask("/history.html");
+  const page = get("/history.html");
   committed(intentOf({ kind: "delete-range", key: bytes("x") }));
   expect(await page).toContain("<h1>Linearizable</h1>");
 });
 
-test("where it is not known what others wrote, the answer is never that it is illegal", async () => {
+test("the verdict is unknown instead of illegal if an entry with unknown contents was committed", async () => {
   await put("x", "1");
   committed(undefined);
   await getNothing("x");
-  const page = await ask("/history.html");
+  const page = await get("/history.html");
   expect(page).toContain("<h1>Unknown</h1>");
-  expect(page).toContain("one entry of the log may be others' writes");
-  // Whoever checks the text comes to the same verdict.
-  const parsed = parseHistory(await ask("/history.jsonl"));
+  expect(page).toContain("one entry of the log may be external writes");
+  // Checking the JSON lines file gives the same verdict.
+  const parsed = parseHistory(await get("/history.jsonl"));
   const found = checkLinearizable(parsed.history);
   expect(found.verdict).toBe("illegal");
   const { verdict, sentence } = withDoubts(found, parsed.doubts);
   expect(verdict).toBe("unknown");
-  expect(sentence).toContain("one entry of the log may be others' writes");
+  expect(sentence).toContain("one entry of the log may be external writes");
 });
 
-test("the text has the same faults as the page", async () => {
+test("history.jsonl and history.html contain the same faults", async () => {
   await put("x", "1");
   const states = ["crashed", "running", "paused"] as const;
   const recorded = states.map((state) => emit(2, health(state), 1, (timeUs += 1)));
-  const { faults } = parseHistory(await ask("/history.jsonl", recorded));
+  const { faults } = parseHistory(await get("/history.jsonl", recorded));
   expect(faults.map(({ label }) => label)).toEqual(["node 2 killed", "node 2 paused"]);
-  expect(await ask("/history.html", recorded)).toContain(`"faults":${JSON.stringify(faults)}`);
+  expect(await get("/history.html", recorded)).toContain(`"faults":${JSON.stringify(faults)}`);
 });

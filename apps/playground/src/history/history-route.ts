@@ -1,4 +1,4 @@
-/** GET /history.jsonl and /history.html: the history of this page's clients. */
+/** Serves the history of the gateway's clients at GET /history.jsonl and GET /history.html. */
 import {
   checkLinearizable,
   formatHistory,
@@ -9,37 +9,40 @@ import {
 } from "@raftarium/checker";
 import { withoutKeys, type ClientHistory } from "./client-history.ts";
 import { sleep } from "../base/clock.ts";
-import { notesOf, staleWords } from "./history-words.ts";
-import type { Page } from "../gateway.ts";
+import { notesOf, formatStaleReads } from "./history-words.ts";
+import type { WebUi } from "../gateway.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 
-/** The check blocks the event loop, and with it the cluster's observations. */
+/** The time budget of a check, which blocks the event loop and so delays observations. */
 const CHECK_MS_MAX = 1_500;
-/** How long healthy nodes take to report what was committed. */
+/** The time allowed for healthy nodes to report the latest commits. */
 const SETTLE_MS = 500;
 
-/** Everything is in the page itself, and its data is never executed. */
+/**
+ * The Content Security Policy of the history page, which is self-contained and never executes its
+ * data.
+ */
 const POLICY =
   "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; font-src 'self'; " +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-type Answer = readonly [headers: Readonly<Record<string, string>>, body: string];
+type RouteResponse = readonly [headers: Readonly<Record<string, string>>, body: string];
 
-/** The page, and the history beside it. */
+/** Wraps the web UI handler to add the history routes. */
 export function withHistory(
-  page: Page,
+  webUi: WebUi,
   clients: ClientHistory,
   stream: Pick<ObservationStream, "recorded">,
-): Page {
-  const answers: Readonly<Record<string, () => Promise<Answer>>> = {
+): WebUi {
+  const routes: Readonly<Record<string, () => Promise<RouteResponse>>> = {
     async "/history.jsonl"() {
       await sleep(SETTLE_MS);
       const headers = {
         "content-type": "application/jsonl; charset=utf-8",
         "content-disposition": 'attachment; filename="history.jsonl"',
       };
-      const notes = [...notesOf(clients), ...staleWords(clients.staleReads())];
-      const asides = { notes, doubts: doubtsOf(clients) };
+      const notes = [...notesOf(clients), ...formatStaleReads(clients.staleReads())];
+      const asides = { notes, doubts: incompletenessReasons(clients) };
       const faults = clients.faults(stream.recorded());
       return [headers, formatHistory(clients.operations(), faults, asides)];
     },
@@ -48,25 +51,25 @@ export function withHistory(
         "content-type": "text/html; charset=utf-8",
         "content-security-policy": POLICY,
       };
-      const picture = historyPage({
+      const html = historyPage({
         title: "What clients asked through this page",
-        ...(await judged(clients)),
+        ...(await checkHistory(clients)),
         faults: clients.faults(stream.recorded()),
         note: notesOf(clients).join("; "),
-        asides: staleWords(clients.staleReads()),
-        isWhole: clients.unjudged().size === 0,
+        asides: formatStaleReads(clients.staleReads()),
+        isWhole: clients.unchecked().size === 0,
         home: "/",
-        fonts: page.fonts ?? {},
+        fonts: webUi.fonts ?? {},
       });
-      return [headers, picture];
+      return [headers, html];
     },
   };
   return {
-    ...page,
+    ...webUi,
     handle(request, response) {
-      const answer = request.method === "GET" && answers[request.url?.split("?")[0] ?? ""];
-      if (!answer) return page.handle(request, response);
-      void answer().then(([headers, body]) => {
+      const route = request.method === "GET" && routes[request.url?.split("?")[0] ?? ""];
+      if (!route) return webUi.handle(request, response);
+      void route().then(([headers, body]) => {
         response.writeHead(200, { ...headers, "cache-control": "no-store" });
         response.end(body);
       });
@@ -74,23 +77,26 @@ export function withHistory(
   };
 }
 
-/** In the words of withDoubts. */
-function doubtsOf(clients: ClientHistory): readonly string[] {
+/** Returns the reasons why the history may be incomplete, in the form that `withDoubts` takes. */
+function incompletenessReasons(clients: ClientHistory): readonly string[] {
   const count = clients.unseenCount();
   if (count === 0) return [];
   const entries = count === 1 ? "one entry" : `${count} entries`;
-  return [`${entries} of the log may be others' writes, and to which keys is unknown`];
+  return [`${entries} of the log may be external writes to unknown keys`];
 }
 
-/** Others' writes must never make the verdict Illegal. */
-export async function judged(clients: ClientHistory) {
-  const asked = clients.operations();
-  const first = check(asked);
-  if (first.verdict !== "illegal") return { history: asked, result: first };
+/**
+ * Checks the history. A violation is rechecked after pending commits arrive, so that external
+ * writes never cause an illegal verdict.
+ */
+export async function checkHistory(clients: ClientHistory) {
+  const operations = clients.operations();
+  const first = check(operations);
+  if (first.verdict !== "illegal") return { history: operations, result: first };
   await sleep(SETTLE_MS);
-  const history = withoutKeys(asked, clients.foreignKeys());
-  const result = history.length < asked.length ? check(history) : first;
-  return { history, result: withDoubts(result, doubtsOf(clients)) };
+  const history = withoutKeys(operations, clients.foreignKeys());
+  const result = history.length < operations.length ? check(history) : first;
+  return { history, result: withDoubts(result, incompletenessReasons(clients)) };
 }
 
 function check(history: readonly Operation[]): LinearizabilityResult {

@@ -1,58 +1,61 @@
-/** What a reader of the clients' history must know: of what its verdict does not speak. */
+/** Formats the notes that say which operations the linearizability verdict does not cover. */
 import type { Value } from "@raftarium/checker";
-import type { ClientHistory, Unjudged } from "./client-history.ts";
+import type { ClientHistory, UncheckedKind } from "./client-history.ts";
 import type { StaleRead } from "./stale-reads.ts";
 
 const KEYS_NAMED_MAX = 20;
 const STALE_NAMED_MAX = 5;
 
-const UNJUDGED_WORDS: Readonly<Record<Unjudged, readonly [one: string, many: string]>> = {
+const UNCHECKED_LABELS: Readonly<Record<UncheckedKind, readonly [one: string, many: string]>> = {
   "serializable-read": ["serializable read", "serializable reads"],
   "wide-read": ["read of a range or a revision", "reads of ranges or revisions"],
   transaction: ["transaction", "transactions"],
-  "wide-write": ["write of a range or to an old value", "writes of ranges or to old values"],
+  "wide-write": [
+    "range delete or put with ignore_value",
+    "range deletes or puts with ignore_value",
+  ],
 };
 
-/** Each in words without a full stop. */
+/** Returns the notes on a history, each as a phrase without a final period. */
 export function notesOf(clients: ClientHistory): readonly string[] {
-  const foreign = clients.foreignKeys();
-  const unjudged = [...clients.unjudged()].map(([kind, count]) => {
-    const [one, many] = UNJUDGED_WORDS[kind];
+  const excludedKeys = clients.foreignKeys();
+  const unchecked = [...clients.unchecked()].map(([kind, count]) => {
+    const [one, many] = UNCHECKED_LABELS[kind];
     return `${count} ${count === 1 ? one : many}`;
   });
   const notes: string[] = [];
-  if (foreign.length > 0) {
-    notes.push(`keys left out, because others wrote them: ${namesOf(foreign)}`);
+  if (excludedKeys.length > 0) {
+    notes.push(`keys excluded because of external writes: ${formatKeys(excludedKeys)}`);
   }
-  if (unjudged.length > 0) notes.push(`not judged: ${unjudged.join(", ")}`);
-  if (clients.isFull()) notes.push("what came later was not kept");
+  if (unchecked.length > 0) notes.push(`not checked: ${unchecked.join(", ")}`);
+  if (clients.isFull()) notes.push("later operations were not recorded");
   return notes;
 }
 
-/** Whole sentences about old values that were read, as they may be. */
-export function staleWords(stale: readonly StaleRead[]): readonly string[] {
+/** Returns sentences that describe stale serializable reads and explain why they are allowed. */
+export function formatStaleReads(stale: readonly StaleRead[]): readonly string[] {
   if (stale.length === 0) return [];
   const named = stale.slice(0, STALE_NAMED_MAX).map(({ read, current }) => {
     const { client, key, value } = read;
     return (
-      `Client ${client} read ${key} = ${valueWords(value)} when ${key} = ${valueWords(current)} ` +
+      `Client ${client} read ${key} = ${formatValue(value)} when ${key} = ${formatValue(current)} ` +
       "had been acknowledged: stale, and allowed."
     );
   });
   const more = stale.length - named.length;
   return [
     ...named,
-    ...(more > 0 ? [`So were ${more} more.`] : []),
-    "A serializable read is answered by one node from what it has; it asks no majority whether " +
-      "there is anything newer. A linearizable read does.",
+    ...(more > 0 ? [`Stale reads not listed here: ${more}.`] : []),
+    "A serializable read is served from one node's local state. Unlike a linearizable read, it does not " +
+      "confirm with a majority that this state is current.",
   ];
 }
 
-function valueWords(value: Value): string {
+function formatValue(value: Value): string {
   return value === null ? "nothing" : JSON.stringify(value);
 }
 
-function namesOf(keys: readonly string[]): string {
+function formatKeys(keys: readonly string[]): string {
   const more = keys.length - KEYS_NAMED_MAX;
   return `${keys.slice(0, KEYS_NAMED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

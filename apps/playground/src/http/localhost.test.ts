@@ -1,3 +1,4 @@
+/** Tests listening on both loopback addresses. */
 import { once } from "node:events";
 import { createServer, get, type Server } from "node:http";
 import { createServer as createNetServer } from "node:net";
@@ -17,8 +18,8 @@ function read(host: string, port: number): Promise<string> {
   });
 }
 
-/** Takes a port of ::1, as Vite's server of some other project does. */
-async function another(): Promise<number> {
+/** Occupies a port on ::1 only, as another project's Vite server would, and returns the port. */
+async function occupyIpv6Port(): Promise<number> {
   const server = createNetServer().listen(0, "::1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
@@ -29,7 +30,7 @@ const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((each) => each?.address === "::1");
 
-test("the page answers on both addresses of localhost, and on neither after the end", async () => {
+test("the server responds on both loopback addresses, and on neither after it is closed", async () => {
   const listening = await listenOnLocalhost(pageServer(), 0);
   const hosts = hasIpv6 ? ["127.0.0.1", "::1"] : ["127.0.0.1"];
   for (const host of hosts) expect(await read(host, listening.port)).toBe("our page");
@@ -37,12 +38,15 @@ test("the page answers on both addresses of localhost, and on neither after the 
   for (const host of hosts) await expect(read(host, listening.port)).rejects.toThrow("ECONN");
 });
 
-test.runIf(hasIpv6)("a port that another program has on ::1 alone is taken", async () => {
-  const port = await another();
-  await expect(listenOnLocalhost(pageServer(), port)).rejects.toThrow(
-    `cannot listen on [::1]:${port} for the page: expected a free port, but another program ` +
-      "listens there; choose another with --port",
-  );
-  // Nothing of the attempt is left.
-  await expect(read("127.0.0.1", port)).rejects.toThrow("ECONNREFUSED");
-});
+test.runIf(hasIpv6)(
+  "listening on localhost fails if another program has the port on ::1 only",
+  async () => {
+    const port = await occupyIpv6Port();
+    await expect(listenOnLocalhost(pageServer(), port)).rejects.toThrow(
+      `cannot listen on [::1]:${port} for the web UI: expected a free port, but another program ` +
+        "listens there; choose another with --port",
+    );
+    // The IPv4 listener of the failed attempt was closed.
+    await expect(read("127.0.0.1", port)).rejects.toThrow("ECONNREFUSED");
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * `localhost` is 127.0.0.1 and ::1, and a browser takes either: the page's port must be ours on both,
- * or the address that we print may show another program's page.
+ * Listens on `localhost` or on a given address. Browsers resolve `localhost` to either 127.0.0.1 or
+ * ::1, so the port is bound on both. Otherwise the printed URL could reach another program.
  */
 import { once } from "node:events";
 import type { Server as PlainServer } from "node:http";
@@ -10,51 +10,55 @@ import { listen, portProblem } from "@raftarium/supervisor";
 
 type Server = PlainServer | SecureServer;
 
-export interface Listening {
+export interface Listener {
   readonly port: number;
-  /** Ends all connections, too. */
+  /** Closes the listener and all its connections. */
   readonly close: () => Promise<void>;
 }
 
-/** @param wantedPort 0: any. Rejects with a sentence if the port can't be had. */
-export async function listenOnLocalhost(server: Server, wantedPort: number): Promise<Listening> {
+/** Listens on 127.0.0.1 and ::1. Port 0 picks a free port. Rejects if the port is unavailable. */
+export async function listenOnLocalhost(server: Server, requestedPort: number): Promise<Listener> {
   for (;;) {
-    const { port } = await listenOnAddress(server, wantedPort, "127.0.0.1");
-    // The same server, for whoever comes by the other address.
-    const twin = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    const { port } = await listenOnAddress(server, requestedPort, "127.0.0.1");
+    // The IPv6 listener passes its connections to the same HTTP server.
+    const ipv6Listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       server.emit("connection", socket);
     });
-    const close = () => closeAll(server, twin);
+    const close = () => closeAll(server, ipv6Listener);
     try {
-      await listen(twin, port, "::1");
+      await listen(ipv6Listener, port, "::1");
       return { port, close };
     } catch (error) {
-      // Another error than this means that there is no IPv6 here, and then nobody else has it.
+      // Any error other than EADDRINUSE means that IPv6 is unavailable, so no other program has the
+      // port on ::1.
       if (!(error instanceof Error && "code" in error && error.code === "EADDRINUSE")) {
         return { port, close };
       }
       await close();
-      if (wantedPort !== 0) throw problem(port, error, "::1");
+      if (requestedPort !== 0) throw listenError(port, error, "::1");
     }
   }
 }
 
-/** Beyond localhost: on this address of the machine's, or on all (0.0.0.0, ::). As above. */
+/**
+ * Listens on one address, or on all interfaces for 0.0.0.0 and ::. Rejects if the port is
+ * unavailable.
+ */
 export async function listenOnAddress(
   server: Server,
-  wantedPort: number,
+  requestedPort: number,
   host: string,
-): Promise<Listening> {
-  const port = await listen(server, wantedPort, host).catch((error: unknown) => {
-    throw problem(wantedPort, error, host);
+): Promise<Listener> {
+  const port = await listen(server, requestedPort, host).catch((error: unknown) => {
+    throw listenError(requestedPort, error, host);
   });
   return { port, close: () => closeAll(server) };
 }
 
-function problem(port: number, error: unknown, host: string): Error {
+function listenError(port: number, error: unknown, host: string): Error {
   const address = isIP(host) === 6 ? `[${host}]` : host;
-  const sentence = portProblem(port, "the page", "choose another with --port", error, address);
-  return new Error(sentence, { cause: error });
+  const message = portProblem(port, "the web UI", "choose another with --port", error, address);
+  return new Error(message, { cause: error });
 }
 
 async function closeAll(server: Server, ...others: readonly NetServer[]): Promise<void> {

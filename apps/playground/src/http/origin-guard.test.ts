@@ -1,23 +1,24 @@
+/** Tests the gateway's Host, Origin and Sec-Fetch-Site checks. */
 import { expect, test } from "vitest";
-import { originOf, refusal } from "./origin-guard.ts";
+import { originOf, checkOrigin } from "./origin-guard.ts";
 
-test("our own names on our own port pass, with our own origin or none", () => {
+test("a loopback Host with the gateway's port is allowed, with a matching Origin or none", () => {
   for (const host of ["localhost:7100", "127.0.0.1:7100", "[::1]:7100", "LOCALHOST:7100"]) {
-    expect(refusal({ host }, 7100)).toBeNull();
-    expect(refusal({ host, origin: `http://${host}` }, 7100)).toBeNull();
-    expect(refusal({ host, "sec-fetch-site": "same-origin" }, 7100)).toBeNull();
-    expect(refusal({ host, "sec-fetch-site": "none" }, 7100)).toBeNull();
+    expect(checkOrigin({ host }, 7100)).toBeNull();
+    expect(checkOrigin({ host, origin: `http://${host}` }, 7100)).toBeNull();
+    expect(checkOrigin({ host, "sec-fetch-site": "same-origin" }, 7100)).toBeNull();
+    expect(checkOrigin({ host, "sec-fetch-site": "none" }, 7100)).toBeNull();
   }
 });
 
-test("another host is refused: a name that was made to point at this machine", () => {
+test("an unknown Host is rejected, which prevents DNS rebinding", () => {
   for (const host of ["evil.example:7100", "localhost:7101", "localhost", "127.0.0.1", ""]) {
-    expect(refusal({ host }, 7100)).toContain("expected the header Host to be one of");
+    expect(checkOrigin({ host }, 7100)).toContain("expected the header Host to be one of");
   }
-  expect(refusal({}, 7100)).toContain("got ''");
+  expect(checkOrigin({}, 7100)).toContain("got ''");
 });
 
-test("another origin is refused, be it of this machine", () => {
+test("a different Origin is rejected, even one on the same host", () => {
   const host = "localhost:7100";
   for (const origin of [
     "http://evil.example",
@@ -26,62 +27,64 @@ test("another origin is refused, be it of this machine", () => {
     "http://127.0.0.1:7100",
     "null",
   ]) {
-    expect(refusal({ host, origin }, 7100)).toContain(`got '${origin}'`);
+    expect(checkOrigin({ host, origin }, 7100)).toContain(`got '${origin}'`);
   }
 });
 
-test("what a browser calls another site's request is refused, even without an origin", () => {
+test("a cross-site request is rejected even without an Origin header", () => {
   const host = "localhost:7100";
-  expect(refusal({ host, "sec-fetch-site": "cross-site" }, 7100)).toContain("cross-site");
-  expect(refusal({ host, "sec-fetch-site": "same-site" }, 7100)).toContain("same-site");
+  expect(checkOrigin({ host, "sec-fetch-site": "cross-site" }, 7100)).toContain("cross-site");
+  expect(checkOrigin({ host, "sec-fetch-site": "same-site" }, 7100)).toContain("same-site");
 });
 
-test("a link on another site may lead here, but nothing else of that site", () => {
+test("a cross-site navigation is allowed, but no other cross-site request is", () => {
   const visit = {
     host: "localhost:7100",
     "sec-fetch-site": "cross-site",
     "sec-fetch-mode": "navigate",
   };
-  expect(refusal(visit, 7100)).toBeNull();
-  expect(refusal({ ...visit, host: "evil.example:7100" }, 7100)).toContain("the header Host");
-  // A form that is sent.
-  expect(refusal({ ...visit, origin: "null" }, 7100)).toContain("got 'null'");
+  expect(checkOrigin(visit, 7100)).toBeNull();
+  expect(checkOrigin({ ...visit, host: "evil.example:7100" }, 7100)).toContain("the header Host");
+  // A form submission is a navigation with an Origin header.
+  expect(checkOrigin({ ...visit, origin: "null" }, 7100)).toContain("got 'null'");
   for (const mode of ["cors", "no-cors", "websocket"]) {
-    expect(refusal({ ...visit, "sec-fetch-mode": mode }, 7100)).toContain("cross-site");
+    expect(checkOrigin({ ...visit, "sec-fetch-mode": mode }, 7100)).toContain("cross-site");
   }
 });
 
-test("the port of plain http may be left out, as browsers do", () => {
-  expect(refusal({ host: "localhost", origin: "http://localhost" }, 80)).toBeNull();
+test("the Host and Origin headers may omit the default port 80", () => {
+  expect(checkOrigin({ host: "localhost", origin: "http://localhost" }, 80)).toBeNull();
 });
 
 const NAMED = ["https://raft.example.com", "http://10.0.0.1:8080"];
 
-test("a port that other machines reach answers by any address, and still by no name", () => {
+test("an exposed gateway accepts any IP address as the Host, but no unknown host name", () => {
   for (const host of ["192.0.2.7:7100", "[2001:db8::7]:7100", "localhost:8080", "192.0.2.7"]) {
-    expect(refusal({ host, origin: `http://${host}` }, 7100, [], true)).toBeNull();
-    expect(refusal({ host }, 7100)).toContain("expected the header Host");
-    expect(refusal({ host, origin: "http://localhost:3000" }, 7100, [], true)).toContain("Origin");
+    expect(checkOrigin({ host, origin: `http://${host}` }, 7100, [], true)).toBeNull();
+    expect(checkOrigin({ host }, 7100)).toContain("expected the header Host");
+    expect(checkOrigin({ host, origin: "http://localhost:3000" }, 7100, [], true)).toContain(
+      "Origin",
+    );
   }
   for (const host of ["evil.example:7100", "192.0.2.7.evil.example:7100", ""]) {
-    expect(refusal({ host }, 7100, [], true)).toContain("expected the header Host");
+    expect(checkOrigin({ host }, 7100, [], true)).toContain("expected the header Host");
   }
 });
 
-test("an origin that was named passes, with its own Host or the one that a proxy puts there", () => {
+test("an allowed origin is accepted with its own Host or the gateway's, as a proxy may send either", () => {
   const origin = "https://raft.example.com";
   for (const host of ["localhost:7100", "raft.example.com", "raft.example.com:443"]) {
-    expect(refusal({ host, origin }, 7100, NAMED)).toBeNull();
-    expect(refusal({ host }, 7100, NAMED)).toBeNull();
+    expect(checkOrigin({ host, origin }, 7100, NAMED)).toBeNull();
+    expect(checkOrigin({ host }, 7100, NAMED)).toBeNull();
   }
   const host = "10.0.0.1:8080";
-  expect(refusal({ host, origin: `http://${host}` }, 7100, NAMED)).toBeNull();
+  expect(checkOrigin({ host, origin: `http://${host}` }, 7100, NAMED)).toBeNull();
   expect(
-    refusal({ host: "localhost:7100", origin: "http://localhost:7100" }, 7100, NAMED),
+    checkOrigin({ host: "localhost:7100", origin: "http://localhost:7100" }, 7100, NAMED),
   ).toBeNull();
 });
 
-test("only exactly that origin does: no other scheme, port or name, whatever a proxy says", () => {
+test("an allowed origin must match in scheme, host and port, regardless of X-Forwarded-Host", () => {
   for (const origin of [
     "http://raft.example.com",
     "https://raft.example.com:8443",
@@ -89,23 +92,23 @@ test("only exactly that origin does: no other scheme, port or name, whatever a p
     "https://raft.example.com.evil.example",
   ]) {
     const headers = { host: "localhost:7100", origin, "x-forwarded-host": "raft.example.com" };
-    expect(refusal(headers, 7100, NAMED)).toContain(`got '${origin}'`);
+    expect(checkOrigin(headers, 7100, NAMED)).toContain(`got '${origin}'`);
   }
   const headers = { host: "evil.example", "x-forwarded-host": "raft.example.com" };
-  expect(refusal(headers, 7100, NAMED)).toContain("got 'evil.example'");
-  expect(refusal({ host: "10.0.0.1:8080", origin: NAMED[0] }, 7100, NAMED)).toContain("got");
+  expect(checkOrigin(headers, 7100, NAMED)).toContain("got 'evil.example'");
+  expect(checkOrigin({ host: "10.0.0.1:8080", origin: NAMED[0] }, 7100, NAMED)).toContain("got");
 });
 
-test("who is refused reads how to allow it, if it is an address at all", () => {
+test("a rejection suggests --allow-origin only if the rejected value is a valid origin", () => {
   const host = "localhost:7100";
-  expect(refusal({ host, origin: "https://raft.example.com" }, 7100)).toContain(
+  expect(checkOrigin({ host, origin: "https://raft.example.com" }, 7100)).toContain(
     "--allow-origin https://raft.example.com ",
   );
-  expect(refusal({ host: "raft.example.com" }, 7100)).toContain(
+  expect(checkOrigin({ host: "raft.example.com" }, 7100)).toContain(
     "--allow-origin https://raft.example.com ",
   );
-  expect(refusal({ host, origin: "null" }, 7100)).not.toContain("--allow-origin");
-  expect(refusal({ host: "" }, 7100)).not.toContain("--allow-origin");
+  expect(checkOrigin({ host, origin: "null" }, 7100)).not.toContain("--allow-origin");
+  expect(checkOrigin({ host: "" }, 7100)).not.toContain("--allow-origin");
 });
 
 test.each([
@@ -118,6 +121,6 @@ test.each([
   ["https://me:secret@raft.example.com", null],
   ["ftp://raft.example.com", null],
   ["raft.example.com", null],
-])("%s means %s", (text, origin) => {
+])("originOf normalizes %s to %s", (text, origin) => {
   expect(originOf(text)).toBe(origin);
 });

@@ -1,3 +1,4 @@
+/** Tests the gateway's access token. */
 import { listen } from "@raftarium/grpc/testing/servers";
 import { createServer } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
@@ -7,49 +8,49 @@ async function serve(): Promise<{ readonly base: string; readonly token: string 
   const token = createToken();
   const server = createServer((request, response) => {
     if (token.exchange(request, response)) return;
-    const refusal = token.refusal(request.headers);
+    const refusal = token.check(request.headers);
     response.writeHead(refusal === null ? 200 : 401).end(refusal ?? "the page");
   });
   onTestFinished(() => void server.close());
   return { base: `http://127.0.0.1:${await listen(server)}`, token: token.text };
 }
 
-const ask = (url: string, headers: Record<string, string> = {}): Promise<Response> =>
+const get = (url: string, headers: Record<string, string> = {}): Promise<Response> =>
   fetch(url, { headers, redirect: "manual" });
 
-test("the printed address gives a cookie, and leads to the same place without the token", async () => {
+test("the printed URL sets a cookie and redirects to the same URL without the token", async () => {
   const { base, token } = await serve();
-  const opened = await ask(`${base}/?token=${token}&recording=/recording.jsonl`);
+  const opened = await get(`${base}/?token=${token}&recording=/recording.jsonl`);
   expect(opened.status).toBe(303);
   expect(opened.headers.get("location")).toBe("/?recording=%2Frecording.jsonl");
   expect(opened.headers.get("referrer-policy")).toBe("no-referrer");
   const [cookie = "", ...attributes] = opened.headers.get("set-cookie")?.split("; ") ?? [];
   expect(attributes).toEqual(["Path=/", "HttpOnly", "SameSite=Lax"]);
-  expect((await ask(base, { cookie: `other=1; ${cookie}` })).status).toBe(200);
+  expect((await get(base, { cookie: `other=1; ${cookie}` })).status).toBe(200);
 });
 
-test("without it nothing is answered, and neither with another one", async () => {
+test("a request with a missing or wrong token is rejected", async () => {
   const { base, token } = await serve();
   const other = createToken().text;
   const refused = [
-    await ask(base),
-    await ask(`${base}/?token=${other}`),
-    await ask(`${base}/?token=${token.slice(0, -1)}`),
-    await ask(base, { authorization: `Bearer ${other}` }),
-    await ask(base, { cookie: `raftarium=${token}` }),
+    await get(base),
+    await get(`${base}/?token=${other}`),
+    await get(`${base}/?token=${token.slice(0, -1)}`),
+    await get(base, { authorization: `Bearer ${other}` }),
+    await get(base, { cookie: `raftarium=${token}` }),
   ];
   expect(refused.map(({ status }) => status)).toEqual([401, 401, 401, 401, 401]);
-  expect(await refused[0]?.text()).toContain("open the address that it printed");
-  expect((await ask(base, { authorization: `Bearer ${token}` })).status).toBe(200);
+  expect(await refused[0]?.text()).toContain("open the full URL that it printed");
+  expect((await get(base, { authorization: `Bearer ${token}` })).status).toBe(200);
 });
 
-test("no address leads to another host", async () => {
+test("the token exchange never redirects to another host", async () => {
   const { base, token } = await serve();
-  const opened = await ask(`${base}//evil.example/?token=${token}`);
+  const opened = await get(`${base}//evil.example/?token=${token}`);
   expect(opened.headers.get("location")).toBe("/evil.example/");
 });
 
-test("the address to print", () => {
+test("withToken appends the token as a query parameter", () => {
   const token = createToken();
   expect(withToken("http://localhost:7100", token)).toBe(
     `http://localhost:7100/?token=${token.text}`,

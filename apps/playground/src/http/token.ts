@@ -1,9 +1,9 @@
 /**
- * Beyond this machine only those are answered who have the token, which is made at each start. The
- * printed address has it: whoever opens that gets it as a cookie, and goes on to the same address
- * without it. No script can read the cookie, and browsers send it for our own pages and for links that
- * a person follows, as from a mail, but for nothing else that another site's page asks for (Lax).
- * Programs send the token in the header Authorization.
+ * The access token that protects a gateway reachable from other hosts. It is generated at each
+ * start and included in the printed URL. Opening that URL sets a cookie and redirects to the URL
+ * without the token. The cookie is HttpOnly and SameSite=Lax, so scripts cannot read it, and the
+ * only cross-site requests that carry it are links that the user follows. Programs send the token
+ * in the Authorization header.
  */
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
@@ -14,31 +14,37 @@ const PARAMETER = "token";
 
 export type Token = ReturnType<typeof createToken>;
 
-/** @param isSecure browsers send the cookie by https only */
+/**
+ * Creates an access token, random by default. If `isSecure` is true, browsers send its cookie over
+ * HTTPS only.
+ */
 export function createToken(
   isSecure = false,
   text: string = randomBytes(TOKEN_BYTES).toString("base64url"),
 ) {
   const expected = digestOf(text);
-  // Digests are compared, since they all have one length: the time that it takes gives nothing away.
+  // Compare digests, which have a fixed length, so that the comparison takes constant time.
   const isToken = (given: string): boolean => timingSafeEqual(digestOf(given), expected);
-  // A browser keeps cookies by host: those of playgrounds on other ports are there, too.
+  // Cookies are shared by all ports of a host, so each playground needs its own cookie name.
   const cookie = `raftarium-${expected.toString("hex").slice(0, 8)}`;
   return {
     text,
-    /** Null if a request with these headers brings it; else a sentence that says what to do. */
-    refusal({ authorization = "", cookie: cookies = "" }: IncomingHttpHeaders): string | null {
+    /** Returns null if the headers carry the token, or else an error message. */
+    check({ authorization = "", cookie: cookies = "" }: IncomingHttpHeaders): string | null {
       const sent = cookies
         .split("; ")
         .filter((each) => each.startsWith(`${cookie}=`))
         .map((each) => each.slice(cookie.length + 1));
       if ([...sent, authorization.replace(/^Bearer /i, "")].some(isToken)) return null;
       return (
-        "This playground answers only who has its token: open the address that it printed when it " +
-        "started, up to its end. Programs send the header Authorization: Bearer TOKEN."
+        "This playground requires its access token: open the full URL that it printed at " +
+        "startup. Programs must send the header Authorization: Bearer TOKEN."
       );
     },
-    /** Answers a request for the printed address; false: it is for something else. */
+    /**
+     * Exchanges a valid token in the URL for a cookie, and redirects. Returns false if the request
+     * has no such token.
+     */
     exchange({ method, url = "/" }: IncomingMessage, response: ServerResponse): boolean {
       const [path = "/"] = url.split("?");
       const parameters = parametersOf(url);
@@ -47,7 +53,8 @@ export function createToken(
       parameters.delete(PARAMETER);
       const rest = parameters.size === 0 ? "" : `?${parameters.toString()}`;
       response.writeHead(303, {
-        // With two slashes at the beginning it would name another host.
+        // Strip leading slashes, because a location that starts with two would redirect to another
+        // host.
         location: `/${path.replace(/^[/\\]+/, "")}${rest}`,
         "set-cookie": `${cookie}=${text}; Path=/; HttpOnly; SameSite=Lax${isSecure ? "; Secure" : ""}`,
         "cache-control": "no-store",
@@ -59,7 +66,7 @@ export function createToken(
   };
 }
 
-/** The address with the token, to be opened once. */
+/** Returns the URL with the token as a query parameter. */
 export function withToken(address: string, { text }: Token): string {
   return `${address}/?${PARAMETER}=${text}`;
 }

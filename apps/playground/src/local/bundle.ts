@@ -1,11 +1,14 @@
-/** The node's program in one file: it starts in less than half the time of its sources. */
+/**
+ * Bundles the node program into one file, which starts in less than half the time that its sources
+ * take.
+ */
 import { mkdirSync, renameSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { BuildOptions, OutputFile, Plugin } from "esbuild";
 import { buildDirectory } from "../web-ui/build-directory.ts";
 import { isStale } from "../web-ui/stale.ts";
 
-/** What the node is made of. */
+/** The source directories of the node program. */
 const SOURCES = ["apps/node", "packages"];
 
 /** CommonJS dependencies expect these globals. */
@@ -18,8 +21,9 @@ const __dirname = fileURLToPathForBundle(new URL("..", import.meta.url));
 `;
 
 /**
- * V8 keeps a program's text in memory, at two bytes a character if any of them is not ASCII. Names stay, and lines
- * are short enough to find the place that a stack names. A source map would cost a node 65 MB once it prints a stack.
+ * esbuild options that reduce a node's memory use. V8 keeps the source text in memory, at two bytes
+ * per character if any character is not ASCII. Identifiers are kept and lines are short, so that
+ * stack traces stay usable. A source map would cost 65 MB per node once a stack trace is printed.
  */
 export const COMPACT = {
   minifyWhitespace: true,
@@ -28,8 +32,8 @@ export const COMPACT = {
 } as const;
 
 /**
- * An `import` of node:http reads all that it exports, and so loads Node.js' WebSocket, which takes each node 20 ms
- * and 2 MB. Its `require` does not.
+ * Loads node:http with `require`. An `import` evaluates all its exports and so loads Node.js's
+ * WebSocket, which costs each node 20 ms and 2 MB.
  */
 const requireHttp: Plugin = {
   name: "require-http",
@@ -43,18 +47,22 @@ const requireHttp: Plugin = {
 
 const PROGRAM = "raft-node.mjs";
 
-/** Bundles apps/node of the repository at `root`, unless that is done; returns the program's path. */
+/**
+ * Bundles apps/node of the repository at `root` if the bundle is stale, and returns the bundle's
+ * path.
+ */
 export async function bundleNode(root: string, dataDir: string | null): Promise<string> {
-  const first = join(root, "apps/node/dist");
-  if (!isStale(root, join(first, PROGRAM), SOURCES)) return join(first, PROGRAM);
-  const directory = buildDirectory(first, dataDir);
+  const defaultDirectory = join(root, "apps/node/dist");
+  if (!isStale(root, join(defaultDirectory, PROGRAM), SOURCES))
+    return join(defaultDirectory, PROGRAM);
+  const directory = buildDirectory(defaultDirectory, dataDir);
   const program = join(directory, PROGRAM);
   if (!isStale(root, program, SOURCES)) return program;
   await build(root, program, []);
   return program;
 }
 
-/** The same with changes of its own, in a program of its own name; always made anew. */
+/** Bundles the node program with an additional plugin, under its own name. Always rebuilds. */
 export async function bundleWith(
   root: string,
   dataDir: string | null,
@@ -69,7 +77,9 @@ export async function bundleWith(
 
 let buildCount = 0;
 
-/** esbuild's own process would stay for as long as the playground does, with 100 MB. */
+/**
+ * Runs a build and then stops esbuild's helper process, which would otherwise keep 100 MB in use.
+ */
 async function runEsbuild(options: BuildOptions & { write: false }): Promise<OutputFile[]> {
   const esbuild = await import("esbuild");
   buildCount += 1;
@@ -82,7 +92,7 @@ async function runEsbuild(options: BuildOptions & { write: false }): Promise<Out
 }
 
 async function build(root: string, program: string, plugins: Plugin[]): Promise<void> {
-  const begun = new Date();
+  const startTime = new Date();
   const outputFiles = await runEsbuild({
     entryPoints: [join(root, "apps/node/src/main.ts")],
     absWorkingDir: root,
@@ -99,12 +109,12 @@ async function build(root: string, program: string, plugins: Plugin[]): Promise<
   });
   mkdirSync(dirname(program), { recursive: true });
   for (const { contents } of outputFiles) {
-    // Whole or not at all, for another playground that starts at the same moment.
-    const draft = `${program}.${process.pid}`;
-    writeFileSync(draft, contents);
-    // Stamped with the time when the build began, so that sources that change meanwhile make it
-    // stale.
-    utimesSync(draft, begun, begun);
-    renameSync(draft, program);
+    // Write atomically, because another playground may be starting at the same time.
+    const temporaryPath = `${program}.${process.pid}`;
+    writeFileSync(temporaryPath, contents);
+    // Set the mtime to the start of the build, so that sources changed during the build make the
+    // bundle stale.
+    utimesSync(temporaryPath, startTime, startTime);
+    renameSync(temporaryPath, program);
   }
 }

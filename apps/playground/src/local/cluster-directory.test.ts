@@ -1,4 +1,4 @@
-/** What a playground does with the directories of its nodes. */
+/** Tests the management of the cluster directory and the nodes' ports. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -7,11 +7,11 @@ import { freePorts, listen } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 
-test("a directory that is set aside is kept whole, however often that happens", async () => {
+test("setAside keeps every copy when a node's data directory is set aside repeatedly", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-cluster-directory-"));
-  const places = { port: 0, anyPorts: true, dataDir, freshDir: dataDir };
+  const locations = { port: 0, anyPorts: true, dataDir, freshDir: dataDir };
   const clusterDirectory = await prepareClusterDirectory({
-    ...places,
+    ...locations,
     nodes: 2,
     leaseReads: false,
     prefer: null,
@@ -26,8 +26,8 @@ test("a directory that is set aside is kept whole, however often that happens", 
   expect(kept.map((path) => readFileSync(join(path, "log"), "utf8"))).toEqual(["first", "second"]);
 });
 
-/** Listens on ports of this machine until the test ends. */
-async function take(ports: readonly number[]): Promise<void> {
+/** Occupies loopback ports until the test ends. */
+async function occupyPorts(ports: readonly number[]): Promise<void> {
   for (const port of ports) {
     const server = createServer();
     await listen(server, port, "127.0.0.1");
@@ -35,7 +35,7 @@ async function take(ports: readonly number[]): Promise<void> {
   }
 }
 
-async function keptCluster() {
+async function storedCluster() {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-kept-"));
   const options = { nodes: 2, leaseReads: false, prefer: null, dataDir, freshDir: dataDir };
   const start = (port: number, portGiven: boolean) =>
@@ -47,12 +47,12 @@ async function keptCluster() {
   return { start, ports, dataDir, fileOf, first };
 }
 
-test("kept nodes whose ports are taken stay, and it is said what helps; with --port they move", async () => {
-  const { start, ports, fileOf, first } = await keptCluster();
+test("stored nodes whose ports are in use cause an error, and move to new ports if --port is given", async () => {
+  const { start, ports, fileOf, first } = await storedCluster();
   first.add(3, "127.0.0.1:20001");
-  await take(ports);
+  await occupyPorts(ports);
   await expect(start(7100, false)).rejects.toThrow(
-    "end that program, or let the nodes move, with their data: name any --port",
+    "stop that program, or pass any --port to move the nodes and their data to free ports",
   );
   const moved = (await start(0, true)).nodes();
   expect(moved.map(({ id }) => id)).toEqual([1, 2, 3]);
@@ -60,28 +60,28 @@ test("kept nodes whose ports are taken stay, and it is said what helps; with --p
   for (const { id, address } of moved) {
     expect(ports).not.toContain(Number(address.split(":")[1]));
     expect(fileOf(id)).toContain(`listen: "${address}"`);
-    // Each file says where all the others are.
+    // Each configuration file lists the new addresses of all peers.
     for (const peer of moved)
       expect(fileOf(id)).toContain(`id: ${peer.id}, address: "${peer.address}"`);
   }
 });
 
-test("with another --port kept nodes stay where they can, and the others move behind it", async () => {
-  const { start, ports } = await keptCluster();
+test("with a new --port, stored nodes keep their ports if free, and otherwise move above that port", async () => {
+  const { start, ports } = await storedCluster();
   const [page = 0] = await freePorts(1);
   const far = Math.max(...ports, page) + 200;
   const portsOf = async (port: number) =>
     (await start(port, true)).nodes().map(({ address }) => Number(address.split(":")[1]));
   expect(await portsOf(far)).toEqual(ports);
-  await take([ports[1]!, far + 1]);
+  await occupyPorts([ports[1]!, far + 1]);
   expect(await portsOf(far)).toEqual([ports[0], far + 2]);
   expect(await portsOf(far + 200)).toEqual([ports[0], far + 2]);
 });
 
-test("a directory that another playground uses is left alone", async () => {
-  const { start, dataDir } = await keptCluster();
+test("a data directory that another playground is using is rejected", async () => {
+  const { start, dataDir } = await storedCluster();
   writeFileSync(join(dataDir, "in-use.pid"), String(process.ppid));
   await expect(start(0, true)).rejects.toThrow(
-    `the playground of process ${process.ppid} uses it; end that one, or choose another --data-dir`,
+    `the playground with pid ${process.ppid} is using it; stop that playground, or choose another --data-dir`,
   );
 });

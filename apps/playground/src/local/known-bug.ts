@@ -1,6 +1,7 @@
 /**
- * `--bug NAME`, in a checkout: one node is bundled with a classic bug, so that people see it caught. The
- * patches are those of test/tools/mutants; no program that is shipped has this file.
+ * Implements `--bug NAME`, which bundles one node with a classic Raft bug to demonstrate the
+ * invariant checker. The patches come from test/tools/mutants, so the flag exists only in a source
+ * checkout.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,30 +15,33 @@ interface Patch {
   readonly to: string;
 }
 
-/** As test/tools/mutants/shown.ts has them. */
-interface ShownBug {
+/** A known bug, as defined in test/tools/mutants/shown.ts. */
+interface KnownBug {
   readonly bug: string;
   readonly see: string;
   readonly packageName: string;
   readonly patches: readonly Patch[];
 }
 
-interface Shown {
+interface BugCatalog {
   readonly SHOWN_NAMES: readonly string[];
-  readonly shownBug: (name: string) => ShownBug | null;
+  readonly shownBug: (name: string) => KnownBug | null;
 }
 
-/** The node that has it. */
+/** The node that runs with the bug. */
 export const BUGGY_NODE_ID = 1;
 
 export function addBugOption(command: Command): void {
-  command.option("--bug <name>", `start node ${BUGGY_NODE_ID} with a known bug, to see it caught`);
+  command.option(
+    "--bug <name>",
+    `start node ${BUGGY_NODE_ID} with a known bug, to see the checker detect it`,
+  );
 }
 
-/** @throws Error if there is no such bug: it lists those there are. */
-export async function findBug(root: string, name: string): Promise<ShownBug> {
+/** Looks up a known bug by name. Rejects with the list of valid names if there is none. */
+export async function findBug(root: string, name: string): Promise<KnownBug> {
   const file = pathToFileURL(join(root, "test/tools/mutants/shown.ts")).href;
-  const { shownBug, SHOWN_NAMES } = (await import(file)) as Shown;
+  const { shownBug, SHOWN_NAMES } = (await import(file)) as BugCatalog;
   const found = shownBug(name);
   if (found !== null) return found;
   throw new Error(
@@ -45,20 +49,22 @@ export async function findBug(root: string, name: string): Promise<ShownBug> {
   );
 }
 
-/** Puts the bug into the sources on their way into the bundle. */
-export function patching(root: string, { bug, packageName, patches }: ShownBug): Plugin {
+/** Returns an esbuild plugin that applies the bug's patches to the sources as they are loaded. */
+export function patchPlugin(root: string, { bug, packageName, patches }: KnownBug): Plugin {
   return {
     name: "known-bug",
     setup(build) {
       const src = join(root, "packages", packageName, "src");
       build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const ofFile = patches.filter(({ file }) => join(src, file) === path);
-        if (ofFile.length === 0) return null;
+        const filePatches = patches.filter(({ file }) => join(src, file) === path);
+        if (filePatches.length === 0) return null;
         let contents = await readFile(path, "utf8");
-        for (const { file, from, to } of ofFile) {
+        for (const { file, from, to } of filePatches) {
           const parts = contents.split(from);
           if (parts.length !== 2) {
-            throw new Error(`cannot patch "${bug}": expected ${file} to have this once: ${from}`);
+            throw new Error(
+              `cannot patch "${bug}": expected ${file} to contain this exactly once: ${from}`,
+            );
           }
           contents = parts.join(to);
         }

@@ -1,40 +1,43 @@
-/** The list of nodes in a kept directory: they keep their ids, and their addresses while these are free. */
+/**
+ * Reads and writes members.json, which preserves the nodes' ids and addresses across restarts of
+ * the playground.
+ */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-export interface Address {
+export interface NodeAddress {
   readonly id: number;
   readonly address: string;
 }
 
-export interface MemberPlace extends Address {
-  /**
-   * It was added later, and becomes a voter as soon as it has caught up. Left out: that is done.
-   */
+export interface StoredMember extends NodeAddress {
+  /** Set for a node that was added as a learner and has not been promoted yet. */
   readonly joining?: true;
 }
 
 export interface Members {
-  readonly nodes: readonly MemberPlace[];
-  /** The voters of the first start. */
-  readonly founders: readonly Address[];
+  readonly nodes: readonly StoredMember[];
+  /** The voters that bootstrapped the cluster. */
+  readonly founders: readonly NodeAddress[];
 }
 
 const FILE = "members.json";
 
-/** Null: there is none. Throws with a sentence if it is not one of ours. */
+/**
+ * Returns the stored members, or null if the file does not exist. Throws if the file is malformed.
+ */
 export function readMembers(directory: string): Members | null {
   const file = join(directory, FILE);
   if (!existsSync(file)) return null;
   const members = parse(readFileSync(file, "utf8"));
   if (members !== null) return members;
   throw new Error(
-    `cannot use ${directory}: expected ${FILE} as the playground wrote it, got something else; ` +
+    `cannot use ${directory}: expected ${FILE} as the playground wrote it, but it is malformed; ` +
       "choose another --data-dir",
   );
 }
 
-/** Whole or not at all. */
+/** Writes the members file atomically. */
 export function writeMembers(directory: string, members: Members): void {
   const file = join(directory, FILE);
   writeFileSync(`${file}.new`, `${JSON.stringify(members, null, 2)}\n`);
@@ -50,7 +53,7 @@ function parse(text: string): Members | null {
   }
 }
 
-function isAddresses(value: unknown): value is readonly Address[] {
+function isAddresses(value: unknown): value is readonly NodeAddress[] {
   if (!Array.isArray(value)) return false;
   return value.every(
     (node: { id?: unknown; address?: unknown }) =>

@@ -1,44 +1,49 @@
 /**
- * What must hold before a change of the members is begun; each is refused with what to do. `what`
- * completes "cannot …".
+ * Preconditions for membership changes. Each check throws an error that says what to do, and its
+ * `operation` argument completes the message "cannot …".
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { isExcluded, leaderOf, listWords, type ClusterNode } from "@raftarium/observer";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { notNow } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 
 export function createMembershipChecks(cluster: Cluster, stream: ObservationStream) {
-  function requireLeader(what: string): ClusterNode {
+  function requireLeader(operation: string): ClusterNode {
     const leader = leaderOf(stream.view());
     if (leader !== undefined && cluster.leader() !== undefined) return leader;
-    throw notNow(
-      `cannot ${what}: expected a leader that a majority follows, but there is none; wait for an ` +
-        "election, or bring nodes back",
+    throw failedPrecondition(
+      `cannot ${operation}: expected a leader that a majority follows, but there is none; wait for an ` +
+        "election, or restart nodes",
     );
   }
 
   return {
-    requireTime(what: string): void {
+    requireNotFrozen(operation: string): void {
       if (!cluster.frozen()) return;
-      throw notNow(`cannot ${what}: expected time to run, but it is frozen; thaw it first`);
-    },
-    requireLeader,
-    /** One more node has a place on the page. */
-    requireRoom(what: string): void {
-      const count = cluster.processes().length;
-      if (count < NODES_MAX) return;
-      throw notNow(
-        `cannot ${what}: expected at most ${NODES_MAX} nodes, and there are ${count}; remove one first`,
+      throw failedPrecondition(
+        `cannot ${operation}: expected the cluster to be running, but it is frozen; thaw it first`,
       );
     },
-    /** The remaining voters can commit the change, and go on afterwards. */
-    requireOthers(what: string, nodeId: number): void {
-      const { voters } = requireLeader(what).configuration;
-      const left = voters.filter((voter) => voter !== nodeId);
-      if (left.length === 0) {
-        throw notNow(
-          `cannot ${what}: expected another voter to go on without it, but it is the only one; add a ` +
+    requireLeader,
+    /** Throws if the cluster already has the maximum number of nodes that the web UI can show. */
+    requireCapacity(operation: string): void {
+      const count = cluster.processes().length;
+      if (count < NODES_MAX) return;
+      throw failedPrecondition(
+        `cannot ${operation}: expected at most ${NODES_MAX} nodes, and there are ${count}; remove one first`,
+      );
+    },
+    /**
+     * Throws unless a majority of the remaining voters is available to commit the removal and
+     * continue.
+     */
+    requireRemainingQuorum(operation: string, nodeId: number): void {
+      const { voters } = requireLeader(operation).configuration;
+      const remaining = voters.filter((voter) => voter !== nodeId);
+      if (remaining.length === 0) {
+        throw failedPrecondition(
+          `cannot ${operation}: expected another voter to remain, but it is the only one; add a ` +
             "node first",
         );
       }
@@ -50,12 +55,12 @@ export function createMembershipChecks(cluster: Cluster, stream: ObservationStre
       );
       const alive = cluster
         .processes()
-        .filter((each) => each.health === "running" && left.includes(each.nodeId))
+        .filter((each) => each.health === "running" && remaining.includes(each.nodeId))
         .filter((each) => !excluded.has(each.nodeId));
-      if (alive.length * 2 > left.length) return;
-      throw notNow(
-        `cannot ${what}: expected a majority of the voters that are left (${listWords(left)}) to ` +
-          `run, but only ${alive.length} of ${left.length} do; bring others back first`,
+      if (alive.length * 2 > remaining.length) return;
+      throw failedPrecondition(
+        `cannot ${operation}: expected a majority of the remaining voters (${listWords(remaining)}) to ` +
+          `be running, found ${alive.length} of ${remaining.length}; restart the others first`,
       );
     },
   };

@@ -1,149 +1,164 @@
 /**
- * Members that come and go while the cluster runs: a new node joins as a learner and votes once it
- * has caught up; one that leaves is out of the configuration before its process ends.
+ * Adds and removes local nodes while the cluster runs. A new node joins as a learner and is
+ * promoted once it has caught up. A removed node leaves the configuration before its process is
+ * stopped.
  */
 import { nodeById } from "@raftarium/observer";
 import type { NodeSpec } from "@raftarium/supervisor";
-import { createTurns, sleep } from "../base/clock.ts";
+import { createSerialQueue, sleep } from "../base/clock.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { createMemberChanges, type MemberChanges } from "./member-changes.ts";
-import type { MemberPlace } from "./members-file.ts";
+import type { StoredMember } from "./members-file.ts";
 import { createMembershipChecks } from "./membership-checks.ts";
 import { createPromotion } from "./promotion.ts";
-import { failed, notNow } from "../base/errors.ts";
+import { unavailable, failedPrecondition } from "../base/errors.ts";
 
 export interface MembershipOptions {
   readonly cluster: Cluster;
   readonly stream: ObservationStream;
   readonly directory: ClusterDirectory;
-  readonly specOf: (node: MemberPlace) => NodeSpec;
+  readonly specOf: (node: StoredMember) => NodeSpec;
 }
 
-const LOOK_MS = 50;
-/** How long to wait for a removed leader to say that it no longer leads. */
-const LAST_WORDS_MS_MAX = 1_000;
+const POLL_MS = 50;
+/** How long to wait for a removed leader to report that it has stepped down. */
+const STEP_DOWN_MS_MAX = 1_000;
 
 export type Membership = ReturnType<typeof createMembership>;
 
 export function createMembership(options: MembershipOptions) {
   const { cluster, stream, directory, specOf } = options;
-  const ending = new AbortController();
+  const shutdown = new AbortController();
   const checks = createMembershipChecks(cluster, stream);
-  const changes = createMemberChanges(cluster, ending.signal);
+  const changes = createMemberChanges(cluster, shutdown.signal);
   const onVoter = (nodeId: number) => directory.joined(nodeId);
-  const promotion = createPromotion({ cluster, stream, changes, onVoter, ending: ending.signal });
-  const leaving = new Set<number>();
-  const inTurn = createTurns();
+  const promotion = createPromotion({
+    cluster,
+    stream,
+    changes,
+    onVoter,
+    shutdown: shutdown.signal,
+  });
+  const removing = new Set<number>();
+  const enqueue = createSerialQueue();
 
   /**
-   * Creates a running learner, at `wanted` if no other node is there by now. One at a time, because
-   * each takes an id and an address.
+   * Adds and starts a learner, at `preferredAddress` if no member has it. Joins run one at a time,
+   * because each allocates an id and an address.
    */
-  const join = (what: string, wanted?: string): Promise<number> =>
-    inTurn(async () => {
-      const address = await directory.freeAddress(wanted).catch((error: unknown) => {
-        throw failed(`cannot ${what}: ${(error as Error).message}`);
+  const join = (operation: string, preferredAddress?: string): Promise<number> =>
+    enqueue(async () => {
+      const address = await directory.freeAddress(preferredAddress).catch((error: unknown) => {
+        throw unavailable(`cannot ${operation}: ${(error as Error).message}`);
       });
-      const nodeId = await changes.add(what, address);
+      const nodeId = await changes.add(operation, address);
       directory.add(nodeId, address);
       cluster.add(specOf({ id: nodeId, address }));
       try {
         await cluster.restart(nodeId);
       } catch (error) {
-        // A node that runs but did not take its settings in time will get them again.
+        // If the node is running, only its settings timed out, and they will be resent. Otherwise
+        // undo the join.
         if (cluster.process(nodeId).health !== "running") {
-          await expel(options, changes, what, nodeId).catch(() => {});
+          await removeMember(options, changes, operation, nodeId).catch(() => {});
           throw error;
         }
       }
       return nodeId;
     });
 
-  async function leave(what: string, nodeId: number, keepsData = false): Promise<string | null> {
+  async function checkAndRemove(
+    operation: string,
+    nodeId: number,
+    keepsData = false,
+  ): Promise<string | null> {
     cluster.process(nodeId);
-    checks.requireTime(what);
-    if (leaving.has(nodeId)) throw notNow(`cannot ${what}: it is being removed already`);
-    checks.requireOthers(what, nodeId);
-    leaving.add(nodeId);
+    checks.requireNotFrozen(operation);
+    if (removing.has(nodeId))
+      throw failedPrecondition(`cannot ${operation}: it is already being removed`);
+    checks.requireRemainingQuorum(operation, nodeId);
+    removing.add(nodeId);
     cluster.setLeaving(nodeId, true);
     try {
-      return await expel(options, changes, what, nodeId, keepsData);
+      return await removeMember(options, changes, operation, nodeId, keepsData);
     } finally {
-      leaving.delete(nodeId);
+      removing.delete(nodeId);
       cluster.setLeaving(nodeId, false);
     }
   }
 
-  const promoteSoon = (nodeId: number) => void promotion.promote(nodeId).catch(() => {});
+  const promoteInBackground = (nodeId: number) => void promotion.promote(nodeId).catch(() => {});
 
   return {
-    /** Resolves with the new node's id once it votes. */
+    /** Adds a node, and returns its id once it is a voter. */
     async add(): Promise<number> {
-      const what = "add a node";
-      checks.requireTime(what);
-      checks.requireLeader(what);
-      checks.requireRoom(what);
-      const nodeId = await join(what);
-      await promotion.promoteInTime(nodeId);
+      const operation = "add a node";
+      checks.requireNotFrozen(operation);
+      checks.requireLeader(operation);
+      checks.requireCapacity(operation);
+      const nodeId = await join(operation);
+      await promotion.promoteWithTimeout(nodeId);
       return nodeId;
     },
-    remove: async (nodeId: number) => void (await leave(`remove node ${nodeId}`, nodeId)),
-    /** Replaces a member by a new one, without data, at the same address. Resolves with its id. */
+    remove: async (nodeId: number) => void (await checkAndRemove(`remove node ${nodeId}`, nodeId)),
+    /** Replaces a member with a new, empty one at the same address, and returns the new id. */
     async wipe(nodeId: number): Promise<number> {
-      const what = `wipe node ${nodeId}`;
+      const operation = `wipe node ${nodeId}`;
       const { address } = cluster.process(nodeId);
-      await leave(what, nodeId);
-      const successorId = await join(what, address);
-      await promotion.promoteInTime(successorId);
+      await checkAndRemove(operation, nodeId);
+      const successorId = await join(operation, address);
+      await promotion.promoteWithTimeout(successorId);
       return successorId;
     },
     /**
-     * Removes a member that lost its data directory. If its present directory has any data, that is
-     * kept: resolves with the path.
+     * Removes a member that lost its data directory. If its current directory holds any data, that
+     * is set aside and its new path is returned.
      */
     removeLost(nodeId: number): Promise<string | null> {
       const isEmpty = (nodeById(stream.view(), nodeId)?.lastIndex ?? 0) === 0;
-      return leave(`replace node ${nodeId}`, nodeId, !isEmpty);
+      return checkAndRemove(`replace node ${nodeId}`, nodeId, !isEmpty);
     },
-    /** Resolves with the new node's id as soon as it runs; it votes once it has caught up. */
+    /**
+     * Adds a node, and returns its id as soon as it is running. It is promoted in the background.
+     */
     async addAt(address: string): Promise<number> {
-      const what = "add a node";
-      checks.requireTime(what);
-      checks.requireRoom(what);
-      const nodeId = await join(what, address);
-      promoteSoon(nodeId);
+      const operation = "add a node";
+      checks.requireNotFrozen(operation);
+      checks.requireCapacity(operation);
+      const nodeId = await join(operation, address);
+      promoteInBackground(nodeId);
       return nodeId;
     },
-    /** Whether it is being removed just now. */
-    isLeaving: (nodeId: number) => leaving.has(nodeId),
-    /** Continues what an earlier playground began: nodes that were added and don't vote yet. */
+    /** Whether the node is currently being removed. */
+    isRemoving: (nodeId: number) => removing.has(nodeId),
+    /** Resumes promoting the learners that an earlier playground process added. */
     resume(): void {
-      for (const { id, joining } of directory.nodes()) if (joining) promoteSoon(id);
+      for (const { id, joining } of directory.nodes()) if (joining) promoteInBackground(id);
     },
-    close: () => ending.abort(),
+    close: () => shutdown.abort(),
   };
 }
 
 /**
- * Removes a node from the configuration, then ends its process and deletes its files. Resolves with
- * where its data is kept, if it is.
+ * Removes a node from the configuration, stops its process and deletes its files. Returns the path
+ * of the data that was set aside, or null.
  */
-async function expel(
+async function removeMember(
   { cluster, stream, directory }: MembershipOptions,
   changes: MemberChanges,
-  what: string,
+  operation: string,
   nodeId: number,
   keepsData = false,
 ): Promise<string | null> {
-  await changes.remove(what, nodeId);
-  // A leader that was removed says so before its process ends, if it can.
-  const until = performance.now() + LAST_WORDS_MS_MAX;
+  await changes.remove(operation, nodeId);
+  // Give a removed leader time to report that it stepped down before its process is stopped.
+  const deadlineMs = performance.now() + STEP_DOWN_MS_MAX;
   const leads = () =>
     cluster.process(nodeId).health === "running" &&
     nodeById(stream.view(), nodeId)?.role === "leader";
-  while (leads() && performance.now() <= until) await sleep(LOOK_MS);
+  while (leads() && performance.now() <= deadlineMs) await sleep(POLL_MS);
   await cluster.remove(nodeId);
   const kept = keepsData ? directory.setAside(nodeId) : null;
   directory.remove(nodeId);

@@ -1,55 +1,59 @@
-/** Where a playground's nodes listen. */
+/** Assigns listen addresses to local nodes. */
 import { SupervisorError, freePorts, requireFreePort } from "@raftarium/supervisor";
-import type { Address, Members } from "./members-file.ts";
+import type { NodeAddress, Members } from "./members-file.ts";
 
-export interface Ports {
-  /** The page's; the nodes take the next ones. */
+export interface PortOptions {
+  /** The gateway's port. The nodes use the following ports. */
   readonly port: number;
-  /** Take any free ports for the nodes. */
+  /** If true, the nodes use any free ports. */
   readonly anyPorts: boolean;
-  /** The user named the page's port: kept nodes whose own ports are taken may move behind it. */
+  /**
+   * True if --port was given explicitly, which allows stored nodes to move if their ports are in
+   * use.
+   */
   readonly portGiven?: boolean;
 }
 
-/** How far above the page's port a free one is looked for. */
+/** The number of ports above the gateway's port that are searched for a free one. */
 const PORTS_TRIED_MAX = 100;
 const PORT_MAX = 65_535;
 
-/** Rejects with a sentence if a port is taken. */
-export async function newMembers(ports: Ports, count: number): Promise<Members> {
+/** Assigns ids and addresses to the nodes of a new cluster. Rejects if a port is in use. */
+export async function newMembers(ports: PortOptions, count: number): Promise<Members> {
   const next = Array.from({ length: count }, (_, index) => ports.port + 1 + index);
   const found = ports.anyPorts ? await freePorts(count) : next;
   const nodes = found.map((port, index) => ({ id: index + 1, address: `127.0.0.1:${port}` }));
-  await requireFree(nodes, "end that program, or choose other ports with --port");
+  await requireFree(nodes, "stop that program, or choose other ports with --port");
   return { nodes, founders: nodes };
 }
 
 /**
- * Kept nodes stay where they are, if they can: whoever uses them knows them there. Rejects with a
- * sentence if a port is taken and the user has not named another.
+ * Returns the addresses for stored nodes. Each keeps its address if possible, because clients rely
+ * on it. Rejects if a port is in use and --port was not given.
  */
-export async function placesOf(ports: Ports, members: Members): Promise<Members> {
+export async function reassignAddresses(ports: PortOptions, members: Members): Promise<Members> {
   if (!ports.anyPorts && ports.portGiven !== true) {
-    const advice = "end that program, or let the nodes move, with their data: name any --port";
+    const advice =
+      "stop that program, or pass any --port to move the nodes and their data to free ports";
     await requireFree(members.nodes, advice);
     return members;
   }
-  let now = members;
+  let current = members;
   for (const node of members.nodes) {
     if (await isFree(portOf(node))) continue;
-    // A founder that is gone is still in the files of the others.
-    const address = await freeAddress(ports, [...now.nodes, ...now.founders]);
-    const move = <Place extends Address>(each: Place): Place =>
+    // Avoid the addresses of removed founders too, because other nodes' files still list them.
+    const address = await freeAddress(ports, [...current.nodes, ...current.founders]);
+    const move = <Node extends NodeAddress>(each: Node): Node =>
       each.id === node.id ? { ...each, address } : each;
-    now = { nodes: now.nodes.map(move), founders: now.founders.map(move) };
+    current = { nodes: current.nodes.map(move), founders: current.founders.map(move) };
   }
-  return now;
+  return current;
 }
 
-/** Where one more node can listen, beside the others. Rejects if no port is free. */
+/** Returns a free address that none of `others` has. Rejects if no port is free. */
 export async function freeAddress(
-  { port, anyPorts }: Ports,
-  others: readonly Address[],
+  { port, anyPorts }: PortOptions,
+  others: readonly NodeAddress[],
 ): Promise<string> {
   const taken = new Set(others.map(portOf));
   const next = Array.from({ length: PORTS_TRIED_MAX }, (_, index) => port + 1 + index);
@@ -60,7 +64,7 @@ export async function freeAddress(
   throw new Error(`expected a free port from ${port + 1} to ${port + PORTS_TRIED_MAX}, found none`);
 }
 
-async function requireFree(nodes: readonly Address[], advice: string): Promise<void> {
+async function requireFree(nodes: readonly NodeAddress[], advice: string): Promise<void> {
   for (const node of nodes) await requireFreePort(portOf(node), `node ${node.id}`, advice);
 }
 
@@ -74,6 +78,6 @@ async function isFree(port: number): Promise<boolean> {
   }
 }
 
-function portOf({ address }: Address): number {
+function portOf({ address }: NodeAddress): number {
   return Number(address.slice(address.lastIndexOf(":") + 1));
 }

@@ -1,58 +1,66 @@
-/** The nodes that the playground starts itself, in a directory of their own. */
+/** Sets up the local nodes, which the playground starts and supervises itself. */
 import { leaderOf } from "@raftarium/observer";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createCluster } from "../cluster/cluster.ts";
-import type { MemberPlace } from "./members-file.ts";
+import type { StoredMember } from "./members-file.ts";
 import { createMembership } from "./membership.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { Parts, PartsOptions } from "../parts.ts";
+import type { Assets, StartOptions } from "../parts.ts";
 import { replaceLostNodes } from "./replacing.ts";
-import type { Served } from "../services.ts";
+import type { Backend } from "../services.ts";
 
 const nowMs = () => performance.now();
 
-/** Nodes, and what the page can do to them. */
-export interface ShownNodes extends Pick<Served, "cluster" | "membership" | "directory"> {
-  /** Resolves once all are there, and one leads. Rejects with a sentence if they can't be had. */
-  begin(): Promise<void>;
-  /** Resolves once each has sent its state: from then on the processors have nothing else to do. */
+/** The nodes of a playground, local or attached, and the operations on them. */
+export interface NodeSet extends Pick<Backend, "cluster" | "membership" | "directory"> {
+  /**
+   * Starts or discovers the nodes. For local nodes, resolves once there is a leader and rejects if
+   * one fails to start.
+   */
+  start(): Promise<void>;
+  /**
+   * Resolves once the nodes have reported their state, after which startup no longer loads the CPU.
+   */
   readonly known: Promise<void>;
-  /** Never rejects. */
+  /** Shuts down. Never rejects. */
   close(): Promise<void>;
 }
 
-/** Rejects with a sentence if a port is taken, or the directory can't be used. */
-export async function prepareOwnNodes(
-  options: PartsOptions,
-  parts: Parts,
+/**
+ * Prepares the cluster directory and the node program. Rejects if a port is in use or the directory
+ * is unusable.
+ */
+export async function prepareLocalNodes(
+  options: StartOptions,
+  assets: Assets,
   port: number,
-): Promise<{ readonly path: string; show(stream: ObservationStream): ShownNodes }> {
+): Promise<{ readonly path: string; create(stream: ObservationStream): NodeSet }> {
   const { speed, leaseReads, report } = options;
-  const { freshDir } = parts;
+  const { freshDir } = assets;
   const [directory, program, buggy] = await Promise.all([
     prepareClusterDirectory({ ...options, port, anyPorts: options.port === 0, freshDir }),
-    parts.nodeProgram(),
-    parts.buggyNode?.(),
+    assets.nodeProgram(),
+    assets.buggyNode?.(),
   ]);
-  const specOf = (node: MemberPlace) =>
+  const specOf = (node: StoredMember) =>
     directory.specOf(node, node.id === buggy?.nodeId ? buggy.program : program);
   return {
     path: directory.path,
-    show(stream) {
+    create(stream) {
       const nodes = directory.nodes().map(specOf);
       const cluster = createCluster({ nodes, stream, speed, leaseReads, buggy });
       const membership = createMembership({ cluster, stream, directory, specOf });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
       });
-      const led = known.then(() => stream.when((view) => leaderOf(view) !== undefined));
+      const leaderElected = known.then(() => stream.when((view) => leaderOf(view) !== undefined));
       return {
         cluster,
         membership,
         directory,
         known,
-        async begin() {
-          await Promise.all([cluster.start(), led]);
+        async start() {
+          await Promise.all([cluster.start(), leaderElected]);
           membership.resume();
           replaceLostNodes({ cluster, stream, membership, report, nowMs });
         },

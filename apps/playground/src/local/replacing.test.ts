@@ -1,14 +1,19 @@
-/** Who is replaced, when, and what becomes of what could not be done. Without any process. */
+/**
+ * Tests the automatic replacement of nodes that lost their data directory, without real processes.
+ */
 import { createFold, type ClusterView, type ObservationBody } from "@raftarium/observer";
 import { committed, configured, health, observer, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import type { NodeLink } from "../cluster/node-link.ts";
-import { AGAIN_MS, replaceLostNodes } from "./replacing.ts";
+import { RETRY_MS, replaceLostNodes } from "./replacing.ts";
 
 type Exclusion = Extract<ObservationBody, { kind: "excluded" }>["exclusion"];
 
-/** Three nodes, node 1 leads. Changes of the members succeed unless something is `inTheWay`. */
-function stage() {
+/**
+ * Sets up three nodes with node 1 as the leader. Membership changes succeed unless `failingCall`
+ * names them.
+ */
+function setUp() {
   const folding = createFold();
   const emit = observer();
   const apply = (nodeId: number, body: ObservationBody, incarnation = 1): void =>
@@ -17,13 +22,13 @@ function stage() {
     apply(nodeId, health("running", { address: `127.0.0.1:${nodeId}` }));
   }
   apply(1, role("leader", 1, { leaderId: 1 }));
-  const state = { frozen: false, inTheWay: "", leaving: 0, nowMs: 1, incarnation: 1 };
-  const [asked, emitted, said]: [string[], ObservationBody[], string[]] = [[], [], []];
+  const state = { frozen: false, failingCall: "", leaving: 0, nowMs: 1, incarnation: 1 };
+  const [calls, emitted, messages]: [string[], ObservationBody[], string[]] = [[], [], []];
   const listeners: ((view: ClusterView) => void)[] = [];
-  const act = async <T>(what: string, answer: T): Promise<T> => {
-    asked.push(what);
-    if (state.inTheWay === what) throw new Error(`${what} does not work`);
-    return answer;
+  const fakeCall = async <T>(call: string, result: T): Promise<T> => {
+    calls.push(call);
+    if (state.failingCall === call) throw new Error(`${call} does not work`);
+    return result;
   };
   replaceLostNodes({
     cluster: {
@@ -40,104 +45,104 @@ function stage() {
       emit: (_nodeId, _incarnation, body) => void emitted.push(body),
     },
     membership: {
-      removeLost: (nodeId) => act(`remove ${nodeId}`, null),
-      addAt: (address) => act(`add ${address}`, 4),
-      isLeaving: (nodeId) => nodeId === state.leaving,
+      removeLost: (nodeId) => fakeCall(`remove ${nodeId}`, null),
+      addAt: (address) => fakeCall(`add ${address}`, 4),
+      isRemoving: (nodeId) => nodeId === state.leaving,
     },
-    report: (text) => void said.push(text),
+    report: (text) => void messages.push(text),
     nowMs: () => state.nowMs,
   });
   return {
     state,
-    asked,
+    calls,
     emitted,
-    said,
+    messages,
     apply,
     exclude: (nodeId: number, exclusion: Exclusion = "forgotten") =>
       apply(nodeId, { kind: "excluded", exclusion }),
-    /** Something happens, and what follows of it is done. */
-    go: async () => {
+    /** Notifies the listeners of the current view and waits for the resulting work. */
+    notify: async () => {
       for (const listener of listeners) listener(folding.snapshot());
       await new Promise((resolve) => setImmediate(resolve));
     },
   };
 }
 
-test("a node that lost its data directory makes way for a new one at its address", async () => {
-  const { exclude, go, asked, emitted, said } = stage();
-  await go();
-  expect(asked).toEqual([]);
+test("a node that lost its data directory is replaced by a new member at the same address", async () => {
+  const { exclude, notify, asked: calls, emitted, said: messages } = setUp();
+  await notify();
+  expect(calls).toEqual([]);
   exclude(2);
-  await go();
-  expect(asked).toEqual(["remove 2", "add 127.0.0.1:2"]);
+  await notify();
+  expect(calls).toEqual(["remove 2", "add 127.0.0.1:2"]);
   const change = { kind: "replacement-changed", lostId: 2, problem: "" };
   expect(emitted).toEqual([
     { ...change, successorId: null },
     { ...change, successorId: 4 },
   ]);
-  expect(said).toEqual([
-    "Node 2 takes no part: its data directory was lost. It is being replaced.",
-    "Node 4 took the place of node 2, and gets what the others know.",
+  expect(messages).toEqual([
+    "Node 2 is fenced because its data directory was lost. It is being replaced.",
+    "Node 4 replaced node 2 and is catching up.",
   ]);
 });
 
-test("nobody else is replaced, and nobody while it can't be", async () => {
-  const { state, exclude, go, asked, apply } = stage();
+test("a node is replaced only if it currently reports a lost directory and the change can commit", async () => {
+  const { state, exclude, notify, asked: calls, apply } = setUp();
   exclude(3, "elsewhere");
-  await go();
+  await notify();
   exclude(2);
-  // It was started again since, and its directory may be back.
+  // The node has restarted since its report, so its directory may have been restored.
   state.incarnation = 2;
-  await go();
+  await notify();
   state.incarnation = 1;
   state.leaving = 2;
-  await go();
+  await notify();
   state.leaving = 0;
   state.frozen = true;
-  await go();
+  await notify();
   state.frozen = false;
-  // With nodes 2 and 3 out, the leader has no majority.
-  await go();
-  expect(asked).toEqual([]);
+  // With nodes 2 and 3 fenced, the leader has no majority.
+  await notify();
+  expect(calls).toEqual([]);
   apply(3, committed(1), 2);
-  await go();
-  expect(asked).toEqual(["remove 2", "add 127.0.0.1:2"]);
+  await notify();
+  expect(calls).toEqual(["remove 2", "add 127.0.0.1:2"]);
 });
 
-test("what can't be done is reported once, and tried again later from where it stopped", async () => {
-  const { state, exclude, go, asked, said } = stage();
+test("a failed replacement is reported once, and later resumes at the step that failed", async () => {
+  const { state, exclude, notify, asked: calls, said: messages } = setUp();
   exclude(2);
-  state.inTheWay = "remove 2";
-  for (let count = 0; count < 3; count += 1) await go();
-  expect(asked).toEqual(["remove 2"]);
-  state.nowMs += AGAIN_MS;
-  await go();
-  expect(asked).toEqual(["remove 2", "remove 2"]);
-  expect(said.slice(1)).toEqual([
-    "Node 2 can't be replaced yet, and it is tried again: remove 2 does not work",
+  state.failingCall = "remove 2";
+  for (let count = 0; count < 3; count += 1) await notify();
+  expect(calls).toEqual(["remove 2"]);
+  state.nowMs += RETRY_MS;
+  await notify();
+  expect(calls).toEqual(["remove 2", "remove 2"]);
+  expect(messages.slice(1)).toEqual([
+    "Node 2 can't be replaced yet (will retry): remove 2 does not work",
   ]);
-  state.inTheWay = "add 127.0.0.1:2";
-  state.nowMs += AGAIN_MS;
-  await go();
-  state.inTheWay = "";
-  state.nowMs += AGAIN_MS;
-  await go();
-  expect(asked.slice(2)).toEqual(["remove 2", "add 127.0.0.1:2", "add 127.0.0.1:2"]);
-  expect(said.at(-1)).toContain("Node 4 took the place of node 2");
+  state.failingCall = "add 127.0.0.1:2";
+  state.nowMs += RETRY_MS;
+  await notify();
+  state.failingCall = "";
+  state.nowMs += RETRY_MS;
+  await notify();
+  expect(calls.slice(2)).toEqual(["remove 2", "add 127.0.0.1:2", "add 127.0.0.1:2"]);
+  expect(messages.at(-1)).toContain("Node 4 replaced node 2");
 });
 
-test("when a majority is lost nobody can be replaced, and a person hears what to do, once", async () => {
-  const { exclude, apply, go, asked, said, emitted } = stage();
+test("when a majority lost its data, no node is replaced and recovery advice is printed once", async () => {
+  const { exclude, apply, notify, asked: calls, said: messages, emitted } = setUp();
   apply(1, configured([1, 2, 3], {}, 1, true));
   apply(1, role("follower", 1));
   exclude(2);
-  await go();
-  expect(said).toEqual([]);
+  await notify();
+  expect(messages).toEqual([]);
   exclude(3);
-  await go();
-  await go();
-  expect(asked).toEqual([]);
+  await notify();
+  await notify();
+  expect(calls).toEqual([]);
   expect(emitted).toHaveLength(2);
-  expect(said).toEqual([2, 3].map((lost) => expect.stringContaining(`Node ${lost} can't be`)));
-  expect(said[0]).toContain("docs/recovery.md");
+  expect(messages).toEqual([2, 3].map((lost) => expect.stringContaining(`Node ${lost} can't be`)));
+  expect(messages[0]).toContain("docs/recovery.md");
 });

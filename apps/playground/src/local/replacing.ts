@@ -1,6 +1,6 @@
 /**
- * A node that lost its data directory takes no part any more. It is removed, and a new member takes
- * its place, as a person would do it, as soon as a leader can commit that.
+ * Replaces nodes that are fenced because they lost their data directory. As soon as a leader can
+ * commit the change, such a node is removed and a new member is added at its address.
  */
 import { ConnectError } from "@connectrpc/connect";
 import {
@@ -15,43 +15,49 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { Membership } from "./membership.ts";
 
-export interface ReplacingOptions {
+export interface ReplacementOptions {
   readonly cluster: Pick<Cluster, "frozen" | "leader" | "processes">;
   readonly stream: Pick<ObservationStream, "onChange" | "emit">;
   readonly membership: Pick<Membership, "removeLost" | "addAt" | "isLeaving">;
-  /** Reports to people who don't look at the page. */
+  /** Prints a message on the terminal. */
   readonly report: (text: string) => void;
   readonly nowMs: () => number;
 }
 
-/** A failed attempt is repeated after this time. */
-export const AGAIN_MS = 10_000;
+/** The delay before a failed replacement is retried. */
+export const RETRY_MS = 10_000;
 
-interface Lost {
+interface LostNode {
   readonly nodeId: number;
   readonly address: string;
-  /** It is out of the configuration; what is left is to add the new one. */
+  /**
+   * True once the node has been removed from the configuration, and only its successor remains to
+   * be added.
+   */
   removed: boolean;
-  /** The problem as last reported; null: nothing was tried yet. */
+  /** The last error reported, or null if no attempt has failed yet. */
   problem: string | null;
   tryAtMs: number;
 }
 
-/** From now on, until `stream` is closed. */
-export function replaceLostNodes(options: ReplacingOptions): void {
+/** Replaces lost nodes automatically until `stream` is closed. */
+export function replaceLostNodes(options: ReplacementOptions): void {
   const { cluster, stream, membership, report, nowMs } = options;
-  const lost = new Map<number, Lost>();
+  const lost = new Map<number, LostNode>();
   let busy = false;
   let majorityLost = false;
 
-  /** As reported by the present process, not by an earlier one: the directory may be back. */
+  /**
+   * Whether the node's current incarnation reports a lost directory. Earlier reports are ignored,
+   * because the directory may have been restored.
+   */
   function isLost({ nodeId, incarnation, exclusion }: ClusterNode): boolean {
     const process = cluster.processes().find((each) => each.nodeId === nodeId);
     const isCurrent = process?.health === "running" && process.incarnation === incarnation;
-    return exclusion === "forgotten" && isCurrent && !membership.isLeaving(nodeId);
+    return exclusion === "forgotten" && isCurrent && !membership.isRemoving(nodeId);
   }
 
-  function note({ nodes }: ClusterView): void {
+  function updateLostNodes({ nodes }: ClusterView): void {
     const found = nodes.filter(isLost);
     for (const { nodeId, removed } of lost.values()) {
       if (!removed && !found.some((node) => node.nodeId === nodeId)) lost.delete(nodeId);
@@ -72,41 +78,44 @@ export function replaceLostNodes(options: ReplacingOptions): void {
     report(text);
   }
 
-  async function replace(node: Lost): Promise<void> {
+  async function replace(node: LostNode): Promise<void> {
     const { nodeId, address } = node;
     if (node.problem === null) {
-      const text = `Node ${nodeId} takes no part: its data directory was lost. It is being replaced.`;
+      const text = `Node ${nodeId} is fenced because its data directory was lost. It is being replaced.`;
       announce(nodeId, null, "", text);
     }
     try {
       if (!node.removed) {
         const kept = await membership.removeLost(nodeId);
         node.removed = true;
-        if (kept !== null) report(`What was in the directory of node ${nodeId} is now in ${kept}`);
+        if (kept !== null) report(`The data of node ${nodeId} was moved to ${kept}`);
       }
       const successorId = await membership.addAt(address);
       lost.delete(nodeId);
-      const text = `Node ${successorId} took the place of node ${nodeId}, and gets what the others know.`;
+      const text = `Node ${successorId} replaced node ${nodeId} and is catching up.`;
       announce(nodeId, successorId, "", text);
     } catch (error) {
       const problem = ConnectError.from(error).rawMessage;
-      node.tryAtMs = nowMs() + AGAIN_MS;
+      node.tryAtMs = nowMs() + RETRY_MS;
       if (problem === node.problem) return;
       node.problem = problem;
-      const text = `Node ${nodeId} can't be replaced yet, and it is tried again: ${problem}`;
+      const text = `Node ${nodeId} can't be replaced yet (will retry): ${problem}`;
       announce(nodeId, null, problem, text);
     }
   }
 
-  /** Then no leader will ever replace anybody, and a person has to decide. */
-  function noteMajority(view: ClusterView): void {
+  /**
+   * Reports when the intact voters are no longer a majority. No replacement can commit then, so
+   * manual recovery is needed.
+   */
+  function reportLostMajority(view: ClusterView): void {
     const voters = votersOf(view);
     const gone = view.nodes.filter((node) => voters.includes(node.nodeId) && isLost(node));
     const isMajority = gone.length * 2 >= voters.length && gone.length > 0;
     if (isMajority && !majorityLost) {
       const problem =
         `the data directories of ${listWords(gone.map(({ nodeId }) => nodeId))} are lost, and the ` +
-        "others are no majority; one of them can go on alone: see docs/recovery.md";
+        "remaining voters are not a majority; to recover from one of them, see docs/recovery.md";
       for (const { nodeId } of gone) {
         announce(nodeId, null, problem, `Node ${nodeId} can't be replaced: ${problem}`);
       }
@@ -115,11 +124,11 @@ export function replaceLostNodes(options: ReplacingOptions): void {
   }
 
   stream.onChange((view) => {
-    noteMajority(view);
+    reportLostMajority(view);
     if (busy || cluster.frozen() || cluster.leader() === undefined) return;
     const leader = leaderOf(view);
     if (leader === undefined || !reachesMajority(view, leader)) return;
-    note(view);
+    updateLostNodes(view);
     const next = [...lost.values()].find(({ tryAtMs }) => tryAtMs <= nowMs());
     if (next === undefined) return;
     busy = true;

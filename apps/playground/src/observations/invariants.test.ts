@@ -1,9 +1,10 @@
+/** Tests the live invariant check on the observation stream. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { createObservationChecker } from "@raftarium/checker";
 import type { ObservationBody } from "@raftarium/observer";
 import { message, role } from "@raftarium/observer/testing";
 import { ObservationStream } from "./observation-stream.ts";
-import { watch } from "./invariants.ts";
+import { monitorInvariants } from "./invariants.ts";
 
 let stream: ObservationStream;
 let nowUs = 0;
@@ -32,9 +33,9 @@ function emit(nodeId: number, sequence: number, body: ObservationBody): void {
 
 const leads = role("leader", 3);
 
-test("a broken promise is sent to everybody, once, in a sentence", () => {
+test("each distinct invariant violation is emitted once, with its explanation", () => {
   const checker = createObservationChecker();
-  watch(stream, {
+  monitorInvariants(stream, {
     observe: (observation) =>
       observation.body.kind === "role-changed"
         ? [
@@ -56,9 +57,9 @@ test("a broken promise is sent to everybody, once, in a sentence", () => {
   ]);
 });
 
-test("what the merge could not wait for is no reason to look away", () => {
+test("the checker sees receives without a send and gaps that nodes report", () => {
   const seen: string[] = [];
-  watch(stream, {
+  monitorInvariants(stream, {
     observe({ body }) {
       seen.push(body.kind);
       return [];

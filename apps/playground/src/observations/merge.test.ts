@@ -1,3 +1,4 @@
+/** Tests the causal merge of observation streams. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { messageKey, type Observation, type ObservationBody } from "@raftarium/observer";
@@ -22,11 +23,11 @@ function receive(sent: Observation, timeUs: number): Observation {
 const commit = (nodeId: number, commitIndex: number, timeUs: number): Observation =>
   stamped(nodeId, timeUs, committed(commitIndex));
 
-function kinds(shown: readonly Observation[]): string[] {
-  return shown.map(({ nodeId, body }) => `${nodeId} ${body.kind}`);
+function kinds(released: readonly Observation[]): string[] {
+  return released.map(({ nodeId, body }) => `${nodeId} ${body.kind}`);
 }
 
-test("observations are shown in order of time once the window has passed", () => {
+test("the merge releases observations in time order once the window has passed", () => {
   const merge = new Merge(options);
   merge.push(2, commit(2, 1, 1_000), 1_000);
   merge.push(1, commit(1, 1, 500), 1_500);
@@ -36,7 +37,7 @@ test("observations are shown in order of time once the window has passed", () =>
   expect(merge.size()).toBe(0);
 });
 
-test("a receive waits for its send, and what follows it in its stream waits with it", () => {
+test("a receive blocks its stream until its send is released", () => {
   const merge = new Merge(options);
   const sent = send(1, 1, 2, 1_000);
   merge.push(1, commit(1, 1, 900), 900);
@@ -53,7 +54,7 @@ test("a receive waits for its send, and what follows it in its stream waits with
   ]);
 });
 
-test("it waits in vain only so long, says so, and shows no send after its receive", () => {
+test("when the wait for a send times out, the merge emits a gap and omits the late send", () => {
   const merge = new Merge(options);
   const first = send(1, 1, 2, 1_000);
   const second = send(1, 2, 2, 1_100);
@@ -62,7 +63,8 @@ test("it waits in vain only so long, says so, and shows no send after its receiv
   expect(kinds(merge.take(151_999))).toEqual(["1 commit-advanced"]);
   expect(kinds(merge.take(152_000))).toEqual(["1 gap", "2 message-received"]);
 
-  // Silent now: the next receive does not wait, and no second gap is reported.
+  // The sender now counts as unresponsive, so the next receive does not wait and no second gap is
+  // emitted.
   merge.push(2, receive(second, 160_000), 160_000);
   expect(kinds(merge.take(210_000))).toEqual(["2 message-received"]);
 
@@ -76,14 +78,14 @@ test("it waits in vain only so long, says so, and shows no send after its receiv
   ]);
 });
 
-test("a sender that has reported later things will not report the send: nobody waits", () => {
+test("a receive does not wait if its sender has already reported later events", () => {
   const merge = new Merge(options);
   merge.push(2, receive(send(1, 1, 2, 1_000), 2_000), 2_000);
   merge.push(1, commit(1, 1, 9_000), 9_000);
   expect(kinds(merge.take(60_000))).toEqual(["2 message-received", "1 commit-advanced"]);
 });
 
-test("nobody waits for a node that is gone or paused", () => {
+test("a receive does not wait for a sender that is down or paused", () => {
   const merge = new Merge(options);
   merge.push(1, commit(1, 1, 500), 500);
   merge.setSilent(1, true);
@@ -91,7 +93,7 @@ test("nobody waits for a node that is gone or paused", () => {
   expect(kinds(merge.take(52_000))).toEqual(["1 commit-advanced", "2 message-received"]);
 });
 
-test("our own observations take their place in time", () => {
+test("the playground's own observations are merged in time order", () => {
   const merge = new Merge(options);
   merge.push(OWN_STREAM, { ...commit(0, 1, 1_000) }, 1_000);
   merge.push(1, commit(1, 1, 900), 1_200);
@@ -105,8 +107,8 @@ interface Arrival {
 }
 
 /**
- * A history that could have happened: nodes send, messages arrive later, each node's stamps go
- * up, each stream brings its observations in order, late by whatever it is late at that moment.
+ * Generates plausible histories: each message is received after it is sent, each node's timestamps
+ * increase, and each stream arrives in order with a varying delay.
  */
 const histories = fc
   .array(
@@ -121,7 +123,7 @@ const histories = fc
     { minLength: 1, maxLength: 60 },
   )
   .map((steps) => {
-    const happenings: { timeUs: number; lateUs: number; observation: Observation }[] = [];
+    const events: { timeUs: number; lateUs: number; observation: Observation }[] = [];
     const sequences = new Map<number, number>();
     let timeUs = 1_000;
     for (const { source, target, pauseUs, flightUs, lateUs, received } of steps) {
@@ -129,14 +131,14 @@ const histories = fc
       const sequence = (sequences.get(source) ?? 0) + 1;
       sequences.set(source, sequence);
       const sent = send(source, sequence, target, timeUs);
-      happenings.push({ timeUs, lateUs, observation: sent });
+      events.push({ timeUs, lateUs, observation: sent });
       if (!received) continue;
       const atUs = timeUs + flightUs + 1;
-      happenings.push({ timeUs: atUs, lateUs, observation: receive(sent, atUs) });
+      events.push({ timeUs: atUs, lateUs, observation: receive(sent, atUs) });
     }
     const arrivals: Arrival[] = [];
     const arrivedUs = new Map<number, number>();
-    const inTime = happenings.toSorted((left, right) => left.timeUs - right.timeUs);
+    const inTime = events.toSorted((left, right) => left.timeUs - right.timeUs);
     for (const { timeUs, lateUs, observation } of inTime) {
       const streamId = observation.nodeId;
       const arrivesUs = Math.max(timeUs + lateUs, arrivedUs.get(streamId) ?? 0);
@@ -148,36 +150,36 @@ const histories = fc
 
 function run(arrivals: readonly Arrival[]): Observation[] {
   const merge = new Merge(options);
-  const shown: Observation[] = [];
+  const released: Observation[] = [];
   for (const { streamId, arrivesUs, observation } of arrivals) {
     merge.push(streamId, observation, arrivesUs);
-    shown.push(...merge.take(arrivesUs));
+    released.push(...merge.take(arrivesUs));
   }
-  shown.push(...merge.take(Number.MAX_SAFE_INTEGER));
+  released.push(...merge.take(Number.MAX_SAFE_INTEGER));
   expect(merge.size()).toBe(0);
-  return shown;
+  return released;
 }
 
-test("no receive precedes its send, nothing is lost, each stream keeps its order", () => {
+test("in the merged stream no receive precedes its send, nothing is lost, and each stream keeps its order", () => {
   fc.assert(
     fc.property(histories, (arrivals) => {
-      const shown = run(arrivals);
+      const released = run(arrivals);
       const sends = new Set<string>();
-      const shownKeys = new Set<string>();
-      for (const { body } of shown) {
+      const receivedKeys = new Set<string>();
+      for (const { body } of released) {
         if (body.kind === "message-sent") {
-          expect(shownKeys).not.toContain(messageKey(body.id));
+          expect(receivedKeys).not.toContain(messageKey(body.id));
           sends.add(messageKey(body.id));
-        } else if (body.kind === "message-received") shownKeys.add(messageKey(body.id));
+        } else if (body.kind === "message-received") receivedKeys.add(messageKey(body.id));
       }
-      // Everything that came in goes out once; a send reported by its receive leaves its mark.
-      const complete = shown.filter(({ body }) => body.kind !== "gap");
+      // Every input appears exactly once. A late send appears as `messages-omitted`.
+      const complete = released.filter(({ body }) => body.kind !== "gap");
       expect(complete.length).toBe(arrivals.length);
       for (const streamId of [1, 2, 3, 4]) {
-        const came = arrivals.filter((arrival) => arrival.streamId === streamId);
-        const went = complete.filter(({ nodeId }) => nodeId === streamId);
-        expect(went.map(({ timeUs }) => timeUs)).toEqual(
-          came.map(({ observation }) => observation.timeUs),
+        const inputs = arrivals.filter((arrival) => arrival.streamId === streamId);
+        const outputs = complete.filter(({ nodeId }) => nodeId === streamId);
+        expect(outputs.map(({ timeUs }) => timeUs)).toEqual(
+          inputs.map(({ observation }) => observation.timeUs),
         );
       }
     }),
@@ -185,11 +187,11 @@ test("no receive precedes its send, nothing is lost, each stream keeps its order
   );
 });
 
-test("while no stream is later than the wait, every send is shown before its receive", () => {
+test("every send is released before its receive if no stream lags by more than the wait limit", () => {
   fc.assert(
     fc.property(histories, (arrivals) => {
-      const shown = run([
-        // All have been heard of.
+      const released = run([
+        // Each node reports once at the start, so that none counts as unresponsive.
         ...[1, 2, 3, 4].map((nodeId) => ({
           streamId: nodeId,
           arrivesUs: 1,
@@ -198,7 +200,7 @@ test("while no stream is later than the wait, every send is shown before its rec
         ...arrivals,
       ]);
       const sends = new Set<string>();
-      for (const { body } of shown) {
+      for (const { body } of released) {
         expect(body.kind).not.toBe("gap");
         if (body.kind === "message-sent") sends.add(messageKey(body.id));
         if (body.kind === "message-received") expect(sends).toContain(messageKey(body.id));

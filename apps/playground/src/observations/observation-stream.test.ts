@@ -1,3 +1,4 @@
+/** Tests subscriptions to the observation stream, and its recording. */
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import {
   EMPTY_VIEW,
@@ -16,7 +17,7 @@ afterEach(() => {
   stream?.close();
 });
 
-/** Node 1 says so now. */
+/** Creates an observation of node 1 with the current time. */
 function stamped(sequence: number, body: ObservationBody): Observation {
   return { nodeId: 1, incarnation: 1, sequence, timeUs: nowUs(), body };
 }
@@ -31,7 +32,7 @@ function observationsIn(read: IteratorResult<Batch, void>): readonly Observation
   return read.value?.observations ?? [];
 }
 
-async function shown(target: ObservationStream, condition: () => boolean): Promise<void> {
+async function waitForView(target: ObservationStream, condition: () => boolean): Promise<void> {
   await new Promise<void>((resolve) => {
     target.onChange(() => {
       if (condition()) resolve();
@@ -39,7 +40,7 @@ async function shown(target: ObservationStream, condition: () => boolean): Promi
   });
 }
 
-test("a reader that comes late gets the present state first, then what happens", async () => {
+test("a late subscriber receives the current state first and then live observations", async () => {
   stream = new ObservationStream({ nowUs });
   const view = () => (stream as ObservationStream).view();
   stream.emit(0, 1, { kind: "speed-changed", speed: 0.05, frozen: true });
@@ -48,12 +49,12 @@ test("a reader that comes late gets the present state first, then what happens",
   const flight = { ...message(2, 1), sentAtUs: nowUs() - 1_000, dueAtUs: 0 };
   const arriving = stamped(10, { kind: "message-arriving", ...flight });
   stream.receive(1, [elected(), ...commits(2, 9), arriving]);
-  await shown(stream, () => view().messages.size === 1);
+  await waitForView(stream, () => view().messages.size === 1);
 
-  const ending = new AbortController();
+  const abort = new AbortController();
   const fold = createFold(EMPTY_VIEW);
   let batches = 0;
-  for await (const { observations } of stream.subscribe(ending.signal)) {
+  for await (const { observations } of stream.subscribe(abort.signal)) {
     for (const observation of observations) fold.apply(observation);
     batches += 1;
     if (batches === 1) {
@@ -67,51 +68,51 @@ test("a reader that comes late gets the present state first, then what happens",
         commitIndex: 9,
       });
       stream.receive(1, commits(11, 11));
-    } else if (fold.snapshot().nodes[0]?.commitIndex === 11) ending.abort();
+    } else if (fold.snapshot().nodes[0]?.commitIndex === 11) abort.abort();
   }
-  // Its own sequence was carried on: nothing seems to be missing.
+  // The synthesized state continued the node's sequence numbers, so nothing counts as lost.
   expect(fold.snapshot().lostCount).toBe(0);
 });
 
-test("a slow reader loses, hears how many, and gets the present state again", async () => {
+test("a slow subscriber receives a gap with the dropped count and then the current state", async () => {
   stream = new ObservationStream({ nowUs, backlogMax: 100 });
   const view = () => (stream as ObservationStream).view();
   stream.emit(1, 1, health("running"));
-  const ending = new AbortController();
-  const reader = stream.subscribe(ending.signal)[Symbol.asyncIterator]();
-  await reader.next();
+  const abort = new AbortController();
+  const subscriber = stream.subscribe(abort.signal)[Symbol.asyncIterator]();
+  await subscriber.next();
 
   stream.receive(1, [elected(), ...commits(2, 500)]);
-  await shown(stream, () => view().nodes[0]?.commitIndex === 500);
-  const late = await reader.next();
+  await waitForView(stream, () => view().nodes[0]?.commitIndex === 500);
+  const late = await subscriber.next();
   const batch = observationsIn(late);
   expect(batch[0]).toMatchObject({ nodeId: 0, body: { kind: "gap", droppedCount: 501 } });
   expect(viewOf(batch).nodes[0]?.commitIndex).toBe(500);
 
-  // It keeps up again: nothing more is lost.
+  // The subscriber has caught up, so nothing more is dropped.
   stream.receive(1, commits(501, 501));
-  const next = await reader.next();
+  const next = await subscriber.next();
   expect(observationsIn(next)).toHaveLength(1);
-  ending.abort();
-  expect(await reader.next()).toMatchObject({ done: true });
+  abort.abort();
+  expect(await subscriber.next()).toMatchObject({ done: true });
 });
 
-test("a reader that leaves while it waits is let go", async () => {
+test("a waiting subscription ends when its signal aborts", async () => {
   stream = new ObservationStream({ nowUs });
-  const ending = new AbortController();
-  const reader = stream.subscribe(ending.signal)[Symbol.asyncIterator]();
-  await reader.next();
-  const waiting = reader.next();
-  ending.abort();
+  const abort = new AbortController();
+  const subscriber = stream.subscribe(abort.signal)[Symbol.asyncIterator]();
+  await subscriber.next();
+  const waiting = subscriber.next();
+  abort.abort();
   expect(await waiting).toMatchObject({ done: true });
 });
 
-test("what is recorded is bounded, and still leads to the present without a loss", async () => {
+test("the uncompressed recording is bounded and still replays to the current state", async () => {
   stream = new ObservationStream({ nowUs, openChunksMax: 1 });
   const view = () => (stream as ObservationStream).view();
   stream.emit(1, 1, health("running"));
   stream.receive(1, [elected(), ...commits(2, 9_999)]);
-  await shown(stream, () => view().nodes[0]?.commitIndex === 9_999);
+  await waitForView(stream, () => view().nodes[0]?.commitIndex === 9_999);
   const recorded = stream.recorded();
   expect(recorded.length).toBeLessThan(5_000);
   const { lostCount, nodes } = viewOf(recorded);
@@ -119,24 +120,24 @@ test("what is recorded is bounded, and still leads to the present without a loss
   expect(nodes[0]).toMatchObject({ health: "running", term: 7, commitIndex: 9_999 });
 });
 
-test("what was recorded before a reader, and what it reads, are all that was recorded", async () => {
+test("the recording before a subscription plus the subscriber's stream equals the whole recording", async () => {
   stream = new ObservationStream({ nowUs, openChunksMax: 1 });
   const view = () => (stream as ObservationStream).view();
   const violation = { invariant: "election safety", explanation: "two lead term 2" };
   stream.emit(0, 1, { kind: "invariant-violated", ...violation });
   stream.emit(1, 1, health("running"));
   stream.receive(1, [elected(), ...commits(2, 6_000)]);
-  await shown(stream, () => view().nodes[0]?.commitIndex === 6_000);
+  await waitForView(stream, () => view().nodes[0]?.commitIndex === 6_000);
 
-  const ending = new AbortController();
-  const reader = stream.subscribe(ending.signal)[Symbol.asyncIterator]();
-  const { place } = (await reader.next()).value as Batch;
+  const abort = new AbortController();
+  const subscriber = stream.subscribe(abort.signal)[Symbol.asyncIterator]();
+  const { place } = (await subscriber.next()).value as Batch;
   const since: Observation[] = [];
   for (let index = 6_001; index <= 6_010; index += 1) {
     stream.receive(1, commits(index, index));
-    since.push(...observationsIn(await reader.next()));
+    since.push(...observationsIn(await subscriber.next()));
   }
-  ending.abort();
+  abort.abort();
 
   expect(place?.recordedCount).toBe(6_002);
   expect(stream.recordedCount()).toBe(6_012);
@@ -144,11 +145,12 @@ test("what was recorded before a reader, and what it reads, are all that was rec
   expect([...before, ...since]).toEqual(stream.recorded());
   const { nodes, violations } = viewOf([...before, ...since]);
   expect(nodes[0]).toMatchObject({ commitIndex: 6_010, lostCount: 0 });
-  // Let go long ago, and not forgotten.
+  // The violation's chunk is no longer in this part of the recording, but the initial state
+  // includes it.
   expect(violations).toMatchObject([violation]);
   expect(stream.recorded(5)).toEqual([]);
 
-  // Packed, nothing is let go: it reaches back to the first.
+  // The compressed recording reaches back to the first observation.
   const packed = async (untilCount: number) => {
     const chunks = await (stream as ObservationStream).packed(untilCount);
     const file = new Uint8Array(Buffer.concat(await recordingFile(chunks, 1)));
@@ -161,20 +163,20 @@ test("what was recorded before a reader, and what it reads, are all that was rec
   expect(await packed(5)).toEqual(all.slice(0, 5));
 });
 
-test("while nothing happens, a reader hears at least twice a minute that the stream goes on", async () => {
+test("an idle subscriber receives a keep-alive batch at least twice a minute", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   stream = new ObservationStream({ nowUs });
-  const ending = new AbortController();
-  const reader = stream.subscribe(ending.signal);
-  await reader.next();
+  const abort = new AbortController();
+  const subscriber = stream.subscribe(abort.signal);
+  await subscriber.next();
   for (const _ of [1, 2]) {
-    const next = reader.next();
+    const next = subscriber.next();
     await vi.advanceTimersByTimeAsync(30_000);
     expect(await next).toEqual({ done: false, value: { observations: [], place: null } });
   }
-  const last = reader.next();
-  ending.abort();
+  const last = subscriber.next();
+  abort.abort();
   expect((await last).done).toBe(true);
   expect(vi.getTimerCount()).toBe(0);
 });

@@ -1,4 +1,4 @@
-/** The merged observations as they go over the wire to a reader. */
+/** Converts the merged observations to ObserveResponse messages for one subscriber. */
 import { create } from "@bufbuild/protobuf";
 import { observationToWire } from "@raftarium/protocol";
 import { ObserveResponseSchema, type ObserveResponse } from "@raftarium/protocol/observer";

@@ -1,4 +1,4 @@
-/** A view of the cluster as observations, for readers who come later. */
+/** Converts a cluster view to observations, for subscribers that join late. */
 import {
   nodeById,
   type ClusterView,
@@ -8,11 +8,11 @@ import {
 import { nodeViewFromWire, nodeViewToWire } from "@raftarium/protocol";
 
 /**
- * Observations from which a fold that knows nothing arrives at `view`: speed, links, the promises
- * that were broken, and of each node its health, its view, its connections, and the messages that
- * wait in its gate; and what clients watch and lease.
+ * Returns observations that rebuild `view` from an empty fold. They cover the speed, links,
+ * invariant violations, watches and leases, and each node's health, state, connections and pending
+ * messages.
  */
-export function presentState(
+export function stateAsObservations(
   view: ClusterView,
   ofCluster: (body: ObservationBody) => Observation,
   sequenceOf: (nodeId: number) => number,

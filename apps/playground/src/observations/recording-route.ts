@@ -1,10 +1,9 @@
 /**
- * What the playground has recorded. `?until=N`: only the first N of all observations that there ever
- * were, which is what was before a stream that began at that place (`Place` in observer.proto).
+ * Serves the playground's recording. `?until=N` limits it to the first N observations ever
+ * recorded, which are those before a stream that began at position N (`Place` in observer.proto).
  *
- * - GET /recording.jsonl.gz: back to the beginning, as the page saves and opens it.
- * - GET /recording.jsonl: the newest, as JSON lines, one observation each, the state at the beginning
- *   first.
+ * - GET /recording.jsonl.gz returns the whole recording, in the file format of the web UI.
+ * - GET /recording.jsonl returns the recent part as JSON lines, preceded by the state at its start.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
@@ -17,11 +16,11 @@ import type { ObservationStream } from "./observation-stream.ts";
 const LINES_PATH = "/recording.jsonl";
 const FILE_PATH = "/recording.jsonl.gz";
 
-type Recorded = Pick<ObservationStream, "recorded" | "recordedCount" | "packed" | "begunUs">;
+type RecordingSource = Pick<ObservationStream, "recorded" | "recordedCount" | "packed" | "begunUs">;
 
-/** Answers if the request is for the recording; false: it is for something else. */
+/** Handles a request for the recording. Returns false for any other request. */
 export function handleRecording(
-  stream: Recorded,
+  stream: RecordingSource,
   request: IncomingMessage,
   response: ServerResponse,
 ): boolean {
@@ -32,8 +31,8 @@ export function handleRecording(
   if (!/^\d+$/.test(until) || Number(until) > recordedCount) {
     response.writeHead(400, { "content-type": "text/plain; charset=utf-8" });
     response.end(
-      `cannot send what was recorded: expected "until" to be a whole number up to ` +
-        `${recordedCount}, which is how many observations there were so far, got "${until}"\n`,
+      `cannot send the recording: expected "until" to be a whole number up to ` +
+        `${recordedCount}, the number of observations so far, got "${until}"\n`,
     );
     return true;
   }
@@ -42,21 +41,21 @@ export function handleRecording(
 }
 
 async function send(
-  stream: Recorded,
+  stream: RecordingSource,
   until: number,
-  isPacked: boolean,
+  isCompressed: boolean,
   response: ServerResponse,
 ): Promise<void> {
-  const parts = isPacked
+  const parts = isCompressed
     ? await recordingFile(await stream.packed(until), stream.begunUs)
     : lines(stream.recorded(until));
-  const name = isPacked ? RECORDING_NAME : "raftarium.jsonl";
+  const name = isCompressed ? RECORDING_NAME : "raftarium.jsonl";
   response.writeHead(200, {
-    "content-type": isPacked ? "application/gzip" : "application/jsonl; charset=utf-8",
+    "content-type": isCompressed ? "application/gzip" : "application/jsonl; charset=utf-8",
     "content-disposition": `attachment; filename="${name}"`,
     "cache-control": "no-store",
   });
-  // Whoever stops reading in the middle is no fault of ours.
+  // Ignore errors from a client that disconnects during the download.
   await pipeline(Readable.from(parts), response).catch(() => {});
 }
 

@@ -1,26 +1,32 @@
-/** What a program printed, packed, for the page to read from the beginning, while more comes. */
+/**
+ * Buffers piped program output in gzip form, so that the web UI can read it from the start while
+ * more arrives.
+ */
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { constants, createGunzip, createGzip } from "node:zlib";
 
-/** Packed, that is gigabytes of text. */
+/** The limit on the compressed size, which corresponds to gigabytes of text. */
 const BYTES_MAX = 256 * 1024 * 1024;
 
-export interface KeptOutput {
-  /** Resolves once there is room for more. */
+export interface OutputBuffer {
+  /** Appends a chunk, and resolves when the compressor can accept more. */
   write(chunk: Uint8Array): Promise<void>;
   end(): void;
-  /** All of it, and what is still to come. */
-  answer(request: IncomingMessage, response: ServerResponse): void;
+  /** Streams the buffered output and all future output as an HTTP response. */
+  serve(request: IncomingMessage, response: ServerResponse): void;
 }
 
-/** @param onFull called once: what comes now is not kept. */
-export function keepOutput(onFull: () => void): KeptOutput {
+/**
+ * Creates an output buffer. `onFull` is called once, when the size limit is reached and further
+ * output is discarded.
+ */
+export function createOutputBuffer(onFull: () => void): OutputBuffer {
   const gzip = createGzip();
   const chunks: Buffer[] = [];
   const readers = new Set<NodeJS.WritableStream>();
   let size = 0;
-  let isOver = false;
+  let isEnded = false;
 
   gzip.on("data", (chunk: Buffer) => {
     chunks.push(chunk);
@@ -28,7 +34,7 @@ export function keepOutput(onFull: () => void): KeptOutput {
     for (const reader of readers) reader.write(chunk);
   });
   gzip.on("end", () => {
-    isOver = true;
+    isEnded = true;
     for (const reader of readers) reader.end();
     readers.clear();
   });
@@ -45,27 +51,27 @@ export function keepOutput(onFull: () => void): KeptOutput {
         onFull();
         return;
       }
-      const hasRoom = gzip.write(chunk);
-      // Whoever looks on sees each line at once.
+      const canContinue = gzip.write(chunk);
+      // Flush, so that the web UI receives each line immediately.
       gzip.flush(constants.Z_SYNC_FLUSH);
-      if (!hasRoom) await once(gzip, "drain");
+      if (!canContinue) await once(gzip, "drain");
     },
     end,
-    answer(request, response) {
-      const isPacked = String(request.headers["accept-encoding"]).includes("gzip");
+    serve(request, response) {
+      const acceptsGzip = String(request.headers["accept-encoding"]).includes("gzip");
       response.writeHead(200, {
         "content-type": "text/plain",
         "cache-control": "no-store",
-        ...(isPacked && { "content-encoding": "gzip" }),
+        ...(acceptsGzip && { "content-encoding": "gzip" }),
       });
       let reader: NodeJS.WritableStream = response;
-      if (!isPacked) {
+      if (!acceptsGzip) {
         reader = createGunzip({ flush: constants.Z_SYNC_FLUSH });
         reader.on("error", () => response.destroy());
         (reader as unknown as NodeJS.ReadableStream).pipe(response);
       }
       for (const chunk of chunks) reader.write(chunk);
-      if (isOver) reader.end();
+      if (isEnded) reader.end();
       else readers.add(reader);
       response.on("close", () => readers.delete(reader));
     },

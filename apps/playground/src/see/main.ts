@@ -1,4 +1,4 @@
-/** `pnpm see`: the page is built from its sources if they are newer. */
+/** Entry point of `pnpm see`. Rebuilds the web UI if it is stale. */
 import { fileURLToPath } from "node:url";
 import { keepCompiled } from "@raftarium/system";
 

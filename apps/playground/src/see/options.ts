@@ -1,13 +1,13 @@
-/** The command line of `raftarium see`. */
+/** Parses the command line of `raftarium see`. */
 import { Command } from "commander";
 import { saidErrors } from "@raftarium/system";
-import { PORT_MAX, whole } from "../base/options.ts";
+import { PORT_MAX, integerParser } from "../base/options.ts";
 
 export interface SeeOptions {
-  /** "-": standard input. */
+  /** The input files, where "-" means standard input. */
   readonly files: readonly string[];
   readonly check: boolean;
-  /** null: any that is free. */
+  /** The web UI's port, or null for any free port. */
   readonly port: number | null;
   readonly helper: string | null;
 }
@@ -21,42 +21,46 @@ Examples:
   raftarium see --helper go > see.go
 
 Exit codes with --check:
-  0   no promise of Raft broke
-  1   one did
-  64  nothing could be read`;
+  0   no Raft invariant was violated
+  1   an invariant was violated
+  64  the input could not be read`;
 
-/** All that can be typed. */
+/** Defines the arguments and options of `raftarium see`. */
 export function createCommand(): Command {
   return new Command()
     .configureOutput(saidErrors)
     .name("raftarium see")
     .description(
-      "Reads what any implementation of Raft printed, says which promise of Raft broke in which run,\n" +
-        "and shows it on a page. Without a file it reads what a program prints, and passes that on.",
+      "Check the logs of any Raft implementation for invariant violations, and show each run in the\n" +
+        "web UI. Without a file, read standard input and copy it to standard output.",
     )
-    .argument("[files...]", "what was printed; of several files, each is one node's")
-    .option("--check", "no page: only say what broke, for CI")
-    .option("--port <port>", "the page's port (default: any that is free)", whole(0, PORT_MAX))
+    .argument("[files...]", "log files; if there are several, each must come from one node")
+    .option("--check", "only report violations, without the web UI (for CI)")
+    .option(
+      "--port <port>",
+      "port of the web UI (default: any free port)",
+      integerParser(0, PORT_MAX),
+    )
     .option(
       "--helper <language>",
-      "print the few lines that a program needs to be read: in go, python, rust, java, c++ or typescript",
+      "print the logging helper to add to your program: go, python, rust, java, c++ or typescript",
     )
     .addHelpText("after", EXAMPLES)
     .exitOverride();
 }
 
-/** @throws CommanderError: what there is to say has been written. */
+/** @throws CommanderError after printing the help text or a usage error. */
 export function parseOptions(args: readonly string[]): SeeOptions {
   const command = createCommand();
   command.parse([...args], { from: "user" });
   if (command.args.length > 1 && command.args.includes("-")) {
     command.error("error: expected files or standard input, got both");
   }
-  const typed = command.opts<Partial<Pick<SeeOptions, "check" | "port" | "helper">>>();
+  const flags = command.opts<Partial<Pick<SeeOptions, "check" | "port" | "helper">>>();
   return {
     files: command.args.length === 0 ? ["-"] : command.args,
-    check: typed.check ?? false,
-    port: typed.port ?? null,
-    helper: typed.helper ?? null,
+    check: flags.check ?? false,
+    port: flags.port ?? null,
+    helper: flags.helper ?? null,
   };
 }

@@ -1,15 +1,15 @@
-/** Reads files and standard input, and gives their text to whoever wants it. */
+/** Reads and decodes the input of `raftarium see`, from files or standard input. */
 import { createReadStream } from "node:fs";
 import type { Readable } from "node:stream";
 import type { Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 
-/** Why a file can't be read, in a sentence. */
+/** Thrown when an input file cannot be read as text. */
 export class UnreadableError extends Error {
   override readonly name = "UnreadableError";
 }
 
-/** Decodes text that comes in pieces, by what its first bytes say. */
+/** Returns a streaming text decoder that detects the encoding from the first bytes. */
 export function createDecoder(): (chunk: Uint8Array, isLast?: boolean) => string {
   let decoder: InstanceType<typeof TextDecoder> | null = null;
   return (chunk, isLast = false) => {
@@ -18,19 +18,22 @@ export function createDecoder(): (chunk: Uint8Array, isLast?: boolean) => string
   };
 }
 
-/** Text hasn't a zero there. Further on, a log may have some where its machine lost power. */
-const BEGINNING_LENGTH = 1000;
+/**
+ * A NUL within this many leading characters marks a binary file. Later NULs are allowed, since a
+ * power loss can leave them in a log.
+ */
+const BINARY_CHECK_LENGTH = 1000;
 
-/** A piece of text after the other. @throws UnreadableError */
-async function* textOf(file: string): AsyncGenerator<string> {
+/** Yields a file's text in chunks. @throws UnreadableError */
+async function* readText(file: string): AsyncGenerator<string> {
   const decode = createDecoder();
-  let isBeginning = true;
+  let isFirstChunk = true;
   try {
     for await (const chunk of createReadStream(file)) {
       const text = decode(chunk as Buffer);
-      const isText = !isBeginning || !text.slice(0, BEGINNING_LENGTH).includes("\0");
-      if (!isText) throw new Error("other bytes");
-      isBeginning = false;
+      const isText = !isFirstChunk || !text.slice(0, BINARY_CHECK_LENGTH).includes("\0");
+      if (!isText) throw new Error("binary data");
+      isFirstChunk = false;
       yield text;
     }
     yield decode(new Uint8Array(), true);
@@ -43,26 +46,29 @@ async function* textOf(file: string): AsyncGenerator<string> {
   }
 }
 
-/** Each as far as it is needed, so that none is in memory as a whole. @throws UnreadableError */
+/**
+ * Feeds the files to `reader` chunk by chunk on demand, so that no file is held in memory. @throws
+ * UnreadableError
+ */
 export async function readFilesInto(reader: Reader, files: readonly string[]): Promise<void> {
-  const texts = files.map(textOf);
+  const texts = files.map(readText);
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
-    const piece = await texts[source]?.next();
-    if (piece === undefined || piece.done === true) reader.end(source);
-    else reader.read(piece.value, source);
+    const chunk = await texts[source]?.next();
+    if (chunk === undefined || chunk.done === true) reader.end(source);
+    else reader.read(chunk.value, source);
   }
 }
 
-/** Until it is over, or `signal` ends it. */
+/** Passes each chunk of `input` to `onChunk` until the input ends or `signal` aborts. */
 export async function readInput(
   input: Readable,
   signal: AbortSignal,
-  take: (chunk: Buffer) => Promise<void> | void,
+  onChunk: (chunk: Buffer) => Promise<void> | void,
 ): Promise<void> {
   const stop = () => input.destroy();
   signal.addEventListener("abort", stop);
   try {
-    for await (const chunk of input) await take(chunk as Buffer);
+    for await (const chunk of input) await onChunk(chunk as Buffer);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {

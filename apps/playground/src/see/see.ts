@@ -1,4 +1,7 @@
-/** `raftarium see`: from what programs print to a table, and to the page. */
+/**
+ * Implements `raftarium see`, which checks the logs of any Raft implementation, prints a table of
+ * runs and serves the web UI.
+ */
 import { once } from "node:events";
 import { readFile, readdir } from "node:fs/promises";
 import { join, parse } from "node:path";
@@ -13,41 +16,41 @@ import {
 } from "@raftarium/any-raft";
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { CommanderError } from "commander";
-import type { Page } from "../gateway.ts";
-import { keepOutput } from "./kept-output.ts";
+import type { WebUi } from "../gateway.ts";
+import { createOutputBuffer } from "./kept-output.ts";
 import { parseOptions, type SeeOptions } from "./options.ts";
 import { UnreadableError, createDecoder, readFilesInto, readInput } from "./reading.ts";
-import { serve, type Output, type Served } from "./server.ts";
-import { tableOf } from "./table.ts";
+import { serve, type Output, type SeeServer } from "./server.ts";
+import { formatTable } from "./table.ts";
 
-export interface SeeParts {
-  /** The built page. */
-  readonly page: () => Promise<Page>;
-  /** The directory of the helpers, a file for each language. */
+export interface SeeAssets {
+  /** Returns the built web UI. */
+  readonly page: () => Promise<WebUi>;
+  /** The directory with the logging helpers, one file per language. */
   readonly helpers: string;
 }
 
-const EXIT_BROKEN = 1;
+const EXIT_VIOLATION = 1;
 const EXIT_USAGE = 64;
-/** As shells say it of SIGINT. */
+/** The conventional shell exit code for SIGINT. */
 const EXIT_INTERRUPTED = 130;
 
-/** Where nobody types Ctrl-C, the page waits so long for somebody to look. */
-const LOOK_MS = 15_000;
+/** If stdout is not a terminal, the command exits after this time unless the web UI was opened. */
+const FIRST_VISIT_MS_MAX = 15_000;
 
 const STDIN = "-";
 
-/** @returns the exit code. */
-export async function see(args: readonly string[], parts: SeeParts): Promise<number> {
+/** Runs the command and returns its exit code. */
+export async function see(args: readonly string[], assets: SeeAssets): Promise<number> {
   outliveOutput();
   try {
     const options = parseOptions(args);
-    if (options.helper !== null) return await printHelper(parts.helpers, options.helper);
+    if (options.helper !== null) return await printHelper(assets.helpers, options.helper);
     if (options.files.includes(STDIN) && process.stdin.isTTY) {
-      say(process.stderr, NOTHING_COMES);
+      say(process.stderr, NO_INPUT_MESSAGE);
       return EXIT_USAGE;
     }
-    return await new Seeing(options, parts).run();
+    return await new SeeCommand(options, assets).run();
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
     if (!(error instanceof UnreadableError)) throw error;
@@ -56,8 +59,8 @@ export async function see(args: readonly string[], parts: SeeParts): Promise<num
   }
 }
 
-const NOTHING_COMES =
-  "expected a file, or what a program prints, got nothing:\n\n" +
+const NO_INPUT_MESSAGE =
+  "expected a log file or piped input, got neither. For example:\n\n" +
   "  go test -v ./... | raftarium see\n  raftarium see run.log\n";
 
 async function printHelper(directory: string, language: string): Promise<number> {
@@ -83,65 +86,68 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
   javascript: "ts",
 };
 
-class Seeing {
+class SeeCommand {
   readonly #options: SeeOptions;
-  readonly #parts: SeeParts;
+  readonly #assets: SeeAssets;
   readonly #reader: Reader;
   readonly #isPiped: boolean;
-  readonly #ending = new AbortController();
+  readonly #shutdown = new AbortController();
   readonly #outputs: Output[];
-  readonly #kept = keepOutput(() => {
-    say(process.stderr, "The page has no room for more of this output; the table has all of it.");
+  readonly #buffer = createOutputBuffer(() => {
+    say(
+      process.stderr,
+      "The web UI's buffer is full, so it shows no further output. The table covers all of it.",
+    );
   });
 
-  constructor(options: SeeOptions, parts: SeeParts) {
+  constructor(options: SeeOptions, assets: SeeAssets) {
     this.#options = options;
-    this.#parts = parts;
+    this.#assets = assets;
     this.#isPiped = options.files.includes(STDIN);
     this.#reader = createReader({ sources: options.files.length });
-    this.#outputs = options.files.map((file) => (file === STDIN ? this.#kept : file));
+    this.#outputs = options.files.map((file) => (file === STDIN ? this.#buffer : file));
   }
 
   async run(): Promise<number> {
-    const end = () => this.#ending.abort();
+    const end = () => this.#shutdown.abort();
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, end);
     onLaunchersEnd(end);
     const serving = this.#options.check ? null : this.#serve();
     if (this.#isPiped) await this.#readStandardInput();
     else await readFilesInto(this.#reader, this.#options.files);
     this.#reader.end();
-    this.#kept.end();
+    this.#buffer.end();
     const runs = this.#reader.runs();
     if (runs.length === 0) {
-      say(process.stderr, NOTHING_FOUND);
+      say(process.stderr, NO_EVENTS_MESSAGE);
       await (await serving)?.close();
       return EXIT_USAGE;
     }
-    const served = await serving;
-    this.#print(runs, served);
-    if (served === null) return this.#verdict(runs);
-    await this.#stay(served);
-    await served.close();
+    const server = await serving;
+    this.#print(runs, server);
+    if (server === null) return this.#exitCode(runs);
+    await this.#serveUntilInterrupted(server);
+    await server.close();
     return 0;
   }
 
-  #verdict(runs: readonly Run[]): number {
-    const isBroken = runs.some((run) => mainFinding(run)?.kind === "promise");
-    if (isBroken) return EXIT_BROKEN;
-    return this.#ending.signal.aborted ? EXIT_INTERRUPTED : 0;
+  #exitCode(runs: readonly Run[]): number {
+    const hasViolation = runs.some((run) => mainFinding(run)?.kind === "promise");
+    if (hasViolation) return EXIT_VIOLATION;
+    return this.#shutdown.signal.aborted ? EXIT_INTERRUPTED : 0;
   }
 
-  /** null: there is no page, and it has been said why. */
-  async #serve(): Promise<Served | null> {
+  /** Starts the web UI's server. On failure, prints the reason and returns null. */
+  async #serve(): Promise<SeeServer | null> {
     try {
-      const page = await this.#parts.page();
-      const served = await serve(this.#options.port ?? 0, this.#outputs, page);
+      const page = await this.#assets.page();
+      const server = await serve(this.#options.port ?? 0, this.#outputs, page);
       if (this.#isPiped) {
-        say(process.stderr, `Raftarium shows this at ${served.address}`);
+        say(process.stderr, `Raftarium shows this at ${server.address}`);
       }
-      return served;
+      return server;
     } catch (error) {
-      say(process.stderr, `There is no page: ${(error as Error).message}`);
+      say(process.stderr, `The web UI is unavailable: ${(error as Error).message}`);
       return null;
     }
   }
@@ -149,46 +155,52 @@ class Seeing {
   async #readStandardInput(): Promise<void> {
     const { stdout, stdin } = process;
     const decode = createDecoder();
-    const words = stdout.isTTY ? new Lines(showWords) : null;
-    await readInput(stdin, this.#ending.signal, async (chunk) => {
+    const terminalLines = stdout.isTTY ? new Lines(printWithoutEvents) : null;
+    await readInput(stdin, this.#shutdown.signal, async (chunk) => {
       const text = decode(chunk);
-      words?.read(text);
-      const hasRoom = words !== null || stdout.write(chunk);
+      terminalLines?.read(text);
+      const canContinue = terminalLines !== null || stdout.write(chunk);
       this.#reader.read(text);
-      if (!this.#options.check) await this.#kept.write(chunk);
-      // Whoever reads it may stop before the end (`| head`).
-      if (!hasRoom && stdout.writable) await once(stdout, "drain").catch(() => {});
+      if (!this.#options.check) await this.#buffer.write(chunk);
+      // Ignore errors, because the consumer may close the pipe early (`| head`).
+      if (!canContinue && stdout.writable) await once(stdout, "drain").catch(() => {});
     });
     this.#reader.read(decode(new Uint8Array(), true));
-    words?.end();
+    terminalLines?.end();
   }
 
-  #print(runs: readonly Run[], served: Served | null): void {
+  #print(runs: readonly Run[], server: SeeServer | null): void {
     const isColoured = process.stdout.isTTY && process.stdout.hasColors();
-    const addressOf = served === null ? null : served.addressOf;
-    process.stdout.write(`\n${tableOf(runs, { isColoured, addressOf })}\n`);
+    const addressOf = server === null ? null : server.addressOf;
+    process.stdout.write(`\n${formatTable(runs, { isColoured, addressOf })}\n`);
   }
 
-  /** Until Ctrl-C; where nobody can type it, only if somebody looks. */
-  async #stay(served: Served): Promise<void> {
-    const { signal } = this.#ending;
+  /**
+   * Keeps serving until Ctrl-C. Without a terminal, returns after a timeout unless the web UI was
+   * opened.
+   */
+  async #serveUntilInterrupted(server: SeeServer): Promise<void> {
+    const { signal } = this.#shutdown;
     if (signal.aborted) return;
-    say(process.stdout, `\nThe page is at ${served.address} until Ctrl-C`);
+    say(process.stdout, `\nThe web UI is at ${server.address} until Ctrl-C`);
     const ended = once(signal, "abort");
     if (!process.stdout.isTTY) {
-      await Promise.race([ended, setTimeout(LOOK_MS)]);
-      if (!served.isLookedAt()) return;
+      await Promise.race([ended, setTimeout(FIRST_VISIT_MS_MAX)]);
+      if (!server.wasOpened()) return;
     }
     if (!signal.aborted) await ended;
   }
 }
 
-/** People need not see the lines that are meant for the reader; files and other programs get them, too. */
-function showWords(line: string): void {
-  const words = withoutEvents(line);
-  if (words !== null) process.stdout.write(`${words}\n`);
+/**
+ * Prints a line to the terminal without its Raft events. Files and pipes get the unfiltered input
+ * instead.
+ */
+function printWithoutEvents(line: string): void {
+  const terminalLines = withoutEvents(line);
+  if (terminalLines !== null) process.stdout.write(`${terminalLines}\n`);
 }
 
-const NOTHING_FOUND =
-  "expected lines of a Raft, found none. 'raftarium see --helper go' prints what a program needs to be\n" +
-  "read. (go test keeps what passing tests print to itself: go test -v prints it.)";
+const NO_EVENTS_MESSAGE =
+  "expected Raft events in the input, found none. 'raftarium see --helper go' prints the code that logs\n" +
+  "them. (go test hides the output of passing tests: use go test -v.)";

@@ -1,34 +1,38 @@
-/** The page, and what it reads: for this machine only. */
+/** The loopback-only HTTP server of `raftarium see`, which serves the web UI and the input logs. */
 import { createReadStream } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { refusal } from "../http/origin-guard.ts";
+import { checkOrigin } from "../http/origin-guard.ts";
 import { listenOnLocalhost } from "../http/localhost.ts";
-import type { Page } from "../gateway.ts";
-import type { KeptOutput } from "./kept-output.ts";
+import type { WebUi } from "../gateway.ts";
+import type { OutputBuffer } from "./kept-output.ts";
 
-/** A file, by its path, or what comes by standard input. */
-export type Output = string | KeptOutput;
+/** One input: a file path, or the buffered standard input. */
+export type Output = string | OutputBuffer;
 
-export interface Served {
-  /** Opens a run at one of its moments, in seconds from its first. */
+export interface SeeServer {
+  /** Returns the URL that opens a run at the given number of seconds from its start. */
   readonly addressOf: (runId: number, atSeconds: number | null) => string;
   readonly address: string;
-  /** Whether a page has read anything. */
-  isLookedAt(): boolean;
+  /** Whether the web UI has requested any of the logs. */
+  wasOpened(): boolean;
   close(): Promise<void>;
 }
 
 const PATH = "/output/";
 
-/** @param port 0: any. */
-export async function serve(port: number, outputs: readonly Output[], page: Page): Promise<Served> {
-  let isLookedAt = false;
+/** Starts the server. Port 0 picks a free port. */
+export async function serve(
+  port: number,
+  outputs: readonly Output[],
+  webUi: WebUi,
+): Promise<SeeServer> {
+  let wasOpened = false;
   const server = createServer();
-  const listening = await listenOnLocalhost(server, port);
+  const listener = await listenOnLocalhost(server, port);
 
-  function answer(request: IncomingMessage, response: ServerResponse): void {
+  function handleRequest(request: IncomingMessage, response: ServerResponse): void {
     response.setHeader("x-content-type-options", "nosniff");
-    const reason = refusal(request.headers, listening.port);
+    const reason = checkOrigin(request.headers, listener.port);
     if (reason !== null) {
       response.writeHead(403, { "content-type": "text/plain; charset=utf-8" });
       response.end(`${reason}\n`);
@@ -36,25 +40,25 @@ export async function serve(port: number, outputs: readonly Output[], page: Page
     }
     const { url = "/" } = request;
     const output = url.startsWith(PATH) ? outputs[Number(url.slice(PATH.length))] : undefined;
-    if (output === undefined) return page.handle(request, response);
-    isLookedAt = true;
-    if (typeof output !== "string") return output.answer(request, response);
+    if (output === undefined) return webUi.handle(request, response);
+    wasOpened = true;
+    if (typeof output !== "string") return output.serve(request, response);
     response.writeHead(200, { "content-type": "text/plain", "cache-control": "no-store" });
     createReadStream(output)
       .on("error", () => response.destroy())
       .pipe(response);
   }
-  server.on("request", answer);
+  server.on("request", handleRequest);
 
   const query = outputs.map((_, at) => `output=${PATH}${at}`).join("&");
-  const address = `http://localhost:${listening.port}/?${query}`;
+  const address = `http://localhost:${listener.port}/?${query}`;
   return {
     address,
     addressOf: (runId, atSeconds) =>
       `${address}&run=${runId}${atSeconds === null ? "" : `&at=${atSeconds}`}`,
-    isLookedAt: () => isLookedAt,
+    wasOpened: () => wasOpened,
     async close() {
-      await Promise.all([page.close(), listening.close()]);
+      await Promise.all([webUi.close(), listener.close()]);
     },
   };
 }

@@ -1,4 +1,6 @@
-/** The runs, as a table for a terminal: what each test says of itself, and what broke in it. */
+/**
+ * Formats the runs as a terminal table, with each test's own result and the problems found in it.
+ */
 import { styleText } from "node:util";
 import type { Finding, Run, Skipped } from "@raftarium/any-raft";
 import { printed } from "@raftarium/system";
@@ -6,34 +8,34 @@ import { wordsText } from "@raftarium/words";
 
 export interface TableOptions {
   readonly isColoured: boolean;
-  /** Of the page that shows a run at a moment; null: there is no page. */
+  /** Returns the web UI's URL for a moment in a run. Null if the web UI is not served. */
   readonly addressOf: ((runId: number, atSeconds: number | null) => string) | null;
 }
 
-/** More than that, those that are well become one line. */
+/** If there are more runs than this, those without problems are summarized in one line. */
 const ROWS_MAX = 50;
 const NAME_MAX = 60;
 
-/** What others named can't steer the terminal. */
-function safe(text: string): string {
+/** Escapes terminal control characters in untrusted text. */
+function escapeControls(text: string): string {
   return printed(text, { isTTY: true });
 }
 
-function isWell({ outcome, findings }: Run): boolean {
+function isClean({ outcome, findings }: Run): boolean {
   return outcome !== "failed" && findings.length === 0;
 }
 
 function nameOf(run: Run): string {
-  const name = run.name === "" ? `run ${run.id}` : safe(run.name);
+  const name = run.name === "" ? `run ${run.id}` : escapeControls(run.name);
   return name.length <= NAME_MAX ? name : `${name.slice(0, NAME_MAX - 1)}…`;
 }
 
-/** "1.143 s": from the run's beginning. */
+/** Returns the number of seconds from the start of the run to `atUs`. */
 export function secondsInto({ firstUs }: Run, atUs: number): number {
   return Math.max(0, atUs - firstUs) / 1_000_000;
 }
 
-/** Of a promise the first time that it broke: what follows from that is no news. */
+/** Keeps only the first finding of each name, since later ones are usually consequences of it. */
 function firstOfEach(findings: readonly Finding[]): readonly Finding[] {
   const seen = new Set<string>();
   return findings.filter(({ name }) => !seen.has(name) && seen.add(name));
@@ -51,7 +53,7 @@ function wrapped(text: string): readonly string[] {
   return lines;
 }
 
-/** Of all runs together, by reason. */
+/** Sums the skipped lines of all runs by reason. */
 function skippedIn(runs: readonly Run[]): readonly Skipped[] {
   const byReason = new Map<string, Skipped>();
   for (const skipped of runs.flatMap((run) => run.skipped)) {
@@ -61,36 +63,38 @@ function skippedIn(runs: readonly Run[]): readonly Skipped[] {
   return [...byReason.values()];
 }
 
-export function tableOf(runs: readonly Run[], options: TableOptions): string {
+export function formatTable(runs: readonly Run[], options: TableOptions): string {
   const paint = (style: Parameters<typeof styleText>[0], text: string): string =>
     options.isColoured ? styleText(style, text, { validateStream: false }) : text;
   const dimmed = (line: string): string => paint("dim", `  ${line}`);
-  const shown = runs.length <= ROWS_MAX ? runs : runs.filter((run) => !isWell(run));
+  const shown = runs.length <= ROWS_MAX ? runs : runs.filter((run) => !isClean(run));
   const width = Math.max(3, ...shown.map((run) => nameOf(run).length));
-  /** A cause is named once. */
+  /** The causes already printed, so that each appears only once. */
   const causes = new Set<string>();
-  const lines = [paint("dim", `${"run".padEnd(width)}  result  what broke`)];
+  const lines = [paint("dim", `${"run".padEnd(width)}  result  findings`)];
   for (const run of shown) {
     const result = (run.outcome ?? "").padEnd(6);
     const coloured = run.outcome === "failed" ? paint("red", result) : result;
     const findings = firstOfEach(run.findings);
     const head = `${nameOf(run).padEnd(width)}  ${coloured}`;
-    const known = run.known.logs ? "" : paint("dim", "  only elections are known");
+    const known = run.known.logs ? "" : paint("dim", "  only elections were logged");
     if (findings.length === 0) lines.push(`${head}${known}`.trimEnd());
     for (const [at, finding] of findings.entries()) {
       const seconds = secondsInto(run, finding.atUs);
-      const what = `${finding.name} at ${seconds.toFixed(3)} s`;
-      const named = finding.kind === "promise" ? paint("red", what) : paint("yellow", what);
+      const title = `${finding.name} at ${seconds.toFixed(3)} s`;
+      const named = finding.kind === "promise" ? paint("red", title) : paint("yellow", title);
       lines.push(`${at === 0 ? head : " ".repeat(width + 8)}  ${named}`);
-      lines.push(...wrapped(safe(wordsText(finding.sentence))).map((line) => `  ${line}`));
+      lines.push(
+        ...wrapped(escapeControls(wordsText(finding.sentence))).map((line) => `  ${line}`),
+      );
       const { cause } = finding;
       if (cause !== "" && !causes.has(cause)) lines.push(...wrapped(cause).map(dimmed));
       causes.add(cause);
       if (options.addressOf !== null) lines.push(`  ${options.addressOf(run.id, seconds)}`);
     }
   }
-  const well = runs.length - shown.length;
-  if (well > 0) lines.push(`${well} more runs are well`);
+  const cleanCount = runs.length - shown.length;
+  if (cleanCount > 0) lines.push(`${cleanCount} more runs had no problems`);
   for (const { reason, count, firstLine } of skippedIn(runs)) {
     const times = count === 1 ? "" : `${count} times, first `;
     lines.push(paint("dim", `skipped: ${reason} (${times}in line ${firstLine})`));

@@ -1,17 +1,17 @@
-/** Where what we build goes, and who may write there. */
+/** Chooses a writable directory for build output. */
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 
 /**
- * `directory`, which is in the checkout; but if this user may not write there, a place among the
- * data, which is kept for the next start. Without `dataDir` there is no such place.
+ * Returns `directory`, which is in the checkout. If that is not writable and `dataDir` is set,
+ * returns a directory under `dataDir` instead, where the output is reused at the next start.
  */
 export function buildDirectory(directory: string, dataDir: string | null): string {
   if (dataDir === null || isWritable(directory)) return directory;
   return join(resolve(dataDir), "built", basename(directory));
 }
 
-/** Whether this user may write in a directory, or make it. */
+/** Whether the current user can write to the directory, or can create it. */
 function isWritable(directory: string): boolean {
   if (!existsSync(directory)) return isWritable(dirname(directory));
   try {

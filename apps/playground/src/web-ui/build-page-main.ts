@@ -1,4 +1,7 @@
-/** Renders the page in a process of its own: `build-page.ts` starts it with the root and where to. */
+/**
+ * The child process that `build.ts` starts to build the web UI. Its arguments are the repository
+ * root and the output directory.
+ */
 import { renderPage } from "./build-page.ts";
 
 const [root = "", outDir = ""] = process.argv.slice(2);

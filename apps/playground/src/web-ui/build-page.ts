@@ -1,4 +1,4 @@
-/** Builds the page, if it is missing or older than what it is made of. */
+/** Builds the web UI if it is missing or older than its sources. */
 import { execFile } from "node:child_process";
 import {
   cpSync,
@@ -21,52 +21,58 @@ import { buildDirectory } from "./build-directory.ts";
 import { WEB } from "./page.ts";
 import { isStale } from "./stale.ts";
 
-/** Programs that the page offers as text. */
+/** The example programs whose source the web UI displays. */
 const PROGRAMS = "examples/your-own-program";
-/** What the page is made of. */
+/** The source directories of the web UI. */
 const SOURCES = [WEB, "packages", PROGRAMS];
-/** Where Vite puts the built page: apps/web/vite.config.ts. */
+/** Vite's output directory, as set in apps/web/vite.config.ts. */
 const BUILT = join(WEB, "dist/page");
 const FONTS = "@fontsource-variable";
 const MAIN = fileURLToPath(new URL("./build-page-main.ts", import.meta.url));
 
 /**
- * Gives the directory of the built page. If it can't be built, `report` gets the reason and an
- * older page serves; if there is none, this rejects with the reason.
+ * Returns the directory of the built web UI, rebuilding it if stale. If the build fails, reports
+ * the error and falls back to an older build, or rejects if there is none.
  */
-export async function builtPage(
+export async function ensureWebUiBuilt(
   root: string,
   dataDir: string | null,
   report: (text: string) => void,
 ): Promise<string> {
   const isFresh = (directory: string) => !isStale(root, join(directory, "index.html"), SOURCES);
-  const first = join(root, BUILT);
-  if (isFresh(first)) return first;
-  const dist = buildDirectory(first, dataDir);
+  const defaultDirectory = join(root, BUILT);
+  if (isFresh(defaultDirectory)) return defaultDirectory;
+  const dist = buildDirectory(defaultDirectory, dataDir);
   if (isFresh(dist)) return dist;
   try {
     if (realpathSync(root).includes("?")) {
       throw new Error(`Vite expects a path without '?', got ${root}; rename that directory`);
     }
-    await buildPage(root, dist);
+    await rebuild(root, dist);
     return dist;
   } catch (error) {
-    const problem = `cannot build the page: ${error instanceof Error ? error.message : String(error)}`;
-    const older = [dist, first].find((directory) => existsSync(join(directory, "index.html")));
+    const problem = `cannot build the web UI: ${error instanceof Error ? error.message : String(error)}`;
+    const older = [dist, defaultDirectory].find((directory) =>
+      existsSync(join(directory, "index.html")),
+    );
     if (older === undefined) throw new Error(problem, { cause: error });
-    report(`${problem}\nAn older page is served.`);
+    report(`${problem}\nServing an older build instead.`);
     return older;
   }
 }
 
-/** Beside the old one first, so that a playground that serves it misses nothing. */
-async function buildPage(root: string, dist: string): Promise<void> {
+/**
+ * Builds into a temporary directory and then swaps it in, so that a running playground can keep
+ * serving the old build.
+ */
+async function rebuild(root: string, dist: string): Promise<void> {
   const outDir = `${dist}-${process.pid}`;
-  const begun = new Date();
+  const startTime = new Date();
   try {
-    await renderElsewhere(root, outDir);
-    // What changes while it is built makes it stale.
-    utimesSync(join(outDir, "index.html"), begun, begun);
+    await buildInChildProcess(root, outDir);
+    // Set the mtime to the start of the build, so that sources changed during the build make it
+    // stale.
+    utimesSync(join(outDir, "index.html"), startTime, startTime);
     rmSync(dist, { recursive: true, force: true });
     renameSync(outDir, dist);
   } finally {
@@ -74,8 +80,11 @@ async function buildPage(root: string, dist: string): Promise<void> {
   }
 }
 
-/** In a process of its own: the playground would keep half a gigabyte for as long as it runs. */
-function renderElsewhere(root: string, outDir: string): Promise<void> {
+/**
+ * Builds in a child process, because Vite would otherwise keep 500 MB in use for the playground's
+ * lifetime.
+ */
+function buildInChildProcess(root: string, outDir: string): Promise<void> {
   return new Promise((resolve, reject) => {
     execFile(process.execPath, [MAIN, root, outDir], (error, _stdout, stderr) => {
       if (error === null) resolve();
@@ -84,10 +93,10 @@ function renderElsewhere(root: string, outDir: string): Promise<void> {
   });
 }
 
-/** Writes the page's files, and returns the paths of all that they are made of. */
+/** Runs Vite to build the web UI into `outDir`, and returns the paths of all its source files. */
 export async function renderPage(root: string, outDir: string): Promise<readonly string[]> {
   const { build } = await import("vite");
-  const copy = copyOutside(root);
+  const copy = copySourcesIfNeeded(root);
   const source = copy ?? root;
   try {
     const built = await build({
@@ -98,7 +107,7 @@ export async function renderPage(root: string, outDir: string): Promise<readonly
       build: { outDir, emptyOutDir: true },
       resolve: { alias: copy === null ? {} : { [FONTS]: join(copy, FONTS) } },
     });
-    pack(join(outDir, "assets"));
+    gzipAssets(join(outDir, "assets"));
     const outputs = "output" in built ? built.output : [];
     return outputs.flatMap((file) =>
       file.type === "chunk"
@@ -110,8 +119,11 @@ export async function renderPage(root: string, outDir: string): Promise<readonly
   }
 }
 
-/** For browsers that are far away, behind a tunnel. */
-function pack(directory: string): void {
+/**
+ * Precompresses scripts and style sheets with gzip, for browsers on slow connections such as
+ * tunnels.
+ */
+function gzipAssets(directory: string): void {
   for (const name of readdirSync(directory)) {
     if (!/\.(js|css)$/.test(name)) continue;
     const path = join(directory, name);
@@ -124,10 +136,11 @@ function isSource(path: string): boolean {
 }
 
 /**
- * Vite reads a # in the path of a worker, or of a style sheet's file, as the end of that path. In a
- * checkout with such a name the page is built from a copy elsewhere; null: there is no need.
+ * Copies the sources to a temporary directory if the checkout's path contains a #, which Vite
+ * treats as the end of a worker's or CSS asset's path. Returns the copy's path, or null if no copy
+ * is needed.
  */
-function copyOutside(root: string): string | null {
+function copySourcesIfNeeded(root: string): string | null {
   if (!realpathSync(root).includes("#")) return null;
   const copy = mkdtempSync(join(tmpdir(), "raftarium-web-"));
   const settings = readdirSync(root).filter((name) => name.startsWith("tsconfig."));
@@ -135,7 +148,8 @@ function copyOutside(root: string): string | null {
   for (const name of [WEB, PROGRAMS]) {
     cpSync(join(root, name), join(copy, name), { recursive: true, filter: isSource });
   }
-  // Else Vite takes the one above, which names folders that aren't here.
+  // Without this file, Vite uses the parent tsconfig.json, which references folders that were not
+  // copied.
   writeFileSync(join(copy, PROGRAMS, "tsconfig.json"), "{}");
   for (const name of ["packages", join(WEB, "node_modules")]) {
     symlinkSync(join(root, name), join(copy, name));

@@ -1,10 +1,11 @@
+/** Tests the cross-site protection of the development server. */
 import { createServer, type IncomingHttpHeaders } from "node:http";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { refuseForeign } from "./dev-page.ts";
+import { rejectCrossSite } from "./dev-page.ts";
 
 const server = createServer((request, response) => {
-  if (!refuseForeign(request, response)) response.end("Vite");
+  if (!rejectCrossSite(request, response)) response.end("Vite");
 });
 
 let port = 0;
@@ -13,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => void server.close());
 
-async function ask(path: string, headers: IncomingHttpHeaders) {
+async function get(path: string, headers: IncomingHttpHeaders) {
   const response = await fetch(`http://127.0.0.1:${port}${path}`, {
     headers: headers as Record<string, string>,
   });
@@ -22,29 +23,29 @@ async function ask(path: string, headers: IncomingHttpHeaders) {
 
 const EDITOR = "/__open-in-editor?file=src/main.tsx";
 
-test("nothing of Vite's answers another site, frames and visits included", async () => {
+test("the development server rejects all cross-site requests, including navigations", async () => {
   for (const site of ["cross-site", "same-site"]) {
     for (const path of [EDITOR, "/src/main.tsx", "/@fs/etc/hosts", "/@vite/client", "//"]) {
       const headers = { "sec-fetch-site": site, "sec-fetch-mode": "navigate" };
-      expect(await ask(path, headers)).toEqual({ status: 403, refresh: null });
+      expect(await get(path, headers)).toEqual({ status: 403, refresh: null });
     }
   }
-  expect((await ask("/src/main.tsx", { "sec-fetch-site": "same-origin" })).status).toBe(200);
-  expect((await ask("/", { "sec-fetch-site": "none" })).status).toBe(200);
+  expect((await get("/src/main.tsx", { "sec-fetch-site": "same-origin" })).status).toBe(200);
+  expect((await get("/", { "sec-fetch-site": "none" })).status).toBe(200);
 });
 
-test("a link to the page goes on from here, as from our own page", async () => {
+test("a cross-site link to the web UI is rejected with a refresh to the same URL", async () => {
   const visit = { "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
-  expect(await ask("/?lesson=a-write", visit)).toEqual({
+  expect(await get("/?lesson=a-write", visit)).toEqual({
     status: 403,
     refresh: "0; url=/?lesson=a-write",
   });
 });
 
-test("the editor opens files for our own page only", async () => {
+test("the open-in-editor endpoint accepts only same-origin requests", async () => {
   for (const path of [EDITOR, "/__OPEN-in-editor/?file=x"]) {
-    expect((await ask(path, {})).status).toBe(403);
-    expect((await ask(path, { "sec-fetch-site": "none" })).status).toBe(403);
-    expect((await ask(path, { "sec-fetch-site": "same-origin" })).status).toBe(200);
+    expect((await get(path, {})).status).toBe(403);
+    expect((await get(path, { "sec-fetch-site": "none" })).status).toBe(403);
+    expect((await get(path, { "sec-fetch-site": "same-origin" })).status).toBe(200);
   }
 });

@@ -1,56 +1,64 @@
-/** The page straight from its sources, by Vite, with hot reload over a websocket of our port. */
+/**
+ * Serves the web UI from its sources with Vite, with hot reload over a WebSocket on the gateway's
+ * port.
+ */
 import { EventEmitter } from "node:events";
 import { realpathSync } from "node:fs";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { join } from "node:path";
 import { buildDirectory } from "./build-directory.ts";
-import type { Page } from "../gateway.ts";
-import { isForeign } from "../http/origin-guard.ts";
-import { FONT_FILES, notFound, WEB, policyFor } from "./page.ts";
+import type { WebUi } from "../gateway.ts";
+import { isCrossSite } from "../http/origin-guard.ts";
+import { FONT_FILES, notFound, WEB, contentSecurityPolicy } from "./page.ts";
 
 /** Hot reload needs inline scripts and styles, and a websocket. */
 const DEV_POLICY = [
   "script-src 'self' 'unsafe-inline'",
   "style-src 'self' 'unsafe-inline'",
   "connect-src 'self' ws: wss:",
-  // Vite uses a worker to ask whether its server is back.
+  // Vite uses a worker to poll its server after a disconnect.
   "worker-src 'self' blob:",
 ];
 
-/** Opens a file in the user's editor, for the page that Vite shows when a module fails. */
+/** Matches Vite's endpoint that opens a file in the user's editor from its error overlay. */
 const EDITOR = /^\/+__open-in-editor/i;
 
 /**
- * Nothing of Vite's answers another site, not even where a browser goes there to show what it gets:
- * some of its addresses do something when they are asked for. A link to the page itself still works,
- * since from here the browser goes on by itself, as from our own page.
+ * Rejects all cross-site requests, including navigations, because some of Vite's GET endpoints have
+ * side effects. A link to the web UI still works, because the rejection tells the browser to reload
+ * it as a same-origin request.
  *
- * @returns whether it was answered.
+ * @returns true if the request was rejected.
  */
-export function refuseForeign(
+export function rejectCrossSite(
   { url = "/", headers }: IncomingMessage,
   response: ServerResponse,
 ): boolean {
-  // Browsers say where a request comes from on safe addresses only.
+  // Browsers send Sec-Fetch-Site only in secure contexts, so the editor endpoint requires it
+  // explicitly.
   const isEditor = EDITOR.test(url) && headers["sec-fetch-site"] !== "same-origin";
-  if (!isForeign(headers) && !isEditor) return false;
+  if (!isCrossSite(headers) && !isEditor) return false;
   const isPage = /^\/(?:\?|$)/.test(url);
   response.writeHead(403, {
     "content-type": "text/plain; charset=utf-8",
     "cache-control": "no-store",
     ...(isPage && { refresh: `0; url=${url}` }),
   });
-  response.end("The development server answers only its own page: another site led here.\n");
+  response.end("The development server rejects cross-site requests.\n");
   return true;
 }
 
-/** @param port ours: where the page looks for hot reload if a proxy passes no websocket on. */
-export async function devPage(root: string, dataDir: string | null, port: number): Promise<Page> {
-  // React's own development version takes several times as long for what it draws. Who works on the page
-  // and wants its warnings sets this to 'development'.
+/**
+ * Starts Vite in middleware mode. `port` is the gateway's, which hot reload uses directly if a
+ * proxy does not forward WebSockets.
+ */
+export async function devWebUi(root: string, dataDir: string | null, port: number): Promise<WebUi> {
+  // React's development build renders several times more slowly. Set NODE_ENV=development to get
+  // its warnings.
   process.env["NODE_ENV"] ??= "production";
   const { createServer } = await import("vite");
-  // Vite listens for upgrades here; only those that the gateway let pass are handed on.
+  // Vite listens for upgrades on this emitter, which receives only those that the gateway has
+  // allowed.
   const upgrades = new EventEmitter();
   const vite = await createServer({
     root: join(root, WEB),
@@ -59,7 +67,7 @@ export async function devPage(root: string, dataDir: string | null, port: number
     appType: "spa",
     clearScreen: false,
     logLevel: "warn",
-    // The gateway has checked the host, and CORS is what we don't want.
+    // The gateway has already checked the Host header, and CORS must stay disabled.
     server: {
       middlewareMode: true,
       port,
@@ -68,18 +76,19 @@ export async function devPage(root: string, dataDir: string | null, port: number
       cors: false,
     },
   });
-  // Vite names files outside its root by their path as it is, and decodes what it is asked for.
-  const named = `/@fs${realpathSync(root)}/`;
-  const meant = named.replaceAll("%", "%25");
+  // Vite does not escape the paths of files outside its root, but decodes request URLs, so % must
+  // be escaped here.
+  const rawPrefix = `/@fs${realpathSync(root)}/`;
+  const escapedPrefix = rawPrefix.replaceAll("%", "%25");
   return {
     handle(request, response) {
-      if (refuseForeign(request, response)) return;
-      if (request.url?.startsWith(named) === true) {
-        request.url = meant + request.url.slice(named.length);
+      if (rejectCrossSite(request, response)) return;
+      if (request.url?.startsWith(rawPrefix) === true) {
+        request.url = escapedPrefix + request.url.slice(rawPrefix.length);
       }
       response.setHeader(
         "content-security-policy",
-        [...policyFor(request.url ?? ""), ...DEV_POLICY].join("; "),
+        [...contentSecurityPolicy(request.url ?? ""), ...DEV_POLICY].join("; "),
       );
       vite.middlewares(request, response, () => notFound(response));
     },

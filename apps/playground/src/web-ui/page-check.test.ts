@@ -1,10 +1,11 @@
+/** Tests the readiness check of the web UI. */
 import { listen } from "@raftarium/grpc/testing/servers";
 import { createServer } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
-import { askForPage, type Asked } from "./page-check.ts";
+import { verifyWebUi, type CheckTarget } from "./page-check.ts";
 
-/** Answers these paths. */
-async function serve(files: Readonly<Record<string, string>>): Promise<Asked> {
+/** Starts a server that serves the given files by path. */
+async function serve(files: Readonly<Record<string, string>>): Promise<CheckTarget> {
   const server = createServer(({ url = "" }, response) => {
     const text = files[url];
     response.writeHead(text === undefined ? 404 : 200).end(text ?? "nothing here");
@@ -15,12 +16,12 @@ async function serve(files: Readonly<Record<string, string>>): Promise<Asked> {
 
 const PAGE = '<link rel="stylesheet" href="/page.css"><script src="/page.js"></script>';
 
-test("the page is there only with everything that it names", async () => {
-  await askForPage(await serve({ "/": PAGE, "/page.css": "", "/page.js": "" }));
-  await expect(askForPage(await serve({}))).rejects.toThrow(
-    "the page can't be seen: expected / to be answered with it, got 404: nothing here",
+test("the readiness check passes only if the web UI and all its assets are served", async () => {
+  await verifyWebUi(await serve({ "/": PAGE, "/page.css": "", "/page.js": "" }));
+  await expect(verifyWebUi(await serve({}))).rejects.toThrow(
+    "the web UI is not being served: expected status 200 for /, got 404: nothing here",
   );
-  await expect(askForPage(await serve({ "/": PAGE, "/page.css": "" }))).rejects.toThrow(
-    "expected /page.js to be answered with it, got 404",
+  await expect(verifyWebUi(await serve({ "/": PAGE, "/page.css": "" }))).rejects.toThrow(
+    "expected status 200 for /page.js, got 404",
   );
 });

@@ -1,47 +1,62 @@
-/** Whether the page is there: it is asked for as a browser would. */
+/** Checks that the web UI is being served, by fetching it as a browser would. */
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { get as getSecurely } from "node:https";
 import { text } from "node:stream/consumers";
 
-/** On a busy machine the page may have to be compiled first. */
-const ANSWER_MS_MAX = 60_000;
+/** The request timeout, which allows for compiling the web UI on a busy host. */
+const RESPONSE_MS_MAX = 60_000;
 
-export interface Asked {
+export interface CheckTarget {
   readonly host: string;
   readonly port: number;
   readonly scheme?: "http" | "https";
-  /** Null: none is needed. */
+  /** The access token, or null if none is required. */
   readonly token: string | null;
 }
 
-/** Resolves once the page and what it names has come; rejects with a sentence if something doesn't. */
-export async function askForPage(asked: Asked): Promise<void> {
-  const page = await ask(asked, "/");
-  const named = [...page.matchAll(/(?:src|href)="(\/[^"]+)"/g)].map(([, path = ""]) => path);
-  await Promise.all(named.map((path) => ask(asked, path)));
+/** Fetches the web UI and the assets that it references. Rejects if any of them is not served. */
+export async function verifyWebUi(target: CheckTarget): Promise<void> {
+  const page = await fetchText(target, "/");
+  const assetPaths = [...page.matchAll(/(?:src|href)="(\/[^"]+)"/g)].map(([, path = ""]) => path);
+  await Promise.all(assetPaths.map((path) => fetchText(target, path)));
 }
 
-async function ask({ host, port, token, scheme = "http" }: Asked, path: string): Promise<string> {
+async function fetchText(
+  { host, port, token, scheme = "http" }: CheckTarget,
+  path: string,
+): Promise<string> {
   const headers = {
     host: `localhost:${port}`,
     accept: "text/html,*/*",
     ...(token !== null && { authorization: `Bearer ${token}` }),
   };
-  // No agent: it might go by way of a proxy.
-  const wanted = { host, port, path, headers, timeout: ANSWER_MS_MAX, agent: false } as const;
-  // The certificate is for those who come by its names, and this process knows that it asks itself.
-  const asking =
-    scheme === "http" ? get(wanted) : getSecurely({ ...wanted, rejectUnauthorized: false });
-  asking.on("timeout", () => asking.destroy(new Error("nothing for a minute")));
-  let found: string;
+  // Bypass the global agent, which might use a proxy.
+  const requestOptions = {
+    host,
+    port,
+    path,
+    headers,
+    timeout: RESPONSE_MS_MAX,
+    agent: false,
+  } as const;
+  // Skip certificate verification: the process connects to itself, by an address that the
+  // certificate need not list.
+  const request =
+    scheme === "http"
+      ? get(requestOptions)
+      : getSecurely({ ...requestOptions, rejectUnauthorized: false });
+  request.on("timeout", () => request.destroy(new Error("no response for a minute")));
+  let failure: string;
   try {
-    const [response] = (await once(asking, "response")) as [IncomingMessage];
+    const [response] = (await once(request, "response")) as [IncomingMessage];
     const body = await text(response);
     if (response.statusCode === 200) return body;
-    found = `${response.statusCode}: ${body.trim().slice(0, 500)}`;
+    failure = `${response.statusCode}: ${body.trim().slice(0, 500)}`;
   } catch (error) {
-    found = (error as Error).message;
+    failure = (error as Error).message;
   }
-  throw new Error(`the page can't be seen: expected ${path} to be answered with it, got ${found}`);
+  throw new Error(
+    `the web UI is not being served: expected status 200 for ${path}, got ${failure}`,
+  );
 }

@@ -1,3 +1,4 @@
+/** Tests the static file server of the web UI. */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { createServer, request, type IncomingHttpHeaders, type Server } from "node:http";
 import { tmpdir } from "node:os";
@@ -27,15 +28,15 @@ afterAll(() => {
   server.closeAllConnections();
 });
 
-interface Answer {
+interface TestResponse {
   readonly status: number | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
 
-/** Not fetch, which would tidy the path up first. */
-function ask(path: string, options: { method?: string; headers?: Record<string, string> } = {}) {
-  return new Promise<Answer>((resolve, reject) => {
+/** Sends a request with node:http, because fetch would normalize the path. */
+function send(path: string, options: { method?: string; headers?: Record<string, string> } = {}) {
+  return new Promise<TestResponse>((resolve, reject) => {
     const sent = request({ host: "127.0.0.1", port, path, ...options }, (response) => {
       let body = "";
       response.on("data", (chunk: Buffer) => (body += chunk.toString()));
@@ -48,8 +49,8 @@ function ask(path: string, options: { method?: string; headers?: Record<string, 
   });
 }
 
-test("the page is asked for again each time, and allows itself nothing foreign", async () => {
-  const { status, headers, body } = await ask("/");
+test("index.html is revalidated on each request and has a same-origin Content Security Policy", async () => {
+  const { status, headers, body } = await send("/");
   expect(status).toBe(200);
   expect(body).toBe("<title>Raftarium</title>");
   expect(headers["content-type"]).toBe("text/html;charset=utf-8");
@@ -58,14 +59,14 @@ test("the page is asked for again each time, and allows itself nothing foreign",
     /^default-src 'self';.*frame-ancestors 'none'/,
   );
   expect(headers["content-security-policy"]).not.toContain("unsafe");
-  const again = await ask("/", { headers: { "if-none-match": headers.etag ?? "" } });
+  const again = await send("/", { headers: { "if-none-match": headers.etag ?? "" } });
   expect(again).toMatchObject({ status: 304, body: "" });
 });
 
-test("other pages may frame a recording or a simulation, and never a real cluster", async () => {
+test("other sites may frame a recording or a simulation, but never a real cluster", async () => {
   const framing = async (path: string) =>
     /frame-ancestors ([^;]+)/.exec(
-      String((await ask(path)).headers["content-security-policy"]),
+      String((await send(path)).headers["content-security-policy"]),
     )?.[1];
   expect(await framing("/?recording=/talk.jsonl.gz&at=3")).toBe("*");
   expect(await framing("/?simulate")).toBe("*");
@@ -80,7 +81,7 @@ test("other pages may frame a recording or a simulation, and never a real cluste
     "/simulate?x",
     "/?lesson=a-write&real",
     "/?lesson=a-write&amp;real",
-    // To a browser this is one parameter, named 'simulate?x'.
+    // A browser parses this as one parameter named 'simulate?x'.
     "/?simulate?x",
     "/?x=?simulate",
     "/??recording=/talk.jsonl",
@@ -89,16 +90,16 @@ test("other pages may frame a recording or a simulation, and never a real cluste
   }
 });
 
-test("what is named after its contents is kept for ever", async () => {
-  const { headers } = await ask("/assets/main-1a2b.js");
+test("assets with a content hash are cached as immutable", async () => {
+  const { headers } = await send("/assets/main-1a2b.js");
   expect(headers["content-type"]).toBe("text/javascript");
   expect(headers["cache-control"]).toContain("immutable");
 });
 
-test("a path of the page's own is the page; a file that isn't there is missing", async () => {
-  expect((await ask("/history?at=1")).body).toBe("<title>Raftarium</title>");
-  expect((await ask("/assets/old-9f.js")).status).toBe(404);
-  expect((await ask("/%E0%A4%A")).status).toBe(404);
+test("a path without an extension serves index.html, and a missing file returns 404", async () => {
+  expect((await send("/history?at=1")).body).toBe("<title>Raftarium</title>");
+  expect((await send("/assets/old-9f.js")).status).toBe(404);
+  expect((await send("/%E0%A4%A")).status).toBe(404);
 });
 
 test.each([
@@ -106,28 +107,28 @@ test.each([
   "/..%2fsecret.txt",
   "/%2e%2e/secret.txt",
   "/assets/..%2f..%2fsecret.txt",
-])("nothing outside is served: %s", async (path) => {
-  const { body } = await ask(path);
+])("path traversal cannot read files outside the build directory: %s", async (path) => {
+  const { body } = await send(path);
   expect(body).not.toContain("secret");
 });
 
-test("who can unpack it gets what was packed", async () => {
+test("a client that accepts gzip receives the precompressed asset", async () => {
   writeFileSync(join(directory, "page/assets/main-1a2b.js.gz"), gzipSync("export {};"));
-  const packed = await ask("/assets/main-1a2b.js", { headers: { "accept-encoding": "gzip" } });
-  expect(packed.headers).toMatchObject({
+  const compressed = await send("/assets/main-1a2b.js", { headers: { "accept-encoding": "gzip" } });
+  expect(compressed.headers).toMatchObject({
     "content-encoding": "gzip",
     "content-type": "text/javascript",
     vary: "Accept-Encoding",
   });
-  expect((await ask("/assets/main-1a2b.js")).body).toBe("export {};");
+  expect((await send("/assets/main-1a2b.js")).body).toBe("export {};");
 });
 
-test("a range that makes no sense harms nobody", async () => {
-  const answer = await ask("/", { headers: { range: "bytes=5-2" } });
-  expect(answer).toMatchObject({ status: 200, body: "<title>Raftarium</title>" });
+test("an invalid Range header is ignored", async () => {
+  const response = await send("/", { headers: { range: "bytes=5-2" } });
+  expect(response).toMatchObject({ status: 200, body: "<title>Raftarium</title>" });
 });
 
-test("only GET and HEAD", async () => {
-  expect((await ask("/", { method: "POST" })).status).toBe(405);
-  expect(await ask("/", { method: "HEAD" })).toMatchObject({ status: 200, body: "" });
+test("the static server accepts only GET and HEAD", async () => {
+  expect((await send("/", { method: "POST" })).status).toBe(405);
+  expect(await send("/", { method: "HEAD" })).toMatchObject({ status: 200, body: "" });
 });

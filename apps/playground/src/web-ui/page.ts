@@ -1,32 +1,32 @@
-/** Serves the built page. */
+/** Serves the built web UI as static files. */
 import { existsSync, readdirSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { join } from "node:path";
 import { parametersOf, shownSource } from "@raftarium/protocol/shown-source";
 import sirv from "sirv";
-import type { Page } from "../gateway.ts";
+import type { WebUi } from "../gateway.ts";
 
-/** Where the page lives in the repository. */
+/** The web UI's directory in the repository. */
 export const WEB = "apps/web";
 
 /**
- * Scripts, styles and everything else from our own origin only; pictures may be the page's own, too.
- * Nobody may frame a real cluster: strangers could lay it under a visitor's clicks. A recording and a
- * simulation have nothing to press that matters, and belong into slides.
+ * Returns the Content Security Policy for a URL. All resources must be same-origin, except for blob
+ * and data images. A real cluster must not be framed, to prevent clickjacking. Recordings and
+ * simulations control nothing, so they may be embedded, for example in slides.
  */
-export function policyFor(url: string): readonly string[] {
-  const isHarmless = shownSource(parametersOf(url)) !== "cluster";
+export function contentSecurityPolicy(url: string): readonly string[] {
+  const mayBeFramed = shownSource(parametersOf(url)) !== "cluster";
   return [
     "default-src 'self'",
     "img-src 'self' blob: data:",
     "object-src 'none'",
     "base-uri 'none'",
     "form-action 'self'",
-    `frame-ancestors ${isHarmless ? "*" : "'none'"}`,
+    `frame-ancestors ${mayBeFramed ? "*" : "'none'"}`,
   ];
 }
 
-/** The typefaces of the page, by family: how their files' names begin. */
+/** The file name prefix of each font family of the web UI. */
 export const FONT_FILES = {
   Newsreader: "newsreader-latin-wght-normal",
   Inter: "inter-latin-wght-normal",
@@ -36,25 +36,25 @@ export const FONT_FILES = {
 function fontsIn(dist: string): Record<string, readonly string[]> {
   const assets = join(dist, "assets");
   const names = existsSync(assets) ? readdirSync(assets) : [];
-  const files = Object.entries(FONT_FILES).map(([family, begin]) => [
+  const files = Object.entries(FONT_FILES).map(([family, prefix]) => [
     family,
-    names.filter((name) => name.startsWith(begin)).map((name) => `/assets/${name}`),
+    names.filter((name) => name.startsWith(prefix)).map((name) => `/assets/${name}`),
   ]);
   return Object.fromEntries(files.filter(([, addresses]) => addresses?.length !== 0));
 }
 
 /** Serves the files in `dist`, and index.html for every path that has no extension. */
-export function staticPage(dist: string): Page {
+export function staticPage(dist: string): WebUi {
   const serve = sirv(dist, {
-    // Looks for the files at each request, since a newer page may replace them.
+    // Look up files at each request, because a rebuild may replace them.
     dev: true,
     etag: true,
     gzip: true,
     single: true,
-    // What can't be decoded is no path of the page's.
+    // Paths with a % never fall back to index.html, since they may not be decodable.
     ignores: /%/,
     setHeaders(response, path) {
-      // Vite names what is in assets/ after its contents: it never changes.
+      // Files in assets/ have a content hash in their name, so they never change.
       if (path.startsWith("/assets/")) {
         response.setHeader("cache-control", "public, max-age=31536000, immutable");
       }
@@ -68,9 +68,12 @@ export function staticPage(dist: string): Page {
         response.writeHead(405).end();
         return;
       }
-      // Parts of files are not needed here, and sirv fails if a range makes no sense.
+      // Ignore range requests: they are not needed, and sirv fails on an invalid range.
       delete request.headers.range;
-      response.setHeader("content-security-policy", policyFor(request.url ?? "").join("; "));
+      response.setHeader(
+        "content-security-policy",
+        contentSecurityPolicy(request.url ?? "").join("; "),
+      );
       serve(request, response, () => notFound(response));
     },
     close: async () => {},
@@ -80,5 +83,5 @@ export function staticPage(dist: string): Page {
 
 export function notFound(response: ServerResponse): void {
   response.writeHead(404, { "content-type": "text/plain; charset=utf-8" });
-  response.end("There is nothing here. The page is at /, if it could be built.\n");
+  response.end("Not found. The web UI is at /, if its build succeeded.\n");
 }

@@ -1,3 +1,4 @@
+/** Tests the staleness check for build output. */
 import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -23,18 +24,18 @@ function write(path: string, atSeconds: number): void {
 
 const stale = () => isStale(root, join(root, "app/dist/main.js"), ["app"]);
 
-test("newer than all that it was built from: fresh", () => {
+test("a build that is newer than all its sources is not stale", () => {
   expect(stale()).toBe(false);
 });
 
-test("tests, dependencies and built things make nothing stale", () => {
+test("changes to tests, node_modules and dist do not make a build stale", () => {
   write("app/src/main.test.ts", 20);
   write("app/node_modules/dependency/index.js", 20);
   write("app/dist/other.js", 20);
   expect(stale()).toBe(false);
 });
 
-test("a source, however deep, or a dependency's version makes it stale", () => {
+test("a newer source file at any depth, or a newer lock file, makes a build stale", () => {
   write("app/src/a/b/c.css", 20);
   expect(stale()).toBe(true);
   write("app/src/a/b/c.css", 5);
@@ -43,7 +44,7 @@ test("a source, however deep, or a dependency's version makes it stale", () => {
   expect(stale()).toBe(true);
 });
 
-test("what is missing is stale", () => {
+test("a missing build is stale", () => {
   rmSync(join(root, "app/dist/main.js"));
   expect(stale()).toBe(true);
 });

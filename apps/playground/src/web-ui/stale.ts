@@ -1,15 +1,16 @@
+/** Decides whether build output is stale by comparing modification times. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-/** What every built thing depends on besides its sources: the versions of what it imports. */
+/** Every build also depends on the lock file, which pins the versions of its dependencies. */
 const LOCK_FILE = "pnpm-lock.yaml";
 const NOT_SOURCES = new Set(["node_modules", "dist"]);
 
 /**
- * Whether `file` is missing, or older than anything it was built from.
+ * Whether `file` is missing, or older than any of its sources.
  *
  * @param root the repository's root directory.
- * @param sources directories, relative to it. Tests and built things in them don't count.
+ * @param sources directories relative to `root`. Tests and build output in them are ignored.
  */
 export function isStale(root: string, file: string, sources: readonly string[]): boolean {
   const builtMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
