@@ -4,8 +4,8 @@ import { CommanderError } from "commander";
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { parseAttachOptions } from "./attached/options.ts";
 import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
-import { isWildcard } from "./http/page-address.ts";
-import type { AssetsFactory } from "./parts.ts";
+import { isWildcard } from "./http/url.ts";
+import type { AssetsFactory } from "./assets.ts";
 import { startPlayground } from "./playground.ts";
 
 /** Forces an exit, so that shutdown never takes more than 3 s. */

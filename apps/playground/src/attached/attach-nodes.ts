@@ -12,11 +12,11 @@ import { createMemberChanges } from "../local/member-changes.ts";
 import type { MergeOptions } from "../observations/merge.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { AttachOptions } from "../base/options.ts";
-import type { NodeSet } from "../local/own-nodes.ts";
+import type { NodeSet } from "../local/local-nodes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 import { AttachedProcesses } from "./attached-processes.ts";
 import { UserLogin } from "./user-login.ts";
-import { NodeMonitor } from "./watching.ts";
+import { NodeMonitor } from "./node-monitor.ts";
 
 /**
  * Merge settings for remote nodes. The window is longer because TCP retransmits after 200 ms or

@@ -9,7 +9,7 @@ import {
 } from "@raftarium/checker";
 import { withoutKeys, type ClientHistory } from "./client-history.ts";
 import { sleep } from "../base/clock.ts";
-import { notesOf, formatStaleReads } from "./history-words.ts";
+import { notesOf, formatStaleReads } from "./history-notes.ts";
 import type { WebUi } from "../gateway.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 

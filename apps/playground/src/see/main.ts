@@ -6,8 +6,8 @@ keepCompiled();
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const [{ see }, { builtPage }, { staticPage }] = await Promise.all([
   import("./see.ts"),
-  import("../web-ui/build-page.ts"),
-  import("../web-ui/page.ts"),
+  import("../web-ui/build.ts"),
+  import("../web-ui/static-server.ts"),
 ]);
 const report = (text: string): void => void process.stderr.write(`${text}\n`);
 process.exit(

@@ -17,9 +17,9 @@ import {
 import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
 import { CommanderError } from "commander";
 import type { WebUi } from "../gateway.ts";
-import { createOutputBuffer } from "./kept-output.ts";
+import { createOutputBuffer } from "./output-buffer.ts";
 import { parseOptions, type SeeOptions } from "./options.ts";
-import { UnreadableError, createDecoder, readFilesInto, readInput } from "./reading.ts";
+import { UnreadableError, createDecoder, readFilesInto, readInput } from "./input.ts";
 import { serve, type Output, type SeeServer } from "./server.ts";
 import { formatTable } from "./table.ts";
 

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { checkOrigin } from "../http/origin-guard.ts";
 import { listenOnLocalhost } from "../http/localhost.ts";
 import type { WebUi } from "../gateway.ts";
-import type { OutputBuffer } from "./kept-output.ts";
+import type { OutputBuffer } from "./output-buffer.ts";
 
 /** One input: a file path, or the buffered standard input. */
 export type Output = string | OutputBuffer;

@@ -3,7 +3,7 @@ import type { Operation } from "@raftarium/checker";
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { createClientHistory } from "./client-history.ts";
-import { monitorLinearizability } from "./check.ts";
+import { monitorLinearizability } from "./linearizability.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -2,7 +2,7 @@
 import { listen } from "@raftarium/grpc/testing/servers";
 import { createServer } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
-import { verifyWebUi, type CheckTarget } from "./page-check.ts";
+import { verifyWebUi, type CheckTarget } from "./readiness.ts";
 
 /** Starts a server that serves the given files by path. */
 async function serve(files: Readonly<Record<string, string>>): Promise<CheckTarget> {

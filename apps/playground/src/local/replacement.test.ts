@@ -5,7 +5,7 @@ import { createFold, type ClusterView, type ObservationBody } from "@raftarium/o
 import { committed, configured, health, observer, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import type { NodeLink } from "../cluster/node-link.ts";
-import { RETRY_MS, replaceLostNodes } from "./replacing.ts";
+import { RETRY_MS, replaceLostNodes } from "./replacement.ts";
 
 type Exclusion = Extract<ObservationBody, { kind: "excluded" }>["exclusion"];
 

@@ -5,8 +5,8 @@ import { createCluster } from "../cluster/cluster.ts";
 import type { StoredMember } from "./members-file.ts";
 import { createMembership } from "./membership.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { Assets, StartOptions } from "../parts.ts";
-import { replaceLostNodes } from "./replacing.ts";
+import type { Assets, StartOptions } from "../assets.ts";
+import { replaceLostNodes } from "./replacement.ts";
 import type { Backend } from "../services.ts";
 
 const nowMs = () => performance.now();

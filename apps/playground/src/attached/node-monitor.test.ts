@@ -5,7 +5,7 @@ import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/ob
 import { bind } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AttachedProcesses } from "./attached-processes.ts";
-import { NodeMonitor, type NodeMonitorOptions } from "./watching.ts";
+import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.ts";
 
 test("the reason for waiting on a node is printed once, not at each probe", async () => {
   const onProbe = vi.fn();

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { staticPage } from "./page.ts";
+import { staticPage } from "./static-server.ts";
 
 let directory = "";
 let server: Server;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { beforeEach, describe, expect, test } from "vitest";
-import { copyCluster, type CopyOptions } from "./copying.ts";
+import { copyCluster, type CopyOptions } from "./copy.ts";
 
 let directory: string;
 beforeEach(() => {

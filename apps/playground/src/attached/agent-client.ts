@@ -8,7 +8,7 @@ import { healths } from "@raftarium/protocol";
 import { readCertificates } from "@raftarium/system/bounded-files";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { unavailable } from "../base/errors.ts";
-import type { ProcessAction } from "./hand-commands.ts";
+import type { ProcessAction } from "./manual-commands.ts";
 
 export interface AgentCredentials {
   readonly agentToken?: string | undefined;

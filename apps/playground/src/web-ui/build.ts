@@ -18,7 +18,7 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { buildDirectory } from "./build-directory.ts";
-import { WEB } from "./page.ts";
+import { WEB } from "./static-server.ts";
 import { isStale } from "./stale.ts";
 
 /** The example programs whose source the web UI displays. */
@@ -28,7 +28,7 @@ const SOURCES = [WEB, "packages", PROGRAMS];
 /** Vite's output directory, as set in apps/web/vite.config.ts. */
 const BUILT = join(WEB, "dist/page");
 const FONTS = "@fontsource-variable";
-const MAIN = fileURLToPath(new URL("./build-page-main.ts", import.meta.url));
+const MAIN = fileURLToPath(new URL("./build-main.ts", import.meta.url));
 
 /**
  * Returns the directory of the built web UI, rebuilding it if stale. If the build fails, reports

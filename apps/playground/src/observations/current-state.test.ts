@@ -3,7 +3,7 @@ import type { ObservationBody } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
 import { createFeed } from "@raftarium/words";
 import { expect, test } from "vitest";
-import { stateAsObservations } from "./present-state.ts";
+import { stateAsObservations } from "./current-state.ts";
 
 test("a late subscriber's event feed summarizes the state of all nodes in one line", () => {
   const feed = createFeed();

@@ -2,7 +2,7 @@
  * The child process that `build.ts` starts to build the web UI. Its arguments are the repository
  * root and the output directory.
  */
-import { renderPage } from "./build-page.ts";
+import { renderPage } from "./build.ts";
 
 const [root = "", outDir = ""] = process.argv.slice(2);
 try {

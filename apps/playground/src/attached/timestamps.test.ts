@@ -4,7 +4,7 @@ import type { Observation } from "@raftarium/observer";
 import { message } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { NodeClock } from "./node-clock.ts";
-import { toLocalTime } from "./stamps.ts";
+import { toLocalTime } from "./timestamps.ts";
 
 const arbitraryStep = fc.record({
   passesUs: fc.integer({ min: 1, max: 200_000 }),

@@ -2,7 +2,7 @@
 import { createServer, type IncomingHttpHeaders } from "node:http";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { rejectCrossSite } from "./dev-page.ts";
+import { rejectCrossSite } from "./dev-server.ts";
 
 const server = createServer((request, response) => {
   if (!rejectCrossSite(request, response)) response.end("Vite");
