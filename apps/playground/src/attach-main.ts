@@ -4,8 +4,8 @@ import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();
 const root = fileURLToPath(new URL("../../..", import.meta.url));
-const [{ runAttached }, { checkoutParts }] = await Promise.all([
+const [{ runAttached }, { checkoutAssets }] = await Promise.all([
   import("./run.ts"),
   import("./checkout.ts"),
 ]);
-await runAttached(process.argv.slice(2), checkoutParts(root));
+await runAttached(process.argv.slice(2), checkoutAssets(root));

@@ -10,9 +10,9 @@ const root = fileURLToPath(new URL("../../..", import.meta.url));
 // The node processes inherit the compile cache.
 process.env["NODE_COMPILE_CACHE"] = keepCompiled();
 
-const [{ run }, { checkoutParts }, { addBugOption }] = await Promise.all([
+const [{ run }, { checkoutAssets }, { addBugOption }] = await Promise.all([
   import("./run.ts"),
   import("./checkout.ts"),
   import("./local/known-bug.ts"),
 ]);
-await run(process.argv.slice(2), checkoutParts(root), addBugOption);
+await run(process.argv.slice(2), checkoutAssets(root), addBugOption);

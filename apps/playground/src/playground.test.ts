@@ -367,12 +367,12 @@ test("twenty WebSocket subscribers each receive the whole stream", async () => {
   };
   const readers = Array.from({ length: 20 }, read);
   await vi.waitFor(() => {
-    for (const { heard: received } of readers)
+    for (const { received } of readers)
       expect(received[0]?.place?.recordedCount).toBeGreaterThan(0n);
   }, WAIT_OPTIONS);
   await playground.setSpeed({ speed: 0.25 });
   await vi.waitFor(() => {
-    for (const { heard: received } of readers) {
+    for (const { received } of readers) {
       const configured = received.slice(1).flatMap(({ observations }) => observations);
       expect(configured.map(({ body }) => body.case)).toContain("speedChanged");
     }

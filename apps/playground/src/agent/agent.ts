@@ -58,7 +58,9 @@ async function start(options: AgentOptions, program: string): Promise<void> {
 }
 
 function printHealth({ nodeId, health, pid, cause, lastWords }: ProcessView): void {
-  const details = [pid === 0 ? "" : `pid ${pid}`, cause, lastWords].filter((detail) => detail !== "");
+  const details = [pid === 0 ? "" : `pid ${pid}`, cause, lastWords].filter(
+    (detail) => detail !== "",
+  );
   say(process.stdout, `node ${nodeId}: ${[health, ...details].join(", ")}`);
 }
 

@@ -10,8 +10,8 @@ const arbitraryStep = fc.record({
   passesUs: fc.integer({ min: 1, max: 200_000 }),
   does: fc.constantFrom("ping", "send" as const),
   source: fc.constantFrom(1, 2),
-  thereUs: fc.integer({ min: 1, max: 40_000 }),
-  backUs: fc.integer({ min: 1, max: 40_000 }),
+  outboundUs: fc.integer({ min: 1, max: 40_000 }),
+  returnUs: fc.integer({ min: 1, max: 40_000 }),
 });
 
 /** Simulates two hosts whose clocks have different offsets and drift, as seen from a third host. */
@@ -57,7 +57,7 @@ test("after conversion, no message arrives before it was sent and timestamps sta
         const hosts = new SimulatedHosts(shifts);
         const clockOf = (nodeId: number) => hosts.clocks.get(nodeId);
         let nowUs = 100_000;
-        for (const { passesUs, does, source, thereUs: outboundUs, backUs: returnUs } of steps) {
+        for (const { passesUs, does, source, outboundUs, returnUs } of steps) {
           nowUs += passesUs;
           if (does === "ping") {
             hosts.ping(source, nowUs, outboundUs, returnUs);

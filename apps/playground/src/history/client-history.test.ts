@@ -103,7 +103,7 @@ test("serializable reads are counted, and those that are certainly stale are ide
     [null, "2"],
   ]);
   expect([...history.unchecked()]).toEqual([["serializable-read", 6]]);
-  expect(history.foreignKeys()).toEqual([]);
+  expect(history.excludedKeys()).toEqual([]);
   expect(checkLinearizable(history.operations()).verdict).toBe("ok");
 });
 
@@ -119,9 +119,9 @@ test("a serializable read is not stale if the newer write is still in flight", a
 
 test("a key is excluded from the history when a read returns an externally written value", async () => {
   await put("x", "1");
-  await get("x", "of somebody else");
+  await get("x", "external");
   await put("y", "1");
-  expect(history.foreignKeys()).toEqual(["x"]);
+  expect(history.excludedKeys()).toEqual(["x"]);
   expect(history.operations().map(({ action }) => action)).toEqual([
     { kind: "put", key: "y", value: "1" },
   ]);
@@ -133,7 +133,7 @@ test("keys written before a range delete are excluded from the history", async (
   await history.record("deleteRange", range, () => Promise.resolve({}));
   await get("x", null);
   await put("z", "1");
-  expect(history.foreignKeys()).toEqual(["x"]);
+  expect(history.excludedKeys()).toEqual(["x"]);
 });
 
 test("a crash yields a fault band that lasts until the restart, or is open-ended", () => {

@@ -18,7 +18,7 @@ const UNCHECKED_LABELS: Readonly<Record<UncheckedKind, readonly [one: string, ma
 
 /** Returns the notes on a history, each as a phrase without a final period. */
 export function notesOf(clients: ClientHistory): readonly string[] {
-  const excludedKeys = clients.foreignKeys();
+  const excludedKeys = clients.excludedKeys();
   const unchecked = [...clients.unchecked()].map(([kind, count]) => {
     const [one, many] = UNCHECKED_LABELS[kind];
     return `${count} ${count === 1 ? one : many}`;

@@ -94,7 +94,7 @@ export async function checkHistory(clients: ClientHistory) {
   const first = check(operations);
   if (first.verdict !== "illegal") return { history: operations, result: first };
   await sleep(SETTLE_MS);
-  const history = withoutKeys(operations, clients.foreignKeys());
+  const history = withoutKeys(operations, clients.excludedKeys());
   const result = history.length < operations.length ? check(history) : first;
   return { history, result: withDoubts(result, incompletenessReasons(clients)) };
 }

@@ -22,7 +22,7 @@ function setUp() {
     apply(nodeId, health("running", { address: `127.0.0.1:${nodeId}` }));
   }
   apply(1, role("leader", 1, { leaderId: 1 }));
-  const state = { frozen: false, failingCall: "", leaving: 0, nowMs: 1, incarnation: 1 };
+  const state = { frozen: false, failingCall: "", removing: 0, nowMs: 1, incarnation: 1 };
   const [calls, emitted, messages]: [string[], ObservationBody[], string[]] = [[], [], []];
   const listeners: ((view: ClusterView) => void)[] = [];
   const fakeCall = async <T>(call: string, result: T): Promise<T> => {
@@ -47,7 +47,7 @@ function setUp() {
     membership: {
       removeLost: (nodeId) => fakeCall(`remove ${nodeId}`, null),
       addAt: (address) => fakeCall(`add ${address}`, 4),
-      isRemoving: (nodeId) => nodeId === state.leaving,
+      isRemoving: (nodeId) => nodeId === state.removing,
     },
     report: (text) => void messages.push(text),
     nowMs: () => state.nowMs,
@@ -69,7 +69,7 @@ function setUp() {
 }
 
 test("a node that lost its data directory is replaced by a new member at the same address", async () => {
-  const { exclude, notify, asked: calls, emitted, said: messages } = setUp();
+  const { exclude, notify, calls, emitted, messages } = setUp();
   await notify();
   expect(calls).toEqual([]);
   exclude(2);
@@ -87,7 +87,7 @@ test("a node that lost its data directory is replaced by a new member at the sam
 });
 
 test("a node is replaced only if it currently reports a lost directory and the change can commit", async () => {
-  const { state, exclude, notify, asked: calls, apply } = setUp();
+  const { state, exclude, notify, calls, apply } = setUp();
   exclude(3, "elsewhere");
   await notify();
   exclude(2);
@@ -95,9 +95,9 @@ test("a node is replaced only if it currently reports a lost directory and the c
   state.incarnation = 2;
   await notify();
   state.incarnation = 1;
-  state.leaving = 2;
+  state.removing = 2;
   await notify();
-  state.leaving = 0;
+  state.removing = 0;
   state.frozen = true;
   await notify();
   state.frozen = false;
@@ -110,7 +110,7 @@ test("a node is replaced only if it currently reports a lost directory and the c
 });
 
 test("a failed replacement is reported once, and later resumes at the step that failed", async () => {
-  const { state, exclude, notify, asked: calls, said: messages } = setUp();
+  const { state, exclude, notify, calls, messages } = setUp();
   exclude(2);
   state.failingCall = "remove 2";
   for (let count = 0; count < 3; count += 1) await notify();
@@ -132,7 +132,7 @@ test("a failed replacement is reported once, and later resumes at the step that 
 });
 
 test("when a majority lost its data, no node is replaced and recovery advice is printed once", async () => {
-  const { exclude, apply, notify, asked: calls, said: messages, emitted } = setUp();
+  const { exclude, apply, notify, calls, messages, emitted } = setUp();
   apply(1, configured([1, 2, 3], {}, 1, true));
   apply(1, role("follower", 1));
   exclude(2);

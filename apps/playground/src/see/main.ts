@@ -4,7 +4,7 @@ import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
-const [{ see }, { builtPage }, { staticPage }] = await Promise.all([
+const [{ see }, { ensureWebUiBuilt }, { staticPage }] = await Promise.all([
   import("./see.ts"),
   import("../web-ui/build.ts"),
   import("../web-ui/static-server.ts"),
@@ -12,7 +12,7 @@ const [{ see }, { builtPage }, { staticPage }] = await Promise.all([
 const report = (text: string): void => void process.stderr.write(`${text}\n`);
 process.exit(
   await see(process.argv.slice(2), {
-    page: async () => staticPage(await builtPage(root, null, report)),
+    page: async () => staticPage(await ensureWebUiBuilt(root, null, report)),
     helpers: fileURLToPath(new URL("../../helpers", import.meta.url)),
   }),
 );
