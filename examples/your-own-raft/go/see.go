@@ -1,4 +1,4 @@
-package raft // yours. It prints what a node does: go test -v ./... | npx raftarium see
+package raft // Use your own package. Logs the events of one Raft node. Usage: go test -v ./... | npx raftarium see
 
 import (
 	"encoding/json"
@@ -14,14 +14,14 @@ type See struct {
 	log              []any
 }
 
-// NewSee: at each start of a node. peers: how many nodes there are if they are called 0, 1, 2...; else their names.
+// NewSee must be called at each start of a node. peers is the node names, or their count if they are 0, 1, 2...
 func NewSee(node, peers any) *See {
 	s := &See{node: node, life: rand.Int()}
 	s.print("start", map[string]any{"peers": peers})
 	return s
 }
 
-// State: before each mu.Unlock(). commit: how many entries are committed; first: the index of log[0], from 1.
+// State must be called before each mu.Unlock(). commit counts the committed entries; first is the 1-based index of log[0].
 func (s *See) State(role, term, vote, commit any, first int, log any) {
 	state := map[string]any{"role": fmt.Sprint(role), "term": term, "vote": vote, "commit": commit, "first": first}
 	last, now, from := fmt.Sprint(state), make([]any, first), first
@@ -31,7 +31,7 @@ func (s *See) State(role, term, vote, commit any, first int, log any) {
 	for from < min(len(now), len(s.log)) && reflect.DeepEqual(now[from], s.log[from]) {
 		from++
 	}
-	if from < max(len(now), len(s.log)) { // from here on, the log is another
+	if from < max(len(now), len(s.log)) { // print only the log suffix that changed
 		state["from"], state["log"] = from, now[from:]
 	} else if last == s.last {
 		return

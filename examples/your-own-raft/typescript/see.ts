@@ -1,19 +1,21 @@
-/** Prints what one node of your Raft does: node my-test.ts | npx raftarium see */
+/** Logs the events of one Raft node. Usage: node my-test.ts | npx raftarium see */
 export type See = ReturnType<typeof createSee>;
 type Name = string | number;
 
 export interface Seen {
   readonly role: string;
   readonly term: number;
-  /** null: for nobody. */
+  /** The candidate voted for in this term, or null if there is none. */
   readonly vote: Name | null;
-  /** How many entries are committed. */
+  /** The number of committed entries. */
   readonly commit: number;
 }
 
 const clockUs = () => Math.round((performance.timeOrigin + performance.now()) * 1000);
 
-/** At each start of a node. `peers`: how many there are if they are called 0, 1, 2...; else their names. */
+/**
+ * Call at each start of a node. `peers` is the node names, or their count if they are 0, 1, 2...
+ */
 export function createSee(node: Name, peers: number | readonly Name[], nowUs = clockUs) {
   const life = Math.random();
   let last = "";
@@ -23,7 +25,7 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
   };
   print("start", { peers });
   return {
-    /** After whatever may change something: handlers, timers, replies. `first`: the index of log[0], from 1. */
+    /** Call after each handler, timer and reply. `first` is the 1-based index of log[0]. */
     state(state: Seen, log: readonly object[], first = 1) {
       const now = [...Array<string>(first), ...log.map((entry) => JSON.stringify(entry))];
       let from = first;
@@ -32,7 +34,7 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
       const text = JSON.stringify([state, first]);
       if (isSame && text === last) return;
       [last, known] = [text, now];
-      // From this index on, the log is another.
+      // Only the log suffix that changed is printed.
       print("state", { ...state, first, ...(!isSame && { from, log: log.slice(from - first) }) });
     },
     sent: (to: Name, message: object) => print("send", { to, message }),

@@ -99,7 +99,7 @@ test("with --data-dir, what was written is there after a SIGKILL and a new start
 
   const other = run(process.execPath, [main, "--port=0", "--nodes=5", "--data-dir", directory]);
   expect(await other.ended).toBe(1);
-  expect(other.output()).toContain("expected --nodes 3, as it was written with, got 5");
+  expect(other.output()).toContain("expected --nodes 3, which it was created with, got 5");
 });
 
 test("a port that is taken, for the page or for a node, is named with what to do", async () => {
@@ -107,7 +107,7 @@ test("a port that is taken, for the page or for a node, is named with what to do
   const server = createServer().listen(taken, "127.0.0.1");
   await once(server, "listening");
   for (const [wanted, purpose] of [
-    [taken, "the page"],
+    [taken, "the web UI"],
     [taken - 1, "node 1"],
   ] as const) {
     const playground = run(process.execPath, [main, `--port=${wanted}`]);
@@ -115,9 +115,9 @@ test("a port that is taken, for the page or for a node, is named with what to do
     expect(playground.output()).toBe(
       `cannot listen on 127.0.0.1:${taken} for ${purpose}: expected a free port, but another ` +
         "program listens there; " +
-        (purpose === "the page"
+        (purpose === "the web UI"
           ? "choose another with --port\n"
-          : "end that program, or choose other ports with --port\n"),
+          : "stop that program, or choose other ports with --port\n"),
     );
   }
   await new Promise((resolve) => void server.close(resolve));

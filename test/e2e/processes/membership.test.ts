@@ -119,7 +119,7 @@ test("a wiped node comes back as a new member, with what the others know", async
 test("what would end the cluster is refused with a sentence", async () => {
   const playground = await start("--nodes", "1");
   expect(await refused(change(playground, "RemoveNode", { nodeId: "1" }))).toContain(
-    "cannot remove node 1: expected another voter to go on without it, but it is the only one",
+    "cannot remove node 1: expected another voter to remain, but it is the only one",
   );
   expect(await refused(change(playground, "WipeNode", { nodeId: "1" }))).toContain(
     "cannot wipe node 1: expected another voter",
@@ -136,7 +136,7 @@ test("what would end the cluster is refused with a sentence", async () => {
   )?.id;
   await playground.call("CrashNode", { nodeId: follower });
   expect(await refused(change(playground, "RemoveNode", { nodeId: other }))).toMatch(
-    /cannot remove node \d: expected a majority of the voters that are left \(\d and \d\) to run, but only 1 of 2 do/,
+    /cannot remove node \d: expected a majority of the remaining voters \(\d and \d\) to be running, found 1 of 2/,
   );
   await playground.call("Freeze");
   expect(await refused(change(playground, "AddNode"))).toContain("it is frozen; thaw it first");
@@ -294,8 +294,8 @@ async function expectReplaced(playground: Playground, { address }: NodeStatus): 
   await eventually("the playground to have said so", () => {
     const said = playground.running.output();
     const lines = [
-      "Node 2 takes no part: its data directory was lost",
-      "Node 4 took the place of node 2",
+      "Node 2 is fenced because its data directory was lost",
+      "Node 4 replaced node 2",
     ];
     return lines.every((line) => said.includes(line));
   });

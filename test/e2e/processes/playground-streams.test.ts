@@ -26,7 +26,7 @@ test("the page's history knows of what others wrote at a node's own port", async
   expect(await playground.get("mine")).toBe("1");
   const page = await (await fetch(`${playground.url}/history.html`)).text();
   expect(page).toContain("<h1>Linearizable</h1>");
-  expect(page).toContain("keys left out, because others wrote them: theirs<");
+  expect(page).toContain("keys excluded because of external writes: theirs<");
 });
 
 test("clients that stay: a watch goes on at another node, a lock outlives no holder who is paused", async () => {
@@ -51,7 +51,7 @@ test("clients that stay: a watch goes on at another node, a lock outlives no hol
   await told("leases-changed", '"leases":[]');
   await client("holder", "LEAVE");
   await client("reader", "LEAVE");
-  await expect(client("reader", "PAUSE")).rejects.toThrow("expected one that watches");
+  await expect(client("reader", "PAUSE")).rejects.toThrow("expected a watch or lock client");
 });
 
 test("a broken promise is reported: a majority forgot what it had acknowledged", async () => {

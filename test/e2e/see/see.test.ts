@@ -39,7 +39,7 @@ test("--check passes everything on, and its exit code says whether a promise bro
 test("a file that is not text is refused, though it has no end", async () => {
   expect(await see("", "--check", "/dev/zero")).toMatchObject({
     code: 64,
-    err: "cannot read /dev/zero: expected a text file, got other bytes\n",
+    err: "cannot read /dev/zero: expected a text file, got binary data\n",
   });
 });
 
