@@ -27,8 +27,7 @@ export type Cluster = ReturnType<typeof createCluster>;
 export function createCluster(options: ClusterOptions) {
   const { nodes, stream, buggy, attached } = options;
   const supervisor = attached?.processes(onChange) ?? createSupervisor({ onChange });
-  // A node that detects a pause sends a full view and waits for its settings, so send them on every
-  // view.
+  // After a pause, a node sends a full view and waits for its settings.
   const connections = createConnections(supervisor, stream, sendSettings, attached?.linkOptionsOf);
   const settings = createSettings(supervisor, connections, options);
   for (const spec of nodes) supervisor.add(spec);

@@ -29,7 +29,7 @@ const STEP_DOWN_MS_MAX = 1_000;
 export type Membership = ReturnType<typeof createMembership>;
 
 export function createMembership(options: MembershipOptions) {
-  const { cluster, stream, directory, specOf } = options;
+  const { cluster, stream, directory } = options;
   const shutdown = new AbortController();
   const checks = createMembershipChecks(cluster, stream);
   const changes = createMemberChanges(cluster, shutdown.signal);
@@ -44,30 +44,9 @@ export function createMembership(options: MembershipOptions) {
   const removing = new Set<number>();
   const enqueue = createSerialQueue();
 
-  /**
-   * Adds and starts a learner, at `preferredAddress` if no member has it. Joins run one at a time,
-   * because each allocates an id and an address.
-   */
+  /** Joins run one at a time, because each allocates an id and an address. */
   const join = (operation: string, preferredAddress?: string): Promise<number> =>
-    enqueue(async () => {
-      const address = await directory.freeAddress(preferredAddress).catch((error: unknown) => {
-        throw unavailable(`cannot ${operation}: ${(error as Error).message}`);
-      });
-      const nodeId = await changes.add(operation, address);
-      directory.add(nodeId, address);
-      cluster.add(specOf({ id: nodeId, address }));
-      try {
-        await cluster.restart(nodeId);
-      } catch (error) {
-        // If the node is running, only its settings timed out, and they will be resent. Otherwise
-        // undo the join.
-        if (cluster.process(nodeId).health !== "running") {
-          await removeMember(options, changes, operation, nodeId).catch(() => {});
-          throw error;
-        }
-      }
-      return nodeId;
-    });
+    enqueue(() => startLearner(options, changes, operation, preferredAddress));
 
   async function checkAndRemove(
     operation: string,
@@ -139,6 +118,33 @@ export function createMembership(options: MembershipOptions) {
     },
     close: () => shutdown.abort(),
   };
+}
+
+/** Adds and starts a learner, at `preferredAddress` if no member has it. Returns its id. */
+async function startLearner(
+  options: MembershipOptions,
+  changes: MemberChanges,
+  operation: string,
+  preferredAddress?: string,
+): Promise<number> {
+  const { cluster, directory, specOf } = options;
+  const address = await directory.freeAddress(preferredAddress).catch((error: unknown) => {
+    throw unavailable(`cannot ${operation}: ${(error as Error).message}`);
+  });
+  const nodeId = await changes.add(operation, address);
+  directory.add(nodeId, address);
+  cluster.add(specOf({ id: nodeId, address }));
+  try {
+    await cluster.restart(nodeId);
+  } catch (error) {
+    // If the node is running, only its settings timed out, and they will be resent. Otherwise
+    // undo the join.
+    if (cluster.process(nodeId).health !== "running") {
+      await removeMember(options, changes, operation, nodeId).catch(() => {});
+      throw error;
+    }
+  }
+  return nodeId;
 }
 
 /**
