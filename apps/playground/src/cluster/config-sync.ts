@@ -3,6 +3,7 @@
  * sends the latest settings. At most one RPC per node is in flight, and requests made meanwhile are
  * coalesced into the next one.
  */
+
 export interface ConfigSyncOptions<Link> {
   /**
    * Returns the connection to a node, or undefined if the node is not running and needs no
