@@ -1,4 +1,4 @@
-# Node 1 of a cluster of three on this machine: pnpm raft-node --config config/node1.yaml
+# Node 1 of a local three-node cluster: pnpm raft-node --config config/node1.yaml
 cluster: demo
 id: 1
 listen: 127.0.0.1:7101

@@ -1,4 +1,4 @@
-# Node 2 of a cluster of three on this machine: pnpm raft-node --config config/node2.yaml
+# Node 2 of a local three-node cluster: pnpm raft-node --config config/node2.yaml
 cluster: demo
 id: 2
 listen: 127.0.0.1:7102

@@ -1,4 +1,4 @@
-# Node 3 of a cluster of three on this machine: pnpm raft-node --config config/node3.yaml
+# Node 3 of a local three-node cluster: pnpm raft-node --config config/node3.yaml
 cluster: demo
 id: 3
 listen: 127.0.0.1:7103

@@ -1,4 +1,4 @@
-# A playground, and beside it a cluster of three nodes: docs/package.md, Containers.
+# A playground and a separate three-node cluster. See Containers in docs/package.md.
 name: raftarium
 
 services:

@@ -1,13 +1,13 @@
-# A million seeds of the simulator, in a hundred parts: packages/simulator/README.md, Many machines.
+# Runs one million simulator seeds in 100 shards. See packages/simulator/README.md.
 apiVersion: batch/v1
 kind: Job
 metadata: { name: raftarium-simulation }
 spec:
   completionMode: Indexed
-  # As many as the parts below.
+  # Must equal the number of shards in the --shard flag below.
   completions: 100
   parallelism: 100
-  # A part that found something (1) or was told nonsense (64) would do so again: it fails, the others go on.
+  # A violation (exit code 1) or a usage error (64) would recur, so that shard fails without a retry.
   backoffLimitPerIndex: 3
   podFailurePolicy:
     rules:
@@ -21,7 +21,7 @@ spec:
       containers:
         - name: simulate
           image: raftarium
-          # Parts count from 1, the Job's indexes from 0.
+          # Shards are numbered from 1, but the Job's completion indexes start at 0.
           command:
             - sh
             - -c

@@ -1,13 +1,13 @@
 /**
- * Writes and reads a key of the cluster that runs on this machine, or of the one at the addresses
- * that are given: `node client.js 127.0.0.1:7101,127.0.0.1:7102`.
+ * Writes and reads a key, in the local cluster or at the given addresses: `node client.js
+ * 127.0.0.1:7101,127.0.0.1:7102`.
  */
 import { bytesOf, connectNodes, openSession, textOf } from "raftarium/client";
 
 const addresses = process.argv[2] ?? "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103";
 const { client, close } = connectNodes(addresses.split(","));
 
-// In a session a write that had to be sent twice is carried out once.
+// A session deduplicates retries, so each write is applied exactly once.
 const opened = await openSession(client);
 if (opened.outcome !== "ok") throw new Error(opened.message);
 const session = opened.value;

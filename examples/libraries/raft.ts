@@ -1,6 +1,6 @@
 /**
- * Three cores in one program: they elect a leader and agree on a command. The core decides; disk,
- * network and clock are ours, and here they are two arrays and a loop.
+ * Runs three Raft cores in one process. They elect a leader and commit a command. The core does no
+ * I/O, so this program supplies the disk, network and clock with a queue and a loop.
  */
 import { createRaft, type Input, type Raft, type RaftOptions } from "raftarium/raft";
 
@@ -14,7 +14,7 @@ const optionsOf = (id: number): RaftOptions => ({
     snapshot: null,
     entries: [],
   },
-  // Node 1 loses its patience first.
+  // Node 1 has the shortest election timeout.
   random: { integer: (min, max) => Math.min(min + id - 1, max) },
   electionTicksMin: 10,
   electionTicksMax: 20,
@@ -36,11 +36,11 @@ const optionsOf = (id: number): RaftOptions => ({
 const cores = new Map<number, Raft>(voters.map((id) => [id, createRaft(optionsOf(id))]));
 const inputs: { id: number; input: Input }[] = [];
 
-/** Does what a core wants done. What it needs to hear of it comes back as an input. */
+/** Passes an input to a core and performs its effects. Their results are queued as new inputs. */
 function step(id: number, input: Input): void {
   for (const effect of cores.get(id)?.step(input) ?? []) {
     if (effect.kind === "persist") {
-      // Nothing is written here, so whoever ends this program has lost a disk.
+      // A real host would fsync here. This example acknowledges the write without storing anything.
       inputs.push({ id, input: { kind: "persisted", ticket: effect.ticket } });
     } else if (effect.kind === "send") {
       const { to, message } = effect;
@@ -75,6 +75,6 @@ console.log(`node ${id} leads term ${term}`);
 const data = new TextEncoder().encode("hello");
 step(id, { kind: "propose", proposals: [{ id: 1, data }] });
 settle();
-// The followers hear with the next heartbeat that it is committed.
+// The followers learn the new commit index from the next heartbeat.
 for (let tick = 0; tick < 3; tick += 1) step(id, { kind: "tick" });
 settle();

@@ -1,24 +1,24 @@
 /**
- * A store of one's own, simulated and checked: a register with a copy. Writes go to the first and
- * are copied later, reads go to either. Each seed is another run; the checker says whether what the
- * clients were answered has an explanation.
+ * Simulates and checks a custom store: a register with one replica. Writes go to the primary and
+ * are replicated asynchronously, and reads go to either copy. Each seed gives a different run, and
+ * the checker decides whether its history is linearizable.
  */
 import { checkLinearizable, type Operation } from "raftarium/checker";
 import { createChance, Timeline } from "raftarium/simulator";
 
 function run(seed: number): readonly Operation[] {
   const time = new Timeline();
-  const chance = createChance(seed);
+  const rng = createChance(seed);
   const history: Operation[] = [];
   const registers: (string | null)[] = [null, null];
-  /** Some messages are overtaken by others. */
-  const send = (arrive: () => void): void => time.after(chance.integer(100, 2_000), arrive);
+  /** Delivers a message after a random delay, so messages can be reordered. */
+  const send = (arrive: () => void): void => time.after(rng.integer(100, 2_000), arrive);
 
   function write(client: number, value: string): void {
     const call = time.nowUs();
     send(() => {
       registers[0] = value;
-      // Here is the mistake: the client is answered before the copy has it.
+      // This is the bug: the write is acknowledged without waiting for the replica.
       send(() => void (registers[1] = value));
       send(() => {
         const action = { kind: "put", key: "x", value } as const;
@@ -30,7 +30,7 @@ function run(seed: number): readonly Operation[] {
   function read(client: number): void {
     const call = time.nowUs();
     send(() => {
-      const value = registers[chance.integer(0, 1)] ?? null;
+      const value = registers[rng.integer(0, 1)] ?? null;
       send(() => {
         const action = { kind: "get", key: "x", value } as const;
         history.push({ client, action, call, return: time.nowUs(), outcome: "ok" });
@@ -40,10 +40,10 @@ function run(seed: number): readonly Operation[] {
 
   for (let count = 1; count <= 10; count += 1) {
     time.after(count * 3_000, () => write(1, String(count)));
-    time.after(count * 3_000 + chance.integer(0, 3_000), () => read(2));
+    time.after(count * 3_000 + rng.integer(0, 3_000), () => read(2));
   }
   while (time.step(1_000_000)) {
-    // One event after the other, until none is left.
+    // Process events until none is left.
   }
   return history;
 }

@@ -1,5 +1,5 @@
-// A leader among your own processes: start this in two terminals.
-// When the one that leads ends, the other one leads.
+// Leader election among your own processes. Start this in two terminals:
+// when the leader exits, the other process takes over.
 package main
 
 import (
@@ -28,21 +28,21 @@ func main() {
 	}
 }
 
-// lead waits for its turn, and says why it is over.
+// lead campaigns for leadership, holds it, and returns the reason why it ended.
 func lead(ctx context.Context, client *clientv3.Client) error {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(10))
 	if err != nil {
 		return err
 	}
 	defer session.Close()
-	log.Print("waits to lead")
+	log.Print("campaigning")
 	err = concurrency.NewElection(session, "boss").Campaign(ctx, fmt.Sprint("process ", os.Getpid()))
 	for err == nil {
-		log.Print("leads")
+		log.Print("leading")
 		select {
 		case <-time.After(time.Second):
 		case <-session.Done():
-			err = fmt.Errorf("the lease is lost: another may lead")
+			err = fmt.Errorf("the lease expired: another process may be the leader")
 		case <-ctx.Done():
 			err = ctx.Err()
 		}

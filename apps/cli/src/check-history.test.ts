@@ -1,3 +1,4 @@
+/** Tests the verdicts, output formats and input errors of `raft-client check-history`. */
 import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +11,7 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "raftarium-history-"));
 });
 
-/** Runs the command on standard input; `options` come after the file. */
+/** Runs `check-history` with `input` on standard input and any further `options`. */
 async function check(
   input: string | Uint8Array,
   ...options: string[]
@@ -37,20 +38,20 @@ const stale = lines(
 );
 
 describe("verdicts", () => {
-  test("0: Ok", async () => {
+  test("a linearizable history prints Ok and exits with 0", async () => {
     const { exitCode, output, complaints } = await check(good);
     expect({ exitCode, complaints }).toEqual({ exitCode: 0, complaints: "" });
     expect(output).toMatch(/^Ok: some order explains all 2 operations\.\n2 operations /);
   });
 
-  test("1: Illegal, with the smallest window and why", async () => {
+  test("a stale read prints Illegal with the minimal window and exits with 1", async () => {
     const { exitCode, output } = await check(stale);
     expect(exitCode).toBe(1);
     const [first = "", , , ...window] = output.split("\n");
     expect(first).toBe('Illegal: x = "1" was read after it had been overwritten.');
     expect(window).toEqual([
-      "These 3 operations are not linearizable, and none of them can be left out " +
-        "(a write stays while its value is seen):",
+      "These 3 operations are not linearizable, and none of them can be removed " +
+        "(a write is kept if its value was read):",
       "line  client  call  return  operation",
       '1     1       10    20      put x = "1"',
       '3     2       30    40      put x = "2"',
@@ -59,7 +60,7 @@ describe("verdicts", () => {
     ]);
   });
 
-  test("1: in JSON", async () => {
+  test("--output json reports the reason and the window of an illegal history", async () => {
     const { exitCode, output } = await check(stale, "--output", "json");
     expect(exitCode).toBe(1);
     expect(JSON.parse(output)).toMatchObject({
@@ -79,16 +80,16 @@ describe("verdicts", () => {
     });
   });
 
-  test("2: Unknown, never a pass, when time runs out", async () => {
+  test("a check that times out prints Unknown and exits with 2", async () => {
     const many = Array.from({ length: 2000 }, (_, at) => put(1, `${at}`, at * 2, at * 2 + 1));
     const { exitCode, output } = await check(lines(...many), "--timeout", "1ms");
     expect(exitCode).toBe(2);
     expect(output).toMatch(/^Unknown: no order was found for 2000 operations on x/);
-    // A bare number is seconds.
+    // A timeout without a unit is in seconds.
     expect((await check(lines(...many), "--timeout", "60")).exitCode).toBe(0);
   });
 
-  test("from a file; times that no double holds are shown from the first", async () => {
+  test("timestamps too large for a double are shown relative to the first one", async () => {
     const file = join(directory, "history.ndjson");
     await writeFile(file, stale.replaceAll(/"(call|return)":/g, '"$1":179544960000000000'));
     const { exitCode, output } = await run(["check-history", file]);
@@ -97,7 +98,7 @@ describe("verdicts", () => {
     expect(output).toContain("(times are relative to the earliest, 17954496000000000010)");
   });
 
-  test("what could steer the terminal is shown as an escape", async () => {
+  test("terminal control characters in a history are printed as escapes", async () => {
     const { output } = await check(stale.replaceAll('"x"', '"\\u001b[2J\\u202e"'));
     expect(output).toContain("\\u{1b}[2J\\u{202e}");
     expect(output).not.toContain("\u001B");
@@ -110,17 +111,17 @@ const space = gzipSync(Buffer.alloc(16 * 1024 * 1024), { level: 1 });
 test.each([
   ["gzip", gzipSync(good)],
   ["UTF-16", Buffer.from(`\uFEFF${good}`, "utf16le")],
-  ["UTF-8 with a mark and Windows' line ends", `\uFEFF${good.replaceAll("\n", "\r\n")}`],
-])("%s is read", async (_what, input) => {
+  ["UTF-8 with a byte order mark and CRLF line endings", `\uFEFF${good.replaceAll("\n", "\r\n")}`],
+])("a history encoded as %s is accepted", async (_what, input) => {
   const { exitCode, output } = await check(input);
   expect(exitCode).toBe(0);
   expect(output).toContain("all 2 operations");
 });
 
-describe("what is said of the history besides", () => {
+describe("doubt and note records", () => {
   const doubt = { doubt: "two writes may be missing" };
 
-  test("2: with a doubt, what has no explanation is Unknown, whatever the time", async () => {
+  test("a non-linearizable history that is marked as incomplete prints Unknown and exits with 2", async () => {
     const { exitCode, output } = await check(stale + lines(doubt));
     expect(exitCode).toBe(2);
     const [first] = output.split("\n");
@@ -129,11 +130,11 @@ describe("what is said of the history besides", () => {
     );
   });
 
-  test("0: what has an explanation is Ok all the same", async () => {
+  test("a linearizable history that is marked as incomplete exits with 0", async () => {
     expect((await check(good + lines(doubt))).exitCode).toBe(0);
   });
 
-  test("notes are listed, and change no verdict", async () => {
+  test("notes in a history are printed and do not change the verdict", async () => {
     const noted = stale + lines({ note: "keys left out: y" });
     const { exitCode, output } = await check(noted);
     expect(exitCode).toBe(1);
@@ -144,7 +145,7 @@ describe("what is said of the history besides", () => {
 });
 
 describe("--html", () => {
-  test("draws it, with the same exit code", async () => {
+  test("--html writes a report and keeps the exit code", async () => {
     const picture = join(directory, "history.html");
     const { exitCode, output } = await check(stale, "--html", picture);
     expect(exitCode).toBe(1);
@@ -152,7 +153,7 @@ describe("--html", () => {
     expect(await readFile(picture, "utf8")).toMatch(/^<!doctype html>[^]*Not linearizable/);
   });
 
-  test("faults are bands, and change no verdict", async () => {
+  test("--html draws fault records as bands, and they do not change the verdict", async () => {
     const picture = join(directory, "faults.html");
     const fault = { fault: "cut off", nodes: [1, 2], from: 15, until: 25 };
     expect((await check(good + lines(fault), "--html", picture)).exitCode).toBe(0);
@@ -160,15 +161,15 @@ describe("--html", () => {
     expect(await readFile(picture, "utf8")).toContain(band);
   });
 
-  test("64: where nothing can be written", async () => {
+  test("--html exits with 64 if the report cannot be written", async () => {
     const { exitCode, complaints } = await check(good, "--html", join(directory, "no", "such"));
     expect(exitCode).toBe(64);
     expect(complaints).toMatch(/^error: cannot write .*such: ENOENT/);
   });
 });
 
-describe("64: input that makes no sense", () => {
-  test("names line and reason", async () => {
+describe("invalid input", () => {
+  test("an invalid operation is reported with its line number and exits with 64", async () => {
     expect(await check(`${good}{"client":1}\n`)).toEqual({
       exitCode: 64,
       output: "",
@@ -176,13 +177,13 @@ describe("64: input that makes no sense", () => {
     });
   });
 
-  test("of a fault, too", async () => {
+  test("an invalid fault record is reported with its line number and exits with 64", async () => {
     const { exitCode, complaints } = await check(`${good}{"fault":"cut","from":2,"until":1}\n`);
     expect(exitCode).toBe(64);
     expect(complaints).toBe('error: line 3: expected "until" at or after "from", got 1 before 2\n');
   });
 
-  test("in JSON, too", async () => {
+  test("--output json reports a parse error with its line number", async () => {
     const { exitCode, output } = await check(`${good}nonsense\n`, "--output", "json");
     expect(exitCode).toBe(64);
     expect(JSON.parse(output)).toEqual({
@@ -191,7 +192,7 @@ describe("64: input that makes no sense", () => {
     });
   });
 
-  test("bytes that are no text", async () => {
+  test("a history with invalid UTF-8 exits with 64", async () => {
     const bytes = Buffer.concat([Buffer.from(good), Buffer.from([0xff, 0x0a])]);
     const { exitCode, complaints } = await check(bytes);
     expect(exitCode).toBe(64);
@@ -206,13 +207,13 @@ describe("64: input that makes no sense", () => {
       "line 1: expected at least one operation",
     ],
     [
-      "a page that says 404",
+      "an HTML error page",
       "<!DOCTYPE html>\n<title>Not found",
       "line 1: expected operations, got HTML",
     ],
-    ["a download that broke off", good.slice(0, -20), "line 2: expected one JSON object, got"],
+    ["a truncated download", good.slice(0, -20), "line 2: expected one JSON object, got"],
     [
-      "a list",
+      "a JSON array",
       `[${good.trim().replace("\n", ",")}]`,
       "line 1: expected one operation a line, got a list",
     ],
@@ -221,14 +222,18 @@ describe("64: input that makes no sense", () => {
       good.replace("}\n", "},\n"),
       "line 1: expected one JSON object, got",
     ],
-    // Of members in a row one file is made.
+    // Concatenated gzip members decompress to a single file.
     [
-      "an archive of next to nothing, without end",
+      "gzip data that exceeds the size limit when decompressed",
       Buffer.concat(Array.from({ length: 9 }, () => space)),
       "line 1: expected at most 128 MiB of text, got more",
     ],
-    ["half of an archive", gzipSync(good).subarray(0, 60), "line 1: cannot unpack the gzip data"],
-  ])("%s", async (_what, input, reason) => {
+    [
+      "truncated gzip data",
+      gzipSync(good).subarray(0, 60),
+      "line 1: cannot decompress the gzip data",
+    ],
+  ])("check-history rejects %s with exit code 64", async (_what, input, reason) => {
     const { exitCode, complaints } = await check(input);
     expect({ exitCode, complaints }).toEqual({
       exitCode: 64,
@@ -236,14 +241,16 @@ describe("64: input that makes no sense", () => {
     });
   });
 
-  test("what was cut off within a line is called so", async () => {
+  test("the error suggests truncation only if the file ends within a line", async () => {
     expect((await check(good.slice(0, -20))).complaints).toContain(
-      "the file ends there: is it cut",
+      "the file ends within this line, so it may be truncated",
     );
-    expect((await check(`${good}nonsense\n`)).complaints).not.toContain("the file ends there");
+    expect((await check(`${good}nonsense\n`)).complaints).not.toContain(
+      "the file ends within this line",
+    );
   });
 
-  test("a file that is not there, and no file at all", async () => {
+  test("a missing file or a missing file argument exits with 64", async () => {
     const { exitCode, complaints } = await run(["check-history", join(directory, "none")]);
     expect(exitCode).toBe(64);
     expect(complaints).toMatch(/^error: cannot read .*none: ENOENT/);

@@ -1,4 +1,4 @@
-/** Where nodes and playground are, as people type it. */
+/** Default addresses, and parsers for the `--endpoints` and `--playground` flags. */
 import { InvalidArgumentError } from "commander";
 
 export const DEFAULT_ENDPOINTS: readonly string[] = [7101, 7102, 7103, 7104, 7105].map(
@@ -6,12 +6,15 @@ export const DEFAULT_ENDPOINTS: readonly string[] = [7101, 7102, 7103, 7104, 710
 );
 export const DEFAULT_PLAYGROUND = "http://localhost:7100";
 
-/** `host:port,host:port`, each with or without `http://` or `https://`. */
+/**
+ * Parses a comma-separated list of `host:port`, each with an optional `http://` or `https://`
+ * prefix.
+ */
 export function parseEndpoints(text: string): readonly string[] {
   const endpoints = text.split(",").map((part) => part.trim().replace(/\/$/, ""));
   for (const endpoint of endpoints) {
     const hasForm = /^(https?:\/\/)?(\[[0-9a-fA-F:.]+\]|[^\s:/?#@]+):\d{1,5}$/.test(endpoint);
-    // The URL parser checks that the host and the port can exist.
+    // The URL parser validates the host and the port range.
     if (!hasForm || !URL.canParse(endpoint.replace(/^(https?:\/\/)?/, "http://"))) {
       throw new InvalidArgumentError(`expected host:port,host:port…, got '${endpoint}'`);
     }

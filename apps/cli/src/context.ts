@@ -1,4 +1,4 @@
-/** What every command has at hand: its options, its connections, and ways to report. */
+/** The context passed to every command: global options, connections and output helpers. */
 import type {
   DescMessage,
   DescMethodUnary,
@@ -20,7 +20,7 @@ import { authenticationOf, type Authentication } from "./user.ts";
 export interface GlobalOptions {
   readonly endpoints: readonly string[];
   readonly user?: Credentials | undefined;
-  /** Takes the place of `user`. */
+  /** If set, this token is sent instead of logging in as `user`. */
   readonly authJwtToken?: string | undefined;
   readonly cacert?: string | undefined;
   readonly cert?: string | undefined;
@@ -30,20 +30,23 @@ export interface GlobalOptions {
   readonly timeout: Timeout;
 }
 
-/** Where nodes are, and as whom they are asked. */
+/** The endpoints of a cluster and the credentials for connecting to it. */
 export interface NodeAccess extends Pick<GlobalOptions, "endpoints" | "cacert" | "cert" | "key"> {
   readonly authenticate: () => Promise<Authentication>;
-  /** null: calls end by themselves only. */
+  /** Cancels requests in flight. Null if they must not be canceled. */
   readonly signal: AbortSignal | null;
 }
 
-/** Long enough for a cluster that is just starting, short enough for one that isn't there. */
+/**
+ * The connect timeout: long enough for a cluster that is starting, but short enough to fail fast if
+ * none is running.
+ */
 const CONNECT_MS = 2000;
 
-/** One run of one command. */
+/** The context of a single command invocation. */
 export type Context = ReturnType<typeof createContext>;
 
-/** Runs a command with the program's own options; what it returns becomes the exit code. */
+/** Runs a command with the global options, and uses its result as the exit code. */
 export type Run = (act: (context: Context) => Promise<number>) => Promise<void>;
 
 export function createContext(io: Io, options: GlobalOptions) {
@@ -51,7 +54,7 @@ export function createContext(io: Io, options: GlobalOptions) {
   const line = (text: string): void => io.write(`${printed(text, { isTTY: io.terminal })}\n`);
   const asJson = options.output === "json";
   const authenticate = authenticationOf(options, io);
-  // Reading `io.signal` takes over Ctrl-C, so it is read only when a call begins.
+  // Reading `io.signal` installs a SIGINT handler, so it is read only when a request begins.
   const limits = async () => ({
     ...(await authenticate()),
     timeoutMs: options.timeout.callMs,
@@ -68,20 +71,23 @@ export function createContext(io: Io, options: GlobalOptions) {
       );
       const hints = [
         message.includes("ECONNREFUSED") &&
-          "Nothing listens there. Does it run? --endpoints and --playground say where.",
+          "The connection was refused. Check that the cluster is running, and check --endpoints or --playground.",
         code === "permission denied" &&
           !message.startsWith("etcdserver") &&
-          "A playground that was started with --listen wants the whole address it printed.",
+          "A playground started with --listen requires a token. Pass the full URL that it printed to --playground.",
         message === NO_TOKEN && "Auth is enabled. Name a user with --user.",
         outcome === "unknown" &&
-          "It may have taken effect, or may yet. Look at the state before you try again.",
+          "It may have taken effect, or may still do so. Check the state before you retry.",
       ];
       for (const hint of hints) if (hint !== false) io.complain(hint);
     }
     return EXIT[outcome];
   }
 
-  /** Prints the value of an outcome in either form, or why there is none; a text of null: nothing. */
+  /**
+   * Prints a response as text or JSON, or prints the failure. Prints nothing if `toText` returns
+   * null.
+   */
   function report<Value>(
     outcome: Outcome<Value>,
     toText: (value: Value) => string | null,
@@ -96,7 +102,10 @@ export function createContext(io: Io, options: GlobalOptions) {
     return EXIT.ok;
   }
 
-  /** @param place other nodes than those of the command line, or calls that Ctrl-C doesn't end */
+  /**
+   * Connects to the cluster, runs `act` and closes the connection.
+   * @param access overrides the endpoints, credentials and abort signal of the command line
+   */
   const withNodes = <Result>(
     act: (client: RaftClient) => Promise<Result>,
     place: NodeAccess = { ...options, authenticate, signal: io.signal },
@@ -110,18 +119,18 @@ export function createContext(io: Io, options: GlobalOptions) {
     failure,
     withNodes,
     authenticate,
-    /** For mistakes that only show when the command runs. */
+    /** Reports a usage error that is detected only while the command runs. */
     usage: (text: string): ExitCode => {
       io.complain(`error: ${text}`);
       return EXIT.usage;
     },
-    /** Asks nodes, and reports the answer. */
+    /** Sends a request to the cluster and prints the response. */
     askNodes: async <Value>(
       ask: (client: RaftClient) => Promise<Outcome<Value>>,
       toText: (value: Value) => string | null,
       toJson: (value: Value) => object,
     ): Promise<ExitCode> => report(await withNodes(ask), toText, toJson),
-    /** The same with one call of the playground. */
+    /** Sends a request to the playground, without retries, and prints the response. */
     askPlayground: async <I extends DescMessage, O extends DescMessage>(
       method: DescMethodUnary<I, O>,
       request: MessageInitShape<I>,
@@ -136,7 +145,7 @@ export function createContext(io: Io, options: GlobalOptions) {
   };
 }
 
-/** undefined: nothing was said of certificates. */
+/** Returns the TLS files, or undefined if no certificate option was given. */
 function tlsOf({ cacert, cert, key }: Pick<NodeAccess, "cacert" | "cert" | "key">) {
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   return isSecure ? { trustedCaFile: cacert, certFile: cert, keyFile: key } : undefined;

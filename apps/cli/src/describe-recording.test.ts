@@ -1,3 +1,4 @@
+/** Tests `raft-client recording FILE`. */
 import { health, intentTo, killed, observed, role, type Said } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
@@ -13,7 +14,7 @@ const recording = recorded(
   [1, killed],
 );
 
-test("a recording is described in words, with seconds since it began", async () => {
+test("the recording command prints each event with the seconds since the start", async () => {
   const { exitCode, output } = await run(["recording", "-"], { input: recording });
   expect(exitCode).toBe(EXIT.ok);
   expect(output).toMatch(/^ +1\.5 {2}Node 1 leads term 3/m);
@@ -22,7 +23,7 @@ test("a recording is described in words, with seconds since it began", async () 
   expect(JSON.parse(json.output.trim().split("\n").at(-1) ?? "")).toMatchObject({ seconds: 3 });
 });
 
-test("what a recording holds can't steer the terminal, and keeps its place", async () => {
+test("the recording command escapes control characters and isolates right-to-left text", async () => {
   const put = (key: string, value: string): Said => {
     const asked = { requestId: key, description: `${key}=${value}`, write: true } as const;
     return [1, { kind: "request-started", ...asked, intent: intentTo(key, value) }];
@@ -33,7 +34,7 @@ test("what a recording holds can't steer the terminal, and keeps its place", asy
   expect(output).toContain("to put \u2068שלום\u2069 = 123\n");
 });
 
-test("what is no recording is refused with a sentence", async () => {
+test("the recording command exits with 64 if the file is missing or is not a recording", async () => {
   const { exitCode, complaints } = await run(["recording", "-"], { input: "Dear diary" });
   expect(exitCode).toBe(EXIT.usage);
   expect(complaints).toContain(

@@ -1,4 +1,4 @@
-/** `recording FILE`: what happened in a recording, in words, oldest first. */
+/** Implements `recording FILE`, which prints the events of a recording, oldest first. */
 import { TooLongError } from "@raftarium/system/bounded-files";
 import { createFold } from "@raftarium/observer";
 import { createFeed, wordsText, type FeedLine } from "@raftarium/words";
@@ -6,7 +6,9 @@ import { RecordingError, openRecording, type SavedRecording } from "@raftarium/r
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Context } from "./context.ts";
 
-/** All that happened, in words; of packed chunks their summaries have it. */
+/**
+ * Returns all events except heartbeats. The events of compressed chunks come from their summaries.
+ */
 function linesOf({ chunks, start, observations }: SavedRecording): readonly FeedLine[] {
   const feed = createFeed(Infinity);
   const folding = createFold(start);
@@ -18,7 +20,7 @@ function linesOf({ chunks, start, observations }: SavedRecording): readonly Feed
   return [...older, ...feed.lines().toReversed()].filter(({ tone }) => tone !== "heartbeat");
 }
 
-/** `file`: - is standard input. */
+/** Prints the recording in `file` (`-` for standard input). */
 export async function describeRecording(context: Context, file: string): Promise<ExitCode> {
   try {
     const bytes = await context.io.readBytes(file);

@@ -1,11 +1,11 @@
-/** What a shell script learns from the exit code. Documented in the README. */
+/** The exit codes of `raft-client`. They are documented in the README. */
 export const EXIT = {
   ok: 0,
-  /** Definitely not done. */
+  /** The request failed and will never take effect. */
   failed: 1,
-  /** It may have taken effect, or may yet: look before you try again. */
+  /** The request may have taken effect, or may still do so. Check the state before retrying. */
   unknown: 2,
-  /** The command line makes no sense (as in sysexits). */
+  /** The command line is invalid (`EX_USAGE` in sysexits.h). */
   usage: 64,
 } as const;
 

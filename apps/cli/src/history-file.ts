@@ -1,4 +1,6 @@
-/** A history as files and downloads bring it: compressed, in UTF-16, cut off, or something else. */
+/**
+ * Decodes a history file (gzip, UTF-8 or UTF-16) and diagnoses truncated files and wrong formats.
+ */
 import { gunzipSync } from "node:zlib";
 import { linesOf } from "@raftarium/bytes";
 import { HistoryError, parseHistory, parseJepsen, type ParsedHistory } from "@raftarium/checker";
@@ -12,7 +14,7 @@ import { isGzip } from "@raftarium/recording/gzip";
 
 const EXPECTED = "expected at least one operation, got";
 
-/** @throws HistoryError naming the first line that makes no sense, and why. */
+/** @throws HistoryError with the number of the first invalid line and the reason. */
 export function readHistory(bytes: Uint8Array): ParsedHistory {
   const text = textOf(unpacked(bytes));
   if (!/\S/.test(text)) throw new HistoryError(1, `${EXPECTED} an empty file`);
@@ -29,7 +31,7 @@ function unpacked(bytes: Uint8Array): Uint8Array {
     if ((error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE") {
       throw new HistoryError(1, TOO_LARGE);
     }
-    throw new HistoryError(1, `cannot unpack the gzip data: ${(error as Error).message}`);
+    throw new HistoryError(1, `cannot decompress the gzip data: ${(error as Error).message}`);
   }
 }
 
@@ -58,6 +60,9 @@ function parse(text: string): ParsedHistory {
     let count = 0;
     for (const _line of linesOf(text)) count += 1;
     if (error.line !== count) throw error;
-    throw new HistoryError(error.line, `${error.reason}; the file ends there: is it cut off?`);
+    throw new HistoryError(
+      error.line,
+      `${error.reason}; the file ends within this line, so it may be truncated`,
+    );
   }
 }

@@ -1,4 +1,4 @@
-/** What nodes answer, for people and as JSON. */
+/** Formats the responses of the KV service as text and as JSON. */
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { KV } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";

@@ -1,4 +1,4 @@
-/** raft-client: the command-line client. `pnpm raft-client --help` */
+/** The entry point of `raft-client`, the command-line client. */
 import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();

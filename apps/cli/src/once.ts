@@ -1,12 +1,21 @@
-/** `--once`: a write in a session of its own. */
+/**
+ * Implements `--once`, which sends a write in its own client session so that it is applied exactly
+ * once.
+ */
 import { openSession, type Outcome, type RaftClient } from "@raftarium/client";
 
 export interface OnceOption {
-  /** In a session: sent again until its outcome is known, and carried out once. */
+  /**
+   * If true, the write is retried until its outcome is known, and the session deduplicates the
+   * retries.
+   */
   readonly once?: boolean;
 }
 
-/** A session that can't be closed ends by itself: not worth waiting for. */
+/**
+ * Closing the session has a short timeout, because the cluster eventually evicts an unclosed
+ * session.
+ */
 const CLOSE_TIMEOUT_MS = 1000;
 
 export function writing<Value>(
@@ -16,7 +25,7 @@ export function writing<Value>(
   return async (client) => {
     if (!once) return write(client);
     const opened = await openSession(client);
-    // Whatever became of the session: the write itself was not sent.
+    // Even if the outcome of opening the session is unknown, the write itself was not sent.
     if (opened.outcome !== "ok") return { ...opened, outcome: "failed" };
     const outcome = await write(opened.value);
     await opened.value.close({ timeoutMs: CLOSE_TIMEOUT_MS });

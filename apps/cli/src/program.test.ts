@@ -1,3 +1,4 @@
+/** Tests the exit codes, requests and output of `raft-client` against a fake node. */
 import { status as Status } from "@grpc/grpc-js";
 import { describe, expect, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
@@ -6,7 +7,7 @@ import { run } from "./testing/run.ts";
 import { bytes, clientOf, refused, type Kv } from "./testing/serve.ts";
 
 describe("exit codes", () => {
-  test("0: done", async () => {
+  test("a successful put prints OK and exits with 0", async () => {
     const client = await clientOf({
       put: (_call, done) => done(null, { header: { revision: 2n } }),
     });
@@ -17,7 +18,7 @@ describe("exit codes", () => {
     });
   });
 
-  test("1: definitely not done", async () => {
+  test("a put that the node rejects exits with 1", async () => {
     const refusal = refused(Status.INVALID_ARGUMENT, "etcdserver: key is not provided", "failed");
     const client = await clientOf({ put: (_call, done) => done(refusal) });
     const result = await client(["put", "", "pear"]);
@@ -25,7 +26,7 @@ describe("exit codes", () => {
     expect(result.complaints).toContain("invalid argument: etcdserver: key is not provided");
   });
 
-  test("2: the outcome is unknown, and the write is not sent again", async () => {
+  test("a put with an unknown outcome exits with 2 and is not retried", async () => {
     let calls = 0;
     const put: Kv["put"] = (_call, done) => {
       calls += 1;
@@ -38,14 +39,14 @@ describe("exit codes", () => {
     expect(calls).toBe(1);
   });
 
-  test("2: a put that nobody answers in time; 1: such a get, which changes nothing", async () => {
+  test("after a timeout, put exits with 2 and get exits with 1", async () => {
     const client = await clientOf({ put: () => {}, range: () => {} });
     const soon = ["--timeout", "200ms"];
     expect((await client([...soon, "put", "a", "b"])).exitCode).toBe(EXIT.unknown);
     expect((await client([...soon, "get", "a"])).exitCode).toBe(EXIT.failed);
   });
 
-  test("2: a put that is interrupted; 1: a get that is", async () => {
+  test("after Ctrl-C, put exits with 2 and get exits with 1", async () => {
     let interruption = new AbortController();
     const interrupt = (): void => interruption.abort();
     const client = await clientOf({ put: interrupt, range: interrupt });
@@ -57,7 +58,7 @@ describe("exit codes", () => {
     expect(get.exitCode).toBe(EXIT.failed);
   });
 
-  test("1: a message larger than a node can take was never looked at", async () => {
+  test("a put above the node's message size limit exits with 1 and is not retried", async () => {
     const { endpoint } = await clientOf();
     const put = ["--endpoints", `${endpoint},127.0.0.1:1`, "--output", "json", "put", "large"];
     const { exitCode, output } = await run(put, { input: "x".repeat(5_000_000) });
@@ -66,7 +67,7 @@ describe("exit codes", () => {
   });
 
   test.each(["127.0.0.1:99999", "here", "a/b:1", "300.1.1.1:7101"])(
-    "64: %s is no endpoint",
+    "the invalid endpoint %s exits with 64",
     async (endpoint) => {
       const { exitCode, complaints } = await run(["--endpoints", endpoint, "get", "fruit"]);
       expect(exitCode).toBe(EXIT.usage);
@@ -74,7 +75,7 @@ describe("exit codes", () => {
     },
   );
 
-  test("1: nothing listens, and the text says where it looked", async () => {
+  test("a refused connection exits with 1 and names the endpoint", async () => {
     const result = await run(["--endpoints", "127.0.0.1:1", "put", "a", "b"]);
     expect(result.exitCode).toBe(EXIT.failed);
     expect(result.complaints).toMatch(/ECONNREFUSED.*127\.0\.0\.1:1/);
@@ -91,28 +92,31 @@ describe("exit codes", () => {
     [["--timeout", "soon", "get", "a"], "expected a duration such as 500ms or 5s, got soon"],
     [["--endpoints", "nowhere", "get", "a"], "expected host:port,host:port…, got 'nowhere'"],
     [["--output", "xml", "get", "a"], "expected one of text, json, got xml"],
-    [["get", "a", "--limit", "0"], "expected a whole number from 1 up, got 0"],
+    [["get", "a", "--limit", "0"], "expected an integer of at least 1, got 0"],
     [["--action", "add", "--key", "k"], "--action add needs --value"],
     [["--action", "fly", "--key", "k"], "expected one of add, get, delete, got fly"],
     [["txn", "--if", "fruit is pear"], "cannot read the condition 'fruit is pear'"],
     [["txn", "--then", "put fruit"], "cannot read the operation 'put fruit'"],
-    [["crash", "one"], "expected a whole number from 1 up, got one"],
+    [["crash", "one"], "expected an integer of at least 1, got one"],
     [["partition", "1;2"], "expected node ids such as 1,2, got 1;2"],
     [["speed", "7"], "expected a number from 0.001 to 1, got 7"],
-  ])("64: %j makes no sense", async (argv, text) => {
+  ])("the invalid arguments %j exit with 64", async (argv, text) => {
     const result = await run(argv);
     expect(result.exitCode).toBe(EXIT.usage);
     expect(result.complaints).toContain(text);
   });
 
-  test.each([["--help"], ["put", "--help"], ["member", "--help"]])("0: %s", async (...argv) => {
-    const result = await run(argv);
-    expect(result.exitCode).toBe(EXIT.ok);
-    expect(result.output).toContain("Usage: raft-client");
-  });
+  test.each([["--help"], ["put", "--help"], ["member", "--help"]])(
+    "help requested with %s prints the usage and exits with 0",
+    async (...argv) => {
+      const result = await run(argv);
+      expect(result.exitCode).toBe(EXIT.ok);
+      expect(result.output).toContain("Usage: raft-client");
+    },
+  );
 });
 
-describe("what goes out and what is printed", () => {
+describe("requests and output", () => {
   const stored: Kv["range"] = (call, done) => {
     const value = bytes("pear\u001B[31m");
     done(null, {
@@ -122,7 +126,7 @@ describe("what goes out and what is printed", () => {
     });
   };
 
-  test("a value goes out as it is, except to a terminal that it could steer", async () => {
+  test("get prints a value with control characters unchanged to a pipe, and in hexadecimal to a terminal", async () => {
     const client = await clientOf({ range: stored });
     const piped = await client(["get", "fruit"]);
     expect(piped.output).toBe("pear\u001B[31m\n");
@@ -130,7 +134,7 @@ describe("what goes out and what is printed", () => {
     expect(shown.output).toBe(`0x${Buffer.from("pear\u001B[31m").toString("hex")}\n`);
   });
 
-  test("json holds all that is known", async () => {
+  test("get --output json prints the response header and each key's revisions", async () => {
     const client = await clientOf({ range: stored });
     const { output } = await client(["--output", "json", "get", "fruit"]);
     const revisions = { createRevision: 2, modRevision: 5, version: 3 };
@@ -145,16 +149,16 @@ describe("what goes out and what is printed", () => {
     });
   });
 
-  test("json has a failure, too", async () => {
+  test("--output json prints a failure as JSON", async () => {
     const argv = ["--endpoints", "127.0.0.1:1", "--timeout", "20ms", "--output", "json"];
     const { output, exitCode } = await run([...argv, "get", "a"]);
-    // The port refuses, unless time is over before that is known.
+    // The connection is refused, unless the timeout expires first.
     const code = expect.stringMatching(/^(unavailable|deadline exceeded)$/) as string;
     expect(JSON.parse(output)).toMatchObject({ outcome: "failed", code });
     expect(exitCode).toBe(EXIT.failed);
   });
 
-  test("--action add, get and delete do what put, get and del do", async () => {
+  test("--action add, get and delete are equivalent to put, get and del", async () => {
     const asked: unknown[] = [];
     const methods: Partial<Kv> = {
       put: (call, done) => {
@@ -182,7 +186,7 @@ describe("what goes out and what is printed", () => {
     ]);
   });
 
-  test("--raw gives the bytes and nothing else, of one key that there is", async () => {
+  test("get --raw prints only the value's bytes, and fails for a missing key or a range", async () => {
     const value = Uint8Array.of(0, 255, 10, 27);
     const range: Kv["range"] = (call, done) => {
       const kvs = Buffer.from(call.request.key).toString() === "none" ? [] : [{ value }];
@@ -201,7 +205,7 @@ describe("what goes out and what is printed", () => {
     }
   });
 
-  test("put takes its value from standard input", async () => {
+  test("put reads the value from standard input if the argument is omitted", async () => {
     let value: Uint8Array | undefined;
     const put: Kv["put"] = (call, done) => {
       ({ value } = call.request);
@@ -213,7 +217,7 @@ describe("what goes out and what is printed", () => {
     expect(value).toEqual(bytes("from a pipe"));
   });
 
-  test("get --prefix asks for the range of all keys with that prefix", async () => {
+  test("get translates --prefix and a range end into the requested key range", async () => {
     const ranges: unknown[] = [];
     const range: Kv["range"] = ({ request }, done) => {
       ranges.push([
@@ -235,7 +239,7 @@ describe("what goes out and what is printed", () => {
     ]);
   });
 
-  test("txn reads conditions and operations as people write them", async () => {
+  test("txn builds its request from --if, --then and --else", async () => {
     let request: unknown;
     const txn: Kv["txn"] = (call, done) => {
       ({ request } = call);
@@ -259,7 +263,7 @@ describe("what goes out and what is printed", () => {
     });
   });
 
-  test("txn takes etcdctl's text from standard input", async () => {
+  test("txn reads a transaction in etcdctl's format from standard input", async () => {
     let request: unknown;
     const txn: Kv["txn"] = (call, done) => {
       ({ request } = call);
@@ -276,7 +280,7 @@ describe("what goes out and what is printed", () => {
     });
   });
 
-  test("status lists nodes that answer and those that don't", async () => {
+  test("status lists both reachable and unreachable endpoints", async () => {
     const client = await clientOf();
     const result = await run(["--endpoints", `${client.endpoint},127.0.0.1:1`, "status"]);
     expect(result.exitCode).toBe(EXIT.ok);
@@ -289,7 +293,7 @@ describe("what goes out and what is printed", () => {
     expect(nobody.exitCode).toBe(EXIT.failed);
   });
 
-  test("status --watch goes on until it is interrupted", async () => {
+  test("status --watch exits with 0 when it is interrupted", async () => {
     const client = await clientOf();
     const interruption = new AbortController();
     setImmediate(() => interruption.abort());
@@ -298,7 +302,7 @@ describe("what goes out and what is printed", () => {
   });
 });
 
-test("member list, and add, which says where the new node listens, and under which id", async () => {
+test("member list prints the members, and member add sends the new member's address and id", async () => {
   const client = await clientOf();
   const listed = await client(["member", "list"]);
   expect(listed.output).toMatch(/^1 +node-1 +http:\/\/h:1 +voter$/m);
@@ -306,7 +310,7 @@ test("member list, and add, which says where the new node listens, and under whi
   expect(added.output).toMatch(/^6 +new +http:\/\/127.0.0.1:7106 +learner$/m);
 });
 
-test("member voters makes one change, and shows who takes part", async () => {
+test("member voters sets the voters and prints the member list", async () => {
   const client = await clientOf();
   const voters = (ids: string) => client(["member", "voters", ids]);
   expect((await voters("1,2")).output).toMatch(/^1 +node-1 +http:\/\/h:1 +voter$/m);
@@ -317,7 +321,7 @@ test("member voters makes one change, and shows who takes part", async () => {
   expect(await voters("1;2")).toMatchObject({ exitCode: EXIT.usage });
 });
 
-test("move-leader asks the node that leads", async () => {
+test("move-leader transfers leadership, and exits with 1 for an invalid target", async () => {
   const client = await clientOf();
   const move = (nodeId: string) => client(["move-leader", nodeId]);
   expect(await move("2")).toMatchObject({ exitCode: EXIT.ok, output: "Node 2 leads.\n" });

@@ -1,3 +1,4 @@
+/** Tests `raft-client --recording FILE`. */
 import { listen } from "@raftarium/grpc/testing/servers";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -21,18 +22,18 @@ afterAll(() => {
   server.closeAllConnections();
 });
 
-test("--recording saves what the playground recorded, as it is", async () => {
+test("--recording saves the playground's recording byte for byte", async () => {
   const file = join(directory, "talk.jsonl.gz");
   const { exitCode, output } = await run(["--playground", url, "--recording", file]);
   expect([exitCode, output]).toEqual([EXIT.ok, expect.stringContaining(`${file} saved`)]);
   expect([...readFileSync(file)]).toEqual([0x1f, 0x8b, 7]);
 });
 
-test("what can't be saved says what was tried, and why", async () => {
+test("--recording exits with 1 and the cause if the file is unwritable or the playground is down", async () => {
   const file = join(directory, "no/such/place");
   const unwritable = await run(["--playground", url, "--recording", file]);
   expect(unwritable.exitCode).toBe(EXIT.failed);
-  expect(unwritable.complaints).toMatch(/cannot save what http.* recorded in .*ENOENT/);
+  expect(unwritable.complaints).toMatch(/cannot save the recording of http.* to .*ENOENT/);
   server.close();
   server.closeAllConnections();
   const unanswered = await run(["--playground", url, "--recording", file]);

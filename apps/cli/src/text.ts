@@ -1,4 +1,4 @@
-/** Keys and values for people, and options from people. */
+/** Formats keys, values and tables for output, and parses the values of command-line options. */
 import { isUtf8 } from "node:buffer";
 import { isSteering } from "@raftarium/bytes";
 import { InvalidArgumentError } from "commander";
@@ -9,18 +9,23 @@ export function bytesOf(text: string): Uint8Array<ArrayBuffer> {
   return encoder.encode(text);
 }
 
-/** null: not UTF-8. */
+/** Decodes the bytes, or returns null if they are not valid UTF-8. */
 function utf8Of(bytes: Uint8Array): string | null {
   return isUtf8(bytes) ? Buffer.from(bytes).toString() : null;
 }
 
-/** Text as it is; what could steer a terminal, and what is no text, as hexadecimal. */
+/**
+ * Formats bytes as text, or as hexadecimal if they are not UTF-8 or contain terminal control
+ * characters.
+ */
 export function showBytes(bytes: Uint8Array): string {
   const text = utf8Of(bytes);
   return text === null || isSteering(text) ? `0x${Buffer.from(bytes).toString("hex")}` : text;
 }
 
-/** JSON of one line. What could steer a terminal is escaped, which means the same. */
+/**
+ * Serializes a value as one line of JSON, with terminal control characters written as `\u` escapes.
+ */
 export function escapedJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(/[\u007f-\u009f\p{Cf}\u2028\u2029]/gu, (character) =>
     Array.from({ length: character.length }, (_, at) => {
@@ -29,7 +34,7 @@ export function escapedJson(value: unknown): string {
   );
 }
 
-/** `key: "fruit"`, or `keyBase64` for what is no text. */
+/** Returns a JSON field such as `key: "fruit"`, or `keyBase64` if the bytes are not UTF-8. */
 export function jsonOf(name: string, bytes: Uint8Array): Record<string, string> {
   const text = utf8Of(bytes);
   if (text !== null) return { [name]: text };
@@ -38,7 +43,10 @@ export function jsonOf(name: string, bytes: Uint8Array): Record<string, string> 
 
 const UNITS: Readonly<Record<string, number>> = { "": 1, ms: 1, s: 1000, m: 60_000 };
 
-/** `500ms`, `5s`, `1m`; a bare number is milliseconds. */
+/**
+ * Parses a duration such as `500ms`, `5s` or `1m` into milliseconds. The default unit is
+ * milliseconds.
+ */
 export function parseDuration(text: string): number {
   const [, amount = "", unit = ""] = /^(\d+(?:\.\d+)?)(ms|s|m|)$/.exec(text) ?? [];
   const milliseconds = Number(amount) * (UNITS[unit] ?? Number.NaN);
@@ -48,11 +56,14 @@ export function parseDuration(text: string): number {
   return Math.round(milliseconds);
 }
 
-/** A time limit. A bare number is milliseconds for a call, and seconds for a check. */
+/**
+ * The value of `--timeout`. A number without a unit means milliseconds for a request, but seconds
+ * for `check-history`.
+ */
 export interface Timeout {
   readonly callMs: number;
   readonly checkMs: number;
-  /** The number, if it came without a unit. */
+  /** The original text, if it had no unit. */
   readonly bare?: string;
 }
 
@@ -63,12 +74,12 @@ export function parseTimeout(text: string): Timeout {
   return { callMs, checkMs: Math.ceil(bare * 1000), bare: text };
 }
 
-/** A whole number from `min` up. */
+/** Returns a parser for integers of at least `min`. */
 export function parseWhole(min: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value >= min) return value;
-    throw new InvalidArgumentError(`expected a whole number from ${min} up, got ${text}`);
+    throw new InvalidArgumentError(`expected an integer of at least ${min}, got ${text}`);
   };
 }
 
@@ -80,14 +91,16 @@ export function leaseIdOf(text: string): bigint | null {
   return BigInt.asIntN(64, id) === id ? id : null;
 }
 
-/** As etcdctl writes them. */
+/** Parses a hexadecimal lease id as an option value, and throws if it is invalid. */
 export function parseLease(text: string): bigint {
   const id = leaseIdOf(text);
   if (id !== null) return id;
-  throw new InvalidArgumentError(`expected a lease's id such as 32695410dcc0ca06, got ${text}`);
+  throw new InvalidArgumentError(
+    `expected a hexadecimal lease id such as 32695410dcc0ca06, got ${text}`,
+  );
 }
 
-/** `1,2,3`: ids of nodes. */
+/** Parses a comma-separated list of node ids, such as `1,2,3`. */
 export function parseIds(text: string): readonly number[] {
   if (!/^\d+(,\d+)*$/.test(text)) {
     throw new InvalidArgumentError(`expected node ids such as 1,2, got ${text}`);
@@ -113,7 +126,7 @@ export function parseChoice<Choice extends string>(
   };
 }
 
-/** One of these words, for what it stands for. */
+/** Returns a parser that accepts the keys of `values` and returns the corresponding value. */
 export function parseWord<Meaning>(
   meanings: Readonly<Record<string, Meaning>>,
 ): (text: string) => Meaning {
@@ -121,7 +134,7 @@ export function parseWord<Meaning>(
   return (text) => meanings[parse(text)] as Meaning;
 }
 
-/** One text a line, columns as wide as their widest cell. */
+/** Returns the lines of a table in which each column is padded to its widest cell. */
 export function table(
   header: readonly string[],
   rows: readonly (readonly (string | number | bigint)[])[],
@@ -138,7 +151,7 @@ export function table(
   return lines.map(lineOf);
 }
 
-/** Marks that isolate text take no room. */
+/** Returns the display width of a cell. Bidirectional isolate marks have zero width. */
 function widthOf(cell: string): number {
   return cell.replaceAll(/[\u2068\u2069]/g, "").length;
 }

@@ -1,4 +1,6 @@
-/** txn: several operations at one revision, if some conditions hold. */
+/**
+ * Implements `txn`, which applies a list of requests atomically depending on a list of comparisons.
+ */
 import type { TxnResponse } from "@raftarium/protocol/etcd";
 import type { ExitCode } from "./exit-code.ts";
 import { headerJson, keyValueJson, keyValueText } from "./kv-answers.ts";
@@ -43,7 +45,7 @@ async function transactionOf(
     });
   }
   if (interactive)
-    throw new TxnTextError("--interactive asks for what --if, --then and --else say");
+    throw new TxnTextError("--interactive cannot be combined with --if, --then or --else");
   return {
     compare: (conditions ?? []).map(parseCompare),
     success: (steps ?? []).map(parseOperation),

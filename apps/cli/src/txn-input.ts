@@ -1,4 +1,7 @@
-/** A transaction from standard input, as `etcdctl txn` takes it: three parts, each ended by an empty line. */
+/**
+ * Reads a transaction in the format of `etcdctl txn`: three sections, each terminated by an empty
+ * line.
+ */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
 import { parseCompare, parseOperation } from "./txn-text.ts";
@@ -16,14 +19,16 @@ const HEADINGS = [
   "failure requests (get, put, del):",
 ] as const;
 
-/** Lines that are skipped: what etcdctl prints and its manual shows between the requests. */
+/**
+ * Matches the lines to skip: comments, and the prompts that etcdctl prints and its manual shows.
+ */
 const ASIDE = /^(#|compares:$|(success|failure) requests \(.*\):$)/;
 
 /**
- * Reads until the third part has ended, or the input has.
+ * Reads lines until the third section or the input ends.
  *
- * @param prompt is called with what comes next
- * @throws TxnTextError naming the line that makes no sense, as soon as it is read
+ * @param prompt is called with the heading of the next section
+ * @throws TxnSyntaxError as soon as an invalid line is read
  */
 export async function readTransaction(
   lines: AsyncIterable<string>,
@@ -51,8 +56,8 @@ export async function readTransaction(
   }
   if (Object.values(transaction).every((requests) => requests.length === 0)) {
     throw new TxnTextError(
-      "expected conditions, an empty line, what to do if they hold, an empty line, and what to do " +
-        "if not; got nothing (or use --if, --then and --else)",
+      "expected conditions, success requests and failure requests on standard input, separated by " +
+        "empty lines; got nothing (or use --if, --then and --else)",
     );
   }
   return transaction;

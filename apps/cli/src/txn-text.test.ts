@@ -1,3 +1,4 @@
+/** Tests the parser for the conditions and requests of `raft-client txn`. */
 import { describe, expect, test } from "vitest";
 import { readTransaction } from "./txn-input.ts";
 import { parseCompare, parseOperation } from "./txn-text.ts";
@@ -7,7 +8,7 @@ const bytes = (text: string, encoding: BufferEncoding = "utf8"): Uint8Array =>
 
 const latin = (text: string): string => Buffer.from(text).toString("latin1");
 
-/** Key, sign, target and operand of a condition. */
+/** Parses a condition and returns its key, operator, target and operand. */
 function read(text: string): readonly unknown[] {
   const { key, result = 0, target = 0, targetUnion } = parseCompare(text);
   const operand = targetUnion?.value;
@@ -21,7 +22,7 @@ function read(text: string): readonly unknown[] {
 
 describe("conditions", () => {
   test.each([
-    // As etcd's manual has them.
+    // The syntax in etcd's manual.
     ['mod("key1") > "0"', ["key1", ">", "mod", 0n]],
     ['value("user1") = "bad"', ["user1", "=", "value", "bad"]],
     ['c("k") = "0"', ["k", "=", "create", 0n]],
@@ -30,7 +31,7 @@ describe("conditions", () => {
     ['val("k") = "v"', ["k", "=", "value", "v"]],
     ['lease("k") = "1f"', ["k", "=", "lease", 31n]],
     ['lease("k") = "-00000000000001f"', ["k", "=", "lease", -31n]],
-    // As they are typed.
+    // Unquoted operands and edge cases.
     ["value(size) == 5", ["size", "=", "value", "5"]],
     ["create(lock)=0", ["lock", "=", "create", 0n]],
     ["value(my key) = two words", ["my key", "=", "value", "two words"]],
@@ -42,7 +43,7 @@ describe("conditions", () => {
     ['value(inch) = 5"', ["inch", "=", "value", '5"']],
     ["value(a) = ", ["a", "=", "value", ""]],
     ["value(a) = <b>", ["a", "=", "value", "<b>"]],
-  ])("%s", (text, meant) => {
+  ])("the condition %s is parsed", (text, meant) => {
     expect(read(text)).toEqual(meant);
   });
 
@@ -50,17 +51,17 @@ describe("conditions", () => {
     ["fruit is pear", "expected value(KEY), version(KEY)"],
     ["size(a) = 5", "expected value(KEY), version(KEY)"],
     ["value(a = 5", "expected value(KEY), version(KEY)"],
-    ["version(a) >= 3", "got >=; for a whole number N write > N-1"],
+    ["version(a) >= 3", "got >=; for an integer N, write > N-1"],
     ["value(a) <> b", "got <>; write !="],
     ["value(a) === b", "expected =, !=, > or <, got ==="],
-    ["version(a) = x", "expected a whole number, got 'x'"],
-    ["lease(a) = xyz", "expected a whole number in hex, got 'xyz'"],
+    ["version(a) = x", "expected an integer, got 'x'"],
+    ["lease(a) = xyz", "expected a hexadecimal integer, got 'xyz'"],
     ["value(“size”) = 5", "expected straight quotes"],
     ["value(size) = “5”", "expected straight quotes (\" or '), got “5”"],
-    ['value(a) = "b', 'expected a " that closes "b'],
+    ['value(a) = "b', 'expected a closing " in "b'],
     ['value(a) = "b" c', 'expected nothing after "b", got c'],
     [String.raw`value(a) = "\d"`, String.raw`got \d`],
-  ])("%s is refused", (text, reason) => {
+  ])("the invalid condition %s is rejected", (text, reason) => {
     expect(() => parseCompare(text)).toThrow(`cannot read the condition '${text}': `);
     expect(() => parseCompare(text)).toThrow(reason);
   });
@@ -86,11 +87,11 @@ describe("operations", () => {
     ["put a it’s", put("a", latin("it’s"))],
     ["put a '“b”'", put("a", latin("“b”"))],
     ['put a ""', put("a", "")],
-  ])("%s", (text, meant) => {
+  ])("the request %s is parsed", (text, meant) => {
     expect(parseOperation(text)).toMatchObject(meant);
   });
 
-  test("take the options of the commands", () => {
+  test("get and del in a transaction accept the options of the commands", () => {
     expect(parseOperation("get a --prefix --limit=3 --order DESCEND").request).toMatchObject({
       case: "requestRange",
       value: { key: bytes("a"), rangeEnd: bytes("b"), limit: 3n, sortOrder: 2 },
@@ -101,7 +102,7 @@ describe("operations", () => {
     });
   });
 
-  test("a key may look like an option", () => {
+  test("a key that looks like an option is taken literally", () => {
     expect(parseOperation("get --x --prefix").request).toMatchObject({
       value: { key: bytes("--x"), rangeEnd: bytes("--y") },
     });
@@ -115,14 +116,14 @@ describe("operations", () => {
     ["put a --prefix", "unknown option '--prefix'"],
     ["put a", "expected put KEY VALUE"],
     ["put a b c", "too many arguments"],
-    ['put a "b', 'expected a " that closes "b'],
-    ["put a 'it's'", "expected a blank after 'it', got s"],
-    ["put a b --lease=mine", "expected a lease's id"],
-    ["put a b --lease=8000000000000000", "expected a lease's id"],
-    ["get a --limit x", "expected a whole number from 1 up, got x"],
+    ['put a "b', 'expected a closing " in "b'],
+    ["put a 'it's'", "expected a space after 'it', got s"],
+    ["put a b --lease=mine", "expected a hexadecimal lease id"],
+    ["put a b --lease=8000000000000000", "expected a hexadecimal lease id"],
+    ["get a --limit x", "expected an integer of at least 1, got x"],
     ["pet a", "unknown command 'pet'"],
     ["", "expected put, get or del"],
-  ])("%s is refused", (text, reason) => {
+  ])("the invalid request %s is rejected", (text, reason) => {
     expect(() => parseOperation(text)).toThrow(`cannot read the operation '${text}': `);
     expect(() => parseOperation(text)).toThrow(reason);
   });
@@ -137,19 +138,19 @@ describe("from standard input", () => {
     return [compare.length, success.length, failure.length];
   }
 
-  test("three parts, each ended by an empty line or the end", async () => {
+  test("each section of a transaction ends at an empty line or at the end of the input", async () => {
     expect(await counts("value(a) = 1\n\nput a 2\nget a\n\ndel a\n")).toEqual([1, 2, 1]);
     expect(await counts("\nput a 2\n\n\n")).toEqual([0, 1, 0]);
   });
 
-  test("as etcd's manual and etcdctl print it", async () => {
+  test("etcdctl's prompts and comments in a transaction are ignored", async () => {
     const session =
       'compares:\nmod("key1") > "0"\n\nsuccess requests (get, put, del):\nput key1 "x"\n\n' +
       "# failure requests (get, put, delete):\nput key1 created\n\n";
     expect(await counts(session)).toEqual([1, 1, 1]);
   });
 
-  test("nothing is no transaction, and a line that makes no sense ends it", async () => {
+  test("an empty transaction or an invalid line is rejected", async () => {
     await expect(counts("")).rejects.toThrow("got nothing (or use --if, --then and --else)");
     await expect(counts("value(a) = 1\nput a 2\n")).rejects.toThrow("the condition 'put a 2'");
   });

@@ -1,4 +1,7 @@
-/** A transaction as people write it, in etcdctl's own grammar; quotes may be left out. */
+/**
+ * Parses the conditions and requests of a transaction. The grammar is etcdctl's, but quotes are
+ * optional.
+ */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protocol/etcd";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
@@ -12,7 +15,7 @@ type RequestOp = MessageInitShape<typeof RequestOpSchema>;
 
 const { VALUE, VERSION, CREATE, MOD, LEASE } = Compare_CompareTarget;
 
-/** What etcdctl calls each, on the wire. */
+/** Maps etcdctl's name of each compare target to its enum value and protobuf field. */
 const TARGETS = {
   value: [VALUE, "value"],
   val: [VALUE, "value"],
@@ -37,7 +40,9 @@ const CONDITION_EXPECTED =
   "expected value(KEY), version(KEY), create(KEY), mod(KEY) or lease(KEY), then =, !=, > or <, " +
   "then a value or number";
 
-/** `value(fruit) = pear`, `ver("fruit") > "3"`, `create(fruit) = 0`, `mod(fruit) != 7`. */
+/**
+ * Parses a condition such as `value(fruit) = pear`, `ver("fruit") > "3"` or `create(fruit) = 0`.
+ */
 export function parseCompare(text: string): Compare {
   try {
     return compareOf(text.trim());
@@ -53,7 +58,8 @@ function compareOf(text: string): Compare {
   const [target, field] = TARGETS[name as keyof typeof TARGETS];
   const inside = text.slice(head.length);
   const quoted = readQuoted(inside);
-  // A key without quotes may hold brackets: it ends where a comparison follows.
+  // An unquoted key may contain parentheses. It ends at the first `)` that is followed by an
+  // operator.
   const [, raw = ""] = quoted === null ? (/^(.+?)\)\s*[=!<>]/s.exec(inside) ?? []) : [];
   const after = inside.slice(quoted?.end ?? raw.length);
   const [whole, sign = ""] = /^\s*\)\s*([=!<>]=*>?)/.exec(after) ?? [];
@@ -67,8 +73,8 @@ function compareOf(text: string): Compare {
 }
 
 const INSTEAD: Readonly<Record<string, string>> = {
-  ">=": "; for a whole number N write > N-1",
-  "<=": "; for a whole number N write < N+1",
+  ">=": "; for an integer N, write > N-1",
+  "<=": "; for an integer N, write < N+1",
   "<>": "; write !=",
 };
 
@@ -84,34 +90,41 @@ function numberOf(text: string, isHex: boolean): bigint {
   const leaseId = isHex ? leaseIdOf(text) : null;
   if (leaseId !== null) return leaseId;
   if (!isHex && /^-?\d{1,18}$/.test(text)) return BigInt(text);
-  throw new TxnTextError(`expected a whole number${isHex ? " in hex" : ""}, got '${text}'`);
+  throw new TxnTextError(`expected ${isHex ? "a hexadecimal" : "an"} integer, got '${text}'`);
 }
 
-/** `put KEY VALUE`, `get KEY [END]`, `del KEY [END]`, with the options of the same commands. */
+/**
+ * Parses `put KEY VALUE`, `get KEY [END]` or `del KEY [END]`, with the options of the corresponding
+ * command.
+ */
 export function parseOperation(text: string): RequestOp {
   try {
     return operationOf(text);
   } catch (error) {
     if (!(error instanceof TxnTextError || error instanceof CommanderError)) throw error;
-    // Commander begins its messages so, and the sentence goes on here.
+    // Remove commander's prefix, because its message is embedded in a longer one.
     const reason = error.message.replace(/^error: /, "");
     throw new TxnTextError(`cannot read the operation '${text}': ${reason}`);
   }
 }
 
 /**
- * Put before a word that begins with `-` and is no option, so that commander takes it for a value.
+ * A prefix for arguments that begin with `-` but are not options, so that commander treats them as
+ * operands.
  */
 const LITERAL = "\u{100}";
 
-/** With no more words than it needs, each of them is meant: `put a --x`, `get --x --prefix`. */
+/**
+ * Returns true if the request has only its required arguments, which are then taken literally: `put
+ * a --x`, `get --x --prefix`.
+ */
 function isWithoutOptions([verb, ...words]: readonly string[]): boolean {
   if (verb === "put") return words.length === 2 && !/^--(?:prefix|ignore-value)$/.test(words[1]!);
   return words.filter((word) => word !== "--prefix").length === 1;
 }
 
 function operationOf(text: string): RequestOp {
-  // One character a byte: what a key holds need not be text.
+  // Keys may be binary, so tokens pass through commander as Latin-1, one character per byte.
   const read = wordsOf(text);
   const hasNoOptions = isWithoutOptions(read.map(({ bytes }) => Buffer.from(bytes).toString()));
   const words = read.map(({ bytes, isQuoted }) => {

@@ -1,11 +1,12 @@
 /**
- * The words of a transaction, quoted as etcdctl does it: between double quotes a backslash means what
- * it does in Go, between single quotes nothing has a meaning, and a quote within a word is a letter.
+ * Splits a line of a transaction into tokens, with etcdctl's quoting rules. Double quotes support
+ * Go's escape sequences, single quotes are literal, and a quote inside a token is an ordinary
+ * character.
  */
 import { bytesOf } from "./text.ts";
 
 export class TxnTextError extends Error {
-  override readonly name = "TxnTextError";
+  override readonly name = "TxnSyntaxError";
 }
 
 export interface Word {
@@ -20,7 +21,7 @@ export function wordsOf(line: string): readonly Word[] {
     const [plain = ""] = rest.split(/\s/, 1);
     const end = quoted?.end ?? plain.length;
     if (/^\S/.test(rest.slice(end))) {
-      throw new TxnTextError(`expected a blank after ${rest.slice(0, end)}, got ${rest[end]}`);
+      throw new TxnTextError(`expected a space after ${rest.slice(0, end)}, got ${rest[end]}`);
     }
     words.push({ bytes: quoted?.bytes ?? bytesOf(plain), isQuoted: quoted !== null });
     rest = rest.slice(end).trimStart();
@@ -28,7 +29,7 @@ export function wordsOf(line: string): readonly Word[] {
   return words;
 }
 
-/** One value, which may have blanks within it even if it is not quoted. */
+/** Parses a single value, which may contain spaces even if it is unquoted. */
 export function valueOf(text: string): Uint8Array<ArrayBuffer> {
   const trimmed = text.trim();
   const quoted = readQuoted(trimmed);
@@ -39,7 +40,10 @@ export function valueOf(text: string): Uint8Array<ArrayBuffer> {
   );
 }
 
-/** What stands in the quotes at the beginning, and where they end; null: there are none. */
+/**
+ * Returns the contents and end offset of the quoted string at the start of `text`, or null if
+ * `text` does not start with a quote.
+ */
 export function readQuoted(
   text: string,
 ): { readonly bytes: Uint8Array<ArrayBuffer>; readonly end: number } | null {
@@ -50,19 +54,24 @@ export function readQuoted(
   if (whole === undefined) {
     const other = quote === '"' ? "'" : '"';
     throw new TxnTextError(
-      `expected a ${quote} that closes ${text}; a ${quote} that is meant so stands between ${other}`,
+      `expected a closing ${quote} in ${text}; to use a literal ${quote}, enclose it in ${other}`,
     );
   }
   const content = whole.slice(1, -1);
   return { bytes: quote === '"' ? unescape(content) : bytesOf(content), end: whole.length };
 }
 
-/** Word processors, chats and web pages put these in place of what was typed. */
+/**
+ * Rejects typographic quotes and dashes, which word processors, chats and web pages substitute for
+ * ASCII ones.
+ */
 function refuseTypeset(text: string): void {
   const [found] = /^(?:[“”„‟‘’‚‛«»‹›]\S*|[–—]-?[a-z]\S*)/.exec(text) ?? [];
   if (found === undefined) return;
   const wanted = /^[–—]/.test(found) ? "an option with --" : "straight quotes (\" or ')";
-  throw new TxnTextError(`expected ${wanted}, got ${found}; if it is meant so, put it between '`);
+  throw new TxnTextError(
+    `expected ${wanted}, got ${found}; to use it literally, enclose it in single quotes`,
+  );
 }
 
 const ESCAPE = /\\(?:x([\da-fA-F]{2})|([0-3][0-7]{2})|u([\da-fA-F]{4})|U([\da-fA-F]{8})|(.))/gsu;
@@ -94,5 +103,7 @@ function meaningOf([whole, hex, octal, short, long, single = ""]: RegExpExecArra
   const control = CONTROLS[single];
   if (control !== undefined) return bytesOf(control);
   if (single !== "" && !/[\p{L}\p{N}]/u.test(single)) return bytesOf(single);
-  throw new TxnTextError(`expected \\n, \\t, \\", \\\\, \\x00 or the like, got ${whole}`);
+  throw new TxnTextError(
+    `expected an escape sequence such as \\n, \\t, \\", \\\\ or \\x00, got ${whole}`,
+  );
 }

@@ -6,7 +6,10 @@ import type { Io } from "./io.ts";
 
 export type Authentication = Pick<ClientOptions, "user" | "token">;
 
-/** The returned function rejects with a CredentialsError before anything is sent. */
+/**
+ * Returns a function that resolves the credentials once. That function rejects with a
+ * CredentialsError before any request is sent.
+ */
 export function authenticationOf(
   {
     user,

@@ -1,4 +1,7 @@
-/** Builds all that an installed package runs and serves. */
+/**
+ * Builds the contents of the published package: programs, libraries, the web UI and license
+ * notices.
+ */
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderPage } from "@raftarium/app-playground/web-ui/build-page";
@@ -6,7 +9,7 @@ import { buildLibraries } from "./libraries.ts";
 import { noticesOf } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
-/** @param outDir `dist` in the package; what is there is replaced. */
+/** @param outDir the package's `dist` directory. Its previous contents are deleted. */
 export async function buildPackage(root: string, outDir: string): Promise<void> {
   rmSync(outDir, { recursive: true, force: true });
   const [programs, libraries, page] = await Promise.all([

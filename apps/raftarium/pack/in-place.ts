@@ -1,8 +1,11 @@
-/** Builds the package where its package.json is: whoever installs it from git packs this folder. */
+/**
+ * Builds the package inside the repository, for installations from a git URL, which pack the
+ * repository root.
+ */
 import { join, resolve } from "node:path";
 import { buildPackage } from "./build.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 
-// By default `dist`, as package.json has it.
+// The default output directory is `dist`, where package.json expects the files.
 await buildPackage(root, resolve(process.argv[2] ?? join(root, "dist")));

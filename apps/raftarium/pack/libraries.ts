@@ -1,4 +1,4 @@
-/** The package's libraries: JavaScript and types, each with all that it needs. */
+/** Bundles the package's libraries and their type declarations, including all dependencies. */
 import { build, type Metafile } from "esbuild";
 import { buildTypes } from "./types.ts";
 
@@ -6,7 +6,7 @@ const PURE = ["raft", "node", "checker", "simulator"];
 const FOR_NODE = ["client"];
 const sourceOf = (name: string): string => `apps/raftarium/libraries/${name}.ts`;
 
-/** How programs and libraries are bundled alike. */
+/** The esbuild options shared by programs and libraries. */
 export const BUNDLED = {
   bundle: true,
   splitting: true,
@@ -16,11 +16,11 @@ export const BUNDLED = {
   logLevel: "silent",
 } as const;
 
-/** @returns what esbuild knows of the files that went in. */
+/** @returns esbuild's metafiles, which list the bundled input files. */
 export async function buildLibraries(root: string, outDir: string): Promise<Metafile[]> {
   const shared = { ...BUNDLED, absWorkingDir: root, outdir: outDir };
   const [pure, forNode] = await Promise.all([
-    // One code for Node.js and browsers: nothing of either is in it.
+    // These libraries use neither Node.js nor browser APIs, so one build serves both.
     build({ ...shared, entryPoints: PURE.map(sourceOf), platform: "neutral", target: "es2023" }),
     build({ ...shared, entryPoints: FOR_NODE.map(sourceOf), platform: "node", target: "node22" }),
     buildTypes(root, [...PURE, ...FOR_NODE], outDir),

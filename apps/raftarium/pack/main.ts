@@ -1,4 +1,7 @@
-/** `pnpm pack:release --out DIR`: the package, for `npm install DIR/raftarium-VERSION.tgz`. */
+/**
+ * Implements `pnpm pack:release --out DIR`, which builds `DIR/raftarium-VERSION.tgz` for `npm
+ * install`.
+ */
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -12,7 +15,7 @@ const EXIT_USAGE = 64;
 
 const root = resolve(import.meta.dirname, "../../..");
 
-/** Null: help was asked for. */
+/** Returns the output directory, or null if `--help` was given. */
 function readOut(): string | null {
   const { out, help = false } = parseArgs({
     options: { out: { type: "string" }, help: { type: "boolean", short: "h" } },

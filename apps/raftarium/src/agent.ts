@@ -1,4 +1,4 @@
-/** `raftarium agent`, with the node's program that is built already. */
+/** Runs `raftarium agent` with the bundled node program. */
 import { fileURLToPath } from "node:url";
 import { agent } from "@raftarium/app-playground/agent/agent";
 

@@ -1,4 +1,4 @@
-/** `raftarium attach`, with the page that is built already. */
+/** Runs `raftarium attach` with the prebuilt web UI. */
 import { fileURLToPath } from "node:url";
 import { staticPage } from "@raftarium/app-playground/web-ui/page";
 import { runAttached } from "@raftarium/app-playground/run";

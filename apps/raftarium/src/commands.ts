@@ -1,79 +1,81 @@
-/** What `raftarium` can do, in words. */
+/** The list of `raftarium` commands and the top-level help text. */
 export const COMMANDS = [
   {
     name: "start",
-    takes: "[options]",
-    does: "a cluster on this machine and the page that shows it; also without a command",
+    usage: "[options]",
+    description: "Start a local cluster and the web UI (default command)",
   },
   {
     name: "attach",
-    takes: "HOST:PORT",
-    does: "the same page on nodes that run already, on other machines, too",
+    usage: "HOST:PORT",
+    description: "Open the web UI for a running cluster, local or remote",
   },
   {
     name: "agent",
-    takes: "FILE...",
-    does: "starts this machine's nodes, for an attached page to crash and restart",
+    usage: "FILE...",
+    description: "Run this host's nodes so that an attached web UI can crash and restart them",
   },
   {
     name: "node",
-    takes: "--config FILE",
-    does: "one node of a cluster that you put together yourself",
+    usage: "--config FILE",
+    description: "Run a single node",
   },
   {
     name: "restore",
-    takes: "SNAPSHOT --config FILE",
-    does: "a new cluster from a snapshot: once for each of its nodes, before they start",
+    usage: "SNAPSHOT --config FILE",
+    description: "Restore a node of a new cluster from a snapshot, before its first start",
   },
   {
     name: "import",
-    takes: "--from ENDPOINTS",
-    does: "all keys of an etcd, and what changes there, until you switch over",
+    usage: "--from ENDPOINTS",
+    description: "Copy all keys from an etcd cluster, then replicate changes until interrupted",
   },
   {
     name: "init",
-    takes: "[DIR]",
-    does: "write configuration files for three nodes, and say what to do next",
+    usage: "[DIR]",
+    description: "Generate configuration files for a three-node cluster",
   },
   {
     name: "client",
-    takes: "COMMAND",
-    does: "put, get, delete, status, members, and a playground's faults",
+    usage: "COMMAND",
+    description: "Read and write keys, manage members, and inject faults into a playground",
   },
   {
     name: "check-history",
-    takes: "FILE",
-    does: "whether a history of clients is linearizable",
+    usage: "FILE",
+    description: "Check whether a client history is linearizable",
   },
   {
     name: "see",
-    takes: "[FILE...]",
-    does: "what any Raft printed, yours too: which promise broke, and why",
+    usage: "[FILE...]",
+    description: "Check the output of any Raft implementation for invariant violations",
   },
   {
     name: "simulate",
-    takes: "[options]",
-    does: "whole lives of clusters under faults, each from one seed",
+    usage: "[options]",
+    description: "Run deterministic cluster simulations with fault injection",
   },
   {
     name: "completion",
-    takes: "SHELL",
-    does: "a script that completes all this in bash, zsh or fish",
+    usage: "SHELL",
+    description: "Generate a completion script for bash, zsh or fish",
   },
 ] as const;
 
 export type CommandName = (typeof COMMANDS)[number]["name"];
 
 export function helpText(): string {
-  const rows = COMMANDS.map(({ name, takes, does }) => [`${name} ${takes}`, does] as const);
+  const rows = COMMANDS.map(
+    ({ name, usage, description }) => [`${name} ${usage}`, description] as const,
+  );
   const width = Math.max(...rows.map(([left]) => left.length)) + 2;
   return `raftarium: a real Raft cluster that you can see, break and trust
 
 Usage: raftarium [command]
 
-${rows.map(([left, does]) => `  ${left.padEnd(width)}${does}`).join("\n")}
+${rows.map(([left, description]) => `  ${left.padEnd(width)}${description}`).join("\n")}
 
-raftarium COMMAND --help lists the options of a command.
-raftarium --version prints the version.
+Run 'raftarium COMMAND --help' for the options of a command.
+Run 'raftarium --version' to print the version.
 `;
 }

@@ -1,4 +1,7 @@
-/** `raftarium completion SHELL`: all commands, with those of the client and their options. */
+/**
+ * Implements `raftarium completion SHELL`, which covers all commands, including the client's
+ * subcommands and options.
+ */
 import { visible } from "@raftarium/bytes";
 import { Command } from "commander";
 import { processIo } from "@raftarium/app-cli/io";
@@ -12,13 +15,16 @@ import { COMMANDS } from "./commands.ts";
 
 const SHELLS: readonly string[] = ["bash", "zsh", "fish"] satisfies Shell[];
 const EXIT_USAGE = 64;
-const HELP = `raftarium completion SHELL: a script that completes commands and options
+const HELP = `raftarium completion SHELL: generate a shell completion script
 
   source <(raftarium completion bash)        (or zsh)
   raftarium completion fish | source
 `;
 
-/** Those that commander reads; the others' options are few. */
+/**
+ * The commands defined with commander, whose options can be completed. The other commands have few
+ * options.
+ */
 const DETAILED: Readonly<Record<string, () => Command>> = {
   start: createCommand,
   attach: createAttachCommand,
@@ -29,9 +35,9 @@ const DETAILED: Readonly<Record<string, () => Command>> = {
 
 function wholeProgram(): Command {
   const program = new Command("raftarium").helpCommand(false);
-  for (const { name, does } of COMMANDS) {
+  for (const { name, description } of COMMANDS) {
     const command = (DETAILED[name] ?? (() => new Command()))();
-    program.addCommand(command.name(name).description(does));
+    program.addCommand(command.name(name).description(description));
   }
   return program;
 }

@@ -1,3 +1,4 @@
+/** Tests the configuration files that `raftarium init` generates, and its shell quoting. */
 import { execFileSync } from "node:child_process";
 import { parseConfig } from "@raftarium/server/config/load";
 import { expect, test } from "vitest";
@@ -5,7 +6,7 @@ import { fileOf, fileOfHost, quoted } from "./init-words.ts";
 
 const NAMES = ["plain", "$HOME", "${HOME}", "a $(echo b) `echo c`", 'it\'s "here"', "a\\b", "~"];
 
-test.each(NAMES)("in a folder named %s the data are there", (name) => {
+test.each(NAMES)("the generated dataDir is inside the directory named %s", (name) => {
   const surroundings = {
     home: "/users/ann",
     variables: { HOME: "/users/ann" },
@@ -19,18 +20,21 @@ test.each(NAMES)("in a folder named %s the data are there", (name) => {
 test.each([
   { tls: false, hosts: ["pi1", "10.0.0.2", "[fd00::3]"], listen: "[::]:7101" },
   { tls: true, hosts: ["a", "b.example"], listen: "0.0.0.0:7101" },
-])("each of $hosts gets its own node, with a token (TLS: $tls)", ({ tls, hosts, listen }) => {
-  const options = { hosts, tls, port: 7101, control: true, token: "shown-by-who-may-watch" };
-  const files = hosts.map((host) => parseConfig(fileOfHost(host, options), `${host}.yaml`));
-  expect(files.flatMap(({ warnings }) => warnings)).toEqual([]);
-  expect(files.map(({ config }) => config.id)).toEqual(hosts.map((_, at) => at + 1));
-  const { config } = files.at(-1)!;
-  expect(config).toMatchObject({ listen, attach: { token: options.token, control: true } });
-  expect(config.tls?.certFile).toBe(tls ? "b.example.crt" : undefined);
-  expect(config.peers.map(({ address }) => address)).toEqual(hosts.map((host) => `${host}:7101`));
-});
+])(
+  "each of $hosts gets a valid configuration with its own id and the token (TLS: $tls)",
+  ({ tls, hosts, listen }) => {
+    const options = { hosts, tls, port: 7101, control: true, token: "shown-by-who-may-watch" };
+    const files = hosts.map((host) => parseConfig(fileOfHost(host, options), `${host}.yaml`));
+    expect(files.flatMap(({ warnings }) => warnings)).toEqual([]);
+    expect(files.map(({ config }) => config.id)).toEqual(hosts.map((_, at) => at + 1));
+    const { config } = files.at(-1)!;
+    expect(config).toMatchObject({ listen, attach: { token: options.token, control: true } });
+    expect(config.tls?.certFile).toBe(tls ? "b.example.crt" : undefined);
+    expect(config.peers.map(({ address }) => address)).toEqual(hosts.map((host) => `${host}:7101`));
+  },
+);
 
-test.each([...NAMES, "-x", "two\nlines"])("a shell takes %s as it is", (name) => {
+test.each([...NAMES, "-x", "two\nlines"])("a shell reads the quoted path %s literally", (name) => {
   const script = `printf %s ${quoted(name)}`;
   expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(name.replace(/^-/, "./-"));
 });

@@ -1,14 +1,17 @@
-/** What `raftarium init` writes and says, whatever the folder is called. */
+/**
+ * The configuration file templates of `raftarium init`, and shell quoting for the paths that it
+ * prints.
+ */
 import { join } from "node:path";
 
 export const NODES = [1, 2, 3] as const;
 
 export function fileOf(id: number, directory: string, firstPort: number): string {
   const addressOf = (peer: number): string => `127.0.0.1:${firstPort + peer - 1}`;
-  return `# Node ${id} of three. What else can be set: docs/configuration.md of Raftarium.
+  return `# Node ${id} of three. See Raftarium's docs/configuration.md for all options.
 cluster: demo
 id: ${id}
-listen: ${addressOf(id)} # on several machines: raftarium init --hosts
+listen: ${addressOf(id)} # for several hosts, use raftarium init --hosts
 dataDir: ${JSON.stringify(join(directory, `node-${id}`).replaceAll("$", String.raw`\$`))}
 ${peersText(NODES.map(addressOf))}`;
 }
@@ -18,34 +21,37 @@ export interface HostsOptions {
   readonly port: number;
   readonly tls: boolean;
   readonly control: boolean;
-  /** A page elsewhere needs it to watch the nodes. */
+  /** The token that a web UI on another host needs to attach to the nodes. */
   readonly token: string;
 }
 
-/** For one node on each host; `host` is one of them. */
+/**
+ * Returns the configuration file for `host`, in a cluster with one node on each of `options.hosts`.
+ */
 export function fileOfHost(host: string, options: HostsOptions): string {
   const { hosts, port, tls, control, token } = options;
   const id = hosts.indexOf(host) + 1;
   const certificate = `tls: { certFile: "${host}.crt", keyFile: "${host}.key", trustedCaFile: ca.crt }\n`;
-  return `# Node ${id} of ${hosts.length}, for ${host}. What else can be set: docs/configuration.md of Raftarium.
+  return `# Node ${id} of ${hosts.length}, for ${host}. See Raftarium's docs/configuration.md for all options.
 cluster: demo
 id: ${id}
 listen: "${host.startsWith("[") ? "[::]" : "0.0.0.0"}:${port}"
-dataDir: data # in the folder in which the node is started
-${tls ? certificate : ""}attach: # for the page of 'raftarium attach'
+dataDir: data # relative to the node's working directory
+${tls ? certificate : ""}attach: # access for the web UI of 'raftarium attach'
   token: "${token}"
-  control: ${control} # whether it may cut links, slow time down and freeze it, or only watch
+  control: ${control} # if true, the web UI may also cut links, and slow down or freeze time
 ${peersText(hosts.map((each) => `${each}:${port}`))}`;
 }
 
 function peersText(addresses: readonly string[]): string {
   const lines = addresses.map((address, at) => `  - { id: ${at + 1}, address: "${address}" }\n`);
-  return `peers: # the voters of the first start, this node included\n${lines.join("")}`;
+  return `peers: # the initial voters, including this node\n${lines.join("")}`;
 }
 
-/** A path as a shell takes it, exactly. */
+/** Quotes a path so that a POSIX shell reads it literally. */
 export function quoted(path: string): string {
   if (/^[\w./][\w./-]*$/.test(path)) return path;
-  // Between single quotes nothing has a meaning; `./` keeps a path from being an option.
+  // Single quotes disable all expansion. The `./` prefix keeps a leading `-` from being parsed as
+  // an option.
   return `'${path.replace(/^-/, "./-").replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,4 +1,7 @@
-/** `raftarium init [DIR]`: the files of a cluster that is started by hand, on one machine or several. */
+/**
+ * Implements `raftarium init [DIR]`, which writes the configuration files for a cluster on one or
+ * several hosts.
+ */
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
@@ -8,22 +11,22 @@ import { isAddress } from "@raftarium/server/base/address";
 import { fileOf, fileOfHost, NODES, quoted, type HostsOptions } from "./init-words.ts";
 import { TYPED } from "./typed.ts";
 
-const HELP = `raftarium init [DIR]: write configuration files for three nodes on this machine, or for several
+const HELP = `raftarium init [DIR]: generate configuration files for three local nodes, or for several hosts
 
-Without DIR they go to the current folder. Nothing that is there is overwritten.
+DIR defaults to the current directory. Existing files are never overwritten.
 
-  --port P        node 1 listens there, the others on the next ports (default 7101)
-  --hosts A,B,C   one node on each of these machines instead, all on that port; and a token for
-                  pages that watch them
-  --tls           with --hosts: the nodes use TLS, with A.crt, A.key and ca.crt (docs/security.md)
-  --control       with --hosts: a page with the token may also cut links, slow time down and freeze it
+  --port P        port of node 1; the other nodes use the following ports (default: 7101)
+  --hosts A,B,C   configure one node on each of these hosts, all on the same port, and generate
+                  a token for attaching the web UI
+  --tls           with --hosts: enable TLS using A.crt, A.key and ca.crt (see docs/security.md)
+  --control       with --hosts: allow the web UI to cut links, and to slow down or freeze time
 `;
 
 const EXIT_USAGE = 64;
 const PORT = 7101;
 const PORT_MAX = 65_535 - NODES.length;
 
-/** @throws Error if one of the files is there already. */
+/** Writes the files and returns their relative paths. Throws if any of them already exists. */
 function write(
   directory: string,
   files: ReadonlyMap<string, string>,
@@ -34,7 +37,7 @@ function write(
   if (taken.length > 0) {
     throw new Error(
       `cannot write the configuration: expected none in ${directory}, found ${taken.join(", ")}; ` +
-        "name another folder",
+        "choose another directory",
     );
   }
   mkdirSync(directory, { recursive: true });
@@ -45,45 +48,48 @@ function write(
 function init(directory: string, port: number): string {
   const files = NODES.map((id) => [`node${id}.yaml`, fileOf(id, directory, port)] as const);
   const typed = write(directory, new Map(files));
-  // The client looks at the usual ports by itself.
+  // The client tries the default ports without `--endpoints`.
   const where = port === PORT ? "" : `--endpoints 127.0.0.1:${port} `;
   return `Wrote ${typed.join(", ")}.
 
-Start each node in a terminal of its own:
+Start each node in a separate terminal:
 ${typed.map((path) => `  ${TYPED} node --config ${quoted(path)}`).join("\n")}
 
-Then, in another:
+Then, in another terminal:
   ${TYPED} client ${where}put fruit pear
   ${TYPED} client ${where}status
 `;
 }
 
-/** For one node on each host. */
+/**
+ * Writes a configuration file for each host and the token file, and returns the instructions to
+ * print.
+ */
 function initHosts(directory: string, options: HostsOptions): string {
   const { hosts, port, tls, token } = options;
   const files = hosts.map((host) => [`${host}.yaml`, fileOfHost(host, options)] as const);
-  // The token is in all of them.
+  // Only the owner may read the files, because all of them contain the token.
   const typed = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), 0o600);
   const certified = tls ? " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key" : "";
   const needed = tls ? `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key),` : "";
   return `Wrote ${typed.join(", ")}.
 
-Copy each file to its machine${needed} and start the node there:
+Copy each file to its host${needed} and start the node there:
 ${hosts.map((host) => `  ${host}: ${TYPED} node --config ${host}.yaml`).join("\n")}
 
-Then, from any machine:
+Then, from any host:
   ${TYPED} client --endpoints ${hosts[0]}:${port}${certified} status
   ${TYPED} attach ${hosts[0]}:${port}${certified} --token-file ${quoted(typed.at(-1) ?? "")}
 `;
 }
 
-/** @throws Error if these are no machines for a cluster. */
+/** Parses `--hosts`. Throws if a host is invalid or repeated. */
 function parseHosts(text: string, port: number): readonly string[] {
   const hosts = text.split(",").map((host) => host.trim());
   const wrong = hosts.find((host, at) => !isAddress(`${host}:${port}`) || hosts.indexOf(host) < at);
   if (wrong === undefined) return hosts;
   throw new Error(
-    `expected --hosts to be different names or IP addresses, as in pi1,pi2,pi3, got '${wrong}'`,
+    `expected --hosts to be distinct host names or IP addresses, such as pi1,pi2,pi3, got '${wrong}'`,
   );
 }
 
@@ -102,7 +108,8 @@ try {
   if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) {
     throw new Error(`expected --port to be a number from 1 to ${PORT_MAX}, got ${values.port}`);
   }
-  if (positionals.length > 1) throw new Error(`expected one folder, got ${positionals.join(" ")}`);
+  if (positionals.length > 1)
+    throw new Error(`expected one directory, got ${positionals.join(" ")}`);
   const { hosts, tls, control } = values;
   if (hosts === undefined && (tls || control)) {
     throw new Error("expected --tls and --control together with --hosts, got them alone");

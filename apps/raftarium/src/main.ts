@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** `raftarium`, the command of the installed package: finds the program that a command stands for. */
+/**
+ * The entry point of the installed `raftarium` command, which dispatches to the program of each
+ * subcommand.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { visible } from "@raftarium/bytes";
@@ -9,16 +12,19 @@ import { CACHE } from "./places.ts";
 import { PROGRAMS } from "./programs.ts";
 import { isNewEnough, runOnNewer } from "./runtime.ts";
 
-/** As in sysexits: the command line can't be used. */
+/** The exit code for an invalid command line (`EX_USAGE` in sysexits.h). */
 const EXIT_USAGE = 64;
 
-/** The processes that are started share it. */
+/** Child processes inherit this variable and so share the compile cache. */
 process.env["NODE_COMPILE_CACHE"] ??= join(CACHE, "compiled");
 
 const { version, engines } = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
 ) as { readonly version: string; readonly engines: { readonly node: string } };
-/** npm only warns of an older one, and what is missing then fails with other words. */
+/**
+ * The minimum Node.js version. npm only warns about an older one, which would later fail with a
+ * confusing error.
+ */
 const oldestNode = engines.node.replace(">=", "");
 
 const [first = "start", ...others] = process.argv.slice(2);

@@ -1,4 +1,4 @@
-/** Where an installed Raftarium keeps what it writes: where each system has such things. */
+/** The platform-specific data and cache directories of an installed Raftarium. */
 import { randomUUID } from "node:crypto";
 import { lstatSync, mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,18 +7,18 @@ import { join } from "node:path";
 const { data, cache } = await places();
 
 /**
- * Data of clusters that nobody named a place for: `$XDG_DATA_HOME/raftarium` or
- * `~/.local/share/raftarium`, on macOS `~/Library/Application Support/raftarium`, on Windows
- * `%LOCALAPPDATA%\raftarium\Data`.
+ * The default directory for cluster data: `$XDG_DATA_HOME/raftarium` or `~/.local/share/raftarium`
+ * on Linux, `~/Library/Application Support/raftarium` on macOS, and `%LOCALAPPDATA%\raftarium\Data`
+ * on Windows.
  */
 export const DATA = data;
 
-/** What can be deleted at any time. */
+/** The cache directory, whose contents can be deleted at any time. */
 export const CACHE = cache;
 
 async function places(): Promise<{ readonly data: string; readonly cache: string }> {
   try {
-    // It looks for the home directory as soon as it is read.
+    // env-paths looks up the home directory on import, and throws if there is none.
     const { default: envPaths } = await import("env-paths");
     return envPaths("raftarium", { suffix: "" });
   } catch {
@@ -28,8 +28,8 @@ async function places(): Promise<{ readonly data: string; readonly cache: string
 }
 
 /**
- * For a user without a home directory, as a container may have one: a folder that nobody else writes in,
- * since programs are kept there.
+ * Returns a fallback directory for a user without a home directory, as in some containers. It must
+ * be private to this user, because executables are cached in it.
  */
 function ownTemporary(): string {
   const uid = process.getuid?.();
@@ -37,7 +37,7 @@ function ownTemporary(): string {
   try {
     mkdirSync(directory, { mode: 0o700 });
   } catch {
-    // It is there, or nothing can be made.
+    // The directory already exists or cannot be created. Its owner is checked below.
   }
   const isOurs = lstatSync(directory, { throwIfNoEntry: false })?.uid === uid;
   return isOurs ? directory : `${directory}-${randomUUID()}`;

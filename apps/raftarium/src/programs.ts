@@ -1,13 +1,13 @@
-/** The program behind each command. */
+/** Maps each `raftarium` command to the module that implements it. */
 import type { CommandName } from "./commands.ts";
 
-/** One of the client's commands, under a name of its own. */
+/** Runs a `raft-client` command that is also exposed as a top-level command. */
 function clientCommand(name: string): Promise<unknown> {
   process.argv.splice(2, 0, name);
   return import("@raftarium/app-cli/main");
 }
 
-/** Each is read only when it is wanted, and finds its words in `process.argv`. */
+/** Each program is imported on demand and reads its arguments from `process.argv`. */
 export const PROGRAMS: Readonly<Record<CommandName, () => Promise<unknown>>> = {
   start: () => import("./start.ts"),
   attach: () => import("./attach.ts"),
@@ -15,13 +15,14 @@ export const PROGRAMS: Readonly<Record<CommandName, () => Promise<unknown>>> = {
   node: () => import("./node.ts"),
   init: () => import("./init.ts"),
   restore() {
-    // Even an option in its place is taken as the snapshot, not to start a node.
+    // The first argument always becomes the snapshot path, even if it is an option, so `restore`
+    // never starts a node.
     process.argv.splice(2, 1, `--restore=${process.argv[2] ?? ""}`);
     return import("./node.ts");
   },
   client() {
     if (process.argv[2] !== "completion") return import("@raftarium/app-cli/main");
-    // Shells complete one word's arguments, and that word is `raftarium`.
+    // Shells register completions per executable, so the script covers all of `raftarium`.
     process.argv.splice(2, 1);
     return import("./completion.ts");
   },

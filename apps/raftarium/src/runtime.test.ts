@@ -1,3 +1,4 @@
+/** Tests the fallback to a downloaded Node.js, using a fake npm. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -5,7 +6,7 @@ import { delimiter, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { isNewEnough } from "./runtime.ts";
 
-/** Brings a Node.js that says what it was started with. */
+/** A fake npm that installs a fake Node.js, which prints its arguments. */
 const NPM = `#!/bin/sh
 for package; do :; done
 bin="node_modules/\${package%@*}/bin"
@@ -41,25 +42,27 @@ function start(npm: string) {
   return spawnSync(process.execPath, args, { env, encoding: "utf8" });
 }
 
-test("a newer Node.js is fetched once, and runs the same command line", () => {
+test("a newer Node.js is downloaded once and runs the same command line", () => {
   const first = start(NPM);
   expect(first.stderr).toMatch(
-    /^Raftarium runs on Node.js 99.1 or newer, .* fetches \d+\S+, once\n$/,
+    /^Raftarium requires Node.js 99.1 or newer, .* Downloading \d+\S+ with npm \(only once\)\.\n$/,
   );
   expect(first).toMatchObject({ stdout: "newer: simulate --seeds 1\n", status: 7 });
   expect(start(REFUSING)).toMatchObject({ stdout: first.stdout, stderr: "", status: 7 });
 });
 
-test("where that fails, it is refused with the reason", () => {
+test("a failed Node.js download exits with 1 and prints npm's error", () => {
   const { status, stderr } = start(REFUSING);
   expect(status).toBe(1);
-  expect(stderr).toMatch(/expected Node.js 99.1 or newer .*; npm can't fetch .*: 403 Forbidden/);
+  expect(stderr).toMatch(
+    /expected Node.js 99.1 or newer .*; npm cannot download .*: 403 Forbidden/,
+  );
 });
 
 test.each([
   ["22.13", "22.13.0", true],
   ["22.13", "22.9.0", false],
   ["22.13", "100.0.0", true],
-])("wanted %s, found %s: %s", (wanted, found, expected) => {
+])("isNewEnough(%s, %s) returns %s", (wanted, found, expected) => {
   expect(isNewEnough(wanted, found)).toBe(expected);
 });

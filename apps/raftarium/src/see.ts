@@ -1,4 +1,4 @@
-/** `raftarium see`, with the page that is built already. */
+/** Runs `raftarium see` with the prebuilt web UI. */
 import { fileURLToPath } from "node:url";
 import { staticPage } from "@raftarium/app-playground/web-ui/page";
 import { see } from "@raftarium/app-playground/see/see";

@@ -1,4 +1,6 @@
-/** `raftarium start`: the playground, with a page and a node's program that are built already. */
+/**
+ * Runs `raftarium start`, the playground, with the prebuilt web UI and the bundled node program.
+ */
 import { fileURLToPath } from "node:url";
 import { staticPage } from "@raftarium/app-playground/web-ui/page";
 import { run } from "@raftarium/app-playground/run";
@@ -15,5 +17,5 @@ const directory = await run(process.argv.slice(2), ({ dataDir }) => {
     page: async () => staticPage(built("page")),
   };
 });
-const end = isKept ? "" : " until the next start; --data-dir DIR keeps them";
-process.stdout.write(`Its nodes' data and logs are in ${directory}${end}\n`);
+const end = isKept ? "" : " until the next start; use --data-dir DIR to keep them";
+process.stdout.write(`The nodes' data and logs are in ${directory}${end}\n`);

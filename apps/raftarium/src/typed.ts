@@ -1,2 +1,2 @@
-/** `raftarium` as whoever started this process types it: npx puts nothing on the PATH. */
+/** The command name to print in instructions. Under npx, `raftarium` is not on the user's PATH. */
 export const TYPED = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";

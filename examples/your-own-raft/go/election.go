@@ -1,3 +1,5 @@
+// This file implements leader election (section 5.2 of the Raft paper).
+
 package raft
 
 import "fmt"
@@ -16,8 +18,8 @@ func (rf *Raft) campaign() {
 	rf.currentTerm++
 	rf.votedFor = rf.me
 	rf.persist()
-	rf.heard()
-	fmt.Printf("[%d] no leader in sight, asking for votes in term %d\n", rf.me, rf.currentTerm)
+	rf.resetElectionTimer()
+	fmt.Printf("[%d] election timeout, requesting votes for term %d\n", rf.me, rf.currentTerm)
 	votes := 1
 	args := RequestVoteArgs{rf.currentTerm, rf.me, len(rf.log) - 1, rf.lastTerm()}
 	for peer := range rf.peers {
@@ -37,22 +39,22 @@ func (rf *Raft) campaign() {
 			}
 			rf.see.Got(peer, reply)
 			if reply.Term > rf.currentTerm {
-				rf.follow(reply.Term)
+				rf.becomeFollower(reply.Term)
 			}
 			if !reply.VoteGranted || rf.role != Candidate || rf.currentTerm != args.Term {
 				return
 			}
 			votes++
 			if votes > rf.peers/2 {
-				rf.lead()
+				rf.becomeLeader()
 			}
 		}()
 	}
 }
 
-func (rf *Raft) lead() {
+func (rf *Raft) becomeLeader() {
 	rf.role = Leader
-	fmt.Printf("[%d] I lead term %d with %d entries\n", rf.me, rf.currentTerm, len(rf.log)-1)
+	fmt.Printf("[%d] elected leader of term %d with %d entries\n", rf.me, rf.currentTerm, len(rf.log)-1)
 	rf.nextIndex = make([]int, rf.peers)
 	rf.matchIndex = make([]int, rf.peers)
 	for peer := range rf.peers {
@@ -69,22 +71,22 @@ func (rf *Raft) RequestVote(args RequestVoteArgs) (reply RequestVoteReply) {
 	}
 	rf.see.Got(args.CandidateId, args)
 	if args.Term > rf.currentTerm {
-		rf.follow(args.Term)
+		rf.becomeFollower(args.Term)
 	}
 	upToDate := args.LastLogTerm > rf.lastTerm() ||
 		args.LastLogTerm == rf.lastTerm() && args.LastLogIndex >= len(rf.log)-1
 	if bug("votes-blindly") {
 		upToDate = true
 	}
-	free := rf.votedFor == -1 || rf.votedFor == args.CandidateId
+	canVote := rf.votedFor == -1 || rf.votedFor == args.CandidateId
 	if bug("votes-twice") {
-		free = rf.role == Follower
+		canVote = rf.role == Follower
 	}
-	granted := args.Term == rf.currentTerm && free && upToDate
+	granted := args.Term == rf.currentTerm && canVote && upToDate
 	if granted {
 		rf.votedFor = args.CandidateId
 		rf.persist()
-		rf.heard()
+		rf.resetElectionTimer()
 	}
 	reply = RequestVoteReply{rf.currentTerm, granted}
 	rf.see.Sent(args.CandidateId, reply)

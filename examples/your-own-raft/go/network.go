@@ -1,3 +1,5 @@
+// This file simulates an unreliable network.
+
 package raft
 
 import (
@@ -6,11 +8,11 @@ import (
 	"time"
 )
 
-// Network carries calls between nodes, and loses, delays and reorders them.
+// Network delivers RPCs between nodes, and drops, delays and reorders them.
 type Network struct {
 	mu    sync.Mutex
 	disks []*Disk
-	nodes []*Raft // nil: crashed
+	nodes []*Raft // nil for a crashed node
 	cut   []bool
 }
 
@@ -18,7 +20,7 @@ func NewNetwork(peers int) *Network {
 	n := &Network{disks: make([]*Disk, peers), nodes: make([]*Raft, peers), cut: make([]bool, peers)}
 	for node := range peers {
 		n.disks[node] = NewDisk()
-		n.Mend(node)
+		n.Heal(node)
 	}
 	return n
 }
@@ -38,8 +40,8 @@ func (n *Network) Crash(node int) {
 	}
 }
 
-// Mend starts a node that has crashed, and joins one that was cut off.
-func (n *Network) Mend(node int) {
+// Heal restarts a crashed node, or reconnects a partitioned one.
+func (n *Network) Heal(node int) {
 	rf := n.nodes[node]
 	if rf == nil {
 		rf = Start(n, n.disks[node], node, len(n.nodes))
@@ -54,8 +56,8 @@ func delay() time.Duration {
 	return time.Millisecond + rand.N(9*time.Millisecond)
 }
 
-// carry takes a message to a node; nil: it was lost.
-func (n *Network) carry(from, to int) *Raft {
+// deliver delays a message and returns its recipient, or nil if the message is dropped.
+func (n *Network) deliver(from, to int) *Raft {
 	time.Sleep(delay())
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -66,10 +68,10 @@ func (n *Network) carry(from, to int) *Raft {
 }
 
 func call[Args, Reply any](n *Network, from, to int, method func(*Raft, Args) Reply, args Args) (reply Reply, ok bool) {
-	node := n.carry(from, to)
+	node := n.deliver(from, to)
 	if node == nil {
 		return reply, false
 	}
 	reply = method(node, args)
-	return reply, n.carry(to, from) != nil
+	return reply, n.deliver(to, from) != nil
 }

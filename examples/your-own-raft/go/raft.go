@@ -1,5 +1,5 @@
-// Package raft is a small Raft as students write it: a struct, a mutex, and calls over a network that loses
-// and delays them. The environment variable BUG puts one of the classic bugs in: see bugs.go.
+// Package raft is a minimal Raft in the style of a course lab: a struct, a mutex, and RPCs over a lossy
+// network. The environment variable BUG enables one of the classic bugs in bugs.go.
 package raft
 
 import (
@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	heartbeat   = 50 * time.Millisecond
-	entriesMost = 2 // in one AppendEntries
+	heartbeat  = 50 * time.Millisecond
+	entriesMax = 2 // per AppendEntries request
 )
 
 type Role string
@@ -36,19 +36,19 @@ type Raft struct {
 	me      int
 	peers   int
 
-	role        Role
-	currentTerm int
-	votedFor    int     // -1: nobody
-	log         []Entry // log[0] is no entry, so that the first has index 1
-	commitIndex int
-	heardAt     time.Time
-	patience    time.Duration
+	role            Role
+	currentTerm     int
+	votedFor        int     // -1 if the node has not voted in this term
+	log             []Entry // log[0] is a placeholder, so that the first entry has index 1
+	commitIndex     int
+	timerStart      time.Time
+	electionTimeout time.Duration
 
 	nextIndex  []int
 	matchIndex []int
 }
 
-// Disk is what a node finds again after a crash.
+// Disk holds the persistent state, which survives a crash.
 type Disk struct {
 	currentTerm int
 	votedFor    int
@@ -65,12 +65,12 @@ func Start(network *Network, disk *Disk, me, peers int) *Raft {
 	if bug("forgets-vote") {
 		rf.votedFor = -1
 	}
-	rf.heard()
+	rf.resetElectionTimer()
 	go rf.tick()
 	return rf
 }
 
-// Every change is made under the lock, so here all of them are seen.
+// unlock reports the state and releases the mutex. Every change is made under the mutex, so none is missed.
 func (rf *Raft) unlock() {
 	rf.see.State(rf.role, rf.currentTerm, rf.votedFor, rf.commitIndex, 1, rf.log[1:])
 	rf.mu.Unlock()
@@ -82,7 +82,7 @@ func (rf *Raft) Kill() {
 	rf.role = Dead
 }
 
-// Propose says whether this node leads, and so has taken the command.
+// Propose appends a command to the log. It returns false if this node is not the leader.
 func (rf *Raft) Propose(command string) bool {
 	rf.mu.Lock()
 	defer rf.unlock()
@@ -95,7 +95,7 @@ func (rf *Raft) Propose(command string) bool {
 	return true
 }
 
-// Committed is what a state machine may apply.
+// Committed returns the entries that a state machine may apply.
 func (rf *Raft) Committed() []Entry {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -106,12 +106,12 @@ func (rf *Raft) persist() {
 	*rf.disk = Disk{rf.currentTerm, rf.votedFor, rf.log}
 }
 
-func (rf *Raft) heard() {
-	rf.heardAt = time.Now()
-	rf.patience = 3*heartbeat + rand.N(4*heartbeat)
+func (rf *Raft) resetElectionTimer() {
+	rf.timerStart = time.Now()
+	rf.electionTimeout = 3*heartbeat + rand.N(4*heartbeat)
 }
 
-func (rf *Raft) follow(term int) {
+func (rf *Raft) becomeFollower(term int) {
 	if term > rf.currentTerm {
 		rf.currentTerm, rf.votedFor = term, -1
 		rf.persist()
@@ -129,10 +129,10 @@ func (rf *Raft) tick() {
 		case rf.role == Dead:
 			rf.mu.Unlock()
 			return
-		case rf.role == Leader && time.Since(rf.heardAt) >= heartbeat:
-			rf.heardAt = time.Now()
+		case rf.role == Leader && time.Since(rf.timerStart) >= heartbeat:
+			rf.timerStart = time.Now()
 			rf.replicate()
-		case rf.role != Leader && time.Since(rf.heardAt) >= rf.patience:
+		case rf.role != Leader && time.Since(rf.timerStart) >= rf.electionTimeout:
 			rf.campaign()
 		}
 		rf.unlock()

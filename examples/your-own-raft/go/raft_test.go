@@ -1,3 +1,5 @@
+// This file tests the example Raft under crashes and partitions.
+
 package raft
 
 import (
@@ -10,21 +12,21 @@ import (
 	"time"
 )
 
-// TestBadNetwork makes 20 runs, or as many as RUNS says. Inside synctest the clock leaps whenever all wait, so that
-// seconds pass in milliseconds.
+// TestBadNetwork performs RUNS runs (20 by default). Inside synctest the clock advances whenever all
+// goroutines are blocked, so seconds of virtual time pass in milliseconds.
 func TestBadNetwork(t *testing.T) {
 	runs, _ := strconv.Atoi(os.Getenv("RUNS"))
 	if runs == 0 {
 		runs = 20
 	}
 	for run := range runs {
-		t.Run(strconv.Itoa(run+1), func(t *testing.T) { synctest.Test(t, trouble) })
+		t.Run(strconv.Itoa(run+1), func(t *testing.T) { synctest.Test(t, runWithFaults) })
 	}
 }
 
-// trouble writes to whoever believes to lead, while one node after the other crashes or is cut off: mostly one that has
-// just written.
-func trouble(t *testing.T) {
+// runWithFaults proposes commands to every node that considers itself the leader, and crashes or partitions
+// one node at a time, usually one that has just accepted a command.
+func runWithFaults(t *testing.T) {
 	const peers = 3
 	network := NewNetwork(peers)
 	command, victim := 0, 0
@@ -40,7 +42,7 @@ func trouble(t *testing.T) {
 			}
 		}
 		time.Sleep(max(0, rand.N(60*time.Millisecond)-30*time.Millisecond))
-		network.Mend(victim)
+		network.Heal(victim)
 		victim = next
 		if rand.N(2) == 0 {
 			network.Crash(victim)
@@ -52,10 +54,10 @@ func trouble(t *testing.T) {
 	for node := range peers {
 		network.Crash(node)
 	}
-	time.Sleep(time.Second) // until the last calls are back
+	time.Sleep(time.Second) // wait for the RPCs in flight
 }
 
-// check compares what the nodes have committed.
+// check fails the test if two nodes have committed different entries at the same index.
 func check(t *testing.T, nodes []*Raft) {
 	var longest []Entry
 	for node, rf := range nodes {

@@ -1,3 +1,5 @@
+// This file implements log replication (section 5.3 of the Raft paper).
+
 package raft
 
 type AppendEntriesArgs struct {
@@ -11,7 +13,7 @@ type AppendEntriesReply struct {
 	Success bool
 }
 
-// replicate sends each follower what it lacks; a heartbeat is one without entries.
+// replicate sends each follower the entries that it lacks. A request without entries is a heartbeat.
 func (rf *Raft) replicate() {
 	rf.matchIndex[rf.me] = len(rf.log) - 1
 	for peer := range rf.peers {
@@ -19,14 +21,14 @@ func (rf *Raft) replicate() {
 			rf.appendTo(peer)
 		}
 	}
-	rf.commit() // one node alone is a majority
+	rf.commit() // in a single-node cluster, the leader alone is a majority
 }
 
 func (rf *Raft) appendTo(peer int) {
 	next := rf.nextIndex[peer]
-	var entries []Entry // none until it is known where the logs agree
+	var entries []Entry // empty until the follower's log is known to match
 	if rf.matchIndex[peer] == next-1 {
-		entries = rf.log[next:min(next+entriesMost, len(rf.log))]
+		entries = rf.log[next:min(next+entriesMax, len(rf.log))]
 	}
 	args := AppendEntriesArgs{rf.currentTerm, rf.me, next - 1, rf.log[next-1].Term, entries, rf.commitIndex}
 	rf.see.Sent(peer, args)
@@ -42,13 +44,13 @@ func (rf *Raft) appendTo(peer int) {
 		}
 		rf.see.Got(peer, reply)
 		if reply.Term > rf.currentTerm {
-			rf.follow(reply.Term)
+			rf.becomeFollower(reply.Term)
 		}
 		if rf.role != Leader || rf.currentTerm != args.Term {
 			return
 		}
 		if !reply.Success {
-			// An old refusal may not undo what has been matched since.
+			// A stale rejection must not move nextIndex below entries that have matched since.
 			rf.nextIndex[peer] = max(rf.matchIndex[peer]+1, min(rf.nextIndex[peer], args.PrevLogIndex))
 			return
 		}
@@ -61,7 +63,7 @@ func (rf *Raft) appendTo(peer int) {
 	}()
 }
 
-// commit finds the last entry of this term that a majority has (section 5.4.2).
+// commit advances commitIndex to the last entry of this term that a majority has (section 5.4.2).
 func (rf *Raft) commit() {
 	for index := len(rf.log) - 1; index > rf.commitIndex; index-- {
 		if rf.log[index].Term != rf.currentTerm && !bug("commits-earlier-term") {
@@ -91,16 +93,17 @@ func (rf *Raft) AppendEntries(args AppendEntriesArgs) (reply AppendEntriesReply)
 	}
 	rf.see.Got(args.LeaderId, args)
 	if args.Term >= rf.currentTerm {
-		rf.follow(args.Term)
-		rf.heard()
+		rf.becomeFollower(args.Term)
+		rf.resetElectionTimer()
 	}
-	reply = AppendEntriesReply{rf.currentTerm, args.Term == rf.currentTerm && rf.take(args)}
+	reply = AppendEntriesReply{rf.currentTerm, args.Term == rf.currentTerm && rf.acceptEntries(args)}
 	rf.see.Sent(args.LeaderId, reply)
 	return reply
 }
 
-// take says whether the log agrees with the leader's up to the last of these entries.
-func (rf *Raft) take(args AppendEntriesArgs) bool {
+// acceptEntries appends the entries and advances commitIndex. It returns false if the log does not match
+// at PrevLogIndex.
+func (rf *Raft) acceptEntries(args AppendEntriesArgs) bool {
 	previous := args.PrevLogIndex
 	if previous >= len(rf.log) {
 		return false

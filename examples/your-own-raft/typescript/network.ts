@@ -1,4 +1,7 @@
-/** Carries calls between nodes, and loses, delays and reorders them. Its clock leaps to whatever is due next. */
+/**
+ * A simulated network that drops, delays and reorders messages. Its virtual clock jumps to the next
+ * timer.
+ */
 import { Raft, type Bug, type Disk, type Network } from "./raft.ts";
 
 interface Timer {
@@ -22,7 +25,9 @@ export class LossyNetwork implements Network {
     for (const me of this.disks.keys()) this.start(me);
   }
 
-  /** From 0 to 1; the same for the same seed (mulberry32). */
+  /**
+   * Returns a pseudorandom number in [0, 1). The sequence depends only on the seed (mulberry32).
+   */
   random(): number {
     this.#seed = (this.#seed + 0x6d2b79f5) | 0;
     let bits = Math.imul(this.#seed ^ (this.#seed >>> 15), 1 | this.#seed);
@@ -36,7 +41,7 @@ export class LossyNetwork implements Network {
     this.#timers.splice(later === -1 ? this.#timers.length : later, 0, { dueMs, run });
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     const endMs = this.nowMs + ms;
     for (
       let [next] = this.#timers;
@@ -63,13 +68,13 @@ export class LossyNetwork implements Network {
     this.nodes[node]?.kill();
   }
 
-  /** Starts a node that has crashed, and joins one that was cut off. */
-  mend(node: number): void {
+  /** Restarts a crashed node, or reconnects a partitioned one. */
+  heal(node: number): void {
     this.#cut.delete(node);
     if (this.nodes[node]?.role === "dead") this.start(node);
   }
 
-  #carry(source: number, target: number, arrive: (node: Raft) => void): void {
+  #deliver(source: number, target: number, arrive: (node: Raft) => void): void {
     const delayMs = this.random() < 0.05 ? this.random() * 300 : 1 + this.random() * 9;
     this.after(delayMs, () => {
       const isLost = this.#cut.has(source) || this.#cut.has(target) || this.random() < 0.1;
@@ -81,15 +86,15 @@ export class LossyNetwork implements Network {
   call<Reply>(
     source: number,
     target: number,
-    ask: (node: Raft) => Reply,
-    answer: (reply: Reply) => void,
+    handle: (node: Raft) => Reply,
+    onReply: (reply: Reply) => void,
   ): void {
     const caller = this.nodes[source];
-    this.#carry(source, target, (node) => {
-      const reply = ask(node);
-      // A node that was started anew knows nothing of what it asked before.
-      this.#carry(target, source, (now) => {
-        if (now === caller) answer(reply);
+    this.#deliver(source, target, (node) => {
+      const reply = handle(node);
+      // Drop the reply if the caller has restarted since it sent the request.
+      this.#deliver(target, source, (now) => {
+        if (now === caller) onReply(reply);
       });
     });
   }

@@ -1,19 +1,22 @@
-/** A small Raft as students write it, over a network that loses and delays. `bug` puts one of the classic bugs in. */
+/**
+ * A minimal Raft in the style of a course lab, over a lossy network. `bug` enables one of the
+ * classic bugs.
+ */
 import { createSee, type See } from "./see.ts";
 
 const HEARTBEAT_MS = 50;
-/** In one AppendEntries. */
+/** The maximum number of entries in one AppendEntries request. */
 const ENTRIES_MAX = 2;
 
 export const BUGS = {
   "votes-blindly": "votes without comparing logs",
   "votes-twice": "votes for a second candidate in the same term",
-  "forgets-vote": "a restart forgets whom it voted for",
-  "commits-earlier-term": "commits an earlier term's entry because a majority has it",
-  "cuts-log": "cuts its log at each append, although the entries are there",
-  "ignores-previous-term": "appends after an entry without comparing its term",
-  "counts-itself-twice": "a leader counts itself twice",
-  "commits-unmatched": "commits as far as the leader, although its own entries may be others",
+  "forgets-vote": "forgets its vote after a restart",
+  "commits-earlier-term": "commits an entry of an earlier term by counting replicas",
+  "cuts-log": "truncates its log on every append, even if the entries match",
+  "ignores-previous-term": "appends entries without checking prevLogTerm",
+  "counts-itself-twice": "counts itself twice when it advances the commit index",
+  "commits-unmatched": "commits up to leaderCommit, beyond the entries that are known to match",
 } as const;
 export type Bug = keyof typeof BUGS;
 
@@ -22,7 +25,7 @@ export interface Entry {
   readonly command: string;
 }
 
-/** What a node finds again after a crash. */
+/** The persistent state, which survives a crash. */
 export interface Disk {
   term: number;
   votedFor: number | null;
@@ -52,7 +55,7 @@ export interface Appended {
   readonly success: boolean;
 }
 
-/** What carries the calls, and has the time. */
+/** The environment of a node: RPC transport, clock and randomness. */
 export interface Network {
   readonly bug: Bug | null;
   readonly disks: readonly Disk[];
@@ -62,8 +65,8 @@ export interface Network {
   call<Reply>(
     source: number,
     target: number,
-    ask: (node: Raft) => Reply,
-    answer: (reply: Reply) => void,
+    handle: (node: Raft) => Reply,
+    onReply: (reply: Reply) => void,
   ): void;
 }
 
@@ -93,22 +96,25 @@ export class Raft {
     this.term = disk.term;
     this.votedFor = this.#has("forgets-vote") ? null : disk.votedFor;
     this.log = disk.log;
-    this.#wait();
-    this.#changed();
+    this.#resetTimer();
+    this.#report();
   }
 
   #has(bug: Bug): boolean {
     return this.#network.bug === bug;
   }
 
-  /** After whatever may have changed something. */
-  #changed(): void {
+  /**
+   * Reports the node's state to `raftarium see`. Call this after anything that may have changed the
+   * state.
+   */
+  #report(): void {
     const { role, term, votedFor, commitIndex, log } = this;
     this.#see.state({ role, term, vote: votedFor, commit: commitIndex }, log);
   }
 
-  #say(words: string): void {
-    process.stdout.write(`[${this.#me}] ${words}\n`);
+  #print(message: string): void {
+    process.stdout.write(`[${this.#me}] ${message}\n`);
   }
 
   #persist(): void {
@@ -119,8 +125,11 @@ export class Raft {
     return this.log[index - 1]?.term ?? 0;
   }
 
-  /** Until the election, or the next heartbeat; whoever waited before waits no more. */
-  #wait(): void {
+  /**
+   * Restarts the election timer, or the heartbeat timer on a leader. The previous timer is
+   * canceled.
+   */
+  #resetTimer(): void {
     this.#timer += 1;
     const timer = this.#timer;
     const isLeader = this.role === "leader";
@@ -129,26 +138,28 @@ export class Raft {
       if (timer !== this.#timer || this.role === "dead") return;
       if (isLeader) this.#replicate();
       else this.#campaign();
-      this.#changed();
+      this.#report();
     });
   }
 
   kill(): void {
     this.role = "dead";
-    this.#changed();
+    this.#report();
   }
 
-  /** False: this node doesn't lead, so nothing has happened. */
+  /**
+   * Appends a command to the log. Returns false, and does nothing, if this node is not the leader.
+   */
   propose(command: string): boolean {
     if (this.role !== "leader") return false;
     this.log = [...this.log, { term: this.term, command }];
     this.#persist();
     this.#replicate();
-    this.#changed();
+    this.#report();
     return true;
   }
 
-  #follow(term: number): void {
+  #becomeFollower(term: number): void {
     if (term > this.term) {
       this.term = term;
       this.votedFor = null;
@@ -156,7 +167,7 @@ export class Raft {
     }
     const led = this.role === "leader";
     this.role = "follower";
-    if (led) this.#wait();
+    if (led) this.#resetTimer();
   }
 
   #campaign(): void {
@@ -164,9 +175,9 @@ export class Raft {
     this.term += 1;
     this.votedFor = this.#me;
     this.#votes = 1;
-    this.#say(`no leader in sight, asking for votes in term ${this.term}`);
+    this.#print(`election timeout, requesting votes for term ${this.term}`);
     this.#persist();
-    this.#wait();
+    this.#resetTimer();
     const { term, log } = this;
     const [lastLogIndex, lastLogTerm] = [log.length, this.#termAt(log.length)];
     const request: RequestVote = { term, candidateId: this.#me, lastLogIndex, lastLogTerm };
@@ -178,32 +189,32 @@ export class Raft {
         (reply) => {
           if (!reply.voteGranted || this.role !== "candidate" || this.term !== term) return;
           this.#votes += 1;
-          if (this.#votes > (this.#peers.length + 1) / 2) this.#lead();
+          if (this.#votes > (this.#peers.length + 1) / 2) this.#becomeLeader();
         },
       );
     }
   }
 
-  #lead(): void {
+  #becomeLeader(): void {
     this.role = "leader";
-    this.#say(`I lead term ${this.term} with ${this.log.length} entries`);
+    this.#print(`elected leader of term ${this.term} with ${this.log.length} entries`);
     this.#nextIndex = this.#network.disks.map(() => this.log.length + 1);
     this.#matchIndex = this.#network.disks.map(() => 0);
     this.#replicate();
   }
 
-  /** Sends each follower what it lacks; a heartbeat is one without entries. */
+  /** Sends each follower the entries that it lacks. A request without entries is a heartbeat. */
   #replicate(): void {
     this.#matchIndex[this.#me] = this.log.length;
     for (const peer of this.#peers) this.#append(peer);
-    this.#wait();
+    this.#resetTimer();
   }
 
   #append(peer: number): void {
     const { term, log } = this;
     const next = this.#nextIndex[peer] ?? 1;
     const prevLogIndex = next - 1;
-    // None until it is known where the logs agree.
+    // Send no entries until the follower's log is known to match at prevLogIndex.
     const isMatched = this.#matchIndex[peer] === prevLogIndex;
     const request: AppendEntries = {
       term,
@@ -221,7 +232,7 @@ export class Raft {
         if (this.role !== "leader" || this.term !== term) return;
         const matched = this.#matchIndex[peer] ?? 0;
         if (!reply.success) {
-          // An old refusal may not undo what has been matched since.
+          // A stale rejection must not move nextIndex below entries that have matched since.
           this.#nextIndex[peer] = Math.max(
             matched + 1,
             Math.min(next - 1, this.#nextIndex[peer] ?? 1),
@@ -236,7 +247,10 @@ export class Raft {
     );
   }
 
-  /** Commits up to the last entry of this term that a majority has (section 5.4.2). */
+  /**
+   * Commits up to the last entry of the current term that a majority has replicated (section
+   * 5.4.2).
+   */
   #commit(): void {
     for (let index = this.log.length; index > this.commitIndex; index -= 1) {
       if (this.#termAt(index) !== this.term && !this.#has("commits-earlier-term")) return;
@@ -249,40 +263,40 @@ export class Raft {
   #call<Reply extends { readonly term: number }>(
     peer: number,
     request: object,
-    ask: (other: Raft) => Reply,
-    answer: (reply: Reply) => void,
+    handle: (other: Raft) => Reply,
+    onReply: (reply: Reply) => void,
   ): void {
     this.#see.sent(peer, request);
-    this.#network.call(this.#me, peer, ask, (reply) => {
+    this.#network.call(this.#me, peer, handle, (reply) => {
       if (this.role === "dead") return;
       this.#see.got(peer, reply);
-      if (reply.term > this.term) this.#follow(reply.term);
-      answer(reply);
-      this.#changed();
+      if (reply.term > this.term) this.#becomeFollower(reply.term);
+      onReply(reply);
+      this.#report();
     });
   }
 
   requestVote(request: RequestVote): Vote {
     this.#see.got(request.candidateId, request);
-    if (request.term > this.term) this.#follow(request.term);
+    if (request.term > this.term) this.#becomeFollower(request.term);
     const lastTerm = this.#termAt(this.log.length);
     const isUpToDate =
       request.lastLogTerm > lastTerm ||
       (request.lastLogTerm === lastTerm && request.lastLogIndex >= this.log.length) ||
       this.#has("votes-blindly");
-    const isFree =
+    const canVote =
       this.votedFor === null ||
       this.votedFor === request.candidateId ||
       (this.role === "follower" && this.#has("votes-twice"));
-    const voteGranted = request.term === this.term && isFree && isUpToDate;
+    const voteGranted = request.term === this.term && canVote && isUpToDate;
     if (voteGranted) {
       this.votedFor = request.candidateId;
       this.#persist();
-      this.#wait();
+      this.#resetTimer();
     }
     const reply = { term: this.term, voteGranted };
     this.#see.sent(request.candidateId, reply);
-    this.#changed();
+    this.#report();
     return reply;
   }
 
@@ -290,20 +304,23 @@ export class Raft {
     this.#see.got(request.leaderId, request);
     const isCurrent = request.term >= this.term;
     if (isCurrent) {
-      this.#follow(request.term);
-      this.#wait();
+      this.#becomeFollower(request.term);
+      this.#resetTimer();
     }
-    const reply = { term: this.term, success: isCurrent && this.#take(request) };
+    const reply = { term: this.term, success: isCurrent && this.#acceptEntries(request) };
     this.#see.sent(request.leaderId, reply);
-    this.#changed();
+    this.#report();
     return reply;
   }
 
-  /** Whether the log agrees with the leader's, up to the last of these entries. */
-  #take({ prevLogIndex, prevLogTerm, entries, leaderCommit }: AppendEntries): boolean {
+  /**
+   * Appends the entries and advances the commit index. Returns false if the log does not match at
+   * prevLogIndex.
+   */
+  #acceptEntries({ prevLogIndex, prevLogTerm, entries, leaderCommit }: AppendEntries): boolean {
     if (prevLogIndex > this.log.length) return false;
-    const isOther = this.#termAt(prevLogIndex) !== prevLogTerm;
-    if (isOther && !this.#has("ignores-previous-term")) return false;
+    const isConflict = this.#termAt(prevLogIndex) !== prevLogTerm;
+    if (isConflict && !this.#has("ignores-previous-term")) return false;
     const end = prevLogIndex + entries.length;
     const differs = entries.some(({ term }, at) => this.#termAt(prevLogIndex + at + 1) !== term);
     if (differs || this.#has("cuts-log")) {

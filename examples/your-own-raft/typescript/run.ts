@@ -1,8 +1,11 @@
 /**
- * node run.ts [--runs 20] [--seed 1] [--bug votes-blindly] | npx raftarium see
+ * Runs the example Raft under faults:
  *
- * Writes to whoever believes to lead, while one node after the other crashes or is cut off: mostly one
- * that has just written. A seed's run is always the same.
+ *     node run.ts [--runs 20] [--seed 1] [--bug votes-blindly] | npx raftarium see
+ *
+ * It proposes commands to every node that considers itself the leader, and crashes or partitions
+ * one node at a time, usually one that has just accepted a command. The same seed always gives the
+ * same run.
  */
 import { parseArgs } from "node:util";
 import { LossyNetwork } from "./network.ts";
@@ -17,17 +20,19 @@ const { values } = parseArgs({
 });
 const { bug = null } = values;
 if (bug !== null && !Object.hasOwn(BUGS, bug)) {
-  const known = Object.entries(BUGS).map(([name, does]) => `  ${name.padEnd(22)} ${does}\n`);
+  const known = Object.entries(BUGS).map(
+    ([name, description]) => `  ${name.padEnd(22)} ${description}\n`,
+  );
   process.stderr.write(`expected one of these bugs, got '${bug}':\n${known.join("")}`);
   process.exit(64);
 }
 
-function trouble(network: LossyNetwork): void {
+function runWithFaults(network: LossyNetwork): void {
   const below = (limit: number) => Math.floor(network.random() * limit);
   let command = 0;
   let victim = 0;
   for (let step = 0; step < 15; step += 1) {
-    network.pass(100 + below(600));
+    network.advance(100 + below(600));
     let next = below(network.nodes.length);
     for (const [node, raft] of network.nodes.entries()) {
       for (let write = below(10) - 5; write > 0; write -= 1) {
@@ -36,15 +41,15 @@ function trouble(network: LossyNetwork): void {
         next = node;
       }
     }
-    network.pass(Math.max(0, below(60) - 30));
-    network.mend(victim);
+    network.advance(Math.max(0, below(60) - 30));
+    network.heal(victim);
     victim = next;
     if (below(2) === 0) network.crash(victim);
     else network.cut(victim);
   }
 }
 
-/** Whether the nodes have committed the same. */
+/** Returns true if the committed logs of all nodes are prefixes of one another. */
 function agree({ nodes }: LossyNetwork): boolean {
   const committed = nodes.map(({ log, commitIndex }) => JSON.stringify(log.slice(0, commitIndex)));
   const longest = committed.toSorted((a, b) => b.length - a.length)[0] ?? "";
@@ -57,6 +62,6 @@ for (let seed = first; seed < first + Number(values.runs); seed += 1) {
   const name = `seed ${seed}`;
   print({ raft: "run", name });
   const network = new LossyNetwork(3, seed, bug as Bug | null);
-  trouble(network);
+  runWithFaults(network);
   print({ raft: "run", name, outcome: agree(network) ? "passed" : "failed" });
 }

@@ -1,3 +1,4 @@
+/** Tests the client's retries, failover and outcomes against scripted endpoints. */
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError, createRouterTransport, type Transport } from "@connectrpc/connect";
 import { KV, Maintenance, PutResponseSchema } from "@raftarium/protocol/etcd";
@@ -10,7 +11,10 @@ const KEY = new Uint8Array([1]);
 
 type Answer = () => unknown;
 
-/** Endpoints that answer puts and gets as told; `asked` has who was asked, in order. */
+/**
+ * Creates endpoints with scripted responses to puts and ranges. `calls` records the endpoint of
+ * each request, in order.
+ */
 function scripted(answers: Record<string, Answer>): { endpoints: Endpoint[]; asked: string[] } {
   const asked: string[] = [];
   const endpoints = Object.entries(answers).map(([name, answer]) => {
@@ -45,14 +49,14 @@ function clientOf(endpoints: Endpoint[], timeoutMs = 5000) {
 }
 
 describe("writes", () => {
-  test("go to the next node when the asked one has certainly done nothing", async () => {
+  test("a write is retried at the next endpoint after a definite failure", async () => {
     const { endpoints, asked } = scripted({ a: noLeader, b: ok });
     const result = await clientOf(endpoints).put({ key: KEY });
     expect(result).toMatchObject({ outcome: "ok", endpoint: "b", attempts: 2 });
     expect(asked).toEqual(["a", "b"]);
   });
 
-  test("stay with the node that answered", async () => {
+  test("a write starts at the endpoint that last responded", async () => {
     const { endpoints, asked } = scripted({ a: noLeader, b: ok });
     const client = clientOf(endpoints);
     await client.put({ key: KEY });
@@ -61,18 +65,18 @@ describe("writes", () => {
   });
 
   test.each([
-    ["the node says so", lost],
+    ["the node reports an unknown outcome", lost],
     ["the connection broke", refuse(Code.Unavailable, "socket hang up")],
     ["a stream ended", refuse(Code.Aborted, "ended")],
-    ["a deadline passed", refuse(Code.DeadlineExceeded, "too late")],
-  ])("are never sent again when the outcome is unknown: %s", async (_title, answer) => {
+    ["the deadline expired", refuse(Code.DeadlineExceeded, "too late")],
+  ])("a write is not retried after an unknown outcome: %s", async (_title, answer) => {
     const { endpoints, asked } = scripted({ a: answer, b: ok });
     const result = await clientOf(endpoints).put({ key: KEY });
     expect(result).toMatchObject({ outcome: "unknown", endpoint: "a", attempts: 1 });
     expect(asked).toEqual(["a"]);
   });
 
-  test("start at the next node after an unknown outcome", async () => {
+  test("the next write starts at another endpoint after an unknown outcome", async () => {
     const { endpoints, asked } = scripted({ a: lost, b: ok });
     const client = clientOf(endpoints);
     await client.put({ key: KEY });
@@ -80,7 +84,7 @@ describe("writes", () => {
     expect(asked).toEqual(["a", "b"]);
   });
 
-  test("are not sent again when the request itself is refused", async () => {
+  test("a write that is rejected as invalid is not retried", async () => {
     const { endpoints, asked } = scripted({ a: refuse(Code.InvalidArgument, "bad key"), b: ok });
     expect(await clientOf(endpoints).put({ key: KEY })).toEqual({
       outcome: "failed",
@@ -92,7 +96,7 @@ describe("writes", () => {
     expect(asked).toEqual(["a"]);
   });
 
-  test("fail, definitely, when nobody can take them in time", async () => {
+  test("a write fails definitely if every endpoint rejects it until the timeout", async () => {
     const { endpoints, asked } = scripted({ a: noLeader, b: noLeader });
     moveClockByReading();
     const result = await clientOf(endpoints.map(awaited), 50).put({ key: KEY });
@@ -100,13 +104,13 @@ describe("writes", () => {
     expect(asked.length).toBeGreaterThan(2);
   });
 
-  test("are not sent once more when time is over: that attempt could only end in doubt", async () => {
+  test("a write is not retried if the retry delay would exceed the deadline", async () => {
     const { endpoints } = scripted({ a: noLeader });
     const client = createRaftClient({ endpoints, timeoutMs: 5000, retryMs: 7500 });
     expect(await client.put({ key: KEY })).toMatchObject({ outcome: "failed", attempts: 1 });
   });
 
-  test("nor when a pause took longer than it should, and hardly any time is left", async () => {
+  test("a write is not retried if the retry delay overran and almost no time is left", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     onTestFinished(() => void vi.useRealTimers());
     const { endpoints } = scripted({ a: noLeader });
@@ -121,7 +125,7 @@ describe("writes", () => {
     expect(await result).toMatchObject({ outcome: "failed", attempts: 1 });
   });
 
-  test("go on when no connection came about", async () => {
+  test("a write is retried at the next endpoint if the connection is refused", async () => {
     const { endpoints } = scripted({ b: ok });
     const refused: Pick<Transport, "unary"> = {
       unary: () => {
@@ -135,11 +139,11 @@ describe("writes", () => {
   });
 });
 
-test("nodes that were removed are not asked for long", async () => {
+test("a call fails early only if all its endpoints are removed members", async () => {
   const removed = refuse(Code.Unavailable, "unread", "failed", "removed");
   const { endpoints, asked } = scripted({ a: removed, b: noLeader, c: removed });
   const client = clientOf(endpoints);
-  // One that is no member is no reason to give up on the others.
+  // A removed member does not stop the retries at the other endpoints.
   expect(await client.put({ key: KEY }, { attemptsMax: 7 })).toMatchObject({ outcome: "failed" });
   expect(asked).toEqual(["a", "b", "c", "a", "b", "c", "a"]);
   expect(await client.range({ key: KEY }, { endpoint: "c" })).toMatchObject({
@@ -152,7 +156,7 @@ test("nodes that were removed are not asked for long", async () => {
   expect(gone.asked).toEqual(["a", "b"]);
 });
 
-test("a cluster that nobody can connect to is given up sooner", async () => {
+test("a call fails after connectMs if no endpoint accepts a connection", async () => {
   const unary = (): Promise<never> => {
     const cause = Object.assign(new Error("refused"), { syscall: "connect" });
     return Promise.reject(new ConnectError("refused", Code.Unavailable, {}, undefined, cause));
@@ -173,13 +177,13 @@ test("a cluster that nobody can connect to is given up sooner", async () => {
 });
 
 describe("reads", () => {
-  test("are asked again whatever happened", async () => {
+  test("a read is retried even after an unknown outcome", async () => {
     const { endpoints, asked } = scripted({ a: lost, b: refuse(Code.Aborted, "x"), c: ok });
     expect(await clientOf(endpoints).range({ key: KEY })).toMatchObject({ outcome: "ok" });
     expect(asked).toEqual(["a", "b", "c"]);
   });
 
-  test("leave a node that does not answer", async () => {
+  test("a read moves to the next endpoint after readAttemptMs without a response", async () => {
     const never = (): Promise<never> => new Promise(() => {});
     const { endpoints, asked } = scripted({ a: never, b: ok });
     const [a, b] = endpoints as [Endpoint, Endpoint];
@@ -188,7 +192,7 @@ describe("reads", () => {
     expect(asked).toEqual(["a", "b"]);
   });
 
-  test("wait longer in each round, for a cluster in slow motion", async () => {
+  test("the timeout of a read attempt doubles with each round of the endpoints", async () => {
     const waits: number[] = [];
     const unary: Transport["unary"] = (_method, _signal, timeoutMs = 0) => {
       waits.push(timeoutMs);
@@ -201,20 +205,20 @@ describe("reads", () => {
     expect(waits).toEqual([100, 100, 200, 200, 400, 400]);
   });
 
-  test("ask only the endpoint that is named", async () => {
+  test("a read with the endpoint option goes only to that endpoint", async () => {
     const { endpoints, asked } = scripted({ a: ok, b: ok });
     await clientOf(endpoints).range({ key: KEY }, { endpoint: "b" });
     expect(asked).toEqual(["b"]);
   });
 
-  test("end when they are aborted", async () => {
+  test("a read fails when its signal is aborted", async () => {
     const { endpoints } = scripted({ a: noLeader });
     const result = clientOf(endpoints).range({ key: KEY }, { signal: AbortSignal.timeout(5) });
     expect(await result).toMatchObject({ outcome: "failed" });
   });
 });
 
-test("finds the leader of the latest term", async () => {
+test("findLeader returns the leader with the highest term, or null if there is none", async () => {
   const node = (name: string, memberId: bigint, leader: bigint, raftTerm: bigint): Endpoint => ({
     name,
     transport: createRouterTransport(({ service }) => {
@@ -228,7 +232,7 @@ test("finds the leader of the latest term", async () => {
   expect(await clientOf([follower]).findLeader()).toBeNull();
 });
 
-test("hands out the whole response", async () => {
+test("a successful outcome contains the full response", async () => {
   const { endpoints } = scripted({
     a: () => create(PutResponseSchema, { header: { revision: 7n } }),
   });

@@ -5,14 +5,14 @@ import { encodingOf } from "@raftarium/protocol/file-text";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A mistake in the given credentials. The message never contains a secret. */
+/** An error in the supplied credentials. The message never contains a secret. */
 export class CredentialsError extends Error {
   override readonly name = "CredentialsError";
 }
 
 export interface Credentials {
   readonly name: string;
-  /** Undefined if the tool has to prompt for it. */
+  /** The password, or undefined if the tool has to prompt for it. */
   readonly password: string | undefined;
 }
 

@@ -1,3 +1,4 @@
+/** Tests lease renewal and lock acquisition with fake timers. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { RaftClient } from "./client.ts";
 import { holdLease, lock } from "./lease.ts";
@@ -5,7 +6,7 @@ import { holdLease, lock } from "./lease.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Each answer takes so long. */
+/** Returns a fake client that responds to every call after `latencyMs`. */
 function clientOf(answerMs: number): RaftClient {
   const answer = { outcome: "ok", value: { ID: 1n, TTL: 2n } };
   const call = () => new Promise((done) => setTimeout(done, answerMs, answer));
@@ -20,12 +21,12 @@ async function isLostAfter(speed: number): Promise<boolean> {
   return held.outcome !== "ok" || held.value.lost.aborted;
 }
 
-test("in slow motion a lease lives as long as the nodes count it", async () => {
+test("a held lease measures its TTL in cluster time when the cluster is slowed down", async () => {
   expect(await isLostAfter(1)).toBe(true);
   expect(await isLostAfter(1 / 20)).toBe(false);
 });
 
-test("a lock whose lease was not renewed in time is refused, though its key is still there", async () => {
+test("lock fails if its lease was not renewed in time, even though its key still exists", async () => {
   const value = { ID: 1n, TTL: 2n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
   const client = {
     call: (...[{ localName }, , , options]: Parameters<RaftClient["call"]>) =>

@@ -1,3 +1,4 @@
+/** Tests how the client logs in and refreshes its auth token. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { Auth, KV } from "@raftarium/protocol/etcd";
 import { expect, test, vi } from "vitest";
@@ -5,7 +6,10 @@ import { createRaftClient } from "./client.ts";
 
 const key = Uint8Array.of(1);
 
-/** Knows the newest token only; `logins` has the passwords that it was asked with. */
+/**
+ * Creates a fake node that accepts only the newest token. `logins` records the password of each
+ * login.
+ */
 function guarded() {
   const state = {
     isEnabled: true,
@@ -45,7 +49,7 @@ function guarded() {
   return { state, clientOf };
 }
 
-test("a client logs in once, and again when its token is not known any more", async () => {
+test("a client logs in once, and again when its token is rejected", async () => {
   const { state, clientOf } = guarded();
   const client = clientOf("secret");
   await Promise.all([client.put({ key }), client.put({ key })]);
@@ -58,7 +62,7 @@ test("a client logs in once, and again when its token is not known any more", as
   });
 });
 
-test("it needs no rights until there are some", async () => {
+test("a client sends no token while auth is disabled, and logs in once it is enabled", async () => {
   const { state, clientOf } = guarded();
   state.isEnabled = false;
   const client = clientOf("secret");
@@ -69,7 +73,7 @@ test("it needs no rights until there are some", async () => {
   expect(state).toMatchObject({ logins: ["secret", "secret"], puts: [null, null, "token 1"] });
 });
 
-test("a write fails definitely if the password function throws, and the next call asks again", async () => {
+test("a write fails definitely if the password function throws, and the next call invokes the function again", async () => {
   const { state, clientOf } = guarded();
   const password = vi
     .fn<() => Promise<string>>()
@@ -83,7 +87,7 @@ test("a write fails definitely if the password function throws, and the next cal
   expect(state.puts).toEqual(["token 1"]);
 });
 
-test("with a wrong password nothing is sent", async () => {
+test("a write fails without being sent if the password is wrong", async () => {
   const { state, clientOf } = guarded();
   const refused = { outcome: "failed", message: "wrong password", attempts: 1 };
   expect(await clientOf("guess").put({ key })).toMatchObject(refused);

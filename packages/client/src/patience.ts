@@ -1,8 +1,8 @@
-/** How long somebody waits for an answer: only as long as time passes in the cluster. */
+/** A request timeout that does not run while the cluster's time is frozen. */
 export interface Patience {
-  /** Aborts when it is at its end. */
+  /** Aborted when the timeout expires. */
   readonly signal: AbortSignal;
-  /** An answer came. */
+  /** Cancels the timeout. Call this when the response has arrived. */
   end(): void;
 }
 

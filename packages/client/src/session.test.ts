@@ -1,3 +1,4 @@
+/** Tests the retries and sequence numbers of writes in a client session. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
@@ -10,7 +11,9 @@ const KEY = new Uint8Array([1]);
 
 type Answer = "ok" | "no leader" | "lost" | "expired" | Promise<"ok">;
 
-/** A node that answers puts as told, and keeps the headers of each. */
+/**
+ * Creates a fake node with scripted responses to puts, which records the session headers of each.
+ */
 function node(answers: Answer[]) {
   const headers: string[] = [];
   const closed: bigint[] = [];
@@ -45,14 +48,14 @@ async function sessionOn({ endpoint }: ReturnType<typeof node>, timeoutMs = 5000
 }
 
 describe("writes of a session", () => {
-  test("are sent again, as the same write, until the outcome is known", async () => {
+  test("a session write is retried with the same sequence number until its outcome is known", async () => {
     const asked = node(["lost", "no leader", "ok"]);
     const session = await sessionOn(asked);
     expect(await session.put({ key: KEY })).toMatchObject({ outcome: "ok", attempts: 3 });
     expect(asked.headers).toEqual(["7:1/0", "7:1/0", "7:1/0"]);
   });
 
-  test("have numbers of their own, and say which answers are there", async () => {
+  test("each session write has a new sequence number and acknowledges earlier responses", async () => {
     const asked = node([]);
     const session = await sessionOn(asked);
     await session.put({ key: KEY });
@@ -60,7 +63,7 @@ describe("writes of a session", () => {
     expect(asked.headers).toEqual(["7:1/0", "7:2/1"]);
   });
 
-  test("don't claim answers that are still under way", async () => {
+  test("a session write does not acknowledge a write that is still in flight", async () => {
     let release: ((answer: "ok") => void) | undefined;
     const first = new Promise<"ok">((resolve) => {
       release = resolve;
@@ -76,7 +79,7 @@ describe("writes of a session", () => {
     expect(asked.headers).toEqual(["7:1/0", "7:2/0", "7:3/0", "7:4/3"]);
   });
 
-  test("stay unknown if the time is up after an attempt that may have done it", async () => {
+  test("a session write that times out after an indeterminate attempt has an unknown outcome", async () => {
     const asked = node(["lost", ...Array.from({ length: 1000 }, () => "no leader" as const)]);
     moveClockByReading();
     const session = await sessionOn(asked, 100);
@@ -86,7 +89,7 @@ describe("writes of a session", () => {
     });
   });
 
-  test("end with a session that is gone", async () => {
+  test("a retried write has an unknown outcome if its session has expired", async () => {
     const asked = node(["lost", "expired"]);
     const session = await sessionOn(asked);
     expect(await session.put({ key: KEY })).toMatchObject({
@@ -96,7 +99,7 @@ describe("writes of a session", () => {
     });
   });
 
-  test("come before its end", async () => {
+  test("closing a session sends its id to the node", async () => {
     const asked = node([]);
     const session = await sessionOn(asked);
     expect(await session.close()).toMatchObject({ outcome: "ok" });

@@ -1,9 +1,12 @@
-/** Streams that stay open, as watches do, on as many connections to a node as they need. */
+/**
+ * A connection pool that spreads long-lived streams, such as watches, over several connections to
+ * one node.
+ */
 import type { Transport } from "@connectrpc/connect";
 
 /**
- * A node takes 1,000 requests at a time on one connection. What is beyond that waits without a word, so
- * there must be places for those that end.
+ * The maximum number of streams per connection. A node allows 1,000 concurrent requests per
+ * connection and further ones wait silently, so half are reserved for unary calls.
  */
 const STREAMS_MAX = 500;
 
@@ -12,7 +15,10 @@ interface Connected {
   streamCount: number;
 }
 
-/** @param connect gives a connection of its own each time */
+/**
+ * Returns a transport that opens connections on demand. Each call of `connect` must create a new
+ * one.
+ */
 export function overSeveral(connect: () => Transport): Transport {
   const connections: Connected[] = [];
   const connectAnew = (): Connected => {

@@ -1,3 +1,4 @@
+/** Tests how a watch resumes after a node fails, and which errors end it. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
 import { expect, test } from "vitest";
@@ -9,7 +10,10 @@ const put = (revision: bigint) => ({ kv: { key, modRevision: revision } });
 
 type Answers = readonly (object | Error)[];
 
-/** One node for each list; each says what it has to say, and then ends as a node that stops. */
+/**
+ * Creates one fake node per list. Each sends its responses and then ends the stream as if it were
+ * shutting down.
+ */
 function scripted(...nodes: readonly Answers[]) {
   const starts: bigint[] = [];
   const endpoints = nodes.map((answers, at) => {
@@ -40,7 +44,7 @@ async function take(changes: AsyncIterable<Change>, count: number): Promise<bigi
   return revisions;
 }
 
-test("it goes on at the next node after the last revision that it heard of", async () => {
+test("a watch resumes at the next node after the last revision that it received", async () => {
   const { client, starts } = scripted(
     [{ created: true, header: { revision: 7n } }],
     [{ created: true, header: { revision: 7n } }, { events: [put(9n), put(9n)] }],
@@ -50,7 +54,7 @@ test("it goes on at the next node after the last revision that it heard of", asy
   expect(starts).toEqual([0n, 8n, 10n]);
 });
 
-test("what is gone is reported, and so is what makes no sense", async () => {
+test("a watch throws on compaction and on errors that are not retryable", async () => {
   const gone = scripted([{ created: true }, { canceled: true, compactRevision: 30n }]);
   const watching = take(watch(gone.client, { key, fromRevision: 3n }), 1);
   await expect(watching).rejects.toThrow(CompactedError);

@@ -1,14 +1,14 @@
-/** What the caller did wrong, or what became of the process, for the caller's next move. */
+/** The supervisor's error type. Its code tells the caller what kind of failure occurred. */
 export type SupervisorErrorCode =
-  /** No node of that id. */
+  /** No node has the given id. */
   | "unknown-node"
-  /** The node is not in a state in which this can be done. */
+  /** The operation is not allowed in the node's current state. */
   | "wrong-health"
-  /** The process ended, or did not say that it listens, while it was waited for. */
+  /** The process exited or timed out before it reported that it is listening. */
   | "start-failed"
-  /** This system can't do it at all. */
+  /** The operation is not supported on this platform. */
   | "unsupported"
-  /** A port that is needed is taken. */
+  /** A required port is in use. */
   | "port-in-use";
 
 export class SupervisorError extends Error {

@@ -1,14 +1,14 @@
 /**
- * Spawns, signals and watches node processes, and leaves no orphan.
+ * Spawns, signals and monitors node processes, and leaves no orphans.
  *
  *     const supervisor = createSupervisor({ onChange: (view) => report(view) });
  *     supervisor.add({ nodeId: 1, address, command: process.execPath, args, logFile });
- *     await supervisor.start(1);   // resolves once the node says that it listens
- *     await supervisor.crash(1);   // SIGKILL; resolves once it is gone
- *     await supervisor.close();    // ends everything, in at most 3 s
+ *     await supervisor.start(1);   // resolves once the node reports that it is listening
+ *     await supervisor.crash(1);   // SIGKILL; resolves once the process has exited
+ *     await supervisor.close();    // stops all processes within 3 s
  *
- * However the process that holds the supervisor ends, its nodes end too: each node leaves when
- * its standard input closes, and a watchdog process kills those that can't (paused, or stuck).
+ * The nodes never outlive the supervisor's process, however it ends. Each node exits when its
+ * standard input closes, and a watchdog process kills any node that is paused or stuck.
  */
 export { SupervisorError, type SupervisorErrorCode } from "./errors.ts";
 export { freePorts, listen, portProblem, requireFreePort } from "./ports.ts";

@@ -1,3 +1,4 @@
+/** Tests how the reason for an exit is extracted from a process's stderr log. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -5,7 +6,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { humanReadable, lastWords } from "./last-words.ts";
 
-test("last words are a log line's message, or the line itself", () => {
+test("formatLogLine returns the message of a JSON log line, and any other line unchanged", () => {
   expect(humanReadable('{"level":30,"msg":"became leader"}')).toBe("became leader");
   expect(humanReadable('{"msg":"disk","err":{"message":"EIO"}}')).toBe("disk: EIO");
   expect(humanReadable("Error: out of memory")).toBe("Error: out of memory");
@@ -17,11 +18,14 @@ test.each([
   ["Promise.reject(new Error('no disk'))", "Error: no disk"],
   ["await import('./nothing.js')", /^Error.* Cannot find module/],
   ["const all = []; for (;;) all.push(new Array(1e5).fill({}))", /^FATAL ERROR: .*out of memory/],
-])("of a process that ended by an error they are that error: %s", (code, expected) => {
-  const directory = mkdtempSync(join(tmpdir(), "raftarium-words-"));
-  const args = ["--max-old-space-size=16", "--input-type=module", "--eval", code];
-  const { stderr } = spawnSync(process.execPath, args, { cwd: directory, encoding: "utf8" });
-  const log = join(directory, "node.log");
-  writeFileSync(log, `{"msg":"opening the log"}\n${stderr}`);
-  expect(lastWords(log, 0)).toMatch(expected);
-});
+])(
+  "readStderrTail returns the error message of a process that crashed in: %s",
+  (code, expected) => {
+    const directory = mkdtempSync(join(tmpdir(), "raftarium-stderr-"));
+    const args = ["--max-old-space-size=16", "--input-type=module", "--eval", code];
+    const { stderr } = spawnSync(process.execPath, args, { cwd: directory, encoding: "utf8" });
+    const log = join(directory, "node.log");
+    writeFileSync(log, `{"msg":"opening the log"}\n${stderr}`);
+    expect(lastWords(log, 0)).toMatch(expected);
+  },
+);

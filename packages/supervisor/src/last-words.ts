@@ -1,17 +1,18 @@
+/** Extracts the reason for a process's exit from the tail of its stderr log. */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 
 const TAIL_BYTES_MAX = 16_384;
 
 /**
- * What ended a process whose last lines are Node.js' own: an error, which stands below a mark (^) at its
- * place in the code and above its stack, or one of V8's.
+ * Matches the message of a crash that Node.js printed: an uncaught error, which follows the `^`
+ * marker under the source line, or a fatal V8 error.
  */
 const FATAL = /^(?:[ \t]*\^+[ \t]*\n\s*|(?=FATAL ERROR: ))(\S.*)$/gm;
 
 /**
- * The last line of a log file that was written at or after `fromByte`, for people: of a JSON log
- * line its message (and its error's, where there is one), else the line itself. Of an error that
- * Node.js printed at the end, the line that names it. Empty if there is none or the file can't be read.
+ * Returns a readable form of the last line written to a log file at or after `fromByte`. If Node.js
+ * printed a crash, returns its error message instead. Returns the empty string if there is no line
+ * or the file is unreadable.
  */
 export function lastWords(path: string, fromByte: number): string {
   const text = readTail(path, fromByte).trimEnd();
@@ -20,7 +21,10 @@ export function lastWords(path: string, fromByte: number): string {
   return [...text.matchAll(FATAL)].at(-1)?.[1] ?? last;
 }
 
-/** See `lastWords`; one line of a log. */
+/**
+ * Returns the message of a JSON log line, followed by the message of its error if it has one. Any
+ * other line is returned unchanged.
+ */
 export function humanReadable(line: string): string {
   try {
     const { msg = "", err } = JSON.parse(line) as { msg?: string; err?: { message?: string } };

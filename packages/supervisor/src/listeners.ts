@@ -1,11 +1,11 @@
-/**
- * Whether a port is held by a program that listens, or only by a connection, as Linux reports it.
- */
 import { readFileSync } from "node:fs";
 
 const LISTENING = "0A";
 
-/** Null: this system doesn't say. */
+/**
+ * Returns whether a socket is listening on the port according to Linux's /proc, or null on other
+ * systems.
+ */
 export function hasListener(port: number): boolean | null {
   const wanted = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
   let isKnown = false;

@@ -1,3 +1,4 @@
+/** Finds free TCP ports, and explains why a port cannot be used. */
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server } from "node:net";
@@ -7,15 +8,15 @@ import { hasListener } from "./listeners.ts";
 const LOOPBACK = "127.0.0.1";
 
 /**
- * Below those that systems hand out to outgoing connections: one of these could be gone before a node
- * listens there, or while it is down.
+ * The range from which free ports are chosen. It lies below the ephemeral range, whose ports an
+ * outgoing connection could take before a node starts or while it is down.
  */
 const LASTING = { first: 12_000, count: 8_000 };
 const TRIES_MAX = 1_000;
 
 /**
- * `count` free ports of 127.0.0.1, all different, for programs that come and go. They are free at the
- * moment of the answer; use them soon, or another program may.
+ * Returns `count` distinct ports that are currently free on 127.0.0.1. They are not reserved, so
+ * use them promptly.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
@@ -31,7 +32,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
   return [...ports];
 }
 
-/** Rejects with what listening there fails with, if it does. */
+/** Listens on the port and closes it again. Rejects with the error if listening fails. */
 async function tryPort(port: number): Promise<void> {
   const server = createServer();
   await listen(server, port, LOOPBACK);
@@ -39,8 +40,8 @@ async function tryPort(port: number): Promise<void> {
 }
 
 /**
- * Rejects with a SupervisorError "port-in-use" naming the port, what it was wanted for, and what
- * to do about it, unless `port` of 127.0.0.1 can be listened on now.
+ * Rejects with a "port-in-use" SupervisorError unless `port` is free on 127.0.0.1. The message
+ * includes `purpose` and `advice`.
  */
 export async function requireFreePort(
   port: number,
@@ -54,7 +55,7 @@ export async function requireFreePort(
   }
 }
 
-/** The sentence about a port that can't be listened on; `error` is what listen failed with. */
+/** Returns the error message for a port on which `listen` failed with `error`. */
 export function portProblem(
   port: number,
   purpose: string,
@@ -72,14 +73,17 @@ export function portProblem(
   return `cannot listen on ${host}:${port} for ${purpose}: expected a free port, but ${found}; ${advice}`;
 }
 
-/** The system may give a port to a connection that somebody opens. */
+/**
+ * Describes what occupies a port: a listener, or an outgoing connection that got it as an ephemeral
+ * port.
+ */
 function holderOf(port: number): string {
   return hasListener(port) === false
-    ? "an outgoing connection of some program has it for now"
+    ? "an outgoing connection is temporarily using it"
     : "another program listens there";
 }
 
-/** Resolves with the port, once the server listens there. */
+/** Starts listening and resolves with the bound port. */
 export async function listen(server: Server, port: number, host: string): Promise<number> {
   await once(server.listen({ port, host, exclusive: true }), "listening");
   return (server.address() as AddressInfo).port;

@@ -1,3 +1,4 @@
+/** Tests the supervisor with fake node processes, and the port helpers. */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { once } from "node:events";
@@ -12,9 +13,9 @@ import { createSupervisor, unknownNode, type ProcessView, type Supervisor } from
 
 const fakeNode = fileURLToPath(import.meta.resolve("./testing/fake-node.ts"));
 
-/** So long that no busy machine keeps a node from leaving by itself. */
+/** Long enough for a node to exit on its own even on a busy host. */
 const PATIENCE_MS = 20_000;
-/** Rings while a test has its hands on the supervisor's own clock, too. */
+/** The real `setTimeout`, which keeps working while a test uses fake timers. */
 const realSetTimeout = setTimeout;
 
 let directory = "";
@@ -36,7 +37,10 @@ afterEach(async () => {
   await supervisor.close();
 });
 
-/** From now on the supervisor loses its patience only when the test says so. */
+/**
+ * Switches to fake timers, so that the supervisor's timeouts expire only when the test advances
+ * them.
+ */
 function holdPatience(): void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 }
@@ -51,7 +55,7 @@ function add(nodeId: number, ...wants: string[]): void {
   });
 }
 
-test("a started node is starting, then running, with the incarnation that it counts itself", async () => {
+test("a started node goes from starting to running and reports its own incarnation", async () => {
   add(1);
   const view = await supervisor.start(1);
   expect(changes.map((change) => change.health)).toEqual(["starting", "running"]);
@@ -59,7 +63,7 @@ test("a started node is starting, then running, with the incarnation that it cou
   expect(isAlive(view.pid)).toBe(true);
 });
 
-test("a crash is a SIGKILL, seen with its cause and the last words", async () => {
+test("crash kills the node with SIGKILL and records the cause and the stderr tail", async () => {
   add(1);
   const { pid } = await supervisor.start(1);
   await supervisor.crash(1);
@@ -72,14 +76,14 @@ test("a crash is a SIGKILL, seen with its cause and the last words", async () =>
   expect(isAlive(pid)).toBe(false);
 });
 
-test("a paused node stands still, and can be resumed, crashed or stopped", async () => {
+test("a paused node is stopped by a signal, and can be resumed, crashed or stopped", async () => {
   add(1);
   const { pid } = await supervisor.start(1);
   supervisor.pause(1);
   expect(supervisor.view(1).health).toBe("paused");
   await until("the process is stopped", () => processState(pid) === "T");
   supervisor.resume(1);
-  await until("the process goes on", () => processState(pid) !== "T");
+  await until("the process is running", () => processState(pid) !== "T");
   expect(supervisor.view(1).health).toBe("running");
 
   supervisor.pause(1);
@@ -92,7 +96,7 @@ test("a paused node stands still, and can be resumed, crashed or stopped", async
   expect(supervisor.view(1)).toMatchObject({ health: "stopped", cause: "exit 0" });
 });
 
-test("a node can be told at each start how often it was started", async () => {
+test("argsAfter receives the previous incarnation at each start", async () => {
   const [address, logFile] = ["127.0.0.1:7101", join(directory, "node-1.log")];
   const starts: number[] = [];
   const argsAfter = (incarnation: number) => {
@@ -107,7 +111,7 @@ test("a node can be told at each start how often it was started", async () => {
   expect(starts).toEqual([0, 7]);
 });
 
-test("where no process can be paused that is said, and nothing changes", async () => {
+test("pause throws on Windows and leaves the node running", async () => {
   add(1);
   await supervisor.start(1);
   const { platform } = process;
@@ -120,13 +124,13 @@ test("where no process can be paused that is said, and nothing changes", async (
   expect(supervisor.view(1).health).toBe("running");
 });
 
-test("a node that does not answer SIGTERM is killed after the grace", async () => {
-  add(1, "deaf");
+test("a node that ignores SIGTERM is killed after the grace period", async () => {
+  add(1, "stuck");
   const { pid } = await supervisor.start(1);
   holdPatience();
   const stopping = supervisor.stop(1);
   const log = join(directory, "node-1.log");
-  await until("it was asked to stop", () => lastWords(log, 0) === "asked to stop");
+  await until("the node has received SIGTERM", () => lastWords(log, 0) === "asked to stop");
   vi.advanceTimersByTime(PATIENCE_MS - 1);
   expect(isAlive(pid)).toBe(true);
   vi.advanceTimersByTime(1);
@@ -140,14 +144,14 @@ test("a node that does not answer SIGTERM is killed after the grace", async () =
 });
 
 test.runIf(process.platform === "linux")(
-  "a node that somebody else stops or lets go on is seen to be paused and running",
+  "the supervisor detects that another program has paused or resumed a node",
   async () => {
     add(1);
     const { pid } = await supervisor.start(1);
     process.kill(pid, "SIGSTOP");
-    await until("it is seen to be paused", () => supervisor.view(1).health === "paused");
+    await until("the node is reported as paused", () => supervisor.view(1).health === "paused");
     process.kill(pid, "SIGCONT");
-    await until("it is seen to run", () => supervisor.view(1).health === "running");
+    await until("the node is reported as running", () => supervisor.view(1).health === "running");
     expect(changes.map(({ health }) => health)).toEqual([
       "starting",
       "running",
@@ -157,16 +161,16 @@ test.runIf(process.platform === "linux")(
   },
 );
 
-test("closing ends them all, paused and deaf ones too, and calls them stopped", async () => {
+test("close stops all nodes, including paused and stuck ones, and reports them as stopped", async () => {
   add(1);
   add(2);
-  add(3, "deaf");
+  add(3, "stuck");
   await Promise.all([1, 2, 3].map((nodeId) => supervisor.start(nodeId)));
   supervisor.pause(2);
   const pids = supervisor.views().map(({ pid }) => pid);
   holdPatience();
   const closing = supervisor.close();
-  await until("the first has left by itself", () => supervisor.view(1).health === "stopped");
+  await until("node 1 has exited on its own", () => supervisor.view(1).health === "stopped");
   vi.advanceTimersByTime(PATIENCE_MS);
   await closing;
   expect(supervisor.views().map(({ health, cause }) => `${health} ${cause}`)).toEqual([
@@ -177,7 +181,7 @@ test("closing ends them all, paused and deaf ones too, and calls them stopped", 
   expect(pids.some(isAlive)).toBe(false);
 });
 
-test("a node that ends before it listens is reported with its exit code and last words", async () => {
+test("start rejects with the exit code and the stderr tail if the node exits before listening", async () => {
   add(4, "fail");
   await expect(supervisor.start(4)).rejects.toThrow(
     "cannot start node 4: expected it to listen on 127.0.0.1:7104, but it ended (exit 3): " +
@@ -186,7 +190,7 @@ test("a node that ends before it listens is reported with its exit code and last
   expect(supervisor.view(4)).toMatchObject({ health: "crashed", cause: "exit 3", pid: 0 });
 });
 
-test("a node that never says that it listens is ended", async () => {
+test("start fails if the node is not listening within startMsMax", async () => {
   const impatient = createSupervisor({ onChange: () => {}, startMsMax: 300 });
   impatient.add({
     nodeId: 1,
@@ -199,7 +203,7 @@ test("a node that never says that it listens is ended", async () => {
   await impatient.close();
 });
 
-test("a program that does not exist is reported, not thrown past anybody", async () => {
+test("start rejects with ENOENT if the program does not exist", async () => {
   supervisor.add({
     nodeId: 1,
     address: "127.0.0.1:7101",
@@ -210,7 +214,7 @@ test("a program that does not exist is reported, not thrown past anybody", async
   await expect(supervisor.start(1)).rejects.toThrow("it ended (ENOENT)");
 });
 
-test("what makes no sense in the present health is refused with what it is", async () => {
+test("an operation that the node's state does not allow is rejected with that state", async () => {
   add(1);
   await expect(supervisor.crash(1)).rejects.toThrow(
     "cannot crash node 1: expected it to be starting or running or paused, but it is stopped",
@@ -221,13 +225,13 @@ test("what makes no sense in the present health is refused with what it is", asy
   await expect(supervisor.crash(9)).rejects.toMatchObject({ code: "unknown-node" });
 });
 
-test("an unknown node id is answered with the ids there are", () => {
+test("the error for an unknown node id lists the valid ids", () => {
   expect(unknownNode([1, 2, 3, 4, 5], 9)).toBe("expected a node id from 1 to 5, got 9");
   expect(unknownNode([4, 1], 2n)).toBe("expected one of the node ids 1, 4, got 2");
   expect(unknownNode([3], 9)).toBe("expected node id 3, got 9");
 });
 
-test("no orphan: supervisor killed by SIGKILL, its nodes deaf and one of them paused", async () => {
+test("stuck and paused nodes are killed when the supervisor's process gets SIGKILL", async () => {
   const program = fileURLToPath(import.meta.resolve("./testing/supervised.ts"));
   const host = spawn(process.execPath, [program, directory], {
     stdio: ["ignore", "pipe", "inherit"],
@@ -243,10 +247,10 @@ test("no orphan: supervisor killed by SIGKILL, its nodes deaf and one of them pa
   }
 });
 
-test("free ports are all different, and a taken one is named with what to do", async () => {
+test("freePorts returns distinct ports, and requireFreePort rejects a port in use with advice", async () => {
   const ports = await freePorts(5);
   expect(new Set(ports).size).toBe(5);
-  // Linux gives outgoing connections ports from 32768 on, other systems from 49152 on.
+  // The ephemeral port range starts at 32768 on Linux and at 49152 on other systems.
   expect(Math.max(...ports)).toBeLessThan(32_768);
   const server = createServer();
   const taken = await new Promise<number>((resolve) => {
@@ -263,7 +267,7 @@ test("free ports are all different, and a taken one is named with what to do", a
 });
 
 test.runIf(process.platform === "linux")(
-  "a port that an outgoing connection was given is not said to be listened on",
+  "requireFreePort distinguishes an outgoing connection from a listener",
   async () => {
     const server = createServer();
     const to = await new Promise<number>((resolve) => {
@@ -272,20 +276,23 @@ test.runIf(process.platform === "linux")(
     const connection = connect({ port: to, host: "127.0.0.1" });
     await once(connection, "connect");
     await expect(requireFreePort(connection.localPort!, "node 1", "try again")).rejects.toThrow(
-      "an outgoing connection of some program has it for now; try again",
+      "an outgoing connection is temporarily using it; try again",
     );
     connection.destroy();
     server.close();
   },
 );
 
-/** False for a zombie too: nobody may have collected it yet. */
+/** Returns true if the process exists and is not a zombie waiting to be reaped. */
 function isAlive(pid: number): boolean {
   const state = processState(pid);
   return state !== null && state !== "Z" && state !== "X";
 }
 
-/** One letter, as in ps(1): T is stopped, Z a zombie. Null: there is no such process. */
+/**
+ * Returns the state letter from ps(1), such as T (stopped) or Z (zombie), or null if the process
+ * does not exist.
+ */
 function processState(pid: number): string | null {
   try {
     if (process.platform !== "linux") {
@@ -301,7 +308,7 @@ function processState(pid: number): string | null {
 async function until(what: string, condition: () => boolean): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
   while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`waited 20 s in vain until ${what}`);
+    if (performance.now() > deadline) throw new Error(`timed out after 20 s waiting until ${what}`);
     await new Promise((resolve) => {
       realSetTimeout(resolve, 10);
     });
@@ -316,6 +323,6 @@ function firstLine(child: ChildProcess): Promise<string> {
       const end = text.indexOf("\n");
       if (end >= 0) resolve(text.slice(0, end));
     });
-    child.once("exit", () => reject(new Error(`ended after saying: ${text}`)));
+    child.once("exit", () => reject(new Error(`the process exited after printing: ${text}`)));
   });
 }

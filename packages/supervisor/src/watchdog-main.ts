@@ -1,22 +1,26 @@
 /**
- * The watchdog's program: a process of its own session that outlives the supervisor by a moment.
+ * The watchdog process, which runs in its own session and kills the nodes if the supervisor dies.
  *
- * Standard input: lines `+PID` (watch this process) and `-PID` (it ended, forget it). When the
- * pipe closes, because the supervisor ended in whatever way, every process still watched is
- * killed by SIGKILL, which works on stopped processes too. Nothing here imports anything of ours,
- * so that nothing can keep it from starting.
+ * It reads the lines `+PID` (track this process) and `-PID` (stop tracking it) from standard input.
+ * When that pipe closes, it sends SIGKILL to every tracked process, which also works on paused
+ * ones. This file imports no other project code, so that nothing can keep it from starting.
  */
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 
-/** Pid to the process's start time, where the system has it: guards against a reused pid. */
+/**
+ * Maps each tracked pid to its start time, if the system reports one, to guard against pid reuse.
+ */
 const watched = new Map<number, string | null>();
 
-/** Field 22 of /proc/PID/stat (proc(5)); null where there is no such file. */
+/**
+ * Returns the start time of a process (field 22 of /proc/PID/stat; see proc(5)), or null if that
+ * file does not exist.
+ */
 function startTime(pid: number): string | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The second field, the program's name in parentheses, may itself contain anything.
+    // The second field is the program name in parentheses, which may contain any character.
     return stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19] ?? null;
   } catch {
     return null;
@@ -36,7 +40,7 @@ function killAll(): never {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It has ended by itself.
+      // The process has already exited.
     }
   }
   process.exit(0);
@@ -45,7 +49,7 @@ function killAll(): never {
 createInterface({ input: process.stdin }).on("line", take).on("close", killAll);
 process.stdin.on("error", killAll);
 
-// A signal meant for the whole terminal must not end the watchdog before its work is done.
+// Ignore termination signals, so that the watchdog survives until it has killed the nodes.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const) {
   process.on(signal, () => {});
 }

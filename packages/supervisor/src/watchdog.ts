@@ -1,13 +1,14 @@
+/** Starts the watchdog process (watchdog-main.ts) and tells it which processes to track. */
 import { spawn, type ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 
-/** Wait before a killed watchdog is replaced, so that one that can't live costs little. */
+/** The delay before the watchdog is restarted, which limits the cost of a crash loop. */
 const RESTART_DELAY_MS = 50;
 
 /**
- * Starts the watchdog process. If it is killed, another takes its place and is given everything
- * that must be watched.
+ * Starts the watchdog process. If it is killed, it is restarted and receives all tracked pids
+ * again.
  */
 export function startWatchdog() {
   const program = fileURLToPath(import.meta.resolve("./watchdog-main.ts"));
@@ -18,14 +19,14 @@ export function startWatchdog() {
   function start(): void {
     if (closed) return;
     const started = spawn(process.execPath, [program], {
-      // A session of its own: no signal of a terminal or a process group reaches it.
+      // A separate session shields the watchdog from signals to the terminal or the process group.
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],
     });
     child = started;
     started.unref();
     started.stdin.on("error", () => {});
-    // It holds no event loop open; the pipe closes when this process ends.
+    // The pipe must not keep the event loop alive. It closes when this process exits.
     (started.stdin as Socket).unref();
     started.once("error", () => {});
     started.once("exit", () => setTimeout(start, RESTART_DELAY_MS).unref());
@@ -34,22 +35,22 @@ export function startWatchdog() {
 
   start();
   return {
-    /** From now on this process is killed when the supervisor's process ends. */
+    /** Tracks a process, which is then killed when the supervisor's process exits. */
     watch(pid: number): void {
       pids.add(pid);
       child?.stdin?.write(`+${pid}\n`);
     },
-    /** It has ended; its pid may soon be somebody else's. */
+    /** Stops tracking a process that has exited, because its pid may be reused. */
     forget(pid: number): void {
       pids.delete(pid);
       child?.stdin?.write(`-${pid}\n`);
     },
-    /** Ends the watchdog, and with it everything that it still watches. */
+    /** Stops the watchdog, which first kills all processes that it still tracks. */
     close(): void {
       closed = true;
       child?.stdin?.end();
     },
-    /** The watchdog's own pid; 0 when it could not be started. */
+    /** Returns the watchdog's pid, or 0 if it could not be started. */
     pid: () => child?.pid ?? 0,
   };
 }

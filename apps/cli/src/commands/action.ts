@@ -1,4 +1,7 @@
-/** `--action add --key K --value V`, the same as `put K V`, and `--recording FILE`. */
+/**
+ * Defines the flags that replace a command: `--action add --key K --value V` (the same as `put K
+ * V`) and `--recording FILE`.
+ */
 import type { Command } from "commander";
 import { saveRecording } from "../save-recording.ts";
 import type { Run } from "../context.ts";
@@ -15,7 +18,8 @@ interface ActionOptions {
 }
 
 /**
- * Call it after all commands were added: a command copies `allowExcessArguments` when it is made.
+ * Must be called after all commands are added, because a command inherits `allowExcessArguments`
+ * when it is created.
  */
 export function addActionOption(program: Command, run: Run): void {
   const carryOut = async (name: string, ...words: readonly string[]): Promise<void> => {
@@ -25,11 +29,11 @@ export function addActionOption(program: Command, run: Run): void {
   program
     .option(
       "--action <action>",
-      `${ACTIONS.join(", ")} what --key names: in place of a command`,
+      `instead of a command, apply an action to the key given by --key: ${ACTIONS.join(", ")}`,
       parseChoice(ACTIONS),
     )
-    .option("--value <value>", "for --action add")
-    .option("--recording <file>", "save what the playground recorded: in place of a command")
+    .option("--value <value>", "value to put with --action add")
+    .option("--recording <file>", "instead of a command, save the playground's recording to a file")
     .allowExcessArguments()
     .action(async () => {
       const [unknown] = program.args;

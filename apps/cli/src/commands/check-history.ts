@@ -1,4 +1,4 @@
-/** What can be typed to judge a history, and what a history looks like. */
+/** Defines the `check-history` command and its help text. */
 import type { Command } from "commander";
 import type { CheckHistoryOptions } from "../check-history.ts";
 import type { Run } from "../context.ts";
@@ -6,13 +6,13 @@ import type { Run } from "../context.ts";
 export function addCheckCommand(program: Command, run: Run): void {
   program
     .command("check-history")
-    .description("whether a history of clients is linearizable")
-    .argument("<file>", "one operation a line, as JSON; - is standard input")
-    .option("--html <path>", "draw the history, and what is wrong with it, as a page of its own")
+    .description("Check whether a client history is linearizable")
+    .argument("<file>", "history file with one JSON operation per line, or - for standard input")
+    .option("--html <path>", "write an HTML report that shows the history and any violation")
     .addHelpText("after", CHECK_HELP)
     .action((file: string, options: CheckHistoryOptions) =>
       run(async (context) => {
-        // No other command waits for the checker to load.
+        // Load the checker lazily, so that other commands start faster.
         const { checkHistory } = await import("../check-history.ts");
         return checkHistory(context, file, options);
       }),
@@ -20,24 +20,24 @@ export function addCheckCommand(program: Command, run: Run): void {
 }
 
 const CHECK_HELP = `
-Operations, one a line:
+The file has one operation per line:
   {"client":1,"op":"put","key":"x","value":"1","call":10,"return":20,"outcome":"ok"}
   {"client":2,"op":"get","key":"x","value":null,"call":11,"return":12,"outcome":"ok"}
   {"client":2,"op":"delete","key":"x","call":13,"outcome":"unknown"}
   {"client":3,"op":"cas","key":"x","expected":"1","value":"2","swapped":false,
    "call":14,"return":15,"outcome":"ok"}
-Times are nanoseconds of one clock. outcome is ok, fail (it never had an effect) or unknown;
-without return it is unknown. --timeout: a bare number is seconds; 30 by default.
-What was wrong for a while is a line, too, drawn as a band (without until, to the end):
+Times are in nanoseconds, from a single clock. "outcome" is ok, fail (no effect) or unknown.
+An operation without "return" is unknown. A --timeout without a unit is in seconds (default: 30).
+A line may also describe a fault, which the report shows as a band ("until" defaults to the end):
   {"fault":"cut off","nodes":[1,2],"from":10,"until":20}
 
-A history of Jepsen will do, too: history.edn, history.txt, or its events as JSON lines.
+Jepsen histories are also accepted: history.edn, history.txt, or events as JSON lines.
 
 Example:
   raft-client check-history history.jsonl --html history.html
 
 Exit codes:
-  0   Ok: some order explains everything
-  1   Illegal: no order does
-  2   Unknown: the search was given up
-  64  a line makes no sense`;
+  0   Ok: the history is linearizable
+  1   Illegal: the history is not linearizable
+  2   Unknown: the search reached its limit, or the history is incomplete
+  64  invalid input`;

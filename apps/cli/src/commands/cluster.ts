@@ -1,4 +1,4 @@
-/** How the nodes are, and who takes part. */
+/** Defines the `status`, `move-leader` and `member` commands. */
 import { setTimeout } from "node:timers/promises";
 import { explain } from "@raftarium/client";
 import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
@@ -17,15 +17,15 @@ const CLEAR_SCREEN = "\u001B[2J\u001B[H";
 export function addClusterCommands(program: Command, run: Run): void {
   program
     .command("status")
-    .description("how each node is")
-    .option("--watch", "again every second, until Ctrl-C")
+    .description("Print the status of each endpoint")
+    .option("--watch", "refresh every second until interrupted")
     .action(({ watch = false }: { readonly watch?: boolean }) =>
       run((context) => status(context, watch)),
     );
   program
     .command("move-leader")
-    .description("let the leader hand over to a voter, without a playground")
-    .argument("<node>", "its id", parseWhole(1))
+    .description("Transfer leadership to another voting member")
+    .argument("<node>", "ID of the new leader", parseWhole(1))
     .action((nodeId: number) =>
       run(({ askNodes }) =>
         askNodes(
@@ -35,27 +35,27 @@ export function addClusterCommands(program: Command, run: Run): void {
         ),
       ),
     );
-  addMemberCommands(program.command("member").description("who takes part"), run);
+  addMemberCommands(program.command("member").description("Membership related commands"), run);
 }
 
 function addMemberCommands(member: Command, run: Run): void {
-  /** Whatever is asked for, the answer is who takes part. */
+  /** Runs a membership request and prints the resulting member list. */
   const members = (ask: (client: RaftClient) => Promise<Outcome<Members>>): Promise<void> =>
     run(({ askNodes }) => askNodes(ask, membersText, membersJson));
   member
     .command("list")
-    .description("all members")
+    .description("List all members of the cluster")
     .action(() => members((client) => client.memberList({ linearizable: true })));
   member
     .command("add")
-    .description("add the node that listens at an address")
-    .argument("<address>", "host:port; several with commas between them, if it is reached at each")
-    .option("--learner", "it gets the log, but does not vote until it is promoted")
-    .option("--id <id>", "its id; without it the cluster chooses one", parseWhole(1))
+    .description("Add a member to the cluster")
+    .argument("<address>", "host:port of the new member; separate multiple addresses with commas")
+    .option("--learner", "add the member as a learner, which does not vote until it is promoted")
+    .option("--id <id>", "ID of the new member (default: chosen by the cluster)", parseWhole(1))
     .addHelpText(
       "after",
-      "\nThe new node's configuration has this id, its address as listen, join: true, and in peers\n" +
-        "the id and address of a member, any one.\n" +
+      "\nIn the new node's configuration, set id to this ID, listen to its address and join to true,\n" +
+        "and list the ID and address of any existing member under peers.\n\n" +
         "Example:\n  raft-client member add 127.0.0.1:7106 --id 6 --learner",
     )
     .action((address: string, options: { readonly learner?: boolean; readonly id?: number }) => {
@@ -66,13 +66,13 @@ function addMemberCommands(member: Command, run: Run): void {
     });
   member
     .command("promote")
-    .description("make a learner a voter")
-    .argument("<node>", "its id", parseWhole(1))
+    .description("Promote a learner to a voting member")
+    .argument("<node>", "member ID", parseWhole(1))
     .action((id: number) => members((client) => client.memberPromote({ ID: BigInt(id) })));
   member
     .command("voters")
-    .description("exactly these members vote, the others learn: one change, by joint consensus")
-    .argument("<nodes>", "their ids: 1,2,3", parseIds)
+    .description("Set the voting members in one joint consensus change; all others become learners")
+    .argument("<nodes>", "comma-separated member IDs, such as 1,2,3", parseIds)
     .action((ids: readonly number[]) =>
       members(async (client) => {
         const changed = await client.setVoters({ nodeIds: ids.map(BigInt) });
@@ -81,16 +81,16 @@ function addMemberCommands(member: Command, run: Run): void {
     );
   member
     .command("update")
-    .description("say that a member is at another address from now on, or soon")
-    .argument("<node>", "its id", parseWhole(1))
-    .argument("<address>", "host:port; several with commas between them, if it is reached at each")
+    .description("Update the address of a member, before or after it moves")
+    .argument("<node>", "member ID", parseWhole(1))
+    .argument("<address>", "new host:port of the member; separate multiple addresses with commas")
     .action((id: number, address: string) =>
       members((client) => client.memberUpdate({ ID: BigInt(id), peerURLs: urlsOf(address) })),
     );
   member
     .command("remove")
-    .description("take a node out of the cluster")
-    .argument("<node>", "its id", parseWhole(1))
+    .description("Remove a member from the cluster")
+    .argument("<node>", "member ID", parseWhole(1))
     .action((id: number) => members((client) => client.memberRemove({ ID: BigInt(id) })));
 }
 
@@ -118,7 +118,7 @@ const membersJson = ({ members }: Members): object => ({
   }),
 });
 
-/** Fails if no node answers. */
+/** Prints the status of each endpoint. Returns `EXIT.failed` if no endpoint responds. */
 function status(
   { io, options, withNodes, json, line }: Context,
   watch: boolean,
@@ -129,14 +129,14 @@ function status(
     for (;;) {
       const asked = await client.status({ timeoutMs });
       const statuses = isGuess ? await withoutEmptyPorts(client, asked) : asked;
-      // Interrupted while it asked: nothing more is printed.
+      // Print nothing more if Ctrl-C interrupted the requests.
       if (watch && io.signal.aborted) return EXIT.ok;
       if (watch && io.terminal && options.output === "text") io.write(CLEAR_SCREEN);
       if (options.output === "json") json(statuses.map(statusJson));
       else line([...statusTable(statuses), ...reasons(statuses)].join("\n"));
       const answered = statuses.some(({ outcome }) => outcome.outcome === "ok");
       if (!watch) return answered ? EXIT.ok : EXIT.failed;
-      // Rejects when it is aborted, which the next line sees.
+      // The timer rejects on abort, which the next line handles.
       await setTimeout(WATCH_MS, null, { signal: io.signal }).catch(() => null);
       if (io.signal.aborted) return EXIT.ok;
     }
@@ -144,8 +144,8 @@ function status(
 }
 
 /**
- * Without --endpoints the usual ports are asked: one that does not answer is shown only if a member
- * should be there.
+ * Filters the default endpoints, which are only a guess: an unreachable one is kept only if a
+ * member has its port.
  */
 async function withoutEmptyPorts(
   client: RaftClient,
@@ -155,7 +155,7 @@ async function withoutEmptyPorts(
   if (silent.length === 0 || silent.length === statuses.length) return statuses;
   const listed = await client.memberList({ linearizable: false });
   if (listed.outcome !== "ok") return statuses;
-  // By port: a member may know itself by another name of this machine.
+  // Compare only ports, because a member may advertise another name for this host.
   const ports = new Set(
     listed.value.members.flatMap(({ peerURLs }) => peerURLs.map((url) => new URL(url).port)),
   );
@@ -197,7 +197,10 @@ function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
   return table(header, rows);
 }
 
-/** Why nothing happens, in the nodes' own words; that there is no leader is in the table. */
+/**
+ * Returns the distinct errors that the nodes report, except "no leader", which the table already
+ * shows.
+ */
 function reasons(statuses: readonly StatusOfEndpoint[]): readonly string[] {
   const errors = statuses.flatMap(({ outcome }) =>
     outcome.outcome === "ok" ? outcome.value.errors : [],

@@ -1,6 +1,6 @@
 /**
- * `completion SHELL`: a script that completes what can be typed. It holds all names itself, so that
- * Tab starts no process, and needs nothing but the shell.
+ * Defines `completion SHELL`, which prints a completion script. The script embeds all command and
+ * option names, so pressing Tab starts no process.
  */
 import { Argument, type Command } from "commander";
 import type { Io } from "../io.ts";
@@ -8,14 +8,14 @@ import type { Io } from "../io.ts";
 const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
 const HELP = `
-For this shell only; in its start-up file for all to come:
+To enable completion, run one of these commands, or add it to your shell's startup file:
   source <(raft-client completion bash)        (or zsh)
   raft-client completion fish | source`;
 
 export function addCompletionCommand(program: Command, io: Io): void {
   program
     .command("completion")
-    .description("a script that completes commands and options in your shell")
+    .description("Generate a shell completion script")
     .addArgument(new Argument("<shell>", "bash, zsh or fish").choices(Object.keys(SHELLS)))
     .addHelpText("after", HELP)
     .action((shell: Shell) => io.write(completionScript(shell, program)));
@@ -23,7 +23,7 @@ export function addCompletionCommand(program: Command, io: Io): void {
 
 export type Shell = keyof typeof SHELLS;
 
-/** For whatever `program` is called, with all its commands. */
+/** Returns the completion script for `program` and all its subcommands. */
 export function completionScript(shell: Shell, program: Command): string {
   return SHELLS[shell](completionsOf(program), program.name());
 }
@@ -35,9 +35,9 @@ interface Suggestion {
   readonly description: string;
 }
 
-/** What can follow the program's name, or a command. */
+/** The subcommands and options that can follow one command. */
 interface Completions {
-  /** `member add`; empty for the program itself. */
+  /** The command path, such as `member add`. Empty for the program itself. */
   readonly path: string;
   readonly commands: readonly Suggestion[];
   readonly options: readonly Suggestion[];
@@ -59,7 +59,7 @@ function completionsOf(command: Command, parents: readonly string[] = []): Compl
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-/** Finds out which command is being typed: `place` is its path. */
+/** Returns shell code that sets the variable `place` to the path of the command being completed. */
 function findPlace(places: readonly Completions[], typed: string): string {
   const paths = places.slice(1).map(({ path }) => quoted(path));
   return `  local place="" word
@@ -70,7 +70,7 @@ function findPlace(places: readonly Completions[], typed: string): string {
   done`;
 }
 
-/** Sets what can be typed at each place. */
+/** Returns the `case` branches that set the subcommands and options for each command path. */
 function casesOf(
   places: readonly Completions[],
   list: (some: readonly Suggestion[]) => string,

@@ -1,4 +1,4 @@
-/** Options that every command has, and what the environment says in their place. */
+/** Defines the global options and resolves them against their environment variables. */
 import { credentialsOf, variableOf } from "@raftarium/client/credentials";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from "../connection.ts";
@@ -6,18 +6,20 @@ import type { Io } from "../io.ts";
 import type { GlobalOptions } from "../context.ts";
 import { parseChoice, parseTimeout, type Timeout } from "../text.ts";
 
-/** Long enough for an election in slow motion. */
+/** The default timeout is long enough for an election in a slowed-down playground. */
 const TIMEOUT: Timeout = { callMs: 30_000, checkMs: 30_000 };
 
-/** The first that is set counts; the option wins over both. */
+/**
+ * Returns the environment variables for an option, in order of precedence. The flag overrides both.
+ */
 const variablesFor = (option: string): readonly string[] =>
   ["RAFTARIUM", "ETCDCTL"].map((program) => `${program}_${option.toUpperCase()}`);
 
-/** etcdctl's names. */
+/** The help texts of the TLS options, which have the same names as in etcdctl. */
 const CERTIFICATES = {
-  cacert: "the CA that signed the nodes' certificates (TLS)",
-  cert: "this client's certificate, if the nodes ask for one",
-  key: "the file with its key",
+  cacert: "verify the nodes' TLS certificates using this CA bundle",
+  cert: "identify the client using this TLS certificate file",
+  key: "identify the client using this TLS key file",
 } as const;
 
 const SHARED: readonly string[] = [
@@ -36,40 +38,56 @@ export function addGlobalOptions(program: Command): void {
     .addOption(
       new Option(
         "--endpoints <list>",
-        `nodes to ask: host:port,host:port…; without it ${variablesFor("endpoints").join(", else ")}`,
+        `gRPC endpoints as host:port,host:port…; also read from ${variablesFor("endpoints").join(" or ")}`,
       )
         .argParser(parseEndpoints)
         .default(DEFAULT_ENDPOINTS, "127.0.0.1:7101 to 7105"),
     )
     .option(
       "--user <name[:password]>",
-      "who asks, where users have rights; without a password it is asked for",
+      "user name for authentication (prompts if no password is supplied)",
     )
     .option(
       "--password <password>",
-      `the password of --user; default: ${variablesFor("password").join(", else ")}`,
+      `password for authentication; also read from ${variablesFor("password").join(" or ")}`,
     )
-    .option("--auth-jwt-token <token>", "a JSON Web Token, in place of --user")
+    .option("--auth-jwt-token <token>", "JSON Web Token for authentication, instead of --user")
     .option("--cacert <file>", CERTIFICATES.cacert)
     .option("--cert <file>", CERTIFICATES.cert)
     .option("--key <file>", CERTIFICATES.key)
-    .option("--playground <url>", "the playground, for faults", parseUrl, DEFAULT_PLAYGROUND)
-    .option("--output <format>", "text or json", parseChoice(["text", "json"]), "text")
+    .option(
+      "--playground <url>",
+      "URL of the playground, for fault injection commands",
+      parseUrl,
+      DEFAULT_PLAYGROUND,
+    )
+    .option(
+      "--output <format>",
+      "output format: text or json",
+      parseChoice(["text", "json"]),
+      "text",
+    )
     .addOption(
-      new Option("--timeout <duration>", "for the whole call: 500ms, 5s, 1m")
+      new Option(
+        "--timeout <duration>",
+        "timeout for a request including its retries, such as 500ms, 5s or 1m",
+      )
         .argParser(parseTimeout)
         .default(TIMEOUT, "30s"),
     );
 }
 
-/** For the help of each command: --action and --version make sense without one only. */
+/**
+ * Returns the global options to list in a subcommand's help. Top-level flags such as `--action` and
+ * `--version` are excluded.
+ */
 export function sharedOptions({ parent }: Command): Option[] {
   if (parent === null) return [];
   const own = parent.options.filter((option) => SHARED.includes(option.attributeName()));
   return [...own, ...sharedOptions(parent)];
 }
 
-/** What was typed, or is in the environment; warns of what can be taken in two ways. */
+/** Resolves the global options from flags and the environment. Warns if `--timeout` has no unit. */
 export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain">): GlobalOptions {
   const options = program.opts<
     Omit<GlobalOptions, "user"> & { user?: string; password?: string }
@@ -88,12 +106,13 @@ export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain
   const files = Object.keys(CERTIFICATES).map((option) => {
     const isOther = option === "key" && program.getOptionValue("action") !== undefined;
     const file = isOther ? undefined : (program.getOptionValue(option) as string | undefined);
-    // They are for the nodes that somebody named, not for those of a playground.
+    // TLS variables apply only to explicitly given endpoints, not to the default ones of a
+    // playground.
     const variable = isGuess && named === undefined ? undefined : fromEnvironment(option);
     return [option, file ?? io.env[variable ?? ""]] as const;
   });
   const user = credentialsOf(options, io.env);
-  // A flag wins over the environment.
+  // A `--user` flag overrides a token in the environment.
   const authJwtToken =
     options.authJwtToken ??
     (options.user === undefined ? variableOf(io.env, "AUTH_JWT_TOKEN") : undefined);

@@ -1,3 +1,4 @@
+/** Tests the help, suggestions, global options and shell completion of `raft-client`. */
 import { execFileSync } from "node:child_process";
 import { Command } from "commander";
 import { describe, expect, test } from "vitest";
@@ -6,8 +7,8 @@ import { processIo } from "../io.ts";
 import { run } from "../testing/run.ts";
 import { addGlobalOptions, globalOptionsOf } from "./global.ts";
 
-describe("help for whoever types", () => {
-  test("--version, and help of a command with the options that all have", async () => {
+describe("help and global options", () => {
+  test("--version prints the version, and a command's help lists the global options", async () => {
     expect((await run(["--version"])).output).toMatch(/^raftarium \d+\.\d+\.\d+\n$/);
     const help = await run(["help", "get"]);
     expect(help).toMatchObject({ exitCode: EXIT.ok, complaints: "" });
@@ -24,16 +25,16 @@ describe("help for whoever types", () => {
     ["--endpoint h:1 get fruit", "Did you mean --endpoints?"],
     ["member lst", "Did you mean list?"],
     ["help member ad", "Did you mean add?"],
-    ["user add ann", "(etcdctl user works with these nodes, too)"],
+    ["user add ann", "(use etcdctl user, which works with this cluster)"],
     ["--cert a.crt get fruit", "expected a certificate and its key"],
     ["--cacert /nowhere/ca.crt get fruit", "expected a readable file"],
-  ])("%s: %s", async (typed, answer) => {
+  ])("the command line '%s' exits with 64 and prints: %s", async (typed, answer) => {
     const { exitCode, complaints } = await run(typed.split(" "));
     expect(exitCode).toBe(EXIT.usage);
     expect(complaints).toContain(answer);
   });
 
-  test("a timeout without a unit means two things: a warning has both", async () => {
+  test("a --timeout without a unit prints a warning that names both interpretations", async () => {
     const get = ["--endpoints", "127.0.0.1:1", "get", "a", "--timeout"];
     expect((await run([...get, "50"])).complaints).toContain(
       "warning: --timeout 50 is 50 ms for a call, but 50 s for check-history; write 50ms or 50s\n",
@@ -41,25 +42,25 @@ describe("help for whoever types", () => {
     expect((await run([...get, "50ms"])).complaints).not.toContain("warning");
   });
 
-  test("the option wins over RAFTARIUM_ENDPOINTS, and that over ETCDCTL_ENDPOINTS", async () => {
+  test("--endpoints overrides RAFTARIUM_ENDPOINTS, which overrides ETCDCTL_ENDPOINTS", async () => {
     const env = { RAFTARIUM_ENDPOINTS: "127.0.0.1:2", ETCDCTL_ENDPOINTS: "http://127.0.0.1:3" };
-    const asked = async (world: Parameters<typeof run>[1], ...argv: string[]) => {
+    const endpointUsed = async (world: Parameters<typeof run>[1], ...argv: string[]) => {
       const { output } = await run(
         [...argv, "--timeout", "50ms", "--output", "json", "get", "a"],
         world,
       );
       return (JSON.parse(output) as { endpoint: string }).endpoint;
     };
-    expect(await asked({ env }, "--endpoints", "127.0.0.1:1")).toBe("127.0.0.1:1");
-    expect(await asked({ env })).toBe("127.0.0.1:2");
-    expect(await asked({ env: { ...env, RAFTARIUM_ENDPOINTS: "" } })).toBe("127.0.0.1:3");
+    expect(await endpointUsed({ env }, "--endpoints", "127.0.0.1:1")).toBe("127.0.0.1:1");
+    expect(await endpointUsed({ env })).toBe("127.0.0.1:2");
+    expect(await endpointUsed({ env: { ...env, RAFTARIUM_ENDPOINTS: "" } })).toBe("127.0.0.1:3");
     expect(await run(["get", "a"], { env: { ETCDCTL_ENDPOINTS: "nowhere" } })).toMatchObject({
       exitCode: EXIT.usage,
       complaints: expect.stringContaining("error: ETCDCTL_ENDPOINTS: expected host:port") as string,
     });
   });
 
-  test("certificates of the environment are for nodes that somebody named", () => {
+  test("TLS environment variables apply only if endpoints are given explicitly", () => {
     const env = { ETCDCTL_CACERT: "ca.crt" };
     const cacertOf = (more: object, ...argv: string[]): string | undefined => {
       const program = new Command().exitOverride();
@@ -72,7 +73,7 @@ describe("help for whoever types", () => {
     expect(cacertOf({ ETCDCTL_ENDPOINTS: "https://h:1" })).toBe("ca.crt");
   });
 
-  test("until a call begins, the first Ctrl-C ends the process", async () => {
+  test("the SIGINT handler is not installed before the first request begins", async () => {
     const asked: string[] = [];
     const world = {
       get signal() {
@@ -94,7 +95,7 @@ describe("help for whoever types", () => {
     process.removeAllListeners("SIGINT");
   });
 
-  test("bash completes commands, options and files", async () => {
+  test("the bash completion script completes commands and options, and falls back to files", async () => {
     const { output: script } = await run(["completion", "bash"]);
     const typed = (...words: string[]): string =>
       `COMP_WORDS=(raft-client ${words.join(" ")}); COMP_CWORD=${words.length}; _raft_client; ` +
@@ -106,9 +107,12 @@ describe("help for whoever types", () => {
     expect(said.split("\n")).toEqual(["get", "promote", "--keys-only --key", "", ""]);
   });
 
-  test.each(["zsh", "fish"])("%s gets descriptions, too", async (shell) => {
-    const { output } = await run(["completion", shell]);
-    expect(output).toContain("raft-client");
-    expect(output).toMatch(/promote.*make a learner a voter/);
-  });
+  test.each(["zsh", "fish"])(
+    "the %s completion script includes the descriptions of commands",
+    async (shell) => {
+      const { output } = await run(["completion", shell]);
+      expect(output).toContain("raft-client");
+      expect(output).toMatch(/promote.*Promote a learner to a voting member/);
+    },
+  );
 });

@@ -1,28 +1,31 @@
-/** Help, and what is said of mistakes besides what commander says by itself. */
+/** Defines the `help` command and the error for an unknown command. */
 import type { Command } from "commander";
 import { closestMatch } from "leven";
 
-/** etcdctl's, which have no like here. */
+/** Commands of etcdctl that have no equivalent in `raft-client`. */
 const OF_ETCDCTL: readonly string[] = ["auth", "user", "role"];
 
 export function unknownCommand(program: Command, name: string): never {
   const commands = program.createHelp().visibleCommands(program);
   const names = commands.map((command) => command.name());
-  // Two letters that changed places are two changes.
+  // Allow a distance of at least 2, which is the cost of two transposed letters.
   const near = closestMatch(name, names, { maxDistance: Math.max(2, Math.ceil(name.length / 3)) });
   const hint = OF_ETCDCTL.includes(name)
-    ? `(etcdctl ${name} works with these nodes, too)`
+    ? `(use etcdctl ${name}, which works with this cluster)`
     : near === undefined
       ? ""
       : `(Did you mean ${near}?)`;
   return program.error(`error: unknown command '${name}'\n${hint}`.trimEnd());
 }
 
-/** `help member add`, too: commander's own knows the first word only. */
+/**
+ * Adds a `help` command that supports subcommands (`help member add`), unlike commander's built-in
+ * one.
+ */
 export function addHelpCommand(program: Command): void {
   program
     .command("help")
-    .description("what a command takes")
+    .description("Show help for a command")
     .argument("[command...]")
     .action((names: readonly string[]) => {
       let command = program;

@@ -1,3 +1,4 @@
+/** Tests the playground commands of `raft-client` against a fake playground. */
 import { createServer } from "node:http";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -7,8 +8,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { EXIT } from "../exit-code.ts";
 import { run } from "../testing/run.ts";
 
-describe("the playground", () => {
-  /** What is done there is in `calls`. */
+describe("playground commands", () => {
+  /** Starts a fake playground that records its requests in `calls`. */
   async function playground() {
     const calls: unknown[] = [];
     const handler = connectNodeAdapter({
@@ -63,7 +64,7 @@ describe("the playground", () => {
     return { client, calls };
   }
 
-  test("does what it is asked", async () => {
+  test("crash, link and partition send the corresponding playground requests", async () => {
     const { client, calls } = await playground();
     expect((await client("crash", "2")).output).toBe("node 2 crashed\n");
     await client("link", "1", "2", "--cut", "--both", "--kinds", "vote,append");
@@ -78,7 +79,7 @@ describe("the playground", () => {
     ]);
   });
 
-  test("adds, removes and wipes nodes, and spoils disks and clocks", async () => {
+  test("add, remove, wipe, disk and clock send the corresponding playground requests", async () => {
     const { client, calls } = await playground();
     expect((await client("add")).output).toBe("node 6 added\n");
     expect((await client("wipe", "2")).output).toBe("node 2 wiped: it is node 6 now\n");
@@ -97,14 +98,14 @@ describe("the playground", () => {
     ]);
   });
 
-  test("shows the cluster", async () => {
+  test("the cluster command prints the nodes, the speed and the cut links", async () => {
     const { client } = await playground();
     const { output } = await client("cluster");
     expect(output).toMatch(/^1 +h:1 +42 +running +leader +3 +1 +0 +0$/m);
     expect(output).toContain("speed 0.05\ncut: 1 to 2\n");
   });
 
-  test("says what it refused", async () => {
+  test("a request that the playground rejects prints the reason and exits with 1", async () => {
     const { client } = await playground();
     const result = await client("crash", "9");
     expect(result.exitCode).toBe(EXIT.failed);

@@ -1,4 +1,7 @@
-/** What can be done to a playground's cluster: processes, disks, clocks, links, time. */
+/**
+ * Defines the playground commands, which inject process, disk, clock and network faults and control
+ * cluster time.
+ */
 import {
   MESSAGE_KINDS,
   NODE_ACTIONS,
@@ -34,18 +37,18 @@ interface LinkOptions {
   readonly both?: boolean;
 }
 
-/** A call that answers with nothing but its success, and what to say then. */
+/** Sends a playground request that has an empty response, and prints `done` on success. */
 type Act = (call: ActionCall, done: string) => Promise<void>;
 
 export function addPlaygroundCommands(program: Command, run: Run): void {
   const act: Act = ({ method: called, request }, done) =>
     run(({ askPlayground }) => askPlayground(called, request, () => done));
   const command = (name: string, description: string): Command =>
-    program.command(name).description(`playground: ${description}`);
+    program.command(name).description(`Playground: ${description}`);
   const ofNode = (name: string, description: string): Command =>
-    command(name, description).argument("<node>", "its id", parseWhole(1));
+    command(name, description).argument("<node>", "node ID", parseWhole(1));
 
-  command("cluster", "its processes, speed and cut links").action(() =>
+  command("cluster", "print the processes, the speed and the cut links").action(() =>
     run(({ askPlayground }) =>
       askPlayground(method.getCluster, {}, clusterText, clusterJson, "read"),
     ),
@@ -57,12 +60,12 @@ export function addPlaygroundCommands(program: Command, run: Run): void {
       act(callOf({ kind: kind as NodeActionKind, nodeId }), `node ${nodeId} ${done}`),
     );
   }
-  command("add", "one more node; it votes once it has caught up").action(() =>
+  command("add", "add a node, which becomes a voter once it has caught up").action(() =>
     run(({ askPlayground }) =>
       askPlayground(method.addNode, {}, ({ nodeId }) => `node ${nodeId} added`, idJson),
     ),
   );
-  ofNode("wipe", "end a node, delete its data, bring it back as a new member").action(
+  ofNode("wipe", "stop a node, delete its data and add it back as a new member").action(
     (wiped: number) =>
       run(({ askPlayground }) => {
         const request = { nodeId: BigInt(wiped) };
@@ -71,17 +74,21 @@ export function addPlaygroundCommands(program: Command, run: Run): void {
         return askPlayground(method.wipeNode, request, text, idJson);
       }),
   );
-  ofNode("disk", "what is wrong with a node's disk; no option mends it")
-    .option("--delay <duration>", "longer for each sync, in cluster time: 100ms", parseDuration)
-    .option("--fail", "the next write fails, and the node ends")
-    .option("--full", "there is no space left")
+  ofNode("disk", "inject disk faults into a node; without options, clear them")
+    .option(
+      "--delay <duration>",
+      "extra latency of each fsync in cluster time, such as 100ms",
+      parseDuration,
+    )
+    .option("--fail", "fail the next write, which makes the node exit")
+    .option("--full", "simulate a full disk")
     .action((nodeId: number, { delay: delayMs = 0, fail = false, full = false }: DiskOptions) => {
       const isSound = delayMs === 0 && !fail && !full;
       const action = { kind: "disk", nodeId, disk: { delayMs, fail, full } } as const;
       return act(callOf(action), `disk of node ${nodeId} ${isSound ? "sound" : "set"}`);
     });
-  ofNode("clock", "how fast a node's clock runs; 1 is right, 1.2 a fifth too fast")
-    .argument("<rate>", "0.01 to 100", parseNumber(0.01, 100))
+  ofNode("clock", "set the clock rate of a node (1 is normal, 1.2 is 20% fast)")
+    .argument("<rate>", "clock rate, from 0.01 to 100", parseNumber(0.01, 100))
     .action((nodeId: number, rate: number) =>
       act(
         callOf({ kind: "clock", nodeId, clock: { rate } }),
@@ -89,24 +96,30 @@ export function addPlaygroundCommands(program: Command, run: Run): void {
       ),
     );
   addLinkCommands(command, act, run);
-  command("speed", "1 is real time, 0.05 twenty times slower")
-    .argument("<factor>", "", parseNumber(SPEED_MIN, SPEED_MAX))
+  command("speed", "set the speed of cluster time (1 is real time, 0.05 is 20 times slower)")
+    .argument(
+      "<factor>",
+      `speed factor, from ${SPEED_MIN} to ${SPEED_MAX}`,
+      parseNumber(SPEED_MIN, SPEED_MAX),
+    )
     .action((speed: number) =>
       act({ method: method.setSpeed, request: { speed } }, `speed ${speed}`),
     );
-  command("freeze", "stop time").action(() =>
+  command("freeze", "freeze cluster time").action(() =>
     act({ method: method.freeze, request: {} }, "frozen"),
   );
-  command("thaw", "let time go on").action(() =>
+  command("thaw", "resume cluster time").action(() =>
     act({ method: method.thaw, request: {} }, "thawed"),
   );
   program
     .command("recording")
-    .description("what happened in a recording, as --recording, the simulator or the page saved it")
-    .argument("<file>", "-: standard input")
+    .description(
+      "Print the events in a recording saved by --recording, the simulator or the web UI",
+    )
+    .argument("<file>", "recording file, or - for standard input")
     .action((file: string) =>
       run(async (context) => {
-        // No other command waits for this to load.
+        // Load this module lazily, so that other commands start faster.
         const { describeRecording } = await import("../describe-recording.ts");
         return describeRecording(context, file);
       }),
@@ -118,18 +131,26 @@ function addLinkCommands(
   act: Act,
   run: Run,
 ): void {
-  command("link", "the fault of the link from one node to another; no option heals it")
-    .argument("<source>", "a node's id", parseWhole(1))
-    .argument("<target>", "a node's id", parseWhole(1))
-    .option("--cut", "nothing gets through")
-    .option("--delay <duration>", "in cluster time: 100ms", parseDuration)
-    .option("--jitter <duration>", "up to so much more", parseDuration)
-    .option("--drop <rate>", "0 to 1", parseNumber(0, 1))
-    .option("--duplicate <rate>", "0 to 1", parseNumber(0, 1))
-    .option("--kinds <list>", "only these messages: append,heartbeat,vote…", (text) =>
+  command("link", "inject faults into the link from one node to another; without options, heal it")
+    .argument("<source>", "ID of the sending node", parseWhole(1))
+    .argument("<target>", "ID of the receiving node", parseWhole(1))
+    .option("--cut", "drop all messages")
+    .option(
+      "--delay <duration>",
+      "delay messages by this much cluster time, such as 100ms",
+      parseDuration,
+    )
+    .option("--jitter <duration>", "add a random delay of up to this duration", parseDuration)
+    .option("--drop <rate>", "probability of dropping a message, from 0 to 1", parseNumber(0, 1))
+    .option(
+      "--duplicate <rate>",
+      "probability of duplicating a message, from 0 to 1",
+      parseNumber(0, 1),
+    )
+    .option("--kinds <list>", "affect only these message kinds: append,heartbeat,vote…", (text) =>
       text.split(",").map(parseKind),
     )
-    .option("--both", "the other direction too")
+    .option("--both", "apply the faults in both directions")
     .addHelpText("after", "\nExample:\n  raft-client link 1 2 --delay 200ms --drop 0.1 --both")
     .action((source: number, target: number, options: LinkOptions) =>
       run(async (context) => {
@@ -138,8 +159,12 @@ function addLinkCommands(
         return setLink(context, target, source, options);
       }),
     );
-  command("partition", "cut every link between different groups")
-    .argument("<groups...>", "1,2 3,4,5: nodes in no group are alone", collectGroups)
+  command("partition", "partition the network into groups of nodes")
+    .argument(
+      "<groups...>",
+      "groups of node IDs, such as 1,2 3,4,5; unlisted nodes are isolated",
+      collectGroups,
+    )
     .action((groups: Groups) => {
       const done = `partitioned: ${groups.map((ids) => ids.join(",")).join(" | ")}`;
       return act(callOf({ kind: "partition", groups }), done);
@@ -149,7 +174,7 @@ function addLinkCommands(
 
 const idJson = ({ nodeId }: { readonly nodeId: bigint }): object => ({ nodeId: Number(nodeId) });
 
-/** No option at all heals the link. */
+/** Sets the faults of one link. With no options set, this heals the link. */
 function setLink(
   { askPlayground }: Context,
   source: number,
@@ -164,7 +189,7 @@ function setLink(
   return askPlayground(called, request, () => done);
 }
 
-/** PRE_CANDIDATE as "pre-candidate". */
+/** Converts an enum name to kebab case, such as `PRE_CANDIDATE` to `pre-candidate`. */
 const wordOf = (name: string): string => name.toLowerCase().replaceAll("_", "-");
 
 function nameOf(names: Readonly<Record<string, number>>, value: number): string {

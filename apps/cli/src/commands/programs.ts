@@ -1,4 +1,7 @@
-/** watch, lease, lock and elect: what programs build on, with the arguments of etcdctl. */
+/**
+ * Defines the coordination commands `watch`, `lease`, `lock` and `elect`, which take etcdctl's
+ * arguments.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
@@ -25,41 +28,45 @@ const WAIT_MS = 2 ** 31 - 1;
 export function addProgramCommands(program: Command, run: Run): void {
   program
     .command("watch")
-    .description("print every change, until Ctrl-C")
+    .description("Watch a key or a range of keys, and print each event until interrupted")
     .argument("<key>")
-    .argument("[range-end]", "all keys from <key> up to this one, itself not included", bytesOf)
-    .option("--prefix", "all keys that begin with <key>")
-    .option("--from-key", "all keys from <key> on")
-    .option("--rev <revision>", "begin there, not now", parseWhole(1))
-    .option("--prev-kv", "print what was there before, too")
+    .argument("[range-end]", "select the keys in the range [key, range-end)", bytesOf)
+    .option("--prefix", "select all keys with the prefix <key>")
+    .option("--from-key", "select all keys greater than or equal to <key>")
+    .option(
+      "--rev <revision>",
+      "revision to start watching from (default: the next one)",
+      parseWhole(1),
+    )
+    .option("--prev-kv", "also print the previous value of each key")
     .action((key: string, end: Uint8Array | undefined, options: WatchCommandOptions) =>
       run((context) => watchKeys(context, rangeOf(bytesOf(key), end, options), options)),
     );
-  addLeaseCommands(
-    program
-      .command("lease")
-      .description("keys that live only as long as a client keeps them alive"),
-    run,
-  );
+  addLeaseCommands(program.command("lease").description("Lease related commands"), run);
   program
     .command("lock")
-    .description("wait for a lock, and have it while a command runs, or until Ctrl-C")
+    .description("Acquire a named lock, and hold it while a command runs or until interrupted")
     .argument("<name>")
-    .argument("[command...]", "after --, if it has options")
-    .option("--ttl <seconds>", "how long it outlives this process", parseWhole(2), 10)
+    .argument(
+      "[command...]",
+      "command to run while holding the lock; put it after -- if it has options",
+    )
+    .option("--ttl <seconds>", "TTL of the lock's lease", parseWhole(2), 10)
     .addHelpText(
       "after",
-      "\nThe exit code is the command's.\n\nExample:\n  raft-client lock nightly -- ./backup.sh --all",
+      "\nExits with the exit code of the command.\n\nExample:\n  raft-client lock nightly -- ./backup.sh --all",
     )
     .action((name: string, command: string[], { ttl }: { readonly ttl: number }) =>
       run((context) => lockFor(context, name, command, ttl)),
     );
   program
     .command("elect")
-    .description("stand for an election, and lead until Ctrl-C; without a proposal, say who leads")
+    .description(
+      "Campaign in a leader election and lead until interrupted; without a proposal, observe the election",
+    )
     .argument("<name>")
-    .argument("[proposal]", "what others see of the leader")
-    .option("--ttl <seconds>", "how long it outlives this process", parseWhole(2), 10)
+    .argument("[proposal]", "value to publish while this process is the leader")
+    .option("--ttl <seconds>", "TTL of the candidate's lease", parseWhole(2), 10)
     .action((name: string, proposal: string | undefined, { ttl }: { readonly ttl: number }) =>
       run((context) => elect(context, name, proposal, ttl)),
     );
@@ -69,8 +76,8 @@ function addLeaseCommands(lease: Command, run: Run): void {
   const { leaseGrant, leaseRevoke, leaseTimeToLive, leaseLeases } = Lease.method;
   lease
     .command("grant")
-    .description("a new lease; prints its id")
-    .argument("<seconds>", "how long it lives without being renewed", parseWhole(1))
+    .description("Create a lease and print its ID")
+    .argument("<seconds>", "TTL of the lease", parseWhole(1))
     .action((seconds: number) =>
       run(({ askNodes }) =>
         askNodes(
@@ -82,8 +89,8 @@ function addLeaseCommands(lease: Command, run: Run): void {
     );
   lease
     .command("revoke")
-    .description("end a lease, and delete its keys")
-    .argument("<id>", "", parseLease)
+    .description("Revoke a lease and delete its keys")
+    .argument("<id>", "lease ID in hexadecimal", parseLease)
     .action((ID: bigint) =>
       run(({ askNodes }) =>
         askNodes(
@@ -95,9 +102,9 @@ function addLeaseCommands(lease: Command, run: Run): void {
     );
   lease
     .command("timetolive")
-    .description("how long a lease has left")
-    .argument("<id>", "", parseLease)
-    .option("--keys", "its keys, too")
+    .description("Print the remaining TTL of a lease")
+    .argument("<id>", "lease ID in hexadecimal", parseLease)
+    .option("--keys", "also list the keys attached to the lease")
     .action((ID: bigint, { keys = false }: { readonly keys?: boolean }) =>
       run(({ askNodes }) =>
         askNodes(
@@ -118,7 +125,7 @@ function addLeaseCommands(lease: Command, run: Run): void {
     );
   lease
     .command("list")
-    .description("all leases")
+    .description("List all active leases")
     .action(() =>
       run(({ askNodes }) =>
         askNodes(
@@ -133,15 +140,15 @@ function addLeaseCommands(lease: Command, run: Run): void {
     );
   lease
     .command("keep-alive")
-    .description("renew a lease until Ctrl-C")
-    .argument("<id>", "", parseLease)
-    .option("--once", "only once")
+    .description("Keep a lease alive (renew it) until interrupted")
+    .argument("<id>", "lease ID in hexadecimal", parseLease)
+    .option("--once", "renew the lease once and exit")
     .action((id: bigint, { once = false }: { readonly once?: boolean }) =>
       run((context) => keepAlive(context, id, once)),
     );
 }
 
-/** As etcdctl has them. */
+/** Formats a lease id in hexadecimal, as etcdctl does. */
 function nameOf(lease: bigint): string {
   return lease.toString(16);
 }
@@ -168,7 +175,8 @@ async function watchKeys(
       }
     } catch (error) {
       io.complain((error as Error).message);
-      if (error instanceof CompactedError) io.complain(`Begin with --rev ${error.revision}.`);
+      if (error instanceof CompactedError)
+        io.complain(`Restart the watch with --rev ${error.revision}.`);
       return EXIT.failed;
     }
     return EXIT.ok;
@@ -232,13 +240,14 @@ async function lockFor(
       });
     }
     const wasLost = lost.aborted;
-    if (wasLost) io.complain("The lock may be another's by now: its lease could not be renewed.");
+    if (wasLost)
+      io.complain("The lock may have been lost, because its lease could not be renewed.");
     await release({ signal: new AbortController().signal });
     return wasLost ? EXIT.failed : exitCode;
   });
 }
 
-/** Its exit code. It is ended with the lock. */
+/** Runs a command and returns its exit code. The command is terminated when `stop` is aborted. */
 function runs(
   program: string,
   args: readonly string[],
@@ -277,13 +286,16 @@ async function elect(
     line(`leads ${name} (fence ${fence}); Ctrl-C resigns`);
     await aborted(AbortSignal.any([signal, lost]));
     const wasLost = lost.aborted;
-    if (wasLost) io.complain("Another one may lead by now: the lease could not be renewed.");
+    if (wasLost)
+      io.complain("Leadership may have been lost, because the lease could not be renewed.");
     await release({ signal: new AbortController().signal });
     return wasLost ? EXIT.failed : EXIT.ok;
   });
 }
 
-/** Whoever leads, now and later. */
+/**
+ * Prints the proposal of the current leader, and of each later leader, until `signal` is aborted.
+ */
 async function observe(
   client: RaftClient,
   name: Uint8Array,
@@ -298,7 +310,7 @@ async function observe(
     if (now !== printed && now !== "") line(now);
     printed = now;
   };
-  // From the beginning of the watch on nothing is missed.
+  // Start the watch together with the first read, so that later leader changes are seen.
   const changes = watch(client, { ...range, signal });
   const [first] = await Promise.all([changes.next(), printLeader()]);
   for (let change = first; change.done !== true; change = await changes.next()) await printLeader();

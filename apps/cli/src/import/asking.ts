@@ -1,9 +1,12 @@
-/** Calls that are repeated for as long as it takes: either side may be restarted meanwhile. */
+/**
+ * Retries the requests of an import indefinitely, because either cluster may be restarted during
+ * it.
+ */
 import { explain, type Failure, type Outcome } from "@raftarium/client";
 import { setTimeout } from "node:timers/promises";
 
 const AGAIN_MS = 500;
-/** Whatever a node that is started, or has no leader yet, answers. */
+/** The status codes to retry. A node that is restarting or has no leader may return any of them. */
 const PASSING = new Set([
   "unavailable",
   "deadline exceeded",
@@ -13,7 +16,7 @@ const PASSING = new Set([
   "internal",
 ]);
 
-/** It will not go away by itself. */
+/** A failure that retrying cannot fix. */
 export class ImportError extends Error {
   readonly code: string;
 
@@ -24,10 +27,10 @@ export class ImportError extends Error {
 }
 
 /**
- * Asks until there is an answer, and says once why there is none yet.
+ * Retries a request until it succeeds. Logs the first failure and the recovery.
  *
- * @param side who is asked, for people
- * @throws ImportError if asking again would not help
+ * @param storeName the name of the cluster, for messages
+ * @throws ImportError if the failure is not retryable
  */
 export async function insist<Value>(
   side: string,
@@ -37,7 +40,7 @@ export async function insist<Value>(
   for (let hasSaid = false; ; hasSaid = true) {
     const asked = await ask();
     if (asked.outcome === "ok") {
-      if (hasSaid) say(`${side} answers again`);
+      if (hasSaid) say(`${side} is available again`);
       return asked.value;
     }
     if (!PASSING.has(asked.code)) throw new ImportError(side, asked);

@@ -9,7 +9,7 @@ import { Side } from "./side.ts";
 
 const LEASE = 7n;
 
-/** An in-memory store without history. Its leases expire only when a test says so. */
+/** An in-memory store without history. Its leases expire only when a test calls `expire()`. */
 class FakeStore {
   readonly leases = new Set<bigint>();
   /** The lease of each key. A key is a single byte. */
@@ -78,16 +78,16 @@ class FakeStore {
   }
 }
 
-/** The source has two pages of keys with one lease. */
+/** Creates an empty target and a source with two pages of keys that share one lease. */
 function setUp() {
   const [source, target] = [new FakeStore(), new FakeStore()];
   source.leases.add(LEASE);
   for (let key = 1; key <= 150; key += 1) source.keys.set(key, LEASE);
-  const again = vi.fn();
-  const listener = { comparing() {}, compared() {}, follows() {}, again };
+  const onResync = vi.fn();
+  const listener = { onCompareStart() {}, onCompareProgress() {}, onCaughtUp() {}, onResync };
   const run = (ending = AbortSignal.abort()) =>
     new Importer(source.side(), target.side(), listener).run(ending);
-  return { source, target, again, run };
+  return { source, target, onResync, run };
 }
 
 test("leases at the target are renewed while the source does not respond", async () => {
@@ -103,17 +103,17 @@ test("leases at the target are renewed while the source does not respond", async
 });
 
 test("a lease that expires at the target is granted again, and its keys are copied again", async () => {
-  const { source, target, again, run } = setUp();
+  const { source, target, onResync, run } = setUp();
   source.beforeLaterPage = vi
     .fn(async () => {})
     .mockImplementationOnce(async () => target.expire());
   await run();
   expect(target.keys).toEqual(source.keys);
-  expect(again).toHaveBeenCalled();
+  expect(onResync).toHaveBeenCalled();
 });
 
 test("a lease is not revoked because a lagging member of the source does not list it", async () => {
-  const { source, target, again, run } = setUp();
+  const { source, target, onResync, run } = setUp();
   const ending = new AbortController();
   source.listLeases = () => {
     if (target.keys.size > 0) ending.abort();
@@ -121,5 +121,5 @@ test("a lease is not revoked because a lagging member of the source does not lis
   };
   await run(ending.signal);
   expect(target.keys).toEqual(source.keys);
-  expect(again).not.toHaveBeenCalled();
+  expect(onResync).not.toHaveBeenCalled();
 });

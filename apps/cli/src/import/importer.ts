@@ -1,6 +1,7 @@
 /**
- * Makes the target's keys those of the source, and keeps them so: by a comparison at one revision, then by a
- * watch from there on. Whatever goes wrong on the way is mended by another comparison.
+ * Replicates the source's keys to the target. A full comparison at one revision copies the
+ * differences, and a watch then applies later changes. After a compaction or a lost lease, the
+ * importer starts over with a comparison.
  */
 import { CompactedError, watch, type Change } from "@raftarium/client";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
@@ -9,24 +10,24 @@ import { ImportError } from "./asking.ts";
 import { LeaseCopies } from "./leases.ts";
 import { ALL, type Operation, type Page, type Side } from "./side.ts";
 
-/** In one transaction; etcd takes 128. */
+/** The maximum number of operations per transaction. etcd's default limit is 128. */
 const OPERATIONS_MAX = 100;
 const WRITE_BYTES_MAX = 1024 * 1024;
-/** So many transactions are under way at a time. */
+/** The number of concurrent transactions at the target. */
 const WRITERS = 8;
-/** While so many changes wait, no more are read. */
+/** Backpressure: the watch is not read while more than this many changes are buffered. */
 const WAITING_MAX = 10_000;
 const POLL_MS = 50;
-const LEASE_EXPIRED = "a lease ended here alone, with its keys";
+const LEASE_EXPIRED = "a lease expired at the target, which deleted its keys there";
 
 export interface ImportListener {
-  /** All keys are compared at this revision; `count`: so many there are. */
+  /** Called when a comparison of all `count` keys begins at `revision`. */
   comparing(count: number, revision: bigint): void;
-  /** So many of them are as they should be. */
+  /** Called with the number of keys that have been compared and copied so far. */
   compared(count: number): void;
-  /** The target has been as the source was at this revision. */
+  /** Called when the target has caught up with the source's `revision`. */
   follows(revision: bigint): void;
-  /** It has to begin with a comparison again, and why. */
+  /** Called when the import has to start over with a full comparison. */
   again(reason: string): void;
 }
 
@@ -34,7 +35,7 @@ export interface Imported {
   readonly keyCount: number;
   readonly leaseCount: number;
   readonly revision: bigint;
-  /** The source has changed since; so it is still written to. */
+  /** True if the source has changed since `revision`, which means that it still has writers. */
   readonly goesOn: boolean;
 }
 
@@ -51,7 +52,10 @@ export class Importer {
     this.#leases = new LeaseCopies(source, target);
   }
 
-  /** Goes on until `ending` says so and all is there that the source had by then. */
+  /**
+   * Replicates until `stopSignal` is aborted and the target has all changes that the source had at
+   * that time.
+   */
   async run(ending: AbortSignal): Promise<Imported> {
     const stopRenewing = this.#leases.keepAlive();
     try {
@@ -81,7 +85,7 @@ export class Importer {
           error instanceof CompactedError ||
           (error instanceof ImportError && error.code === "out of range");
         if (!isCompacted) throw error;
-        this.#listener.again("what had changed meanwhile was compacted");
+        this.#listener.again("the source has compacted changes that were not yet copied");
       }
     }
   }
@@ -102,7 +106,7 @@ export class Importer {
     return revision;
   }
 
-  /** What makes the target's keys of this page those of the source. */
+  /** Returns the operations that make the target match the source in the key range of one page. */
   async #differences({ kvs, next }: Page, from: Uint8Array): Promise<Operation[]> {
     const there = new Map<string, KeyValue>();
     for await (const page of this.#target.pages(0n, next ?? ALL.rangeEnd, from)) {
@@ -120,7 +124,10 @@ export class Importer {
     return operations;
   }
 
-  /** null: a comparison is due. */
+  /**
+   * Applies the source's changes after revision `from`. Returns null if a full comparison is
+   * needed.
+   */
   async #follow(from: bigint, ending: AbortSignal): Promise<Imported | null> {
     const news = new News(this.#source, from + 1n);
     let revision = from;
@@ -152,7 +159,7 @@ export class Importer {
     return { keyCount: ours.count, leaseCount: this.#leases.size, revision, goesOn };
   }
 
-  /** Of several changes of a key the last one counts. */
+  /** Converts changes to operations, keeping only the last change of each key. */
   async #operationsOf(changes: readonly Change[]): Promise<Operation[]> {
     const last = new Map(changes.map((change) => [nameOf(change.key), change]));
     const operations: Operation[] = [];
@@ -169,7 +176,9 @@ export class Importer {
     };
   }
 
-  /** At one revision, where one transaction may have so much. */
+  /**
+   * Writes the operations to the target. The write is atomic only if they fit in one transaction.
+   */
   async #write(operations: readonly Operation[]): Promise<void> {
     const batches = batchesOf(operations);
     const writeNext = async (): Promise<void> => {
@@ -177,7 +186,7 @@ export class Importer {
         await this.#target.write(batch);
       }
     };
-    // Each key is in one of them only.
+    // The batches can be written in any order, because each key occurs in only one of them.
     const writers = Array.from({ length: WRITERS }, writeNext);
     // After a failure, no write may still be in flight when the next comparison begins.
     await Promise.allSettled(writers);
@@ -202,7 +211,7 @@ function batchesOf(operations: readonly Operation[]): Operation[][] {
   return batches;
 }
 
-/** The source's changes as they come in. */
+/** Watches the source and buffers its changes. */
 class News {
   #waiting: Change[] = [];
   #failure: unknown = null;
@@ -214,7 +223,10 @@ class News {
     });
   }
 
-  /** Whole revisions, as many as fit one transaction; at least one. @throws what ended the watch */
+  /**
+   * Removes and returns as many whole revisions as fit in one transaction, but at least one if any
+   * is buffered. Throws the watch's error once the buffer is empty.
+   */
   take(): readonly Change[] {
     const waiting = this.#waiting;
     let end = 0;

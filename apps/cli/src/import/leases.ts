@@ -1,4 +1,7 @@
-/** Leases under their own ids: whoever holds one at the source goes on renewing it at the target. */
+/**
+ * Copies leases to the target under their original ids, so that their holders can keep renewing
+ * them after the cutover.
+ */
 import { setTimeout } from "node:timers/promises";
 import type { Side } from "./side.ts";
 
@@ -7,15 +10,15 @@ interface Copied {
   renewedMs: number;
 }
 
-/** How often the source is asked which leases there are, milliseconds. */
+/** How often the source's leases are listed. */
 const LOOK_MS = 1000;
-/** The pause between rounds of renewals. It is well below the shortest TTL. */
+/** The delay between rounds of renewals. It is well below the shortest TTL. */
 const RENEW_MS = 250;
 
 export class LeaseCopies {
   /**
-   * True if a lease has expired at the target alone, which deleted its keys there. The importer resets it
-   * when it begins a comparison.
+   * True if a lease has expired at the target but not at the source, which deleted its keys at the
+   * target. The importer resets this flag when it begins a comparison.
    */
   hasExpired = false;
   readonly #source: Side;
@@ -32,7 +35,10 @@ export class LeaseCopies {
     return this.#copied.size;
   }
 
-  /** Grants a lease at the target. False: it has ended at the source, and its keys are about to go. */
+  /**
+   * Grants a lease at the target. Returns false if it has expired at the source, whose keys are
+   * then about to be deleted.
+   */
   async copy(id: bigint): Promise<boolean> {
     if (this.#copied.has(id)) return true;
     const ttl = await this.#source.ttlOf(id);
@@ -42,7 +48,10 @@ export class LeaseCopies {
     return true;
   }
 
-  /** Grants the leases that the source has and revokes the others, at most once every `LOOK_MS`. */
+  /**
+   * Grants the leases that the source has and revokes the others, at most once every
+   * `SYNC_INTERVAL_MS`.
+   */
   async follow(): Promise<void> {
     if (performance.now() - this.#lookedMs < LOOK_MS) return;
     this.#lookedMs = performance.now();
@@ -84,7 +93,8 @@ export class LeaseCopies {
     for (;;) {
       await this.#renew(pending);
       if (pending.size === 0) return;
-      // This call waits for the target, and throws if it rejects the user for good.
+      // This call waits until the target is available, and throws on a permanent error such as a
+      // failed login.
       await this.#target.size();
       await setTimeout(RENEW_MS);
     }

@@ -1,4 +1,7 @@
-/** One of the two stores, with what an import asks of it. Both speak etcd's API, and only that. */
+/**
+ * A client for the source or target cluster of an import. It uses only etcd's API, so either one
+ * may be etcd.
+ */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { RaftClient } from "@raftarium/client";
 import { KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
@@ -8,27 +11,29 @@ import { insist } from "./asking.ts";
 
 export type Operation = MessageInitShape<typeof RequestOpSchema>;
 
-/** All keys. */
+/** A zero byte as both the key and the range end selects all keys. */
 const ZERO: Uint8Array = new Uint8Array(1);
 export const ALL = { key: ZERO, rangeEnd: ZERO };
-/** Values differ in size: pages are cut so that one has about so many bytes. */
+/**
+ * The target size of a page. The key limit of each request adapts to the size of the previous page.
+ */
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_KEYS_MAX = 5000;
 const RENEW_MS_MAX = 5000;
 
 export interface Page {
   readonly kvs: readonly KeyValue[];
-  /** The first key after this page; null: there are no more. */
+  /** The key at which the next page starts, or null if this is the last page. */
   readonly next: Uint8Array | null;
 }
 
 export class Side {
   readonly name: string;
   readonly client: RaftClient;
-  /** True once a key or a lease may have been changed here. */
+  /** True once the import may have changed a key or a lease in this cluster. */
   wasWritten = false;
   readonly #say: (text: string) => void;
-  /** Which endpoint's turn it is to renew leases. */
+  /** Selects the endpoint for lease renewals. It is incremented after a failure. */
   #turn = 0;
 
   constructor(name: string, client: RaftClient, say: (text: string) => void) {
@@ -37,13 +42,13 @@ export class Side {
     this.#say = say;
   }
 
-  /** How many keys there are, and the newest revision. */
+  /** Returns the number of keys and the current revision. */
   async size(): Promise<{ readonly count: number; readonly revision: bigint }> {
     const { count, header } = await this.#range({ ...ALL, countOnly: true });
     return { count: Number(count), revision: header?.revision ?? 0n };
   }
 
-  /** All keys of a range at a revision, in order. */
+  /** Yields the keys of a range at `revision`, in sorted pages. */
   async *pages(revision: bigint, rangeEnd = ZERO, from = ZERO): AsyncGenerator<Page> {
     let limit = 100;
     for (let key: Uint8Array | null = from; key !== null;) {
@@ -62,14 +67,17 @@ export class Side {
     }
   }
 
-  /** At one revision. To be carried out twice must do no harm. */
+  /**
+   * Applies the operations in one transaction. They must be idempotent, because the request is
+   * retried.
+   */
   async write(success: readonly Operation[]): Promise<void> {
     this.wasWritten = true;
     const txn = { success: [...success] };
     await this.#insist(() => this.client.call(KV.method.txn, txn, "repeatable"));
   }
 
-  /** Seconds that a lease lives without being renewed; null: it has ended. */
+  /** Returns the granted TTL of a lease in seconds, or null if the lease has expired. */
   async ttlOf(ID: bigint): Promise<bigint | null> {
     const { leaseTimeToLive } = Lease.method;
     const { TTL, grantedTTL } = await this.#insist(() =>
@@ -85,7 +93,10 @@ export class Side {
     return leases.map(({ ID }) => ID);
   }
 
-  /** One of an earlier attempt, or of an earlier import, is as good. */
+  /**
+   * Grants a lease. Also succeeds if an earlier attempt or an earlier import has already granted
+   * it.
+   */
   async grant(ID: bigint, TTL: bigint): Promise<void> {
     this.wasWritten = true;
     const { leaseGrant } = Lease.method;
@@ -100,7 +111,10 @@ export class Side {
     await this.client.call(Lease.method.leaseRevoke, { ID }, "repeatable");
   }
 
-  /** How many seconds each lives from now on, 0: it has ended. Without an answer, it is asked again soon. */
+  /**
+   * Renews leases and returns the new TTL of each in seconds, which is 0 if it has expired. Leases
+   * without a response are omitted, and the caller retries them.
+   */
   async renew(ids: readonly bigint[]): Promise<ReadonlyMap<bigint, bigint>> {
     const renewed = new Map<bigint, bigint>();
     if (ids.length === 0) return renewed;
@@ -127,7 +141,7 @@ export class Side {
   }
 }
 
-/** The first key after this one. */
+/** Returns the smallest key that is greater than `key`. */
 export function after(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);

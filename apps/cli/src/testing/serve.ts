@@ -1,4 +1,4 @@
-/** A node of a cluster, scripted. */
+/** A fake gRPC node with scripted responses, for tests of `raft-client`. */
 import type { DescService } from "@bufbuild/protobuf";
 import { Server, status as Status } from "@grpc/grpc-js";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
@@ -20,7 +20,10 @@ export function refusing<S extends DescService>({ methods }: S): ServiceImplemen
   return Object.fromEntries(all) as ServiceImplementation<S>;
 }
 
-/** The client of a node with the methods that a test needs; the others fail the test. */
+/**
+ * Runs `raft-client` against a fake node. Methods that the test did not supply return
+ * UNIMPLEMENTED.
+ */
 export interface Client {
   (argv: readonly string[], world?: World): Promise<Run>;
   readonly endpoint: string;

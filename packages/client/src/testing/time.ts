@@ -1,11 +1,12 @@
-/** Time for tests of deadlines, on a machine of any speed. */
+/** Helpers that make tests of deadlines independent of the host's speed. */
 import type { Transport } from "@connectrpc/connect";
 import { onTestFinished, vi } from "vitest";
 import type { Endpoint } from "../calls.ts";
 
 /**
- * Until the test ends `performance.now()` moves by a millisecond whenever it is read: however slow the
- * machine, there are a few attempts. Returns what it said last.
+ * Makes `performance.now()` advance by one millisecond per call until the test ends, so that
+ * several attempts fit before a deadline even on a slow host. Returns a function that reads the
+ * clock without advancing it.
  */
 export function moveClockByReading(): () => number {
   let nowMs = 0;
@@ -14,7 +15,7 @@ export function moveClockByReading(): () => number {
   return () => nowMs;
 }
 
-/** The same endpoint, for whose answers the client waits however short its patience is. */
+/** Wraps an endpoint so that it ignores the timeout of each attempt. */
 export function awaited({ name, transport }: Endpoint): Endpoint {
   const unary: Transport["unary"] = (method, signal, _timeoutMs, headers, request) =>
     transport.unary(method, signal, undefined, headers, request);
