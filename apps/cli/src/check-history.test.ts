@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { beforeAll, describe, expect, test } from "vitest";
-import { run, type Run } from "./testing/run.ts";
+import { run, type RunResult } from "./testing/run.ts";
 
 let directory = "";
 beforeAll(async () => {
@@ -15,7 +15,7 @@ beforeAll(async () => {
 async function check(
   input: string | Uint8Array,
   ...options: string[]
-): Promise<Omit<Run, "bytes">> {
+): Promise<Omit<RunResult, "bytes">> {
   const { exitCode, output, complaints } = await run(["check-history", "-", ...options], { input });
   return { exitCode, output, complaints };
 }
@@ -106,7 +106,7 @@ describe("verdicts", () => {
   });
 });
 
-const space = gzipSync(Buffer.alloc(16 * 1024 * 1024), { level: 1 });
+const compressedZeros = gzipSync(Buffer.alloc(16 * 1024 * 1024), { level: 1 });
 
 test.each([
   ["gzip", gzipSync(good)],
@@ -146,19 +146,19 @@ describe("doubt and note records", () => {
 
 describe("--html", () => {
   test("--html writes a report and keeps the exit code", async () => {
-    const picture = join(directory, "history.html");
-    const { exitCode, output } = await check(stale, "--html", picture);
+    const htmlFile = join(directory, "history.html");
+    const { exitCode, output } = await check(stale, "--html", htmlFile);
     expect(exitCode).toBe(1);
     expect(output).toMatch(/^Illegal: /);
-    expect(await readFile(picture, "utf8")).toMatch(/^<!doctype html>[^]*Not linearizable/);
+    expect(await readFile(htmlFile, "utf8")).toMatch(/^<!doctype html>[^]*Not linearizable/);
   });
 
   test("--html draws fault records as bands, and they do not change the verdict", async () => {
-    const picture = join(directory, "faults.html");
+    const htmlFile = join(directory, "faults.html");
     const fault = { fault: "cut off", nodes: [1, 2], from: 15, until: 25 };
-    expect((await check(good + lines(fault), "--html", picture)).exitCode).toBe(0);
+    expect((await check(good + lines(fault), "--html", htmlFile)).exitCode).toBe(0);
     const band = '"faults":[{"label":"cut off (nodes 1, 2)","from":15,"to":25}]';
-    expect(await readFile(picture, "utf8")).toContain(band);
+    expect(await readFile(htmlFile, "utf8")).toContain(band);
   });
 
   test("--html exits with 64 if the report cannot be written", async () => {
@@ -225,7 +225,7 @@ describe("invalid input", () => {
     // Concatenated gzip members decompress to a single file.
     [
       "gzip data that exceeds the size limit when decompressed",
-      Buffer.concat(Array.from({ length: 9 }, () => space)),
+      Buffer.concat(Array.from({ length: 9 }, () => compressedZeros)),
       "line 1: expected at most 128 MiB of text, got more",
     ],
     [

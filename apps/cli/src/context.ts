@@ -15,7 +15,7 @@ import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Io } from "./io.ts";
 
 import { escapedJson, type Timeout } from "./text.ts";
-import { authenticationOf, type Authentication } from "./user.ts";
+import { createAuthenticator, type Authentication } from "./user.ts";
 
 export interface GlobalOptions {
   readonly endpoints: readonly string[];
@@ -31,7 +31,10 @@ export interface GlobalOptions {
 }
 
 /** The endpoints of a cluster and the credentials for connecting to it. */
-export interface NodeAccess extends Pick<GlobalOptions, "endpoints" | "cacert" | "cert" | "key"> {
+export interface ClusterAccess extends Pick<
+  GlobalOptions,
+  "endpoints" | "cacert" | "cert" | "key"
+> {
   readonly authenticate: () => Promise<Authentication>;
   /** Cancels requests in flight. Null if they must not be canceled. */
   readonly signal: AbortSignal | null;
@@ -41,21 +44,21 @@ export interface NodeAccess extends Pick<GlobalOptions, "endpoints" | "cacert" |
  * The connect timeout: long enough for a cluster that is starting, but short enough to fail fast if
  * none is running.
  */
-const CONNECT_MS = 2000;
+const CONNECT_TIMEOUT_MS = 2000;
 
 /** The context of a single command invocation. */
 export type Context = ReturnType<typeof createContext>;
 
 /** Runs a command with the global options, and uses its result as the exit code. */
-export type Run = (act: (context: Context) => Promise<number>) => Promise<void>;
+export type RunCommand = (act: (context: Context) => Promise<number>) => Promise<void>;
 
 export function createContext(io: Io, options: GlobalOptions) {
   const json = (value: unknown): void => io.write(`${escapedJson(value)}\n`);
   const line = (text: string): void => io.write(`${printed(text, { isTTY: io.terminal })}\n`);
   const asJson = options.output === "json";
-  const authenticate = authenticationOf(options, io);
+  const authenticate = createAuthenticator(options, io);
   // Reading `io.signal` installs a SIGINT handler, so it is read only when a request begins.
-  const limits = async () => ({
+  const connectOptions = async () => ({
     ...(await authenticate()),
     timeoutMs: options.timeout.callMs,
     signal: io.signal,
@@ -66,7 +69,7 @@ export function createContext(io: Io, options: GlobalOptions) {
     const { outcome, code, message, endpoint } = failed;
     if (asJson) json(failed);
     else {
-      io.complain(
+      io.printError(
         `${outcome}: ${code}: ${explain(failed)}${endpoint === "" ? "" : ` (${endpoint})`}`,
       );
       const hints = [
@@ -79,7 +82,7 @@ export function createContext(io: Io, options: GlobalOptions) {
         outcome === "unknown" &&
           "It may have taken effect, or may still do so. Check the state before you retry.",
       ];
-      for (const hint of hints) if (hint !== false) io.complain(hint);
+      for (const hint of hints) if (hint !== false) io.printError(hint);
     }
     return EXIT[outcome];
   }
@@ -106,10 +109,10 @@ export function createContext(io: Io, options: GlobalOptions) {
    * Connects to the cluster, runs `act` and closes the connection.
    * @param access overrides the endpoints, credentials and abort signal of the command line
    */
-  const withNodes = <Result>(
+  const withClient = <Result>(
     act: (client: RaftClient) => Promise<Result>,
-    place: NodeAccess = { ...options, authenticate, signal: io.signal },
-  ): Promise<Result> => connected(options.timeout.callMs, place, act);
+    access: ClusterAccess = { ...options, authenticate, signal: io.signal },
+  ): Promise<Result> => withConnection(options.timeout.callMs, access, act);
 
   return {
     io,
@@ -117,28 +120,28 @@ export function createContext(io: Io, options: GlobalOptions) {
     json,
     line,
     failure,
-    withNodes,
+    withClient,
     authenticate,
     /** Reports a usage error that is detected only while the command runs. */
     usage: (text: string): ExitCode => {
-      io.complain(`error: ${text}`);
+      io.printError(`error: ${text}`);
       return EXIT.usage;
     },
     /** Sends a request to the cluster and prints the response. */
-    askNodes: async <Value>(
-      ask: (client: RaftClient) => Promise<Outcome<Value>>,
+    callCluster: async <Value>(
+      send: (client: RaftClient) => Promise<Outcome<Value>>,
       toText: (value: Value) => string | null,
       toJson: (value: Value) => object,
-    ): Promise<ExitCode> => report(await withNodes(ask), toText, toJson),
+    ): Promise<ExitCode> => report(await withClient(send), toText, toJson),
     /** Sends a request to the playground, without retries, and prints the response. */
-    askPlayground: async <I extends DescMessage, O extends DescMessage>(
+    callPlayground: async <I extends DescMessage, O extends DescMessage>(
       method: DescMethodUnary<I, O>,
       request: MessageInitShape<I>,
       toText: (value: MessageShape<O>) => string,
       toJson: (value: MessageShape<O>) => object = () => ({}),
       kind: CallKind = "write",
     ): Promise<ExitCode> => {
-      const { client } = connectPlayground(options.playground, await limits());
+      const { client } = connectPlayground(options.playground, await connectOptions());
       const outcome = await client.call(method, request, kind, { attemptsMax: 1 });
       return report(outcome, toText, toJson);
     },
@@ -146,24 +149,24 @@ export function createContext(io: Io, options: GlobalOptions) {
 }
 
 /** Returns the TLS files, or undefined if no certificate option was given. */
-function tlsOf({ cacert, cert, key }: Pick<NodeAccess, "cacert" | "cert" | "key">) {
+function tlsOf({ cacert, cert, key }: Pick<ClusterAccess, "cacert" | "cert" | "key">) {
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   return isSecure ? { trustedCaFile: cacert, certFile: cert, keyFile: key } : undefined;
 }
 
-async function connected<Result>(
+async function withConnection<Result>(
   timeoutMs: number,
-  place: NodeAccess,
+  access: ClusterAccess,
   act: (client: RaftClient) => Promise<Result>,
 ): Promise<Result> {
-  const { endpoints, authenticate, signal } = place;
+  const { endpoints, authenticate, signal } = access;
   const connection = connectNodes(endpoints, {
     timeoutMs,
     ...(signal !== null && { signal }),
     ...(await authenticate()),
-    tls: tlsOf(place),
+    tls: tlsOf(access),
     program: "raft-client",
-    connectMs: CONNECT_MS,
+    connectMs: CONNECT_TIMEOUT_MS,
   });
   try {
     return await act(connection.client);

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
 import { run } from "./testing/run.ts";
 
-const recorded = (...said: readonly Said[]): string =>
-  observed(said, 1_500_000)
+const recorded = (...events: readonly Said[]): string =>
+  observed(events, 1_500_000)
     .map((observation) => `${JSON.stringify(observation)}\n`)
     .join("");
 const recording = recorded(
@@ -25,8 +25,8 @@ test("the recording command prints each event with the seconds since the start",
 
 test("the recording command escapes control characters and isolates right-to-left text", async () => {
   const put = (key: string, value: string): Said => {
-    const asked = { requestId: key, description: `${key}=${value}`, write: true } as const;
-    return [1, { kind: "request-started", ...asked, intent: intentTo(key, value) }];
+    const request = { requestId: key, description: `${key}=${value}`, write: true } as const;
+    return [1, { kind: "request-started", ...request, intent: intentTo(key, value) }];
   };
   const input = recorded(put("a\u001b[2J", "b\u202e"), put("שלום", "123"));
   const { output } = await run(["recording", "-"], { input });

@@ -26,9 +26,9 @@ export async function describeRecording(context: Context, file: string): Promise
     const bytes = await context.io.readBytes(file);
     const saved = await openRecording(new Uint8Array(bytes));
     const lines = linesOf(saved);
-    const begunUs = saved.begunUs ?? saved.observations[0]?.timeUs ?? 0;
+    const startUs = saved.begunUs ?? saved.observations[0]?.timeUs ?? 0;
     for (const { atUs, words, count, nodeIds } of lines) {
-      const seconds = Math.max(0, atUs - begunUs) / 1_000_000;
+      const seconds = Math.max(0, atUs - startUs) / 1_000_000;
       const text = `${wordsText(words)}${count > 1 ? ` × ${count}` : ""}`;
       if (context.options.output === "json") context.json({ seconds, nodeIds, text });
       else context.line(`${seconds.toFixed(1).padStart(8)}  ${text}`);
@@ -36,7 +36,7 @@ export async function describeRecording(context: Context, file: string): Promise
     return EXIT.ok;
   } catch (error) {
     const { message } = error as Error;
-    context.io.complain(
+    context.io.printError(
       error instanceof RecordingError || error instanceof TooLongError
         ? `${file}: ${message}`
         : message,

@@ -16,14 +16,14 @@ const EXPECTED = "expected at least one operation, got";
 
 /** @throws HistoryError with the number of the first invalid line and the reason. */
 export function readHistory(bytes: Uint8Array): ParsedHistory {
-  const text = textOf(unpacked(bytes));
+  const text = decode(decompress(bytes));
   if (!/\S/.test(text)) throw new HistoryError(1, `${EXPECTED} an empty file`);
   const parsed = parse(text);
   if (parsed.history.length > 0) return parsed;
   throw new HistoryError(1, `${EXPECTED} none in the whole file`);
 }
 
-function unpacked(bytes: Uint8Array): Uint8Array {
+function decompress(bytes: Uint8Array): Uint8Array {
   if (!isGzip(bytes)) return bytes;
   try {
     return gunzipSync(bytes, { maxOutputLength: TEXT_BYTES_MAX });
@@ -35,7 +35,7 @@ function unpacked(bytes: Uint8Array): Uint8Array {
   }
 }
 
-function textOf(bytes: Uint8Array): string {
+function decode(bytes: Uint8Array): string {
   try {
     return textOfFile(bytes);
   } catch (error) {

@@ -2,7 +2,7 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { KV } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { jsonOf, showBytes } from "./text.ts";
+import { jsonField, formatBytes } from "./text.ts";
 
 type Header = MessageShape<typeof KV.method.put.output>["header"];
 
@@ -16,8 +16,8 @@ export function headerJson(header: Header): { revision: number; term: number; no
 
 export function keyValueJson(kv: KeyValue): object {
   return {
-    ...jsonOf("key", kv.key),
-    ...jsonOf("value", kv.value),
+    ...jsonField("key", kv.key),
+    ...jsonField("value", kv.value),
     createRevision: Number(kv.createRevision),
     modRevision: Number(kv.modRevision),
     version: Number(kv.version),
@@ -25,5 +25,5 @@ export function keyValueJson(kv: KeyValue): object {
 }
 
 export function keyValueText({ key, value }: KeyValue): string {
-  return `${showBytes(key)}=${showBytes(value)}`;
+  return `${formatBytes(key)}=${formatBytes(value)}`;
 }

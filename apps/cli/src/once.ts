@@ -18,7 +18,7 @@ export interface OnceOption {
  */
 const CLOSE_TIMEOUT_MS = 1000;
 
-export function writing<Value>(
+export function withOptionalSession<Value>(
   { once = false }: OnceOption,
   write: (writer: Pick<RaftClient, "put" | "deleteRange" | "txn">) => Promise<Outcome<Value>>,
 ): (client: RaftClient) => Promise<Outcome<Value>> {

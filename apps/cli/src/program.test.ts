@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
 import { run } from "./testing/run.ts";
 
-import { bytes, clientOf, refused, type Kv } from "./testing/serve.ts";
+import { bytes, clientOf, statusError, type Kv } from "./testing/serve.ts";
 
 describe("exit codes", () => {
   test("a successful put prints OK and exits with 0", async () => {
@@ -19,8 +19,12 @@ describe("exit codes", () => {
   });
 
   test("a put that the node rejects exits with 1", async () => {
-    const refusal = refused(Status.INVALID_ARGUMENT, "etcdserver: key is not provided", "failed");
-    const client = await clientOf({ put: (_call, done) => done(refusal) });
+    const rejection = statusError(
+      Status.INVALID_ARGUMENT,
+      "etcdserver: key is not provided",
+      "failed",
+    );
+    const client = await clientOf({ put: (_call, done) => done(rejection) });
     const result = await client(["put", "", "pear"]);
     expect(result.exitCode).toBe(EXIT.failed);
     expect(result.complaints).toContain("invalid argument: etcdserver: key is not provided");
@@ -30,7 +34,7 @@ describe("exit codes", () => {
     let calls = 0;
     const put: Kv["put"] = (_call, done) => {
       calls += 1;
-      done(refused(Status.UNAVAILABLE, "etcdserver: request timed out", "unknown"));
+      done(statusError(Status.UNAVAILABLE, "etcdserver: request timed out", "unknown"));
     };
     const client = await clientOf({ put });
     const result = await client(["put", "fruit", "pear"]);
@@ -41,9 +45,9 @@ describe("exit codes", () => {
 
   test("after a timeout, put exits with 2 and get exits with 1", async () => {
     const client = await clientOf({ put: () => {}, range: () => {} });
-    const soon = ["--timeout", "200ms"];
-    expect((await client([...soon, "put", "a", "b"])).exitCode).toBe(EXIT.unknown);
-    expect((await client([...soon, "get", "a"])).exitCode).toBe(EXIT.failed);
+    const shortTimeout = ["--timeout", "200ms"];
+    expect((await client([...shortTimeout, "put", "a", "b"])).exitCode).toBe(EXIT.unknown);
+    expect((await client([...shortTimeout, "get", "a"])).exitCode).toBe(EXIT.failed);
   });
 
   test("after Ctrl-C, put exits with 2 and get exits with 1", async () => {
@@ -159,18 +163,18 @@ describe("requests and output", () => {
   });
 
   test("--action add, get and delete are equivalent to put, get and del", async () => {
-    const asked: unknown[] = [];
+    const requests: unknown[] = [];
     const methods: Partial<Kv> = {
       put: (call, done) => {
-        asked.push(["put", call.request.key, call.request.value]);
+        requests.push(["put", call.request.key, call.request.value]);
         done(null, {});
       },
       range: (call, done) => {
-        asked.push(["get", call.request.key]);
+        requests.push(["get", call.request.key]);
         done(null, { kvs: [{ key: call.request.key, value: bytes("V") }], count: 1n });
       },
       deleteRange: (call, done) => {
-        asked.push(["del", call.request.key]);
+        requests.push(["del", call.request.key]);
         done(null, { deleted: 1n });
       },
     };
@@ -179,7 +183,7 @@ describe("requests and output", () => {
     expect((await action("add", "--key", "K", "--value", "V")).output).toBe("OK\n");
     expect((await action("get", "--key", "K")).output).toBe("V\n");
     expect((await action("delete", "--key", "K")).output).toBe("1\n");
-    expect(asked).toEqual([
+    expect(requests).toEqual([
       ["put", bytes("K"), bytes("V")],
       ["get", bytes("K")],
       ["del", bytes("K")],
@@ -289,8 +293,8 @@ describe("requests and output", () => {
     expect(result.output).toMatch(/\nNode 1 waits for its disk, 2\.1 s\n$/);
     const asJson = await client(["--output", "json", "status"]);
     expect(asJson.output).toContain('"Node 1 waits for its disk, 2.1 s"]');
-    const nobody = await run(["--endpoints", "127.0.0.1:1", "status"]);
-    expect(nobody.exitCode).toBe(EXIT.failed);
+    const unreachable = await run(["--endpoints", "127.0.0.1:1", "status"]);
+    expect(unreachable.exitCode).toBe(EXIT.failed);
   });
 
   test("status --watch exits with 0 when it is interrupted", async () => {

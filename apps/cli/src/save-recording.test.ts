@@ -36,7 +36,7 @@ test("--recording exits with 1 and the cause if the file is unwritable or the pl
   expect(unwritable.complaints).toMatch(/cannot save the recording of http.* to .*ENOENT/);
   server.close();
   server.closeAllConnections();
-  const unanswered = await run(["--playground", url, "--recording", file]);
-  expect(unanswered.exitCode).toBe(EXIT.failed);
-  expect(unanswered.complaints).toContain("fetch failed");
+  const unreachable = await run(["--playground", url, "--recording", file]);
+  expect(unreachable.exitCode).toBe(EXIT.failed);
+  expect(unreachable.complaints).toContain("fetch failed");
 });

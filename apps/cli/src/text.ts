@@ -18,7 +18,7 @@ function utf8Of(bytes: Uint8Array): string | null {
  * Formats bytes as text, or as hexadecimal if they are not UTF-8 or contain terminal control
  * characters.
  */
-export function showBytes(bytes: Uint8Array): string {
+export function formatBytes(bytes: Uint8Array): string {
   const text = utf8Of(bytes);
   return text === null || isSteering(text) ? `0x${Buffer.from(bytes).toString("hex")}` : text;
 }
@@ -35,7 +35,7 @@ export function escapedJson(value: unknown): string {
 }
 
 /** Returns a JSON field such as `key: "fruit"`, or `keyBase64` if the bytes are not UTF-8. */
-export function jsonOf(name: string, bytes: Uint8Array): Record<string, string> {
+export function jsonField(name: string, bytes: Uint8Array): Record<string, string> {
   const text = utf8Of(bytes);
   if (text !== null) return { [name]: text };
   return { [`${name}Base64`]: Buffer.from(bytes).toString("base64") };
@@ -75,7 +75,7 @@ export function parseTimeout(text: string): Timeout {
 }
 
 /** Returns a parser for integers of at least `min`. */
-export function parseWhole(min: number): (text: string) => number {
+export function parseInteger(min: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value >= min) return value;
@@ -105,7 +105,7 @@ export function parseIds(text: string): readonly number[] {
   if (!/^\d+(,\d+)*$/.test(text)) {
     throw new InvalidArgumentError(`expected node ids such as 1,2, got ${text}`);
   }
-  return text.split(",").map(parseWhole(1));
+  return text.split(",").map(parseInteger(1));
 }
 
 export function parseNumber(min: number, max: number): (text: string) => number {
@@ -127,11 +127,9 @@ export function parseChoice<Choice extends string>(
 }
 
 /** Returns a parser that accepts the keys of `values` and returns the corresponding value. */
-export function parseWord<Meaning>(
-  meanings: Readonly<Record<string, Meaning>>,
-): (text: string) => Meaning {
-  const parse = parseChoice(Object.keys(meanings));
-  return (text) => meanings[parse(text)] as Meaning;
+export function parseEnum<Value>(values: Readonly<Record<string, Value>>): (text: string) => Value {
+  const parse = parseChoice(Object.keys(values));
+  return (text) => values[parse(text)] as Value;
 }
 
 /** Returns the lines of a table in which each column is padded to its widest cell. */
@@ -156,7 +154,7 @@ function widthOf(cell: string): number {
   return cell.replaceAll(/[\u2068\u2069]/g, "").length;
 }
 
-export function sizeText(bytes: number): string {
+export function formatSize(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   if (bytes < 1024 ** 2) return `${(bytes / 1024).toFixed(1)} KiB`;
   return `${(bytes / 1024 ** 2).toFixed(1)} MiB`;

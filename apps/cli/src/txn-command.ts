@@ -4,11 +4,11 @@
 import type { TxnResponse } from "@raftarium/protocol/etcd";
 import type { ExitCode } from "./exit-code.ts";
 import { headerJson, keyValueJson, keyValueText } from "./kv-answers.ts";
-import { writing, type OnceOption } from "./once.ts";
+import { withOptionalSession, type OnceOption } from "./once.ts";
 import type { Context } from "./context.ts";
 import { readTransaction, type Transaction } from "./txn-input.ts";
 import { parseCompare, parseOperation } from "./txn-text.ts";
-import { TxnTextError } from "./txn-words.ts";
+import { TxnSyntaxError } from "./txn-words.ts";
 
 export interface TxnCommandOptions extends OnceOption {
   readonly if?: readonly string[];
@@ -22,11 +22,11 @@ export async function txn(context: Context, options: TxnCommandOptions): Promise
   try {
     request = await transactionOf(context, options);
   } catch (error) {
-    if (error instanceof TxnTextError) return context.usage(error.message);
+    if (error instanceof TxnSyntaxError) return context.usage(error.message);
     throw error;
   }
-  return context.askNodes(
-    writing(options, (writer) => writer.txn(request)),
+  return context.callCluster(
+    withOptionalSession(options, (writer) => writer.txn(request)),
     txnText,
     (response) => ({ ...headerJson(response.header), ...txnJson(response) }),
   );
@@ -34,22 +34,22 @@ export async function txn(context: Context, options: TxnCommandOptions): Promise
 
 async function transactionOf(
   { io, authenticate }: Context,
-  { if: conditions, then: steps, else: others, interactive = false }: TxnCommandOptions,
+  { if: conditions, then: onSuccess, else: onFailure, interactive = false }: TxnCommandOptions,
 ): Promise<Transaction> {
-  if (conditions === undefined && steps === undefined && others === undefined) {
+  if (conditions === undefined && onSuccess === undefined && onFailure === undefined) {
     // Reading the transaction closes standard input, so the password prompt comes first.
     if (io.inputTerminal) await authenticate();
-    const asks = interactive || io.inputTerminal;
+    const shouldPrompt = interactive || io.inputTerminal;
     return readTransaction(io.readLines(), (heading) => {
-      if (asks) io.complain(heading);
+      if (shouldPrompt) io.printError(heading);
     });
   }
   if (interactive)
-    throw new TxnTextError("--interactive cannot be combined with --if, --then or --else");
+    throw new TxnSyntaxError("--interactive cannot be combined with --if, --then or --else");
   return {
     compare: (conditions ?? []).map(parseCompare),
-    success: (steps ?? []).map(parseOperation),
-    failure: (others ?? []).map(parseOperation),
+    success: (onSuccess ?? []).map(parseOperation),
+    failure: (onFailure ?? []).map(parseOperation),
   };
 }
 

@@ -5,7 +5,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
 import { parseCompare, parseOperation } from "./txn-text.ts";
-import { TxnTextError } from "./txn-words.ts";
+import { TxnSyntaxError } from "./txn-words.ts";
 
 export interface Transaction {
   readonly compare: MessageInitShape<typeof CompareSchema>[];
@@ -22,7 +22,7 @@ const HEADINGS = [
 /**
  * Matches the lines to skip: comments, and the prompts that etcdctl prints and its manual shows.
  */
-const ASIDE = /^(#|compares:$|(success|failure) requests \(.*\):$)/;
+const IGNORED_LINE = /^(#|compares:$|(success|failure) requests \(.*\):$)/;
 
 /**
  * Reads lines until the third section or the input ends.
@@ -35,27 +35,27 @@ export async function readTransaction(
   prompt: (heading: string) => void,
 ): Promise<Transaction> {
   const transaction: Transaction = { compare: [], success: [], failure: [] };
-  const takers = [
+  const sectionParsers = [
     (line: string) => transaction.compare.push(parseCompare(line)),
     (line: string) => transaction.success.push(parseOperation(line)),
     (line: string) => transaction.failure.push(parseOperation(line)),
   ];
-  let part = 0;
+  let section = 0;
   prompt(HEADINGS[0]);
   for await (const line of lines) {
     const content = line.trim();
-    if (ASIDE.test(content)) continue;
+    if (IGNORED_LINE.test(content)) continue;
     if (content !== "") {
-      takers[part]!(content);
+      sectionParsers[section]!(content);
       continue;
     }
-    part += 1;
-    const heading = HEADINGS[part];
+    section += 1;
+    const heading = HEADINGS[section];
     if (heading === undefined) break;
     prompt(heading);
   }
   if (Object.values(transaction).every((requests) => requests.length === 0)) {
-    throw new TxnTextError(
+    throw new TxnSyntaxError(
       "expected conditions, success requests and failure requests on standard input, separated by " +
         "empty lines; got nothing (or use --if, --then and --else)",
     );

@@ -43,8 +43,8 @@ describe("conditions", () => {
     ['value(inch) = 5"', ["inch", "=", "value", '5"']],
     ["value(a) = ", ["a", "=", "value", ""]],
     ["value(a) = <b>", ["a", "=", "value", "<b>"]],
-  ])("the condition %s is parsed", (text, meant) => {
-    expect(read(text)).toEqual(meant);
+  ])("the condition %s is parsed", (text, expected) => {
+    expect(read(text)).toEqual(expected);
   });
 
   test.each([
@@ -87,8 +87,8 @@ describe("operations", () => {
     ["put a it’s", put("a", latin("it’s"))],
     ["put a '“b”'", put("a", latin("“b”"))],
     ['put a ""', put("a", "")],
-  ])("the request %s is parsed", (text, meant) => {
-    expect(parseOperation(text)).toMatchObject(meant);
+  ])("the request %s is parsed", (text, expected) => {
+    expect(parseOperation(text)).toMatchObject(expected);
   });
 
   test("get and del in a transaction accept the options of the commands", () => {

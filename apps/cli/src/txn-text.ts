@@ -8,7 +8,7 @@ import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
 import { Command, CommanderError } from "commander";
 import * as kv from "./kv-options.ts";
 import { bytesOf, leaseIdOf } from "./text.ts";
-import { TxnTextError, readQuoted, valueOf, wordsOf } from "./txn-words.ts";
+import { TxnSyntaxError, readQuoted, parseValue, tokenize } from "./txn-words.ts";
 
 type Compare = MessageInitShape<typeof CompareSchema>;
 type RequestOp = MessageInitShape<typeof RequestOpSchema>;
@@ -47,14 +47,14 @@ export function parseCompare(text: string): Compare {
   try {
     return compareOf(text.trim());
   } catch (error) {
-    if (!(error instanceof TxnTextError)) throw error;
-    throw new TxnTextError(`cannot read the condition '${text}': ${error.message}`);
+    if (!(error instanceof TxnSyntaxError)) throw error;
+    throw new TxnSyntaxError(`cannot read the condition '${text}': ${error.message}`);
   }
 }
 
 function compareOf(text: string): Compare {
   const [head = "", name = ""] = /^(\w+)\s*\(\s*/.exec(text) ?? [];
-  if (!Object.hasOwn(TARGETS, name)) throw new TxnTextError(CONDITION_EXPECTED);
+  if (!Object.hasOwn(TARGETS, name)) throw new TxnSyntaxError(CONDITION_EXPECTED);
   const [target, field] = TARGETS[name as keyof typeof TARGETS];
   const inside = text.slice(head.length);
   const quoted = readQuoted(inside);
@@ -62,26 +62,26 @@ function compareOf(text: string): Compare {
   // operator.
   const [, raw = ""] = quoted === null ? (/^(.+?)\)\s*[=!<>]/s.exec(inside) ?? []) : [];
   const after = inside.slice(quoted?.end ?? raw.length);
-  const [whole, sign = ""] = /^\s*\)\s*([=!<>]=*>?)/.exec(after) ?? [];
-  if (whole === undefined) throw new TxnTextError(CONDITION_EXPECTED);
-  const result = resultOf(sign);
-  const value = valueOf(after.slice(whole.length));
+  const [whole, operator = ""] = /^\s*\)\s*([=!<>]=*>?)/.exec(after) ?? [];
+  if (whole === undefined) throw new TxnSyntaxError(CONDITION_EXPECTED);
+  const result = resultOf(operator);
+  const value = parseValue(after.slice(whole.length));
   const common = { key: quoted?.bytes ?? bytesOf(raw.trim()), result, target };
   if (field === "value") return { ...common, targetUnion: { case: field, value } };
   const number = numberOf(Buffer.from(value).toString(), field === "lease");
   return { ...common, targetUnion: { case: field, value: number } };
 }
 
-const INSTEAD: Readonly<Record<string, string>> = {
+const OPERATOR_HINTS: Readonly<Record<string, string>> = {
   ">=": "; for an integer N, write > N-1",
   "<=": "; for an integer N, write < N+1",
   "<>": "; write !=",
 };
 
-function resultOf(sign: string): Compare_CompareResult {
-  if (Object.hasOwn(RESULTS, sign)) return RESULTS[sign as keyof typeof RESULTS];
-  throw new TxnTextError(
-    `expected =, !=, > or <, got ${sign}${INSTEAD[sign] ?? ""} ` +
+function resultOf(operator: string): Compare_CompareResult {
+  if (Object.hasOwn(RESULTS, operator)) return RESULTS[operator as keyof typeof RESULTS];
+  throw new TxnSyntaxError(
+    `expected =, !=, > or <, got ${operator}${OPERATOR_HINTS[operator] ?? ""} ` +
       "(a value that begins with one of these needs quotes)",
   );
 }
@@ -90,7 +90,7 @@ function numberOf(text: string, isHex: boolean): bigint {
   const leaseId = isHex ? leaseIdOf(text) : null;
   if (leaseId !== null) return leaseId;
   if (!isHex && /^-?\d{1,18}$/.test(text)) return BigInt(text);
-  throw new TxnTextError(`expected ${isHex ? "a hexadecimal" : "an"} integer, got '${text}'`);
+  throw new TxnSyntaxError(`expected ${isHex ? "a hexadecimal" : "an"} integer, got '${text}'`);
 }
 
 /**
@@ -101,10 +101,10 @@ export function parseOperation(text: string): RequestOp {
   try {
     return operationOf(text);
   } catch (error) {
-    if (!(error instanceof TxnTextError || error instanceof CommanderError)) throw error;
+    if (!(error instanceof TxnSyntaxError || error instanceof CommanderError)) throw error;
     // Remove commander's prefix, because its message is embedded in a longer one.
     const reason = error.message.replace(/^error: /, "");
-    throw new TxnTextError(`cannot read the operation '${text}': ${reason}`);
+    throw new TxnSyntaxError(`cannot read the operation '${text}': ${reason}`);
   }
 }
 
@@ -118,22 +118,22 @@ const LITERAL = "\u{100}";
  * Returns true if the request has only its required arguments, which are then taken literally: `put
  * a --x`, `get --x --prefix`.
  */
-function isWithoutOptions([verb, ...words]: readonly string[]): boolean {
-  if (verb === "put") return words.length === 2 && !/^--(?:prefix|ignore-value)$/.test(words[1]!);
-  return words.filter((word) => word !== "--prefix").length === 1;
+function isWithoutOptions([verb, ...args]: readonly string[]): boolean {
+  if (verb === "put") return args.length === 2 && !/^--(?:prefix|ignore-value)$/.test(args[1]!);
+  return args.filter((arg) => arg !== "--prefix").length === 1;
 }
 
 function operationOf(text: string): RequestOp {
   // Keys may be binary, so tokens pass through commander as Latin-1, one character per byte.
-  const read = wordsOf(text);
-  const hasNoOptions = isWithoutOptions(read.map(({ bytes }) => Buffer.from(bytes).toString()));
-  const words = read.map(({ bytes, isQuoted }) => {
-    const word = Buffer.from(bytes).toString("latin1");
-    const isText = isQuoted || (hasNoOptions && word !== "--prefix") || /^-[^-]/.test(word);
-    return isText && word.startsWith("-") ? `${LITERAL}${word}` : word;
+  const tokens = tokenize(text);
+  const hasNoOptions = isWithoutOptions(tokens.map(({ bytes }) => Buffer.from(bytes).toString()));
+  const args = tokens.map(({ bytes, isQuoted }) => {
+    const arg = Buffer.from(bytes).toString("latin1");
+    const isText = isQuoted || (hasNoOptions && arg !== "--prefix") || /^-[^-]/.test(arg);
+    return isText && arg.startsWith("-") ? `${LITERAL}${arg}` : arg;
   });
   let request: RequestOp["request"];
-  if (words.length === 0) throw new TxnTextError("expected put, get or del, got nothing");
+  if (args.length === 0) throw new TxnSyntaxError("expected put, get or del, got nothing");
   const commands = new Command("txn")
     .exitOverride()
     .configureOutput({ writeErr() {} })
@@ -143,7 +143,7 @@ function operationOf(text: string): RequestOp {
   kv.addPutOptions(add("put", "<key> [value]")).action(
     (key: string, value: string | undefined, options: kv.PutOptions) => {
       if ((value === undefined) !== (options.ignoreValue === true)) {
-        throw new TxnTextError("expected put KEY VALUE, or put KEY --ignore-value");
+        throw new TxnSyntaxError("expected put KEY VALUE, or put KEY --ignore-value");
       }
       const put = { ...options, key: binary(key), value: binary(value ?? "") };
       request = { case: "requestPut", value: put };
@@ -164,10 +164,10 @@ function operationOf(text: string): RequestOp {
       request = { case: "requestDeleteRange", value };
     },
   );
-  commands.parse(words, { from: "user" });
+  commands.parse(args, { from: "user" });
   return { request: request! };
 }
 
-function binary(word: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(Buffer.from(word.replace(LITERAL, ""), "latin1"));
+function binary(arg: string): Uint8Array<ArrayBuffer> {
+  return Uint8Array.from(Buffer.from(arg.replace(LITERAL, ""), "latin1"));
 }

@@ -5,37 +5,37 @@
  */
 import { bytesOf } from "./text.ts";
 
-export class TxnTextError extends Error {
+export class TxnSyntaxError extends Error {
   override readonly name = "TxnSyntaxError";
 }
 
-export interface Word {
+export interface Token {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly isQuoted: boolean;
 }
 
-export function wordsOf(line: string): readonly Word[] {
-  const words: Word[] = [];
+export function tokenize(line: string): readonly Token[] {
+  const tokens: Token[] = [];
   for (let rest = line.trim(); rest !== "";) {
     const quoted = readQuoted(rest);
     const [plain = ""] = rest.split(/\s/, 1);
     const end = quoted?.end ?? plain.length;
     if (/^\S/.test(rest.slice(end))) {
-      throw new TxnTextError(`expected a space after ${rest.slice(0, end)}, got ${rest[end]}`);
+      throw new TxnSyntaxError(`expected a space after ${rest.slice(0, end)}, got ${rest[end]}`);
     }
-    words.push({ bytes: quoted?.bytes ?? bytesOf(plain), isQuoted: quoted !== null });
+    tokens.push({ bytes: quoted?.bytes ?? bytesOf(plain), isQuoted: quoted !== null });
     rest = rest.slice(end).trimStart();
   }
-  return words;
+  return tokens;
 }
 
 /** Parses a single value, which may contain spaces even if it is unquoted. */
-export function valueOf(text: string): Uint8Array<ArrayBuffer> {
+export function parseValue(text: string): Uint8Array<ArrayBuffer> {
   const trimmed = text.trim();
   const quoted = readQuoted(trimmed);
   if (quoted === null) return bytesOf(trimmed);
   if (quoted.end === trimmed.length) return quoted.bytes;
-  throw new TxnTextError(
+  throw new TxnSyntaxError(
     `expected nothing after ${trimmed.slice(0, quoted.end)}, got ${trimmed.slice(quoted.end).trim()}`,
   );
 }
@@ -47,13 +47,13 @@ export function valueOf(text: string): Uint8Array<ArrayBuffer> {
 export function readQuoted(
   text: string,
 ): { readonly bytes: Uint8Array<ArrayBuffer>; readonly end: number } | null {
-  refuseTypeset(text);
+  rejectTypographicPunctuation(text);
   const quote = text[0];
   if (quote !== '"' && quote !== "'") return null;
   const [whole] = (quote === '"' ? /^"(?:[^"\\]|\\.)*"/s : /^'[^']*'/).exec(text) ?? [];
   if (whole === undefined) {
     const other = quote === '"' ? "'" : '"';
-    throw new TxnTextError(
+    throw new TxnSyntaxError(
       `expected a closing ${quote} in ${text}; to use a literal ${quote}, enclose it in ${other}`,
     );
   }
@@ -65,12 +65,12 @@ export function readQuoted(
  * Rejects typographic quotes and dashes, which word processors, chats and web pages substitute for
  * ASCII ones.
  */
-function refuseTypeset(text: string): void {
+function rejectTypographicPunctuation(text: string): void {
   const [found] = /^(?:[“”„‟‘’‚‛«»‹›]\S*|[–—]-?[a-z]\S*)/.exec(text) ?? [];
   if (found === undefined) return;
-  const wanted = /^[–—]/.test(found) ? "an option with --" : "straight quotes (\" or ')";
-  throw new TxnTextError(
-    `expected ${wanted}, got ${found}; to use it literally, enclose it in single quotes`,
+  const expected = /^[–—]/.test(found) ? "an option with --" : "straight quotes (\" or ')";
+  throw new TxnSyntaxError(
+    `expected ${expected}, got ${found}; to use it literally, enclose it in single quotes`,
   );
 }
 
@@ -89,13 +89,13 @@ function unescape(text: string): Uint8Array<ArrayBuffer> {
   const parts: Uint8Array[] = [];
   let end = 0;
   for (const found of text.matchAll(ESCAPE)) {
-    parts.push(bytesOf(text.slice(end, found.index)), meaningOf(found));
+    parts.push(bytesOf(text.slice(end, found.index)), decodeEscape(found));
     end = found.index + found[0].length;
   }
   return Uint8Array.from(Buffer.concat([...parts, bytesOf(text.slice(end))]));
 }
 
-function meaningOf([whole, hex, octal, short, long, single = ""]: RegExpExecArray): Uint8Array {
+function decodeEscape([whole, hex, octal, short, long, single = ""]: RegExpExecArray): Uint8Array {
   if (hex !== undefined) return Uint8Array.of(Number.parseInt(hex, 16));
   if (octal !== undefined) return Uint8Array.of(Number.parseInt(octal, 8));
   const point = Number.parseInt(short ?? long ?? "", 16);
@@ -103,7 +103,7 @@ function meaningOf([whole, hex, octal, short, long, single = ""]: RegExpExecArra
   const control = CONTROLS[single];
   if (control !== undefined) return bytesOf(control);
   if (single !== "" && !/[\p{L}\p{N}]/u.test(single)) return bytesOf(single);
-  throw new TxnTextError(
+  throw new TxnSyntaxError(
     `expected an escape sequence such as \\n, \\t, \\", \\\\ or \\x00, got ${whole}`,
   );
 }

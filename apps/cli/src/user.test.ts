@@ -5,20 +5,20 @@ import { StatusError, addService } from "@raftarium/grpc";
 import { bind } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
-import { run, type World } from "./testing/run.ts";
-import { refusing } from "./testing/serve.ts";
+import { run, type TestEnvironment } from "./testing/run.ts";
+import { unimplemented } from "./testing/serve.ts";
 
 /** Serves a node whose token is `name/password`, and records the token of each put. */
 async function serve() {
   const tokens: string[] = [];
   const server = new Server();
   addService(server, Auth, {
-    ...refusing(Auth),
+    ...unimplemented(Auth),
     authenticate: ({ request }, done) =>
       done(null, { token: `${request.name}/${request.password}` }),
   });
   addService(server, KV, {
-    ...refusing(KV),
+    ...unimplemented(KV),
     put({ metadata }, done) {
       const [token] = metadata.get("token");
       if (token === undefined) {
@@ -32,7 +32,7 @@ async function serve() {
   return { tokens, endpoints: ["--endpoints", await bind(server)] };
 }
 
-test.each<[string, World, string]>([
+test.each<[string, TestEnvironment, string]>([
   ["--user ann", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/env"],
   ["", { env: { ETCDCTL_USER: "ann", ETCDCTL_PASSWORD: "a", RAFTARIUM_PASSWORD: "b" } }, "ann/b"],
   ["--user ann:inline", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/inline"],
@@ -42,10 +42,10 @@ test.each<[string, World, string]>([
   ["--user ann", { input: Buffer.from("\uFEFFpiped\r\n", "utf16le") }, "ann/piped"],
   ["", { env: { ETCDCTL_AUTH_JWT_TOKEN: "a.b.c" } }, "a.b.c"],
   ["--user ann:inline", { env: { ETCDCTL_AUTH_JWT_TOKEN: "a.b.c" } }, "ann/inline"],
-])("the flags '%s' with %j authenticate as %s", async (flags, world, token) => {
+])("the flags '%s' with %j authenticate as %s", async (flags, environment, token) => {
   const { tokens, endpoints } = await serve();
   const argv = [...endpoints, ...flags.split(" ").filter(Boolean), "put", "a", "1"];
-  expect(await run(argv, world)).toMatchObject({ exitCode: EXIT.ok });
+  expect(await run(argv, environment)).toMatchObject({ exitCode: EXIT.ok });
   expect(tokens).toEqual([token]);
 });
 
@@ -56,9 +56,9 @@ test.each([
   ["--auth-jwt-token secret\u20AC put a 1", EXIT.usage, "another character at position 7"],
   ["put a 1", EXIT.failed, "Name a user with --user"],
   ["elect leader", EXIT.failed, "unimplemented"],
-])("'%s' exits with %i and names the cause", async (typed, exitCode, cause) => {
+])("'%s' exits with %i and names the cause", async (commandLine, exitCode, cause) => {
   const { tokens, endpoints } = await serve();
-  const result = await run([...endpoints, ...typed.split(" ")]);
+  const result = await run([...endpoints, ...commandLine.split(" ")]);
   expect(result).toMatchObject({ exitCode, complaints: expect.stringContaining(cause) as string });
   expect(result.complaints).not.toContain("secret");
   expect(tokens).toEqual([]);

@@ -10,7 +10,7 @@ export type Authentication = Pick<ClientOptions, "user" | "token">;
  * Returns a function that resolves the credentials once. That function rejects with a
  * CredentialsError before any request is sent.
  */
-export function authenticationOf(
+export function createAuthenticator(
   {
     user,
     authJwtToken,
@@ -21,7 +21,7 @@ export function authenticationOf(
   const resolve = async (): Promise<Authentication> => {
     if (authJwtToken !== undefined) return { token: checkedToken(authJwtToken) };
     if (user === undefined) return {};
-    return { user: await withPassword(user, (question) => io.readSecret(question), alternative) };
+    return { user: await withPassword(user, (prompt) => io.readSecret(prompt), alternative) };
   };
   let resolved: Promise<Authentication> | undefined;
   return () => (resolved ??= resolve());

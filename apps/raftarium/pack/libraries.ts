@@ -7,7 +7,7 @@ const FOR_NODE = ["client"];
 const sourceOf = (name: string): string => `apps/raftarium/libraries/${name}.ts`;
 
 /** The esbuild options shared by programs and libraries. */
-export const BUNDLED = {
+export const BUNDLE_OPTIONS = {
   bundle: true,
   splitting: true,
   format: "esm",
@@ -18,7 +18,7 @@ export const BUNDLED = {
 
 /** @returns esbuild's metafiles, which list the bundled input files. */
 export async function buildLibraries(root: string, outDir: string): Promise<Metafile[]> {
-  const shared = { ...BUNDLED, absWorkingDir: root, outdir: outDir };
+  const shared = { ...BUNDLE_OPTIONS, absWorkingDir: root, outdir: outDir };
   const [pure, forNode] = await Promise.all([
     // These libraries use neither Node.js nor browser APIs, so one build serves both.
     build({ ...shared, entryPoints: PURE.map(sourceOf), platform: "neutral", target: "es2023" }),

@@ -16,7 +16,7 @@ const EXIT_USAGE = 64;
 const root = resolve(import.meta.dirname, "../../..");
 
 /** Returns the output directory, or null if `--help` was given. */
-function readOut(): string | null {
+function parseOutDir(): string | null {
   const { out, help = false } = parseArgs({
     options: { out: { type: "string" }, help: { type: "boolean", short: "h" } },
   }).values;
@@ -28,7 +28,7 @@ function readOut(): string | null {
 async function main(): Promise<void> {
   let out: string | null;
   try {
-    out = readOut();
+    out = parseOutDir();
   } catch (error) {
     process.stderr.write(`${(error as Error).message}\n\n${USAGE}`);
     process.exitCode = EXIT_USAGE;

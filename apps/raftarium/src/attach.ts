@@ -2,12 +2,12 @@
 import { fileURLToPath } from "node:url";
 import { staticPage } from "@raftarium/app-playground/web-ui/page";
 import { runAttached } from "@raftarium/app-playground/run";
-import { DATA } from "./places.ts";
+import { DATA_DIR } from "./places.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 await runAttached(process.argv.slice(2), () => ({
-  freshDir: DATA,
+  freshDir: DATA_DIR,
   nodeProgram: async () => built("node.js"),
   page: async () => staticPage(built("page")),
 }));

@@ -25,7 +25,7 @@ const HELP = `raftarium completion SHELL: generate a shell completion script
  * The commands defined with commander, whose options can be completed. The other commands have few
  * options.
  */
-const DETAILED: Readonly<Record<string, () => Command>> = {
+const COMMAND_FACTORIES: Readonly<Record<string, () => Command>> = {
   start: createCommand,
   attach: createAttachCommand,
   agent: createAgentCommand,
@@ -33,10 +33,10 @@ const DETAILED: Readonly<Record<string, () => Command>> = {
   client: () => createProgram(processIo(), async () => {}),
 };
 
-function wholeProgram(): Command {
+function createFullProgram(): Command {
   const program = new Command("raftarium").helpCommand(false);
   for (const { name, description } of COMMANDS) {
-    const command = (DETAILED[name] ?? (() => new Command()))();
+    const command = (COMMAND_FACTORIES[name] ?? (() => new Command()))();
     program.addCommand(command.name(name).description(description));
   }
   return program;
@@ -44,7 +44,7 @@ function wholeProgram(): Command {
 
 const [shell = ""] = process.argv.slice(2);
 if (SHELLS.includes(shell)) {
-  process.stdout.write(completionScript(shell as Shell, wholeProgram()));
+  process.stdout.write(completionScript(shell as Shell, createFullProgram()));
 } else if (["--help", "-h"].includes(shell)) {
   process.stdout.write(HELP);
 } else {

@@ -2,17 +2,21 @@
 import { execFileSync } from "node:child_process";
 import { parseConfig } from "@raftarium/server/config/load";
 import { expect, test } from "vitest";
-import { fileOf, fileOfHost, quoted } from "./init-words.ts";
+import { localConfig, hostConfig, shellQuote } from "./init-words.ts";
 
 const NAMES = ["plain", "$HOME", "${HOME}", "a $(echo b) `echo c`", 'it\'s "here"', "a\\b", "~"];
 
 test.each(NAMES)("the generated dataDir is inside the directory named %s", (name) => {
-  const surroundings = {
+  const environment = {
     home: "/users/ann",
     variables: { HOME: "/users/ann" },
     exists: () => false,
   };
-  const { config, warnings } = parseConfig(fileOf(2, `/${name}`, 7101), "node2.yaml", surroundings);
+  const { config, warnings } = parseConfig(
+    localConfig(2, `/${name}`, 7101),
+    "node2.yaml",
+    environment,
+  );
   expect(config.dataDir).toBe(`/${name}/node-2`);
   expect(warnings).toEqual([]);
 });
@@ -24,7 +28,7 @@ test.each([
   "each of $hosts gets a valid configuration with its own id and the token (TLS: $tls)",
   ({ tls, hosts, listen }) => {
     const options = { hosts, tls, port: 7101, control: true, token: "shown-by-who-may-watch" };
-    const files = hosts.map((host) => parseConfig(fileOfHost(host, options), `${host}.yaml`));
+    const files = hosts.map((host) => parseConfig(hostConfig(host, options), `${host}.yaml`));
     expect(files.flatMap(({ warnings }) => warnings)).toEqual([]);
     expect(files.map(({ config }) => config.id)).toEqual(hosts.map((_, at) => at + 1));
     const { config } = files.at(-1)!;
@@ -35,6 +39,6 @@ test.each([
 );
 
 test.each([...NAMES, "-x", "two\nlines"])("a shell reads the quoted path %s literally", (name) => {
-  const script = `printf %s ${quoted(name)}`;
+  const script = `printf %s ${shellQuote(name)}`;
   expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(name.replace(/^-/, "./-"));
 });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 export const NODES = [1, 2, 3] as const;
 
-export function fileOf(id: number, directory: string, firstPort: number): string {
+export function localConfig(id: number, directory: string, firstPort: number): string {
   const addressOf = (peer: number): string => `127.0.0.1:${firstPort + peer - 1}`;
   return `# Node ${id} of three. See Raftarium's docs/configuration.md for all options.
 cluster: demo
@@ -28,7 +28,7 @@ export interface HostsOptions {
 /**
  * Returns the configuration file for `host`, in a cluster with one node on each of `options.hosts`.
  */
-export function fileOfHost(host: string, options: HostsOptions): string {
+export function hostConfig(host: string, options: HostsOptions): string {
   const { hosts, port, tls, control, token } = options;
   const id = hosts.indexOf(host) + 1;
   const certificate = `tls: { certFile: "${host}.crt", keyFile: "${host}.key", trustedCaFile: ca.crt }\n`;
@@ -49,7 +49,7 @@ function peersText(addresses: readonly string[]): string {
 }
 
 /** Quotes a path so that a POSIX shell reads it literally. */
-export function quoted(path: string): string {
+export function shellQuote(path: string): string {
   if (/^[\w./][\w./-]*$/.test(path)) return path;
   // Single quotes disable all expansion. The `./` prefix keeps a leading `-` from being parsed as
   // an option.

@@ -8,8 +8,8 @@ import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { visible } from "@raftarium/bytes";
 import { isAddress } from "@raftarium/server/base/address";
-import { fileOf, fileOfHost, NODES, quoted, type HostsOptions } from "./init-words.ts";
-import { TYPED } from "./typed.ts";
+import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-words.ts";
+import { COMMAND_NAME } from "./typed.ts";
 
 const HELP = `raftarium init [DIR]: generate configuration files for three local nodes, or for several hosts
 
@@ -23,7 +23,7 @@ DIR defaults to the current directory. Existing files are never overwritten.
 `;
 
 const EXIT_USAGE = 64;
-const PORT = 7101;
+const DEFAULT_PORT = 7101;
 const PORT_MAX = 65_535 - NODES.length;
 
 /** Writes the files and returns their relative paths. Throws if any of them already exists. */
@@ -33,10 +33,10 @@ function write(
   mode = 0o666,
 ): readonly string[] {
   const paths = [...files.keys()].map((name) => join(directory, name));
-  const taken = paths.filter((path) => existsSync(path));
-  if (taken.length > 0) {
+  const existing = paths.filter((path) => existsSync(path));
+  if (existing.length > 0) {
     throw new Error(
-      `cannot write the configuration: expected none in ${directory}, found ${taken.join(", ")}; ` +
+      `cannot write the configuration: expected none in ${directory}, found ${existing.join(", ")}; ` +
         "choose another directory",
     );
   }
@@ -46,18 +46,18 @@ function write(
 }
 
 function init(directory: string, port: number): string {
-  const files = NODES.map((id) => [`node${id}.yaml`, fileOf(id, directory, port)] as const);
-  const typed = write(directory, new Map(files));
+  const files = NODES.map((id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const);
+  const paths = write(directory, new Map(files));
   // The client tries the default ports without `--endpoints`.
-  const where = port === PORT ? "" : `--endpoints 127.0.0.1:${port} `;
-  return `Wrote ${typed.join(", ")}.
+  const endpointsFlag = port === DEFAULT_PORT ? "" : `--endpoints 127.0.0.1:${port} `;
+  return `Wrote ${paths.join(", ")}.
 
 Start each node in a separate terminal:
-${typed.map((path) => `  ${TYPED} node --config ${quoted(path)}`).join("\n")}
+${paths.map((path) => `  ${COMMAND_NAME} node --config ${shellQuote(path)}`).join("\n")}
 
 Then, in another terminal:
-  ${TYPED} client ${where}put fruit pear
-  ${TYPED} client ${where}status
+  ${COMMAND_NAME} client ${endpointsFlag}put fruit pear
+  ${COMMAND_NAME} client ${endpointsFlag}status
 `;
 }
 
@@ -67,19 +67,21 @@ Then, in another terminal:
  */
 function initHosts(directory: string, options: HostsOptions): string {
   const { hosts, port, tls, token } = options;
-  const files = hosts.map((host) => [`${host}.yaml`, fileOfHost(host, options)] as const);
+  const files = hosts.map((host) => [`${host}.yaml`, hostConfig(host, options)] as const);
   // Only the owner may read the files, because all of them contain the token.
-  const typed = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), 0o600);
-  const certified = tls ? " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key" : "";
-  const needed = tls ? `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key),` : "";
-  return `Wrote ${typed.join(", ")}.
+  const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), 0o600);
+  const tlsFlags = tls ? " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key" : "";
+  const tlsFilesText = tls
+    ? `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key),`
+    : "";
+  return `Wrote ${paths.join(", ")}.
 
-Copy each file to its host${needed} and start the node there:
-${hosts.map((host) => `  ${host}: ${TYPED} node --config ${host}.yaml`).join("\n")}
+Copy each file to its host${tlsFilesText} and start the node there:
+${hosts.map((host) => `  ${host}: ${COMMAND_NAME} node --config ${host}.yaml`).join("\n")}
 
 Then, from any host:
-  ${TYPED} client --endpoints ${hosts[0]}:${port}${certified} status
-  ${TYPED} attach ${hosts[0]}:${port}${certified} --token-file ${quoted(typed.at(-1) ?? "")}
+  ${COMMAND_NAME} client --endpoints ${hosts[0]}:${port}${tlsFlags} status
+  ${COMMAND_NAME} attach ${hosts[0]}:${port}${tlsFlags} --token-file ${shellQuote(paths.at(-1) ?? "")}
 `;
 }
 
@@ -96,7 +98,7 @@ function parseHosts(text: string, port: number): readonly string[] {
 try {
   const { values, positionals } = parseArgs({
     options: {
-      port: { type: "string", default: String(PORT) },
+      port: { type: "string", default: String(DEFAULT_PORT) },
       hosts: { type: "string" },
       tls: { type: "boolean", default: false },
       control: { type: "boolean", default: false },
@@ -115,12 +117,12 @@ try {
     throw new Error("expected --tls and --control together with --hosts, got them alone");
   }
   const directory = resolve(positionals[0] ?? ".");
-  const done = (): string => {
+  const generate = (): string => {
     if (hosts === undefined) return init(directory, port);
     const token = randomBytes(16).toString("hex");
     return initHosts(directory, { hosts: parseHosts(hosts, port), port, tls, control, token });
   };
-  process.stdout.write(visible(values.help ? HELP : done(), "\n"));
+  process.stdout.write(visible(values.help ? HELP : generate(), "\n"));
 } catch (error) {
   process.stderr.write(`${visible((error as Error).message, "\n")}\n`);
   process.exitCode = EXIT_USAGE;

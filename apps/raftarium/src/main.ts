@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { visible } from "@raftarium/bytes";
 import { closestMatch } from "leven";
 import { COMMANDS, helpText } from "./commands.ts";
-import { CACHE } from "./places.ts";
+import { CACHE_DIR } from "./places.ts";
 import { PROGRAMS } from "./programs.ts";
 import { isNewEnough, runOnNewer } from "./runtime.ts";
 
@@ -16,7 +16,7 @@ import { isNewEnough, runOnNewer } from "./runtime.ts";
 const EXIT_USAGE = 64;
 
 /** Child processes inherit this variable and so share the compile cache. */
-process.env["NODE_COMPILE_CACHE"] ??= join(CACHE, "compiled");
+process.env["NODE_COMPILE_CACHE"] ??= join(CACHE_DIR, "compiled");
 
 const { version, engines } = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
@@ -25,7 +25,7 @@ const { version, engines } = JSON.parse(
  * The minimum Node.js version. npm only warns about an older one, which would later fail with a
  * confusing error.
  */
-const oldestNode = engines.node.replace(">=", "");
+const nodeVersionMin = engines.node.replace(">=", "");
 
 const [first = "start", ...others] = process.argv.slice(2);
 const isHelp = ["help", "--help", "-h"].includes(first);
@@ -46,13 +46,13 @@ async function run(name: string, args: readonly string[]): Promise<void> {
   const command = COMMANDS.find((each) => each.name === name);
   if (command === undefined) {
     const names = COMMANDS.map((each) => each.name);
-    const near = closestMatch(name, names, { maxDistance: 3 });
-    const hint = near === undefined ? "" : ` Did you mean ${near}?`;
+    const suggestion = closestMatch(name, names, { maxDistance: 3 });
+    const hint = suggestion === undefined ? "" : ` Did you mean ${suggestion}?`;
     process.stderr.write(`expected a command, got '${visible(name)}'.${hint}\n\n${helpText()}`);
     process.exitCode = EXIT_USAGE;
     return;
   }
-  if (!isNewEnough(oldestNode)) return runOnNewer(oldestNode);
+  if (!isNewEnough(nodeVersionMin)) return runOnNewer(nodeVersionMin);
   process.argv.splice(2, Infinity, ...args);
   await PROGRAMS[command.name]();
 }

@@ -18,7 +18,7 @@ echo "newer: $*"
 END
 chmod +x "$bin/node"
 `;
-const REFUSING = `#!/bin/sh
+const FAILING_NPM = `#!/bin/sh
 echo "npm error code E403" >&2
 echo "npm error 403 Forbidden by policy" >&2
 exit 1
@@ -48,11 +48,11 @@ test("a newer Node.js is downloaded once and runs the same command line", () => 
     /^Raftarium requires Node.js 99.1 or newer, .* Downloading \d+\S+ with npm \(only once\)\.\n$/,
   );
   expect(first).toMatchObject({ stdout: "newer: simulate --seeds 1\n", status: 7 });
-  expect(start(REFUSING)).toMatchObject({ stdout: first.stdout, stderr: "", status: 7 });
+  expect(start(FAILING_NPM)).toMatchObject({ stdout: first.stdout, stderr: "", status: 7 });
 });
 
 test("a failed Node.js download exits with 1 and prints npm's error", () => {
-  const { status, stderr } = start(REFUSING);
+  const { status, stderr } = start(FAILING_NPM);
   expect(status).toBe(1);
   expect(stderr).toMatch(
     /expected Node.js 99.1 or newer .*; npm cannot download .*: 403 Forbidden/,
@@ -63,6 +63,6 @@ test.each([
   ["22.13", "22.13.0", true],
   ["22.13", "22.9.0", false],
   ["22.13", "100.0.0", true],
-])("isNewEnough(%s, %s) returns %s", (wanted, found, expected) => {
-  expect(isNewEnough(wanted, found)).toBe(expected);
+])("isNewEnough(%s, %s) returns %s", (required, found, expected) => {
+  expect(isNewEnough(required, found)).toBe(expected);
 });

@@ -6,7 +6,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
-import { CACHE } from "./places.ts";
+import { CACHE_DIR } from "./places.ts";
 
 /** The newest Node.js version that is published for all platforms in `PACKAGES`. */
 const VERSION = "24.18.1";
@@ -21,8 +21,8 @@ const INSTALL = "install --no-save --no-package-lock --no-audit --no-fund --igno
 const SIGNALS = ["SIGTERM", "SIGHUP", "SIGINT"] as const;
 
 /** Returns true if the version `found` is at least `required`. */
-export function isNewEnough(wanted: string, found: string = process.versions.node): boolean {
-  return wanted.localeCompare(found, "en", { numeric: true }) <= 0;
+export function isNewEnough(required: string, found: string = process.versions.node): boolean {
+  return required.localeCompare(found, "en", { numeric: true }) <= 0;
 }
 
 /**
@@ -30,18 +30,18 @@ export function isNewEnough(wanted: string, found: string = process.versions.nod
  *
  * @param required the minimum Node.js version.
  */
-export function runOnNewer(wanted: string): void {
+export function runOnNewer(required: string): void {
   const found = process.versions.node;
   let program: string;
   try {
-    program = fetched(() => {
+    program = ensureNodeBinary(() => {
       process.stderr.write(
-        `Raftarium requires Node.js ${wanted} or newer, but this is ${found}. Downloading ${VERSION} with npm (only once).\n`,
+        `Raftarium requires Node.js ${required} or newer, but this is ${found}. Downloading ${VERSION} with npm (only once).\n`,
       );
     });
   } catch (error) {
     process.stderr.write(
-      `expected Node.js ${wanted} or newer to run Raftarium, got ${found}; ${(error as Error).message}\n`,
+      `expected Node.js ${required} or newer to run Raftarium, got ${found}; ${(error as Error).message}\n`,
     );
     process.exitCode = 1;
     return;
@@ -64,41 +64,42 @@ export function runOnNewer(wanted: string): void {
  * @param onDownload called before the download, which takes a while.
  * @throws Error if the binary cannot be downloaded or does not run.
  */
-function fetched(begin: () => void): string {
+function ensureNodeBinary(onDownload: () => void): string {
   const name = PACKAGES[`${process.platform}-${process.arch}`];
   if (name === undefined) {
     throw new Error(`no Node.js package is available for ${process.platform} on ${process.arch}`);
   }
-  const directory = join(CACHE, `node-${VERSION}`);
-  const programIn = (place: string): string => join(place, "node_modules", name, "bin/node");
+  const directory = join(CACHE_DIR, `node-${VERSION}`);
+  const programIn = (root: string): string => join(root, "node_modules", name, "bin/node");
   if (existsSync(programIn(directory))) return programIn(directory);
-  begin();
+  onDownload();
   // Install into a temporary directory and rename it, so that a concurrent process never sees a
   // partial download.
-  const draft = `${directory}-${process.pid}`;
+  const staging = `${directory}-${process.pid}`;
   try {
-    mkdirSync(draft, { recursive: true });
+    mkdirSync(staging, { recursive: true });
     // Without a package.json here, npm would install into a parent directory that has one.
-    writeFileSync(join(draft, "package.json"), "{}");
-    const asked = spawnSync("npm", [...INSTALL.split(" "), `${name}@${VERSION}`], {
-      cwd: draft,
+    writeFileSync(join(staging, "package.json"), "{}");
+    const install = spawnSync("npm", [...INSTALL.split(" "), `${name}@${VERSION}`], {
+      cwd: staging,
       encoding: "utf8",
       env: { ...process.env, npm_config_global: "false", npm_config_loglevel: "error" },
     });
-    if (asked.status !== 0) throw new Error(`npm cannot download ${VERSION}: ${reasonOf(asked)}`);
-    const tried = spawnSync(programIn(draft), ["--version"], { encoding: "utf8" });
-    if (tried.status !== 0)
-      throw new Error(`Node.js ${VERSION} does not run on this host: ${reasonOf(tried)}`);
-    if (!existsSync(directory)) renameSync(draft, directory);
+    if (install.status !== 0)
+      throw new Error(`npm cannot download ${VERSION}: ${reasonOf(install)}`);
+    const versionCheck = spawnSync(programIn(staging), ["--version"], { encoding: "utf8" });
+    if (versionCheck.status !== 0)
+      throw new Error(`Node.js ${VERSION} does not run on this host: ${reasonOf(versionCheck)}`);
+    if (!existsSync(directory)) renameSync(staging, directory);
     return programIn(directory);
   } finally {
-    rmSync(draft, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
 }
 
 function reasonOf({ error, stderr }: ReturnType<typeof spawnSync>): string {
-  const said = String(stderr ?? "").split("\n");
-  const lines = said.map((line) => line.replace(/^npm (error|ERR!) ?/, "").trim());
+  const rawLines = String(stderr ?? "").split("\n");
+  const lines = rawLines.map((line) => line.replace(/^npm (error|ERR!) ?/, "").trim());
   const reasons = lines.filter((line) => line !== "" && !/^(code|errno|syscall) /.test(line));
   return error?.message ?? reasons[0] ?? "no error output";
 }

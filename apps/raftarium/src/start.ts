@@ -4,7 +4,7 @@
 import { fileURLToPath } from "node:url";
 import { staticPage } from "@raftarium/app-playground/web-ui/page";
 import { run } from "@raftarium/app-playground/run";
-import { DATA } from "./places.ts";
+import { DATA_DIR } from "./places.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
@@ -12,7 +12,7 @@ let isKept = false;
 const directory = await run(process.argv.slice(2), ({ dataDir }) => {
   isKept = dataDir !== null;
   return {
-    freshDir: DATA,
+    freshDir: DATA_DIR,
     nodeProgram: async () => built("node.js"),
     page: async () => staticPage(built("page")),
   };

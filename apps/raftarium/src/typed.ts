@@ -1,2 +1,2 @@
 /** The command name to print in instructions. Under npx, `raftarium` is not on the user's PATH. */
-export const TYPED = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
+export const COMMAND_NAME = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";

@@ -5,44 +5,44 @@ import { KV, Maintenance, PutResponseSchema } from "@raftarium/protocol/etcd";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import type { Endpoint } from "./calls.ts";
-import { awaited, moveClockByReading } from "./testing/time.ts";
+import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
 
-type Answer = () => unknown;
+type Handler = () => unknown;
 
 /**
  * Creates endpoints with scripted responses to puts and ranges. `calls` records the endpoint of
  * each request, in order.
  */
-function scripted(answers: Record<string, Answer>): { endpoints: Endpoint[]; asked: string[] } {
-  const asked: string[] = [];
-  const endpoints = Object.entries(answers).map(([name, answer]) => {
-    const act = (): never => {
-      asked.push(name);
-      return answer() as never;
+function scripted(handlers: Record<string, Handler>): { endpoints: Endpoint[]; calls: string[] } {
+  const calls: string[] = [];
+  const endpoints = Object.entries(handlers).map(([name, handler]) => {
+    const handle = (): never => {
+      calls.push(name);
+      return handler() as never;
     };
     const transport = createRouterTransport(({ service }) => {
-      service(KV, { put: act, range: act });
+      service(KV, { put: handle, range: handle });
     });
     return { name, transport };
   });
-  return { endpoints, asked };
+  return { endpoints, calls };
 }
 
-function refuse(code: Code, text: string, outcome?: string, reason?: string): Answer {
-  const answer = {
+function rejectWith(code: Code, text: string, outcome?: string, reason?: string): Handler {
+  const handler = {
     ...(outcome !== undefined && { "raftarium-outcome": outcome }),
     ...(reason !== undefined && { "raftarium-reason": reason }),
   };
   return () => {
-    throw new ConnectError(text, code, answer);
+    throw new ConnectError(text, code, handler);
   };
 }
 
-const ok: Answer = () => ({});
-const noLeader = refuse(Code.Unavailable, "etcdserver: no leader", "failed");
-const lost = refuse(Code.Unavailable, "etcdserver: request timed out", "unknown");
+const ok: Handler = () => ({});
+const noLeader = rejectWith(Code.Unavailable, "etcdserver: no leader", "failed");
+const lost = rejectWith(Code.Unavailable, "etcdserver: request timed out", "unknown");
 
 function clientOf(endpoints: Endpoint[], timeoutMs = 5000) {
   return createRaftClient({ endpoints, timeoutMs, retryMs: 1 });
@@ -50,42 +50,45 @@ function clientOf(endpoints: Endpoint[], timeoutMs = 5000) {
 
 describe("writes", () => {
   test("a write is retried at the next endpoint after a definite failure", async () => {
-    const { endpoints, asked } = scripted({ a: noLeader, b: ok });
+    const { endpoints, calls } = scripted({ a: noLeader, b: ok });
     const result = await clientOf(endpoints).put({ key: KEY });
     expect(result).toMatchObject({ outcome: "ok", endpoint: "b", attempts: 2 });
-    expect(asked).toEqual(["a", "b"]);
+    expect(calls).toEqual(["a", "b"]);
   });
 
   test("a write starts at the endpoint that last responded", async () => {
-    const { endpoints, asked } = scripted({ a: noLeader, b: ok });
+    const { endpoints, calls } = scripted({ a: noLeader, b: ok });
     const client = clientOf(endpoints);
     await client.put({ key: KEY });
     await client.put({ key: KEY });
-    expect(asked).toEqual(["a", "b", "b"]);
+    expect(calls).toEqual(["a", "b", "b"]);
   });
 
   test.each([
     ["the node reports an unknown outcome", lost],
-    ["the connection broke", refuse(Code.Unavailable, "socket hang up")],
-    ["a stream ended", refuse(Code.Aborted, "ended")],
-    ["the deadline expired", refuse(Code.DeadlineExceeded, "too late")],
-  ])("a write is not retried after an unknown outcome: %s", async (_title, answer) => {
-    const { endpoints, asked } = scripted({ a: answer, b: ok });
+    ["the connection broke", rejectWith(Code.Unavailable, "socket hang up")],
+    ["a stream ended", rejectWith(Code.Aborted, "ended")],
+    ["the deadline expired", rejectWith(Code.DeadlineExceeded, "too late")],
+  ])("a write is not retried after an unknown outcome: %s", async (_title, handler) => {
+    const { endpoints, calls } = scripted({ a: handler, b: ok });
     const result = await clientOf(endpoints).put({ key: KEY });
     expect(result).toMatchObject({ outcome: "unknown", endpoint: "a", attempts: 1 });
-    expect(asked).toEqual(["a"]);
+    expect(calls).toEqual(["a"]);
   });
 
   test("the next write starts at another endpoint after an unknown outcome", async () => {
-    const { endpoints, asked } = scripted({ a: lost, b: ok });
+    const { endpoints, calls } = scripted({ a: lost, b: ok });
     const client = clientOf(endpoints);
     await client.put({ key: KEY });
     expect(await client.put({ key: KEY })).toMatchObject({ outcome: "ok" });
-    expect(asked).toEqual(["a", "b"]);
+    expect(calls).toEqual(["a", "b"]);
   });
 
   test("a write that is rejected as invalid is not retried", async () => {
-    const { endpoints, asked } = scripted({ a: refuse(Code.InvalidArgument, "bad key"), b: ok });
+    const { endpoints, calls } = scripted({
+      a: rejectWith(Code.InvalidArgument, "bad key"),
+      b: ok,
+    });
     expect(await clientOf(endpoints).put({ key: KEY })).toEqual({
       outcome: "failed",
       code: "invalid argument",
@@ -93,15 +96,15 @@ describe("writes", () => {
       endpoint: "a",
       attempts: 1,
     });
-    expect(asked).toEqual(["a"]);
+    expect(calls).toEqual(["a"]);
   });
 
   test("a write fails definitely if every endpoint rejects it until the timeout", async () => {
-    const { endpoints, asked } = scripted({ a: noLeader, b: noLeader });
-    moveClockByReading();
-    const result = await clientOf(endpoints.map(awaited), 50).put({ key: KEY });
+    const { endpoints, calls } = scripted({ a: noLeader, b: noLeader });
+    useSteppingClock();
+    const result = await clientOf(endpoints.map(withoutTimeout), 50).put({ key: KEY });
     expect(result).toMatchObject({ outcome: "failed", message: "etcdserver: no leader" });
-    expect(asked.length).toBeGreaterThan(2);
+    expect(calls.length).toBeGreaterThan(2);
   });
 
   test("a write is not retried if the retry delay would exceed the deadline", async () => {
@@ -115,7 +118,7 @@ describe("writes", () => {
     onTestFinished(() => void vi.useRealTimers());
     const { endpoints } = scripted({ a: noLeader });
     const client = createRaftClient({
-      endpoints: endpoints.map(awaited),
+      endpoints: endpoints.map(withoutTimeout),
       timeoutMs: 1000,
       retryMs: 100,
     });
@@ -140,12 +143,12 @@ describe("writes", () => {
 });
 
 test("a call fails early only if all its endpoints are removed members", async () => {
-  const removed = refuse(Code.Unavailable, "unread", "failed", "removed");
-  const { endpoints, asked } = scripted({ a: removed, b: noLeader, c: removed });
+  const removed = rejectWith(Code.Unavailable, "unread", "failed", "removed");
+  const { endpoints, calls } = scripted({ a: removed, b: noLeader, c: removed });
   const client = clientOf(endpoints);
   // A removed member does not stop the retries at the other endpoints.
   expect(await client.put({ key: KEY }, { attemptsMax: 7 })).toMatchObject({ outcome: "failed" });
-  expect(asked).toEqual(["a", "b", "c", "a", "b", "c", "a"]);
+  expect(calls).toEqual(["a", "b", "c", "a", "b", "c", "a"]);
   expect(await client.range({ key: KEY }, { endpoint: "c" })).toMatchObject({
     outcome: "failed",
     message: "unread",
@@ -153,7 +156,7 @@ test("a call fails early only if all its endpoints are removed members", async (
   });
   const gone = scripted({ a: removed, b: removed });
   expect(await clientOf(gone.endpoints).put({ key: KEY })).toMatchObject({ outcome: "failed" });
-  expect(gone.asked).toEqual(["a", "b"]);
+  expect(gone.calls).toEqual(["a", "b"]);
 });
 
 test("a call fails after connectMs if no endpoint accepts a connection", async () => {
@@ -169,7 +172,7 @@ test("a call fails after connectMs if no endpoint accepts a connection", async (
     connectMs: 20,
     retryMs: 1,
   });
-  const readMs = moveClockByReading();
+  const readMs = useSteppingClock();
   const result = await client.put({ key: KEY });
   expect(result).toMatchObject({ outcome: "failed", message: "refused" });
   expect((result as { attempts: number }).attempts).toBeGreaterThan(2);
@@ -178,18 +181,18 @@ test("a call fails after connectMs if no endpoint accepts a connection", async (
 
 describe("reads", () => {
   test("a read is retried even after an unknown outcome", async () => {
-    const { endpoints, asked } = scripted({ a: lost, b: refuse(Code.Aborted, "x"), c: ok });
+    const { endpoints, calls } = scripted({ a: lost, b: rejectWith(Code.Aborted, "x"), c: ok });
     expect(await clientOf(endpoints).range({ key: KEY })).toMatchObject({ outcome: "ok" });
-    expect(asked).toEqual(["a", "b", "c"]);
+    expect(calls).toEqual(["a", "b", "c"]);
   });
 
   test("a read moves to the next endpoint after readAttemptMs without a response", async () => {
     const never = (): Promise<never> => new Promise(() => {});
-    const { endpoints, asked } = scripted({ a: never, b: ok });
+    const { endpoints, calls } = scripted({ a: never, b: ok });
     const [a, b] = endpoints as [Endpoint, Endpoint];
-    const client = createRaftClient({ endpoints: [a, awaited(b)], readAttemptMs: 5 });
+    const client = createRaftClient({ endpoints: [a, withoutTimeout(b)], readAttemptMs: 5 });
     expect(await client.range({ key: KEY })).toMatchObject({ outcome: "ok", endpoint: "b" });
-    expect(asked).toEqual(["a", "b"]);
+    expect(calls).toEqual(["a", "b"]);
   });
 
   test("the timeout of a read attempt doubles with each round of the endpoints", async () => {
@@ -206,9 +209,9 @@ describe("reads", () => {
   });
 
   test("a read with the endpoint option goes only to that endpoint", async () => {
-    const { endpoints, asked } = scripted({ a: ok, b: ok });
+    const { endpoints, calls } = scripted({ a: ok, b: ok });
     await clientOf(endpoints).range({ key: KEY }, { endpoint: "b" });
-    expect(asked).toEqual(["b"]);
+    expect(calls).toEqual(["b"]);
   });
 
   test("a read fails when its signal is aborted", async () => {

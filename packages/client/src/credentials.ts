@@ -50,7 +50,7 @@ export function credentialsOf(
  */
 export async function withPassword(
   { name, password }: Credentials,
-  prompt: (question: string) => Promise<string | null>,
+  prompt: (promptText: string) => Promise<string | null>,
   alternative = "set RAFTARIUM_PASSWORD",
 ): Promise<{ readonly name: string; readonly password: string }> {
   const given = password ?? (await prompt(`Password of ${name}: `));
@@ -61,13 +61,13 @@ export async function withPassword(
 }
 
 /** Reads one line from standard input without echoing it. Returns null if the input ends first. */
-export async function readSecret(question: string): Promise<string | null> {
+export async function readSecret(promptText: string): Promise<string | null> {
   const { stdin, stderr } = process;
   if (stdin.readableEnded || stdin.destroyed) return null;
   if (!stdin.isTTY) return firstLineOf(stdin);
   const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: stdin, output: discard, terminal: true });
-  stderr.write(question);
+  stderr.write(promptText);
   const line = await new Promise<string | null>((resolve) => {
     // Ctrl-C and Ctrl-D close the interface.
     lines.once("line", resolve).once("close", () => resolve(null));

@@ -7,9 +7,9 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** Returns a fake client that responds to every call after `latencyMs`. */
-function clientOf(answerMs: number): RaftClient {
-  const answer = { outcome: "ok", value: { ID: 1n, TTL: 2n } };
-  const call = () => new Promise((done) => setTimeout(done, answerMs, answer));
+function clientOf(latencyMs: number): RaftClient {
+  const response = { outcome: "ok", value: { ID: 1n, TTL: 2n } };
+  const call = () => new Promise((done) => setTimeout(done, latencyMs, response));
   return { call } as unknown as RaftClient;
 }
 

@@ -10,7 +10,7 @@ const key = Uint8Array.of(1);
  * Creates a fake node that accepts only the newest token. `logins` records the password of each
  * login.
  */
-function guarded() {
+function nodeWithAuth() {
   const state = {
     isEnabled: true,
     newest: 0,
@@ -50,7 +50,7 @@ function guarded() {
 }
 
 test("a client logs in once, and again when its token is rejected", async () => {
-  const { state, clientOf } = guarded();
+  const { state, clientOf } = nodeWithAuth();
   const client = clientOf("secret");
   await Promise.all([client.put({ key }), client.put({ key })]);
   expect(state).toMatchObject({ logins: ["secret"], puts: ["token 1", "token 1"] });
@@ -63,7 +63,7 @@ test("a client logs in once, and again when its token is rejected", async () => 
 });
 
 test("a client sends no token while auth is disabled, and logs in once it is enabled", async () => {
-  const { state, clientOf } = guarded();
+  const { state, clientOf } = nodeWithAuth();
   state.isEnabled = false;
   const client = clientOf("secret");
   await client.put({ key });
@@ -74,7 +74,7 @@ test("a client sends no token while auth is disabled, and logs in once it is ena
 });
 
 test("a write fails definitely if the password function throws, and the next call invokes the function again", async () => {
-  const { state, clientOf } = guarded();
+  const { state, clientOf } = nodeWithAuth();
   const password = vi
     .fn<() => Promise<string>>()
     .mockRejectedValueOnce(new Error("vault is sealed"));
@@ -88,8 +88,8 @@ test("a write fails definitely if the password function throws, and the next cal
 });
 
 test("a write fails without being sent if the password is wrong", async () => {
-  const { state, clientOf } = guarded();
-  const refused = { outcome: "failed", message: "wrong password", attempts: 1 };
-  expect(await clientOf("guess").put({ key })).toMatchObject(refused);
+  const { state, clientOf } = nodeWithAuth();
+  const failure = { outcome: "failed", message: "wrong password", attempts: 1 };
+  expect(await clientOf("guess").put({ key })).toMatchObject(failure);
   expect(state.puts).toEqual([]);
 });

@@ -6,19 +6,19 @@ export interface Patience {
   end(): void;
 }
 
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
-export function createPatience(waitMs: number, isFrozen: () => boolean): Patience {
-  const lost = new AbortController();
-  let leftMs = waitMs;
-  let lookedMs = performance.now();
+export function createPatience(timeoutMs: number, isFrozen: () => boolean): Patience {
+  const expired = new AbortController();
+  let leftMs = timeoutMs;
+  let lastPollMs = performance.now();
   const timer = setInterval(() => {
     const nowMs = performance.now();
-    if (!isFrozen()) leftMs -= nowMs - lookedMs;
-    lookedMs = nowMs;
+    if (!isFrozen()) leftMs -= nowMs - lastPollMs;
+    lastPollMs = nowMs;
     if (leftMs > 0) return;
     clearInterval(timer);
-    lost.abort();
-  }, LOOK_MS);
-  return { signal: lost.signal, end: () => clearInterval(timer) };
+    expired.abort();
+  }, POLL_INTERVAL_MS);
+  return { signal: expired.signal, end: () => clearInterval(timer) };
 }

@@ -1,5 +1,5 @@
 /** Resolves after `ms` milliseconds, or as soon as `signal` is aborted. */
-export function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       clearTimeout(timer);

@@ -5,16 +5,16 @@ import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
 import { createRaftClient } from "./client.ts";
 import { openSession, type WriteSession } from "./session.ts";
-import { awaited, moveClockByReading } from "./testing/time.ts";
+import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
 
-type Answer = "ok" | "no leader" | "lost" | "expired" | Promise<"ok">;
+type ScriptedResponse = "ok" | "no leader" | "lost" | "expired" | Promise<"ok">;
 
 /**
  * Creates a fake node with scripted responses to puts, which records the session headers of each.
  */
-function node(answers: Answer[]) {
+function node(responses: ScriptedResponse[]) {
   const headers: string[] = [];
   const closed: bigint[] = [];
   const transport = createRouterTransport(({ service }) => {
@@ -22,11 +22,11 @@ function node(answers: Answer[]) {
       async put(_request, { requestHeader }) {
         const of = (name: string): string | null => requestHeader.get(`raftarium-${name}`);
         headers.push(`${of("session")}:${of("sequence")}/${of("answered")}`);
-        const answer = await (answers.shift() ?? "ok");
-        if (answer === "ok") return {};
-        const outcome = answer === "no leader" ? "failed" : "unknown";
-        const code = answer === "expired" ? Code.FailedPrecondition : Code.Unavailable;
-        throw new ConnectError(answer, code, { "raftarium-outcome": outcome });
+        const response = await (responses.shift() ?? "ok");
+        if (response === "ok") return {};
+        const outcome = response === "no leader" ? "failed" : "unknown";
+        const code = response === "expired" ? Code.FailedPrecondition : Code.Unavailable;
+        throw new ConnectError(response, code, { "raftarium-outcome": outcome });
       },
     });
     service(SessionService, {
@@ -41,7 +41,7 @@ function node(answers: Answer[]) {
 }
 
 async function sessionOn({ endpoint }: ReturnType<typeof node>, timeoutMs = 5000) {
-  const client = createRaftClient({ endpoints: [awaited(endpoint)], timeoutMs, retryMs: 1 });
+  const client = createRaftClient({ endpoints: [withoutTimeout(endpoint)], timeoutMs, retryMs: 1 });
   const opened = await openSession(client);
   if (opened.outcome !== "ok") throw new Error(opened.message);
   return opened.value satisfies WriteSession;
@@ -49,40 +49,40 @@ async function sessionOn({ endpoint }: ReturnType<typeof node>, timeoutMs = 5000
 
 describe("writes of a session", () => {
   test("a session write is retried with the same sequence number until its outcome is known", async () => {
-    const asked = node(["lost", "no leader", "ok"]);
-    const session = await sessionOn(asked);
+    const server = node(["lost", "no leader", "ok"]);
+    const session = await sessionOn(server);
     expect(await session.put({ key: KEY })).toMatchObject({ outcome: "ok", attempts: 3 });
-    expect(asked.headers).toEqual(["7:1/0", "7:1/0", "7:1/0"]);
+    expect(server.headers).toEqual(["7:1/0", "7:1/0", "7:1/0"]);
   });
 
   test("each session write has a new sequence number and acknowledges earlier responses", async () => {
-    const asked = node([]);
-    const session = await sessionOn(asked);
+    const server = node([]);
+    const session = await sessionOn(server);
     await session.put({ key: KEY });
     await session.put({ key: KEY });
-    expect(asked.headers).toEqual(["7:1/0", "7:2/1"]);
+    expect(server.headers).toEqual(["7:1/0", "7:2/1"]);
   });
 
   test("a session write does not acknowledge a write that is still in flight", async () => {
-    let release: ((answer: "ok") => void) | undefined;
+    let release: ((response: "ok") => void) | undefined;
     const first = new Promise<"ok">((resolve) => {
       release = resolve;
     });
-    const asked = node([first]);
-    const session = await sessionOn(asked);
+    const server = node([first]);
+    const session = await sessionOn(server);
     const slow = session.put({ key: KEY });
     await session.put({ key: KEY });
     await session.put({ key: KEY });
     release?.("ok");
     await slow;
     await session.put({ key: KEY });
-    expect(asked.headers).toEqual(["7:1/0", "7:2/0", "7:3/0", "7:4/3"]);
+    expect(server.headers).toEqual(["7:1/0", "7:2/0", "7:3/0", "7:4/3"]);
   });
 
   test("a session write that times out after an indeterminate attempt has an unknown outcome", async () => {
-    const asked = node(["lost", ...Array.from({ length: 1000 }, () => "no leader" as const)]);
-    moveClockByReading();
-    const session = await sessionOn(asked, 100);
+    const server = node(["lost", ...Array.from({ length: 1000 }, () => "no leader" as const)]);
+    useSteppingClock();
+    const session = await sessionOn(server, 100);
     expect(await session.put({ key: KEY })).toMatchObject({
       outcome: "unknown",
       message: "no leader",
@@ -90,8 +90,8 @@ describe("writes of a session", () => {
   });
 
   test("a retried write has an unknown outcome if its session has expired", async () => {
-    const asked = node(["lost", "expired"]);
-    const session = await sessionOn(asked);
+    const server = node(["lost", "expired"]);
+    const session = await sessionOn(server);
     expect(await session.put({ key: KEY })).toMatchObject({
       outcome: "unknown",
       code: "failed precondition",
@@ -100,9 +100,9 @@ describe("writes of a session", () => {
   });
 
   test("closing a session sends its id to the node", async () => {
-    const asked = node([]);
-    const session = await sessionOn(asked);
+    const server = node([]);
+    const session = await sessionOn(server);
     expect(await session.close()).toMatchObject({ outcome: "ok" });
-    expect(asked.closed).toEqual([7n]);
+    expect(server.closed).toEqual([7n]);
   });
 });

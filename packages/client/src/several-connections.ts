@@ -10,7 +10,7 @@ import type { Transport } from "@connectrpc/connect";
  */
 const STREAMS_MAX = 500;
 
-interface Connected {
+interface PooledConnection {
   readonly transport: Transport;
   streamCount: number;
 }
@@ -19,24 +19,24 @@ interface Connected {
  * Returns a transport that opens connections on demand. Each call of `connect` must create a new
  * one.
  */
-export function overSeveral(connect: () => Transport): Transport {
-  const connections: Connected[] = [];
-  const connectAnew = (): Connected => {
+export function createPooledTransport(connect: () => Transport): Transport {
+  const connections: PooledConnection[] = [];
+  const addConnection = (): PooledConnection => {
     const connection = { transport: connect(), streamCount: 0 };
     connections.push(connection);
     return connection;
   };
-  const { transport: first } = connectAnew();
+  const { transport: first } = addConnection();
   return {
     unary: (...call) => first.unary(...call),
     async stream(...call) {
       const connection =
-        connections.find(({ streamCount }) => streamCount < STREAMS_MAX) ?? connectAnew();
+        connections.find(({ streamCount }) => streamCount < STREAMS_MAX) ?? addConnection();
       connection.streamCount += 1;
       const end = (): void => void (connection.streamCount -= 1);
       try {
-        const answer = await connection.transport.stream(...call);
-        return { ...answer, message: followed(answer.message, end) };
+        const response = await connection.transport.stream(...call);
+        return { ...response, message: withCleanup(response.message, end) };
       } catch (error) {
         end();
         throw error;
@@ -45,7 +45,7 @@ export function overSeveral(connect: () => Transport): Transport {
   };
 }
 
-async function* followed<Message>(messages: AsyncIterable<Message>, end: () => void) {
+async function* withCleanup<Message>(messages: AsyncIterable<Message>, end: () => void) {
   try {
     yield* messages;
   } finally {

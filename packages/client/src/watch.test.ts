@@ -8,15 +8,15 @@ import { CompactedError, watch, type Change } from "./watch.ts";
 const key = Uint8Array.of(1);
 const put = (revision: bigint) => ({ kv: { key, modRevision: revision } });
 
-type Answers = readonly (object | Error)[];
+type Responses = readonly (object | Error)[];
 
 /**
  * Creates one fake node per list. Each sends its responses and then ends the stream as if it were
  * shutting down.
  */
-function scripted(...nodes: readonly Answers[]) {
+function scripted(...nodes: readonly Responses[]) {
   const starts: bigint[] = [];
-  const endpoints = nodes.map((answers, at) => {
+  const endpoints = nodes.map((responses, at) => {
     const transport = createRouterTransport(({ service }) => {
       service(Watch, {
         async *watch(requests: AsyncIterable<WatchRequest>) {
@@ -25,9 +25,9 @@ function scripted(...nodes: readonly Answers[]) {
               starts.push(requestUnion.value.startRevision);
             break;
           }
-          for (const answer of answers) {
-            if (answer instanceof Error) throw answer;
-            yield answer;
+          for (const response of responses) {
+            if (response instanceof Error) throw response;
+            yield response;
           }
           throw new ConnectError("etcdserver: server stopped", Code.Unavailable);
         },
@@ -55,12 +55,12 @@ test("a watch resumes at the next node after the last revision that it received"
 });
 
 test("a watch throws on compaction and on errors that are not retryable", async () => {
-  const gone = scripted([{ created: true }, { canceled: true, compactRevision: 30n }]);
-  const watching = take(watch(gone.client, { key, fromRevision: 3n }), 1);
+  const compacted = scripted([{ created: true }, { canceled: true, compactRevision: 30n }]);
+  const watching = take(watch(compacted.client, { key, fromRevision: 3n }), 1);
   await expect(watching).rejects.toThrow(CompactedError);
   await expect(watching).rejects.toMatchObject({ revision: 30n });
-  const refused = scripted([new ConnectError("no such method", Code.Unimplemented)]);
-  await expect(take(watch(refused.client, { key }), 1)).rejects.toThrow("no such method");
+  const unimplemented = scripted([new ConnectError("no such method", Code.Unimplemented)]);
+  await expect(take(watch(unimplemented.client, { key }), 1)).rejects.toThrow("no such method");
   const denied = { created: true, canceled: true, cancelReason: "etcdserver: permission denied" };
   await expect(take(watch(scripted([denied]).client, { key }), 1)).rejects.toThrow("denied");
 });

@@ -4,13 +4,13 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { humanReadable, lastWords } from "./last-words.ts";
+import { formatLogLine, readStderrTail } from "./last-words.ts";
 
 test("formatLogLine returns the message of a JSON log line, and any other line unchanged", () => {
-  expect(humanReadable('{"level":30,"msg":"became leader"}')).toBe("became leader");
-  expect(humanReadable('{"msg":"disk","err":{"message":"EIO"}}')).toBe("disk: EIO");
-  expect(humanReadable("Error: out of memory")).toBe("Error: out of memory");
-  expect(humanReadable("42")).toBe("42");
+  expect(formatLogLine('{"level":30,"msg":"became leader"}')).toBe("became leader");
+  expect(formatLogLine('{"msg":"disk","err":{"message":"EIO"}}')).toBe("disk: EIO");
+  expect(formatLogLine("Error: out of memory")).toBe("Error: out of memory");
+  expect(formatLogLine("42")).toBe("42");
 });
 
 test.each([
@@ -26,6 +26,6 @@ test.each([
     const { stderr } = spawnSync(process.execPath, args, { cwd: directory, encoding: "utf8" });
     const log = join(directory, "node.log");
     writeFileSync(log, `{"msg":"opening the log"}\n${stderr}`);
-    expect(lastWords(log, 0)).toMatch(expected);
+    expect(readStderrTail(log, 0)).toMatch(expected);
   },
 );

@@ -14,10 +14,10 @@ const FATAL = /^(?:[ \t]*\^+[ \t]*\n\s*|(?=FATAL ERROR: ))(\S.*)$/gm;
  * printed a crash, returns its error message instead. Returns the empty string if there is no line
  * or the file is unreadable.
  */
-export function lastWords(path: string, fromByte: number): string {
+export function readStderrTail(path: string, fromByte: number): string {
   const text = readTail(path, fromByte).trimEnd();
   const last = text.split("\n").at(-1)?.trim() ?? "";
-  if (last.startsWith("{")) return humanReadable(last);
+  if (last.startsWith("{")) return formatLogLine(last);
   return [...text.matchAll(FATAL)].at(-1)?.[1] ?? last;
 }
 
@@ -25,7 +25,7 @@ export function lastWords(path: string, fromByte: number): string {
  * Returns the message of a JSON log line, followed by the message of its error if it has one. Any
  * other line is returned unchanged.
  */
-export function humanReadable(line: string): string {
+export function formatLogLine(line: string): string {
   try {
     const { msg = "", err } = JSON.parse(line) as { msg?: string; err?: { message?: string } };
     const detail = err?.message ?? "";

@@ -11,7 +11,7 @@ const LOOPBACK = "127.0.0.1";
  * The range from which free ports are chosen. It lies below the ephemeral range, whose ports an
  * outgoing connection could take before a node starts or while it is down.
  */
-const LASTING = { first: 12_000, count: 8_000 };
+const PORT_RANGE = { first: 12_000, count: 8_000 };
 const TRIES_MAX = 1_000;
 
 /**
@@ -21,7 +21,7 @@ const TRIES_MAX = 1_000;
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
   for (let tries = 0; ports.size < count; tries += 1) {
-    const port = LASTING.first + randomInt(LASTING.count);
+    const port = PORT_RANGE.first + randomInt(PORT_RANGE.count);
     try {
       await tryPort(port);
       ports.add(port);
@@ -66,7 +66,7 @@ export function portProblem(
   const code = error instanceof Error && "code" in error ? String(error.code) : String(error);
   const found =
     code === "EADDRINUSE"
-      ? holderOf(port)
+      ? describePortUser(port)
       : code === "EACCES"
         ? "this user may not listen there"
         : code;
@@ -77,7 +77,7 @@ export function portProblem(
  * Describes what occupies a port: a listener, or an outgoing connection that got it as an ephemeral
  * port.
  */
-function holderOf(port: number): string {
+function describePortUser(port: number): string {
   return hasListener(port) === false
     ? "an outgoing connection is temporarily using it"
     : "another program listens there";

@@ -7,14 +7,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { lastWords } from "./last-words.ts";
+import { readStderrTail } from "./last-words.ts";
 import { freePorts, requireFreePort } from "./ports.ts";
 import { createSupervisor, unknownNode, type ProcessView, type Supervisor } from "./supervisor.ts";
 
 const fakeNode = fileURLToPath(import.meta.resolve("./testing/fake-node.ts"));
 
 /** Long enough for a node to exit on its own even on a busy host. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** The real `setTimeout`, which keeps working while a test uses fake timers. */
 const realSetTimeout = setTimeout;
 
@@ -27,8 +27,8 @@ beforeEach(() => {
   changes = [];
   supervisor = createSupervisor({
     onChange: (view) => changes.push(view),
-    stopGraceMsMax: PATIENCE_MS,
-    startMsMax: PATIENCE_MS,
+    stopGraceMsMax: TIMEOUT_MS,
+    startMsMax: TIMEOUT_MS,
   });
 });
 
@@ -41,16 +41,16 @@ afterEach(async () => {
  * Switches to fake timers, so that the supervisor's timeouts expire only when the test advances
  * them.
  */
-function holdPatience(): void {
+function useFakeTimeouts(): void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 }
 
-function add(nodeId: number, ...wants: string[]): void {
+function add(nodeId: number, ...flags: string[]): void {
   supervisor.add({
     nodeId,
     address: `127.0.0.1:${7100 + nodeId}`,
     command: process.execPath,
-    args: [fakeNode, ...wants],
+    args: [fakeNode, ...flags],
     logFile: join(directory, `node-${nodeId}.log`),
   });
 }
@@ -127,11 +127,11 @@ test("pause throws on Windows and leaves the node running", async () => {
 test("a node that ignores SIGTERM is killed after the grace period", async () => {
   add(1, "stuck");
   const { pid } = await supervisor.start(1);
-  holdPatience();
+  useFakeTimeouts();
   const stopping = supervisor.stop(1);
   const log = join(directory, "node-1.log");
-  await until("the node has received SIGTERM", () => lastWords(log, 0) === "asked to stop");
-  vi.advanceTimersByTime(PATIENCE_MS - 1);
+  await until("the node has received SIGTERM", () => readStderrTail(log, 0) === "asked to stop");
+  vi.advanceTimersByTime(TIMEOUT_MS - 1);
   expect(isAlive(pid)).toBe(true);
   vi.advanceTimersByTime(1);
   await stopping;
@@ -168,10 +168,10 @@ test("close stops all nodes, including paused and stuck ones, and reports them a
   await Promise.all([1, 2, 3].map((nodeId) => supervisor.start(nodeId)));
   supervisor.pause(2);
   const pids = supervisor.views().map(({ pid }) => pid);
-  holdPatience();
+  useFakeTimeouts();
   const closing = supervisor.close();
   await until("node 1 has exited on its own", () => supervisor.view(1).health === "stopped");
-  vi.advanceTimersByTime(PATIENCE_MS);
+  vi.advanceTimersByTime(TIMEOUT_MS);
   await closing;
   expect(supervisor.views().map(({ health, cause }) => `${health} ${cause}`)).toEqual([
     "stopped exit 0",
@@ -191,16 +191,16 @@ test("start rejects with the exit code and the stderr tail if the node exits bef
 });
 
 test("start fails if the node is not listening within startMsMax", async () => {
-  const impatient = createSupervisor({ onChange: () => {}, startMsMax: 300 });
-  impatient.add({
+  const shortTimeout = createSupervisor({ onChange: () => {}, startMsMax: 300 });
+  shortTimeout.add({
     nodeId: 1,
     address: "127.0.0.1:7101",
     command: process.execPath,
     args: [fakeNode, "mute"],
     logFile: join(directory, "mute.log"),
   });
-  await expect(impatient.start(1)).rejects.toMatchObject({ code: "start-failed" });
-  await impatient.close();
+  await expect(shortTimeout.start(1)).rejects.toMatchObject({ code: "start-failed" });
+  await shortTimeout.close();
 });
 
 test("start rejects with ENOENT if the program does not exist", async () => {
@@ -305,10 +305,11 @@ function processState(pid: number): string | null {
   }
 }
 
-async function until(what: string, condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+async function until(description: string, condition: () => boolean): Promise<void> {
+  const deadline = performance.now() + TIMEOUT_MS;
   while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`timed out after 20 s waiting until ${what}`);
+    if (performance.now() > deadline)
+      throw new Error(`timed out after 20 s waiting until ${description}`);
     await new Promise((resolve) => {
       realSetTimeout(resolve, 10);
     });

@@ -11,7 +11,7 @@ import { createInterface } from "node:readline";
 /**
  * Maps each tracked pid to its start time, if the system reports one, to guard against pid reuse.
  */
-const watched = new Map<number, string | null>();
+const tracked = new Map<number, string | null>();
 
 /**
  * Returns the start time of a process (field 22 of /proc/PID/stat; see proc(5)), or null if that
@@ -27,15 +27,15 @@ function startTime(pid: number): string | null {
   }
 }
 
-function take(line: string): void {
+function handleLine(line: string): void {
   const pid = Number(line.slice(1));
   if (!Number.isSafeInteger(pid) || pid <= 1) return;
-  if (line.startsWith("+")) watched.set(pid, startTime(pid));
-  else if (line.startsWith("-")) watched.delete(pid);
+  if (line.startsWith("+")) tracked.set(pid, startTime(pid));
+  else if (line.startsWith("-")) tracked.delete(pid);
 }
 
 function killAll(): never {
-  for (const [pid, started] of watched) {
+  for (const [pid, started] of tracked) {
     if (startTime(pid) !== started) continue;
     try {
       process.kill(pid, "SIGKILL");
@@ -46,7 +46,7 @@ function killAll(): never {
   process.exit(0);
 }
 
-createInterface({ input: process.stdin }).on("line", take).on("close", killAll);
+createInterface({ input: process.stdin }).on("line", handleLine).on("close", killAll);
 process.stdin.on("error", killAll);
 
 // Ignore termination signals, so that the watchdog survives until it has killed the nodes.

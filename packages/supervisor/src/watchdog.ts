@@ -36,12 +36,12 @@ export function startWatchdog() {
   start();
   return {
     /** Tracks a process, which is then killed when the supervisor's process exits. */
-    watch(pid: number): void {
+    track(pid: number): void {
       pids.add(pid);
       child?.stdin?.write(`+${pid}\n`);
     },
     /** Stops tracking a process that has exited, because its pid may be reused. */
-    forget(pid: number): void {
+    untrack(pid: number): void {
       pids.delete(pid);
       child?.stdin?.write(`-${pid}\n`);
     },

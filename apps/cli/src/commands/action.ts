@@ -4,7 +4,7 @@
  */
 import type { Command } from "commander";
 import { saveRecording } from "../save-recording.ts";
-import type { Run } from "../context.ts";
+import type { RunCommand } from "../context.ts";
 import { parseChoice } from "../text.ts";
 import { unknownCommand } from "./mistakes.ts";
 
@@ -21,10 +21,10 @@ interface ActionOptions {
  * Must be called after all commands are added, because a command inherits `allowExcessArguments`
  * when it is created.
  */
-export function addActionOption(program: Command, run: Run): void {
-  const carryOut = async (name: string, ...words: readonly string[]): Promise<void> => {
+export function addActionOption(program: Command, run: RunCommand): void {
+  const runSubcommand = async (name: string, ...args: readonly string[]): Promise<void> => {
     const command = program.commands.find((each) => each.name() === name);
-    await command?.parseAsync(["--", ...words], { from: "user" });
+    await command?.parseAsync(["--", ...args], { from: "user" });
   };
   program
     .option(
@@ -46,8 +46,8 @@ export function addActionOption(program: Command, run: Run): void {
         program.error("error: expected a command or --action, got neither");
       }
       if (key === undefined) program.error(`error: --action ${action} needs --key`);
-      if (action !== "add") return carryOut(action === "get" ? "get" : "del", key);
+      if (action !== "add") return runSubcommand(action === "get" ? "get" : "del", key);
       if (value === undefined) program.error("error: --action add needs --value");
-      return carryOut("put", key, value);
+      return runSubcommand("put", key, value);
     });
 }

@@ -1,9 +1,9 @@
 /** Defines the `check-history` command and its help text. */
 import type { Command } from "commander";
 import type { CheckHistoryOptions } from "../check-history.ts";
-import type { Run } from "../context.ts";
+import type { RunCommand } from "../context.ts";
 
-export function addCheckCommand(program: Command, run: Run): void {
+export function addCheckCommand(program: Command, run: RunCommand): void {
   program
     .command("check-history")
     .description("Check whether a client history is linearizable")

@@ -7,14 +7,14 @@ import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../connection.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import type { Run, Context } from "../context.ts";
-import { parseIds, parseWhole, sizeText, table } from "../text.ts";
+import type { RunCommand, Context } from "../context.ts";
+import { parseIds, parseInteger, formatSize, table } from "../text.ts";
 
-const WATCH_MS = 1000;
-const STATUS_MS_MAX = 2000;
+const WATCH_INTERVAL_MS = 1000;
+const STATUS_TIMEOUT_MS_MAX = 2000;
 const CLEAR_SCREEN = "\u001B[2J\u001B[H";
 
-export function addClusterCommands(program: Command, run: Run): void {
+export function addClusterCommands(program: Command, run: RunCommand): void {
   program
     .command("status")
     .description("Print the status of each endpoint")
@@ -25,9 +25,9 @@ export function addClusterCommands(program: Command, run: Run): void {
   program
     .command("move-leader")
     .description("Transfer leadership to another voting member")
-    .argument("<node>", "ID of the new leader", parseWhole(1))
+    .argument("<node>", "ID of the new leader", parseInteger(1))
     .action((nodeId: number) =>
-      run(({ askNodes }) =>
+      run(({ callCluster: askNodes }) =>
         askNodes(
           (client) => client.moveLeader(BigInt(nodeId)),
           () => `Node ${nodeId} leads.`,
@@ -38,10 +38,10 @@ export function addClusterCommands(program: Command, run: Run): void {
   addMemberCommands(program.command("member").description("Membership related commands"), run);
 }
 
-function addMemberCommands(member: Command, run: Run): void {
+function addMemberCommands(member: Command, run: RunCommand): void {
   /** Runs a membership request and prints the resulting member list. */
-  const members = (ask: (client: RaftClient) => Promise<Outcome<Members>>): Promise<void> =>
-    run(({ askNodes }) => askNodes(ask, membersText, membersJson));
+  const members = (send: (client: RaftClient) => Promise<Outcome<Members>>): Promise<void> =>
+    run(({ callCluster: askNodes }) => askNodes(send, membersText, membersJson));
   member
     .command("list")
     .description("List all members of the cluster")
@@ -51,7 +51,7 @@ function addMemberCommands(member: Command, run: Run): void {
     .description("Add a member to the cluster")
     .argument("<address>", "host:port of the new member; separate multiple addresses with commas")
     .option("--learner", "add the member as a learner, which does not vote until it is promoted")
-    .option("--id <id>", "ID of the new member (default: chosen by the cluster)", parseWhole(1))
+    .option("--id <id>", "ID of the new member (default: chosen by the cluster)", parseInteger(1))
     .addHelpText(
       "after",
       "\nIn the new node's configuration, set id to this ID, listen to its address and join to true,\n" +
@@ -67,7 +67,7 @@ function addMemberCommands(member: Command, run: Run): void {
   member
     .command("promote")
     .description("Promote a learner to a voting member")
-    .argument("<node>", "member ID", parseWhole(1))
+    .argument("<node>", "member ID", parseInteger(1))
     .action((id: number) => members((client) => client.memberPromote({ ID: BigInt(id) })));
   member
     .command("voters")
@@ -82,7 +82,7 @@ function addMemberCommands(member: Command, run: Run): void {
   member
     .command("update")
     .description("Update the address of a member, before or after it moves")
-    .argument("<node>", "member ID", parseWhole(1))
+    .argument("<node>", "member ID", parseInteger(1))
     .argument("<address>", "new host:port of the member; separate multiple addresses with commas")
     .action((id: number, address: string) =>
       members((client) => client.memberUpdate({ ID: BigInt(id), peerURLs: urlsOf(address) })),
@@ -90,7 +90,7 @@ function addMemberCommands(member: Command, run: Run): void {
   member
     .command("remove")
     .description("Remove a member from the cluster")
-    .argument("<node>", "member ID", parseWhole(1))
+    .argument("<node>", "member ID", parseInteger(1))
     .action((id: number) => members((client) => client.memberRemove({ ID: BigInt(id) })));
 }
 
@@ -123,21 +123,23 @@ function status(
   { io, options, withNodes, json, line }: Context,
   watch: boolean,
 ): Promise<ExitCode> {
-  const timeoutMs = Math.min(options.timeout.callMs, STATUS_MS_MAX);
-  const isGuess = options.endpoints === DEFAULT_ENDPOINTS;
+  const timeoutMs = Math.min(options.timeout.callMs, STATUS_TIMEOUT_MS_MAX);
+  const usesDefaultEndpoints = options.endpoints === DEFAULT_ENDPOINTS;
   return withNodes(async (client) => {
     for (;;) {
-      const asked = await client.status({ timeoutMs });
-      const statuses = isGuess ? await withoutEmptyPorts(client, asked) : asked;
+      const allStatuses = await client.status({ timeoutMs });
+      const statuses = usesDefaultEndpoints
+        ? await withoutUnusedPorts(client, allStatuses)
+        : allStatuses;
       // Print nothing more if Ctrl-C interrupted the requests.
       if (watch && io.signal.aborted) return EXIT.ok;
       if (watch && io.terminal && options.output === "text") io.write(CLEAR_SCREEN);
       if (options.output === "json") json(statuses.map(statusJson));
-      else line([...statusTable(statuses), ...reasons(statuses)].join("\n"));
-      const answered = statuses.some(({ outcome }) => outcome.outcome === "ok");
-      if (!watch) return answered ? EXIT.ok : EXIT.failed;
+      else line([...statusTable(statuses), ...nodeErrors(statuses)].join("\n"));
+      const anyResponded = statuses.some(({ outcome }) => outcome.outcome === "ok");
+      if (!watch) return anyResponded ? EXIT.ok : EXIT.failed;
       // The timer rejects on abort, which the next line handles.
-      await setTimeout(WATCH_MS, null, { signal: io.signal }).catch(() => null);
+      await setTimeout(WATCH_INTERVAL_MS, null, { signal: io.signal }).catch(() => null);
       if (io.signal.aborted) return EXIT.ok;
     }
   });
@@ -147,12 +149,12 @@ function status(
  * Filters the default endpoints, which are only a guess: an unreachable one is kept only if a
  * member has its port.
  */
-async function withoutEmptyPorts(
+async function withoutUnusedPorts(
   client: RaftClient,
   statuses: readonly StatusOfEndpoint[],
 ): Promise<readonly StatusOfEndpoint[]> {
-  const silent = statuses.filter(({ outcome }) => outcome.outcome !== "ok");
-  if (silent.length === 0 || silent.length === statuses.length) return statuses;
+  const unreachable = statuses.filter(({ outcome }) => outcome.outcome !== "ok");
+  if (unreachable.length === 0 || unreachable.length === statuses.length) return statuses;
   const listed = await client.memberList({ linearizable: false });
   if (listed.outcome !== "ok") return statuses;
   // Compare only ports, because a member may advertise another name for this host.
@@ -160,7 +162,7 @@ async function withoutEmptyPorts(
     listed.value.members.flatMap(({ peerURLs }) => peerURLs.map((url) => new URL(url).port)),
   );
   return statuses.filter(
-    (each) => !silent.includes(each) || ports.has(new URL(`http://${each.endpoint}`).port),
+    (each) => !unreachable.includes(each) || ports.has(new URL(`http://${each.endpoint}`).port),
   );
 }
 
@@ -188,10 +190,10 @@ function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
     if (outcome.outcome !== "ok") return [endpoint, "-", explain(outcome)];
     const { header: about, leader, isLearner, ...node } = outcome.value;
     const { memberId = 0n, revision = 0n } = about ?? {};
-    const others = isLearner ? "learner" : leader === 0n ? "no leader" : "follower";
-    const role = leader !== 0n && leader === memberId ? "leader" : others;
+    const nonLeaderRole = isLearner ? "learner" : leader === 0n ? "no leader" : "follower";
+    const role = leader !== 0n && leader === memberId ? "leader" : nonLeaderRole;
     const { raftTerm, raftIndex, raftAppliedIndex, dbSize } = node;
-    const disk = sizeText(Number(dbSize));
+    const disk = formatSize(Number(dbSize));
     return [endpoint, memberId, role, raftTerm, raftIndex, raftAppliedIndex, revision, disk];
   });
   return table(header, rows);
@@ -201,7 +203,7 @@ function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
  * Returns the distinct errors that the nodes report, except "no leader", which the table already
  * shows.
  */
-function reasons(statuses: readonly StatusOfEndpoint[]): readonly string[] {
+function nodeErrors(statuses: readonly StatusOfEndpoint[]): readonly string[] {
   const errors = statuses.flatMap(({ outcome }) =>
     outcome.outcome === "ok" ? outcome.value.errors : [],
   );

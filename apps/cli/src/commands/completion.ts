@@ -46,7 +46,7 @@ interface Completions {
 function completionsOf(command: Command, parents: readonly string[] = []): Completions[] {
   const help = command.createHelp();
   const [commands, options] = [help.visibleCommands(command), help.visibleOptions(command)];
-  const place = {
+  const current = {
     path: parents.join(" "),
     commands: commands.map((each) => ({ word: each.name(), description: each.description() })),
     options: [...options, ...help.visibleGlobalOptions(command)].flatMap(({ long, description }) =>
@@ -54,14 +54,14 @@ function completionsOf(command: Command, parents: readonly string[] = []): Compl
     ),
   };
   const inner = command.commands.flatMap((each) => completionsOf(each, [...parents, each.name()]));
-  return [place, ...inner];
+  return [current, ...inner];
 }
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
 /** Returns shell code that sets the variable `place` to the path of the command being completed. */
-function findPlace(places: readonly Completions[], typed: string): string {
-  const paths = places.slice(1).map(({ path }) => quoted(path));
+function commandPathScript(completions: readonly Completions[], typed: string): string {
+  const paths = completions.slice(1).map(({ path }) => quoted(path));
   return `  local place="" word
   for word in ${typed}; do
     case "\${place:+$place }$word" in
@@ -72,28 +72,28 @@ function findPlace(places: readonly Completions[], typed: string): string {
 
 /** Returns the `case` branches that set the subcommands and options for each command path. */
 function casesOf(
-  places: readonly Completions[],
-  list: (some: readonly Suggestion[]) => string,
+  completions: readonly Completions[],
+  list: (suggestions: readonly Suggestion[]) => string,
 ): string {
-  return places
+  return completions
     .map(({ path, commands, options }) => {
       return `    ${quoted(path)}) commands=${list(commands)} options=${list(options)} ;;`;
     })
     .join("\n");
 }
 
-const bashWords = (some: readonly Suggestion[]): string =>
-  quoted(some.map(({ word }) => word).join(" "));
+const bashWords = (suggestions: readonly Suggestion[]): string =>
+  quoted(suggestions.map(({ word }) => word).join(" "));
 
-const zshList = (some: readonly Suggestion[]): string =>
-  `(${some.map(({ word, description }) => quoted(`${word}:${description}`)).join(" ")})`;
+const zshList = (suggestions: readonly Suggestion[]): string =>
+  `(${suggestions.map(({ word, description }) => quoted(`${word}:${description}`)).join(" ")})`;
 
-function bashScript(places: readonly Completions[], name: string): string {
+function bashScript(completions: readonly Completions[], name: string): string {
   return `${functionOf(name)}() {
-${findPlace(places, '"${COMP_WORDS[@]:1:COMP_CWORD-1}"')}
+${commandPathScript(completions, '"${COMP_WORDS[@]:1:COMP_CWORD-1}"')}
   local commands="" options="" typed="\${COMP_WORDS[COMP_CWORD]}"
   case "$place" in
-${casesOf(places, bashWords)}
+${casesOf(completions, bashWords)}
   esac
   case "$typed" in -*) commands="$options" ;; esac
   COMPREPLY=($(compgen -W "$commands" -- "$typed"))
@@ -102,13 +102,13 @@ complete -o default -F ${functionOf(name)} ${name}
 `;
 }
 
-function zshScript(places: readonly Completions[], name: string): string {
+function zshScript(completions: readonly Completions[], name: string): string {
   return `#compdef ${name}
 ${functionOf(name)}() {
-${findPlace(places, '"${(@)words[2,CURRENT-1]}"')}
+${commandPathScript(completions, '"${(@)words[2,CURRENT-1]}"')}
   local -a commands options
   case "$place" in
-${casesOf(places, zshList)}
+${casesOf(completions, zshList)}
   esac
   case "$PREFIX" in
     -*) _describe option options ;;
@@ -123,16 +123,16 @@ function fishQuoted(text: string): string {
   return `'${text.replaceAll(/['\\]/g, String.raw`\$&`)}'`;
 }
 
-function fishScript(places: readonly Completions[], name: string): string {
-  const lines = places.flatMap(({ path, commands, options }) => {
+function fishScript(completions: readonly Completions[], name: string): string {
+  const lines = completions.flatMap(({ path, commands, options }) => {
     const names = commands.map(({ word }) => word).join(" ");
     const isHere = [
       ...path.split(" ").map((word) => `__fish_seen_subcommand_from ${word}`),
       ...(names === "" ? [] : [`not __fish_seen_subcommand_from ${names}`]),
     ];
     const when = path === "" ? "__fish_use_subcommand" : isHere.join("; and ");
-    const line = (what: string, description: string): string =>
-      `complete -c ${name} -n ${fishQuoted(when)} ${what} -d ${fishQuoted(description)}`;
+    const line = (flags: string, description: string): string =>
+      `complete -c ${name} -n ${fishQuoted(when)} ${flags} -d ${fishQuoted(description)}`;
     return [
       ...commands.map(({ word, description }) => line(`-f -a ${word}`, description)),
       ...options.map(({ word, description }) => line(`-l ${word.slice(2)}`, description)),

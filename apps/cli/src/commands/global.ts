@@ -7,7 +7,7 @@ import type { GlobalOptions } from "../context.ts";
 import { parseChoice, parseTimeout, type Timeout } from "../text.ts";
 
 /** The default timeout is long enough for an election in a slowed-down playground. */
-const TIMEOUT: Timeout = { callMs: 30_000, checkMs: 30_000 };
+const DEFAULT_TIMEOUT: Timeout = { callMs: 30_000, checkMs: 30_000 };
 
 /**
  * Returns the environment variables for an option, in order of precedence. The flag overrides both.
@@ -16,18 +16,18 @@ const variablesFor = (option: string): readonly string[] =>
   ["RAFTARIUM", "ETCDCTL"].map((program) => `${program}_${option.toUpperCase()}`);
 
 /** The help texts of the TLS options, which have the same names as in etcdctl. */
-const CERTIFICATES = {
+const TLS_OPTIONS = {
   cacert: "verify the nodes' TLS certificates using this CA bundle",
   cert: "identify the client using this TLS certificate file",
   key: "identify the client using this TLS key file",
 } as const;
 
-const SHARED: readonly string[] = [
+const SHARED_OPTIONS: readonly string[] = [
   "endpoints",
   "user",
   "password",
   "authJwtToken",
-  ...Object.keys(CERTIFICATES),
+  ...Object.keys(TLS_OPTIONS),
   "playground",
   "output",
   "timeout",
@@ -52,9 +52,9 @@ export function addGlobalOptions(program: Command): void {
       `password for authentication; also read from ${variablesFor("password").join(" or ")}`,
     )
     .option("--auth-jwt-token <token>", "JSON Web Token for authentication, instead of --user")
-    .option("--cacert <file>", CERTIFICATES.cacert)
-    .option("--cert <file>", CERTIFICATES.cert)
-    .option("--key <file>", CERTIFICATES.key)
+    .option("--cacert <file>", TLS_OPTIONS.cacert)
+    .option("--cert <file>", TLS_OPTIONS.cert)
+    .option("--key <file>", TLS_OPTIONS.key)
     .option(
       "--playground <url>",
       "URL of the playground, for fault injection commands",
@@ -73,7 +73,7 @@ export function addGlobalOptions(program: Command): void {
         "timeout for a request including its retries, such as 500ms, 5s or 1m",
       )
         .argParser(parseTimeout)
-        .default(TIMEOUT, "30s"),
+        .default(DEFAULT_TIMEOUT, "30s"),
     );
 }
 
@@ -83,7 +83,7 @@ export function addGlobalOptions(program: Command): void {
  */
 export function sharedOptions({ parent }: Command): Option[] {
   if (parent === null) return [];
-  const own = parent.options.filter((option) => SHARED.includes(option.attributeName()));
+  const own = parent.options.filter((option) => SHARED_OPTIONS.includes(option.attributeName()));
   return [...own, ...sharedOptions(parent)];
 }
 
@@ -94,21 +94,22 @@ export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain
   >();
   const { bare } = options.timeout;
   if (bare !== undefined) {
-    io.complain(
+    io.printError(
       `warning: --timeout ${bare} is ${bare} ms for a call, but ${bare} s for check-history; ` +
         `write ${bare}ms or ${bare}s`,
     );
   }
   const fromEnvironment = (option: string): string | undefined =>
     variablesFor(option).find((name) => (io.env[name] ?? "") !== "");
-  const isGuess = program.getOptionValueSource("endpoints") === "default";
-  const named = fromEnvironment("endpoints");
-  const files = Object.keys(CERTIFICATES).map((option) => {
-    const isOther = option === "key" && program.getOptionValue("action") !== undefined;
-    const file = isOther ? undefined : (program.getOptionValue(option) as string | undefined);
+  const usesDefaultEndpoints = program.getOptionValueSource("endpoints") === "default";
+  const endpointsVariable = fromEnvironment("endpoints");
+  const files = Object.keys(TLS_OPTIONS).map((option) => {
+    const isActionKey = option === "key" && program.getOptionValue("action") !== undefined;
+    const file = isActionKey ? undefined : (program.getOptionValue(option) as string | undefined);
     // TLS variables apply only to explicitly given endpoints, not to the default ones of a
     // playground.
-    const variable = isGuess && named === undefined ? undefined : fromEnvironment(option);
+    const variable =
+      usesDefaultEndpoints && endpointsVariable === undefined ? undefined : fromEnvironment(option);
     return [option, file ?? io.env[variable ?? ""]] as const;
   });
   const user = credentialsOf(options, io.env);
@@ -117,11 +118,11 @@ export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain
     options.authJwtToken ??
     (options.user === undefined ? variableOf(io.env, "AUTH_JWT_TOKEN") : undefined);
   const complete = { ...options, user, authJwtToken, ...Object.fromEntries(files) };
-  if (!isGuess || named === undefined) return complete;
+  if (!usesDefaultEndpoints || endpointsVariable === undefined) return complete;
   try {
-    return { ...complete, endpoints: parseEndpoints(io.env[named] ?? "") };
+    return { ...complete, endpoints: parseEndpoints(io.env[endpointsVariable] ?? "") };
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
-    return program.error(`error: ${named}: ${error.message}`);
+    return program.error(`error: ${endpointsVariable}: ${error.message}`);
   }
 }

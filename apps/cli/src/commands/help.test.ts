@@ -28,10 +28,10 @@ describe("help and global options", () => {
     ["user add ann", "(use etcdctl user, which works with this cluster)"],
     ["--cert a.crt get fruit", "expected a certificate and its key"],
     ["--cacert /nowhere/ca.crt get fruit", "expected a readable file"],
-  ])("the command line '%s' exits with 64 and prints: %s", async (typed, answer) => {
+  ])("the command line '%s' exits with 64 and prints: %s", async (typed, hint) => {
     const { exitCode, complaints } = await run(typed.split(" "));
     expect(exitCode).toBe(EXIT.usage);
-    expect(complaints).toContain(answer);
+    expect(complaints).toContain(hint);
   });
 
   test("a --timeout without a unit prints a warning that names both interpretations", async () => {
@@ -44,10 +44,10 @@ describe("help and global options", () => {
 
   test("--endpoints overrides RAFTARIUM_ENDPOINTS, which overrides ETCDCTL_ENDPOINTS", async () => {
     const env = { RAFTARIUM_ENDPOINTS: "127.0.0.1:2", ETCDCTL_ENDPOINTS: "http://127.0.0.1:3" };
-    const endpointUsed = async (world: Parameters<typeof run>[1], ...argv: string[]) => {
+    const endpointUsed = async (environment: Parameters<typeof run>[1], ...argv: string[]) => {
       const { output } = await run(
         [...argv, "--timeout", "50ms", "--output", "json", "get", "a"],
-        world,
+        environment,
       );
       return (JSON.parse(output) as { endpoint: string }).endpoint;
     };
@@ -66,7 +66,7 @@ describe("help and global options", () => {
       const program = new Command().exitOverride();
       addGlobalOptions(program);
       program.parse(argv, { from: "user" });
-      return globalOptionsOf(program, { env: { ...env, ...more }, complain() {} }).cacert;
+      return globalOptionsOf(program, { env: { ...env, ...more }, printError() {} }).cacert;
     };
     expect(cacertOf({})).toBeUndefined();
     expect(cacertOf({}, "--endpoints", "h:1")).toBe("ca.crt");
@@ -74,19 +74,19 @@ describe("help and global options", () => {
   });
 
   test("the SIGINT handler is not installed before the first request begins", async () => {
-    const asked: string[] = [];
-    const world = {
+    const accesses: string[] = [];
+    const environment = {
       get signal() {
-        asked.push("signal");
+        accesses.push("signal");
         return AbortSignal.abort();
       },
       get input() {
-        asked.push("input");
+        accesses.push("input");
         return "value";
       },
     };
-    await run(["put", "fruit"], world);
-    expect(asked).toEqual(["input", "signal"]);
+    await run(["put", "fruit"], environment);
+    expect(accesses).toEqual(["input", "signal"]);
     const before = process.listenerCount("SIGINT");
     const io = processIo();
     expect(process.listenerCount("SIGINT")).toBe(before);
@@ -101,10 +101,10 @@ describe("help and global options", () => {
       `COMP_WORDS=(raft-client ${words.join(" ")}); COMP_CWORD=${words.length}; _raft_client; ` +
       'echo "${COMPREPLY[*]}"';
     const lines = [typed("ge"), typed("member", "'pro'"), typed("get", "--ke"), typed("get", "''")];
-    const said = execFileSync("bash", ["-c", `${script}\n${lines.join("\n")}`], {
+    const output = execFileSync("bash", ["-c", `${script}\n${lines.join("\n")}`], {
       encoding: "utf8",
     });
-    expect(said.split("\n")).toEqual(["get", "promote", "--keys-only --key", "", ""]);
+    expect(output.split("\n")).toEqual(["get", "promote", "--keys-only --key", "", ""]);
   });
 
   test.each(["zsh", "fish"])(

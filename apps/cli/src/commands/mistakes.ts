@@ -3,18 +3,20 @@ import type { Command } from "commander";
 import { closestMatch } from "leven";
 
 /** Commands of etcdctl that have no equivalent in `raft-client`. */
-const OF_ETCDCTL: readonly string[] = ["auth", "user", "role"];
+const ETCDCTL_ONLY_COMMANDS: readonly string[] = ["auth", "user", "role"];
 
 export function unknownCommand(program: Command, name: string): never {
   const commands = program.createHelp().visibleCommands(program);
   const names = commands.map((command) => command.name());
   // Allow a distance of at least 2, which is the cost of two transposed letters.
-  const near = closestMatch(name, names, { maxDistance: Math.max(2, Math.ceil(name.length / 3)) });
-  const hint = OF_ETCDCTL.includes(name)
+  const suggestion = closestMatch(name, names, {
+    maxDistance: Math.max(2, Math.ceil(name.length / 3)),
+  });
+  const hint = ETCDCTL_ONLY_COMMANDS.includes(name)
     ? `(use etcdctl ${name}, which works with this cluster)`
-    : near === undefined
+    : suggestion === undefined
       ? ""
-      : `(Did you mean ${near}?)`;
+      : `(Did you mean ${suggestion}?)`;
   return program.error(`error: unknown command '${name}'\n${hint}`.trimEnd());
 }
 

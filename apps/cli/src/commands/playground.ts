@@ -16,8 +16,8 @@ import { Health, Role } from "@raftarium/protocol/observer";
 import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/playground";
 import type { Command } from "commander";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import type { Run, Context } from "../context.ts";
-import { parseChoice, parseDuration, parseIds, parseNumber, parseWhole, table } from "../text.ts";
+import type { RunCommand, Context } from "../context.ts";
+import { parseChoice, parseDuration, parseIds, parseNumber, parseInteger, table } from "../text.ts";
 
 const { method } = PlaygroundService;
 
@@ -38,43 +38,43 @@ interface LinkOptions {
 }
 
 /** Sends a playground request that has an empty response, and prints `done` on success. */
-type Act = (call: ActionCall, done: string) => Promise<void>;
+type SendAction = (call: ActionCall, done: string) => Promise<void>;
 
-export function addPlaygroundCommands(program: Command, run: Run): void {
-  const act: Act = ({ method: called, request }, done) =>
-    run(({ askPlayground }) => askPlayground(called, request, () => done));
+export function addPlaygroundCommands(program: Command, run: RunCommand): void {
+  const sendAction: SendAction = ({ method: called, request }, done) =>
+    run(({ callPlayground: askPlayground }) => askPlayground(called, request, () => done));
   const command = (name: string, description: string): Command =>
     program.command(name).description(`Playground: ${description}`);
-  const ofNode = (name: string, description: string): Command =>
-    command(name, description).argument("<node>", "node ID", parseWhole(1));
+  const nodeCommand = (name: string, description: string): Command =>
+    command(name, description).argument("<node>", "node ID", parseInteger(1));
 
   command("cluster", "print the processes, the speed and the cut links").action(() =>
-    run(({ askPlayground }) =>
+    run(({ callPlayground: askPlayground }) =>
       askPlayground(method.getCluster, {}, clusterText, clusterJson, "read"),
     ),
   );
   for (const [kind, { command: described }] of Object.entries(NODE_ACTIONS)) {
     if (described === undefined) continue;
     const [name, help, done] = described;
-    ofNode(name, help).action((nodeId: number) =>
-      act(callOf({ kind: kind as NodeActionKind, nodeId }), `node ${nodeId} ${done}`),
+    nodeCommand(name, help).action((nodeId: number) =>
+      sendAction(callOf({ kind: kind as NodeActionKind, nodeId }), `node ${nodeId} ${done}`),
     );
   }
   command("add", "add a node, which becomes a voter once it has caught up").action(() =>
-    run(({ askPlayground }) =>
+    run(({ callPlayground: askPlayground }) =>
       askPlayground(method.addNode, {}, ({ nodeId }) => `node ${nodeId} added`, idJson),
     ),
   );
-  ofNode("wipe", "stop a node, delete its data and add it back as a new member").action(
+  nodeCommand("wipe", "stop a node, delete its data and add it back as a new member").action(
     (wiped: number) =>
-      run(({ askPlayground }) => {
+      run(({ callPlayground: askPlayground }) => {
         const request = { nodeId: BigInt(wiped) };
         const text = ({ nodeId }: { readonly nodeId: bigint }) =>
           `node ${wiped} wiped: it is node ${nodeId} now`;
         return askPlayground(method.wipeNode, request, text, idJson);
       }),
   );
-  ofNode("disk", "inject disk faults into a node; without options, clear them")
+  nodeCommand("disk", "inject disk faults into a node; without options, clear them")
     .option(
       "--delay <duration>",
       "extra latency of each fsync in cluster time, such as 100ms",
@@ -83,19 +83,19 @@ export function addPlaygroundCommands(program: Command, run: Run): void {
     .option("--fail", "fail the next write, which makes the node exit")
     .option("--full", "simulate a full disk")
     .action((nodeId: number, { delay: delayMs = 0, fail = false, full = false }: DiskOptions) => {
-      const isSound = delayMs === 0 && !fail && !full;
+      const isHealthy = delayMs === 0 && !fail && !full;
       const action = { kind: "disk", nodeId, disk: { delayMs, fail, full } } as const;
-      return act(callOf(action), `disk of node ${nodeId} ${isSound ? "sound" : "set"}`);
+      return sendAction(callOf(action), `disk of node ${nodeId} ${isHealthy ? "sound" : "set"}`);
     });
-  ofNode("clock", "set the clock rate of a node (1 is normal, 1.2 is 20% fast)")
+  nodeCommand("clock", "set the clock rate of a node (1 is normal, 1.2 is 20% fast)")
     .argument("<rate>", "clock rate, from 0.01 to 100", parseNumber(0.01, 100))
     .action((nodeId: number, rate: number) =>
-      act(
+      sendAction(
         callOf({ kind: "clock", nodeId, clock: { rate } }),
         `clock of node ${nodeId} runs at ${rate}`,
       ),
     );
-  addLinkCommands(command, act, run);
+  addLinkCommands(command, sendAction, run);
   command("speed", "set the speed of cluster time (1 is real time, 0.05 is 20 times slower)")
     .argument(
       "<factor>",
@@ -103,13 +103,13 @@ export function addPlaygroundCommands(program: Command, run: Run): void {
       parseNumber(SPEED_MIN, SPEED_MAX),
     )
     .action((speed: number) =>
-      act({ method: method.setSpeed, request: { speed } }, `speed ${speed}`),
+      sendAction({ method: method.setSpeed, request: { speed } }, `speed ${speed}`),
     );
   command("freeze", "freeze cluster time").action(() =>
-    act({ method: method.freeze, request: {} }, "frozen"),
+    sendAction({ method: method.freeze, request: {} }, "frozen"),
   );
   command("thaw", "resume cluster time").action(() =>
-    act({ method: method.thaw, request: {} }, "thawed"),
+    sendAction({ method: method.thaw, request: {} }, "thawed"),
   );
   program
     .command("recording")
@@ -128,12 +128,12 @@ export function addPlaygroundCommands(program: Command, run: Run): void {
 
 function addLinkCommands(
   command: (name: string, description: string) => Command,
-  act: Act,
-  run: Run,
+  sendAction: SendAction,
+  run: RunCommand,
 ): void {
   command("link", "inject faults into the link from one node to another; without options, heal it")
-    .argument("<source>", "ID of the sending node", parseWhole(1))
-    .argument("<target>", "ID of the receiving node", parseWhole(1))
+    .argument("<source>", "ID of the sending node", parseInteger(1))
+    .argument("<target>", "ID of the receiving node", parseInteger(1))
     .option("--cut", "drop all messages")
     .option(
       "--delay <duration>",
@@ -167,16 +167,18 @@ function addLinkCommands(
     )
     .action((groups: Groups) => {
       const done = `partitioned: ${groups.map((ids) => ids.join(",")).join(" | ")}`;
-      return act(callOf({ kind: "partition", groups }), done);
+      return sendAction(callOf({ kind: "partition", groups }), done);
     });
-  command("heal", "heal all links").action(() => act(callOf({ kind: "heal" }), "all links healed"));
+  command("heal", "heal all links").action(() =>
+    sendAction(callOf({ kind: "heal" }), "all links healed"),
+  );
 }
 
 const idJson = ({ nodeId }: { readonly nodeId: bigint }): object => ({ nodeId: Number(nodeId) });
 
 /** Sets the faults of one link. With no options set, this heals the link. */
 function setLink(
-  { askPlayground }: Context,
+  { callPlayground: askPlayground }: Context,
   source: number,
   target: number,
   options: LinkOptions,
@@ -190,10 +192,10 @@ function setLink(
 }
 
 /** Converts an enum name to kebab case, such as `PRE_CANDIDATE` to `pre-candidate`. */
-const wordOf = (name: string): string => name.toLowerCase().replaceAll("_", "-");
+const toKebabCase = (name: string): string => name.toLowerCase().replaceAll("_", "-");
 
-function nameOf(names: Readonly<Record<string, number>>, value: number): string {
-  return wordOf(Object.keys(names).find((name) => names[name] === value) ?? "unknown");
+function enumName(names: Readonly<Record<string, number>>, value: number): string {
+  return toKebabCase(Object.keys(names).find((name) => names[name] === value) ?? "unknown");
 }
 
 const parseKind = parseChoice(MESSAGE_KINDS);
@@ -210,8 +212,8 @@ const clusterJson = ({ speed, frozen, nodes }: GetClusterResponse): object => ({
     address: node.address,
     pid: node.pid,
     incarnation: Number(node.incarnation),
-    health: nameOf(Health, node.health),
-    role: nameOf(Role, node.role),
+    health: enumName(Health, node.health),
+    role: enumName(Role, node.role),
     term: Number(node.term),
     leaderId: Number(node.leaderId),
     commitIndex: Number(node.commitIndex),
@@ -226,8 +228,8 @@ function clusterText({ nodes, speed, frozen, links }: GetClusterResponse): strin
     node.id,
     node.address,
     node.pid || "-",
-    nameOf(Health, node.health),
-    nameOf(Role, node.role),
+    enumName(Health, node.health),
+    enumName(Role, node.role),
     node.term,
     node.leaderId || "-",
     node.commitIndex,

@@ -17,15 +17,15 @@ import { Election } from "@raftarium/protocol/election";
 import { Lease } from "@raftarium/protocol/etcd";
 import { RenewalService } from "@raftarium/protocol/machine";
 import type { Command } from "commander";
-import type { Context, Run } from "../context.ts";
+import type { Context, RunCommand } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { headerJson, keyValueJson, keyValueText } from "../kv-answers.ts";
 import { rangeOf } from "../kv-options.ts";
-import { bytesOf, jsonOf, parseLease, parseWhole, showBytes } from "../text.ts";
+import { bytesOf, jsonField, parseLease, parseInteger, formatBytes } from "../text.ts";
 
-const WAIT_MS = 2 ** 31 - 1;
+const WAIT_FOREVER_MS = 2 ** 31 - 1;
 
-export function addProgramCommands(program: Command, run: Run): void {
+export function addCoordinationCommands(program: Command, run: RunCommand): void {
   program
     .command("watch")
     .description("Watch a key or a range of keys, and print each event until interrupted")
@@ -36,7 +36,7 @@ export function addProgramCommands(program: Command, run: Run): void {
     .option(
       "--rev <revision>",
       "revision to start watching from (default: the next one)",
-      parseWhole(1),
+      parseInteger(1),
     )
     .option("--prev-kv", "also print the previous value of each key")
     .action((key: string, end: Uint8Array | undefined, options: WatchCommandOptions) =>
@@ -51,13 +51,13 @@ export function addProgramCommands(program: Command, run: Run): void {
       "[command...]",
       "command to run while holding the lock; put it after -- if it has options",
     )
-    .option("--ttl <seconds>", "TTL of the lock's lease", parseWhole(2), 10)
+    .option("--ttl <seconds>", "TTL of the lock's lease", parseInteger(2), 10)
     .addHelpText(
       "after",
       "\nExits with the exit code of the command.\n\nExample:\n  raft-client lock nightly -- ./backup.sh --all",
     )
     .action((name: string, command: string[], { ttl }: { readonly ttl: number }) =>
-      run((context) => lockFor(context, name, command, ttl)),
+      run((context) => holdLock(context, name, command, ttl)),
     );
   program
     .command("elect")
@@ -66,24 +66,28 @@ export function addProgramCommands(program: Command, run: Run): void {
     )
     .argument("<name>")
     .argument("[proposal]", "value to publish while this process is the leader")
-    .option("--ttl <seconds>", "TTL of the candidate's lease", parseWhole(2), 10)
+    .option("--ttl <seconds>", "TTL of the candidate's lease", parseInteger(2), 10)
     .action((name: string, proposal: string | undefined, { ttl }: { readonly ttl: number }) =>
       run((context) => elect(context, name, proposal, ttl)),
     );
 }
 
-function addLeaseCommands(lease: Command, run: Run): void {
+function addLeaseCommands(lease: Command, run: RunCommand): void {
   const { leaseGrant, leaseRevoke, leaseTimeToLive, leaseLeases } = Lease.method;
   lease
     .command("grant")
     .description("Create a lease and print its ID")
-    .argument("<seconds>", "TTL of the lease", parseWhole(1))
+    .argument("<seconds>", "TTL of the lease", parseInteger(1))
     .action((seconds: number) =>
-      run(({ askNodes }) =>
+      run(({ callCluster: askNodes }) =>
         askNodes(
           (client) => client.call(leaseGrant, { TTL: BigInt(seconds) }, "write"),
-          ({ ID, TTL }) => `lease ${nameOf(ID)} granted for ${TTL} s`,
-          ({ header, ID, TTL }) => ({ ...headerJson(header), id: nameOf(ID), ttl: Number(TTL) }),
+          ({ ID, TTL }) => `lease ${formatLeaseId(ID)} granted for ${TTL} s`,
+          ({ header, ID, TTL }) => ({
+            ...headerJson(header),
+            id: formatLeaseId(ID),
+            ttl: Number(TTL),
+          }),
         ),
       ),
     );
@@ -92,10 +96,10 @@ function addLeaseCommands(lease: Command, run: Run): void {
     .description("Revoke a lease and delete its keys")
     .argument("<id>", "lease ID in hexadecimal", parseLease)
     .action((ID: bigint) =>
-      run(({ askNodes }) =>
+      run(({ callCluster: askNodes }) =>
         askNodes(
           (client) => client.call(leaseRevoke, { ID }, "write"),
-          () => `lease ${nameOf(ID)} revoked`,
+          () => `lease ${formatLeaseId(ID)} revoked`,
           ({ header }) => headerJson(header),
         ),
       ),
@@ -106,19 +110,19 @@ function addLeaseCommands(lease: Command, run: Run): void {
     .argument("<id>", "lease ID in hexadecimal", parseLease)
     .option("--keys", "also list the keys attached to the lease")
     .action((ID: bigint, { keys = false }: { readonly keys?: boolean }) =>
-      run(({ askNodes }) =>
+      run(({ callCluster: askNodes }) =>
         askNodes(
           (client) => client.call(leaseTimeToLive, { ID, keys }, "read"),
           ({ TTL, grantedTTL, keys: found }) => {
-            if (TTL < 0n) return `lease ${nameOf(ID)} has ended`;
-            const names = keys ? `; keys: ${found.map(showBytes).join(", ") || "none"}` : "";
-            return `lease ${nameOf(ID)} has ${TTL} of ${grantedTTL} s left${names}`;
+            if (TTL < 0n) return `lease ${formatLeaseId(ID)} has ended`;
+            const names = keys ? `; keys: ${found.map(formatBytes).join(", ") || "none"}` : "";
+            return `lease ${formatLeaseId(ID)} has ${TTL} of ${grantedTTL} s left${names}`;
           },
           ({ header, TTL, grantedTTL, keys: found }) => ({
             ...headerJson(header),
             ttl: Number(TTL),
             grantedTtl: Number(grantedTTL),
-            ...(keys && { keys: found.map((key) => jsonOf("key", key)) }),
+            ...(keys && { keys: found.map((key) => jsonField("key", key)) }),
           }),
         ),
       ),
@@ -127,13 +131,13 @@ function addLeaseCommands(lease: Command, run: Run): void {
     .command("list")
     .description("List all active leases")
     .action(() =>
-      run(({ askNodes }) =>
+      run(({ callCluster: askNodes }) =>
         askNodes(
           (client) => client.call(leaseLeases, {}, "read"),
-          ({ leases }) => leases.map(({ ID }) => nameOf(ID)).join("\n") || "no leases",
+          ({ leases }) => leases.map(({ ID }) => formatLeaseId(ID)).join("\n") || "no leases",
           ({ header, leases }) => ({
             ...headerJson(header),
-            ids: leases.map(({ ID }) => nameOf(ID)),
+            ids: leases.map(({ ID }) => formatLeaseId(ID)),
           }),
         ),
       ),
@@ -149,7 +153,7 @@ function addLeaseCommands(lease: Command, run: Run): void {
 }
 
 /** Formats a lease id in hexadecimal, as etcdctl does. */
-function nameOf(lease: bigint): string {
+function formatLeaseId(lease: bigint): string {
   return lease.toString(16);
 }
 
@@ -167,16 +171,16 @@ async function watchKeys(
 ): Promise<ExitCode> {
   const { signal } = io;
   return withNodes(async (client) => {
-    const asked = { ...range, previous: prevKv, fromRevision: BigInt(rev), signal };
+    const watchOptions = { ...range, previous: prevKv, fromRevision: BigInt(rev), signal };
     try {
-      for await (const change of watch(client, asked)) {
+      for await (const change of watch(client, watchOptions)) {
         if (output === "json") json(changeJson(change));
         else line(changeText(change));
       }
     } catch (error) {
-      io.complain((error as Error).message);
+      io.printError((error as Error).message);
       if (error instanceof CompactedError)
-        io.complain(`Restart the watch with --rev ${error.revision}.`);
+        io.printError(`Restart the watch with --rev ${error.revision}.`);
       return EXIT.failed;
     }
     return EXIT.ok;
@@ -184,15 +188,15 @@ async function watchKeys(
 }
 
 function changeText({ key, kv, previous }: Change): string {
-  const before = previous === null ? "" : ` (was ${showBytes(previous.value)})`;
-  return `${kv === null ? `DELETE ${showBytes(key)}` : `PUT ${keyValueText(kv)}`}${before}`;
+  const before = previous === null ? "" : ` (was ${formatBytes(previous.value)})`;
+  return `${kv === null ? `DELETE ${formatBytes(key)}` : `PUT ${keyValueText(kv)}`}${before}`;
 }
 
 function changeJson({ revision, key, kv, previous }: Change): object {
   return {
     type: kv === null ? "delete" : "put",
     revision: Number(revision),
-    ...(kv === null ? jsonOf("key", key) : keyValueJson(kv)),
+    ...(kv === null ? jsonField("key", key) : keyValueJson(kv)),
     ...(previous !== null && { prevKv: keyValueJson(previous) }),
   };
 }
@@ -209,15 +213,19 @@ async function keepAlive(
       if (signal.aborted) return EXIT.ok;
       if (renewed.outcome !== "ok") return failure(renewed);
       const { TTL } = renewed.value;
-      line(TTL === 0n ? `lease ${nameOf(ID)} has ended` : `lease ${nameOf(ID)} lives for ${TTL} s`);
+      line(
+        TTL === 0n
+          ? `lease ${formatLeaseId(ID)} has ended`
+          : `lease ${formatLeaseId(ID)} lives for ${TTL} s`,
+      );
       if (TTL === 0n) return EXIT.failed;
       if (once) return EXIT.ok;
-      await pause(Number(TTL) * 333, signal);
+      await sleep(Number(TTL) * 333, signal);
     }
   });
 }
 
-async function lockFor(
+async function holdLock(
   { io, line, failure, withNodes }: Context,
   name: string,
   [program, ...args]: readonly string[],
@@ -225,7 +233,11 @@ async function lockFor(
 ): Promise<number> {
   const { signal } = io;
   return withNodes(async (client) => {
-    const locked = await lock(client, bytesOf(name), { ttlSeconds, timeoutMs: WAIT_MS, signal });
+    const locked = await lock(client, bytesOf(name), {
+      ttlSeconds,
+      timeoutMs: WAIT_FOREVER_MS,
+      signal,
+    });
     if (locked.outcome !== "ok") return signal.aborted ? EXIT.failed : failure(locked);
     const { fence, lost, release } = locked.value;
     const stop = AbortSignal.any([signal, lost]);
@@ -234,21 +246,21 @@ async function lockFor(
       line(`locked ${name} (fence ${fence}); Ctrl-C releases it`);
       await aborted(stop);
     } else {
-      exitCode = await runs(program, args, String(fence), stop).catch((error: Error) => {
-        io.complain(`cannot run the command: ${error.message}`);
+      exitCode = await runChild(program, args, String(fence), stop).catch((error: Error) => {
+        io.printError(`cannot run the command: ${error.message}`);
         return EXIT.failed;
       });
     }
     const wasLost = lost.aborted;
     if (wasLost)
-      io.complain("The lock may have been lost, because its lease could not be renewed.");
+      io.printError("The lock may have been lost, because its lease could not be renewed.");
     await release({ signal: new AbortController().signal });
     return wasLost ? EXIT.failed : exitCode;
   });
 }
 
 /** Runs a command and returns its exit code. The command is terminated when `stop` is aborted. */
-function runs(
+function runChild(
   program: string,
   args: readonly string[],
   fence: string,
@@ -275,11 +287,11 @@ async function elect(
   return withNodes(async (client) => {
     if (proposal === undefined) {
       return observe(client, bytesOf(name), line, signal).catch((error: Error) => {
-        io.complain(error.message);
+        io.printError(error.message);
         return EXIT.failed;
       });
     }
-    const options = { ttlSeconds, timeoutMs: WAIT_MS, signal };
+    const options = { ttlSeconds, timeoutMs: WAIT_FOREVER_MS, signal };
     const elected = await campaign(client, bytesOf(name), bytesOf(proposal), options);
     if (elected.outcome !== "ok") return signal.aborted ? EXIT.failed : failure(elected);
     const { lost, release, fence } = elected.value;
@@ -287,7 +299,7 @@ async function elect(
     await aborted(AbortSignal.any([signal, lost]));
     const wasLost = lost.aborted;
     if (wasLost)
-      io.complain("Leadership may have been lost, because the lease could not be renewed.");
+      io.printError("Leadership may have been lost, because the lease could not be renewed.");
     await release({ signal: new AbortController().signal });
     return wasLost ? EXIT.failed : EXIT.ok;
   });
@@ -306,7 +318,7 @@ async function observe(
   let printed = "";
   const printLeader = async (): Promise<void> => {
     const found = await client.call(Election.method.leader, { name }, "read");
-    const now = found.outcome === "ok" ? showBytes(found.value.kv!.value) : "";
+    const now = found.outcome === "ok" ? formatBytes(found.value.kv!.value) : "";
     if (now !== printed && now !== "") line(now);
     printed = now;
   };
@@ -323,6 +335,6 @@ async function aborted(signal: AbortSignal): Promise<void> {
   if (!signal.aborted) await once(signal, "abort");
 }
 
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
+async function sleep(ms: number, signal: AbortSignal): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => undefined);
 }

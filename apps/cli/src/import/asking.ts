@@ -5,9 +5,9 @@
 import { explain, type Failure, type Outcome } from "@raftarium/client";
 import { setTimeout } from "node:timers/promises";
 
-const AGAIN_MS = 500;
+const RETRY_DELAY_MS = 500;
 /** The status codes to retry. A node that is restarting or has no leader may return any of them. */
-const PASSING = new Set([
+const RETRYABLE_CODES = new Set([
   "unavailable",
   "deadline exceeded",
   "canceled",
@@ -20,8 +20,8 @@ const PASSING = new Set([
 export class ImportError extends Error {
   readonly code: string;
 
-  constructor(side: string, failure: Failure) {
-    super(`${side}: ${explain(failure)}`);
+  constructor(storeName: string, failure: Failure) {
+    super(`${storeName}: ${explain(failure)}`);
     this.code = failure.code;
   }
 }
@@ -32,19 +32,19 @@ export class ImportError extends Error {
  * @param storeName the name of the cluster, for messages
  * @throws ImportError if the failure is not retryable
  */
-export async function insist<Value>(
-  side: string,
-  ask: () => Promise<Outcome<Value>>,
-  say: (text: string) => void,
+export async function retryForever<Value>(
+  storeName: string,
+  send: () => Promise<Outcome<Value>>,
+  log: (text: string) => void,
 ): Promise<Value> {
-  for (let hasSaid = false; ; hasSaid = true) {
-    const asked = await ask();
-    if (asked.outcome === "ok") {
-      if (hasSaid) say(`${side} is available again`);
-      return asked.value;
+  for (let hasLogged = false; ; hasLogged = true) {
+    const result = await send();
+    if (result.outcome === "ok") {
+      if (hasLogged) log(`${storeName} is available again`);
+      return result.value;
     }
-    if (!PASSING.has(asked.code)) throw new ImportError(side, asked);
-    if (!hasSaid) say(`waiting for ${side}: ${explain(asked)}`);
-    await setTimeout(AGAIN_MS);
+    if (!RETRYABLE_CODES.has(result.code)) throw new ImportError(storeName, result);
+    if (!hasLogged) log(`waiting for ${storeName}: ${explain(result)}`);
+    await setTimeout(RETRY_DELAY_MS);
   }
 }

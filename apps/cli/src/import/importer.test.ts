@@ -5,7 +5,7 @@ import { KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { once } from "node:events";
 import { expect, test, vi } from "vitest";
 import { Importer } from "./importer.ts";
-import { Side } from "./side.ts";
+import { RemoteStore } from "./side.ts";
 
 const LEASE = 7n;
 
@@ -24,7 +24,7 @@ class FakeStore {
     for (const [key, lease] of this.keys) if (lease === LEASE) this.keys.delete(key);
   }
 
-  side(): Side {
+  connect(): RemoteStore {
     const transport = createRouterTransport(({ service }) => {
       service(KV, {
         range: async ({ key, rangeEnd, limit, countOnly }) => {
@@ -70,7 +70,7 @@ class FakeStore {
         },
       });
     });
-    return new Side(
+    return new RemoteStore(
       "fake",
       createRaftClient({ endpoints: [{ name: "fake", transport }] }),
       () => {},
@@ -85,8 +85,8 @@ function setUp() {
   for (let key = 1; key <= 150; key += 1) source.keys.set(key, LEASE);
   const onResync = vi.fn();
   const listener = { onCompareStart() {}, onCompareProgress() {}, onCaughtUp() {}, onResync };
-  const run = (ending = AbortSignal.abort()) =>
-    new Importer(source.side(), target.side(), listener).run(ending);
+  const run = (stop = AbortSignal.abort()) =>
+    new Importer(source.connect(), target.connect(), listener).run(stop);
   return { source, target, onResync, run };
 }
 
@@ -114,12 +114,12 @@ test("a lease that expires at the target is granted again, and its keys are copi
 
 test("a lease is not revoked because a lagging member of the source does not list it", async () => {
   const { source, target, onResync, run } = setUp();
-  const ending = new AbortController();
+  const stop = new AbortController();
   source.listLeases = () => {
-    if (target.keys.size > 0) ending.abort();
+    if (target.keys.size > 0) stop.abort();
     return [];
   };
-  await run(ending.signal);
+  await run(stop.signal);
   expect(target.keys).toEqual(source.keys);
   expect(onResync).not.toHaveBeenCalled();
 });

@@ -7,8 +7,8 @@ import { CompactedError, watch, type Change } from "@raftarium/client";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { setTimeout } from "node:timers/promises";
 import { ImportError } from "./asking.ts";
-import { LeaseCopies } from "./leases.ts";
-import { ALL, type Operation, type Page, type Side } from "./side.ts";
+import { LeaseMirror } from "./leases.ts";
+import { ALL_KEYS, type Operation, type Page, type RemoteStore } from "./side.ts";
 
 /** The maximum number of operations per transaction. etcd's default limit is 128. */
 const OPERATIONS_MAX = 100;
@@ -16,22 +16,22 @@ const WRITE_BYTES_MAX = 1024 * 1024;
 /** The number of concurrent transactions at the target. */
 const WRITERS = 8;
 /** Backpressure: the watch is not read while more than this many changes are buffered. */
-const WAITING_MAX = 10_000;
-const POLL_MS = 50;
+const BUFFERED_CHANGES_MAX = 10_000;
+const POLL_INTERVAL_MS = 50;
 const LEASE_EXPIRED = "a lease expired at the target, which deleted its keys there";
 
 export interface ImportListener {
   /** Called when a comparison of all `count` keys begins at `revision`. */
-  comparing(count: number, revision: bigint): void;
+  onCompareStart(count: number, revision: bigint): void;
   /** Called with the number of keys that have been compared and copied so far. */
-  compared(count: number): void;
+  onCompareProgress(count: number): void;
   /** Called when the target has caught up with the source's `revision`. */
-  follows(revision: bigint): void;
+  onCaughtUp(revision: bigint): void;
   /** Called when the import has to start over with a full comparison. */
-  again(reason: string): void;
+  onResync(reason: string): void;
 }
 
-export interface Imported {
+export interface ImportResult {
   readonly keyCount: number;
   readonly leaseCount: number;
   readonly revision: bigint;
@@ -40,67 +40,67 @@ export interface Imported {
 }
 
 export class Importer {
-  readonly #source: Side;
-  readonly #target: Side;
+  readonly #source: RemoteStore;
+  readonly #target: RemoteStore;
   readonly #listener: ImportListener;
-  readonly #leases: LeaseCopies;
+  readonly #leases: LeaseMirror;
 
-  constructor(source: Side, target: Side, listener: ImportListener) {
+  constructor(source: RemoteStore, target: RemoteStore, listener: ImportListener) {
     this.#source = source;
     this.#target = target;
     this.#listener = listener;
-    this.#leases = new LeaseCopies(source, target);
+    this.#leases = new LeaseMirror(source, target);
   }
 
   /**
    * Replicates until `stopSignal` is aborted and the target has all changes that the source had at
    * that time.
    */
-  async run(ending: AbortSignal): Promise<Imported> {
+  async run(stopSignal: AbortSignal): Promise<ImportResult> {
     const stopRenewing = this.#leases.keepAlive();
     try {
-      return await this.#synchronize(ending);
+      return await this.#synchronize(stopSignal);
     } finally {
       await stopRenewing();
     }
   }
 
-  async #synchronize(ending: AbortSignal): Promise<Imported> {
+  async #synchronize(stopSignal: AbortSignal): Promise<ImportResult> {
     for (;;) {
       try {
         this.#leases.hasExpired = false;
         const revision = await this.#compare();
-        const imported = await this.#follow(revision, ending);
-        if (imported !== null) return imported;
-        this.#listener.again(LEASE_EXPIRED);
+        const result = await this.#replicate(revision, stopSignal);
+        if (result !== null) return result;
+        this.#listener.onResync(LEASE_EXPIRED);
       } catch (error) {
         if (error instanceof ImportError && error.code === "not found") {
           // A put named a lease that has expired at the target. Renewing all of them finds it.
           await this.#leases.renewAll();
           if (!this.#leases.hasExpired) throw error;
-          this.#listener.again(LEASE_EXPIRED);
+          this.#listener.onResync(LEASE_EXPIRED);
           continue;
         }
         const isCompacted =
           error instanceof CompactedError ||
           (error instanceof ImportError && error.code === "out of range");
         if (!isCompacted) throw error;
-        this.#listener.again("the source has compacted changes that were not yet copied");
+        this.#listener.onResync("the source has compacted changes that were not yet copied");
       }
     }
   }
 
   async #compare(): Promise<bigint> {
     const { count, revision } = await this.#source.size();
-    this.#listener.comparing(count, revision);
-    await this.#leases.follow();
+    this.#listener.onCompareStart(count, revision);
+    await this.#leases.sync();
     let done = 0;
-    let from = ALL.key;
+    let from = ALL_KEYS.key;
     for await (const page of this.#source.pages(revision)) {
       await this.#write(await this.#differences(page, from));
-      await this.#leases.follow();
+      await this.#leases.sync();
       done += page.kvs.length;
-      this.#listener.compared(done);
+      this.#listener.onCompareProgress(done);
       if (page.next !== null) from = page.next;
     }
     return revision;
@@ -108,19 +108,19 @@ export class Importer {
 
   /** Returns the operations that make the target match the source in the key range of one page. */
   async #differences({ kvs, next }: Page, from: Uint8Array): Promise<Operation[]> {
-    const there = new Map<string, KeyValue>();
-    for await (const page of this.#target.pages(0n, next ?? ALL.rangeEnd, from)) {
-      for (const kv of page.kvs) there.set(nameOf(kv.key), kv);
+    const targetKvs = new Map<string, KeyValue>();
+    for await (const page of this.#target.pages(0n, next ?? ALL_KEYS.rangeEnd, from)) {
+      for (const kv of page.kvs) targetKvs.set(mapKeyOf(kv.key), kv);
     }
     const operations: Operation[] = [];
     for (const kv of kvs) {
-      const name = nameOf(kv.key);
-      const found = there.get(name);
-      there.delete(name);
+      const name = mapKeyOf(kv.key);
+      const found = targetKvs.get(name);
+      targetKvs.delete(name);
       const isSame = found?.lease === kv.lease && Buffer.compare(found.value, kv.value) === 0;
       if (!isSame) operations.push(await this.#putOf(kv));
     }
-    for (const { key } of there.values()) operations.push(deletionOf(key));
+    for (const { key } of targetKvs.values()) operations.push(deletionOf(key));
     return operations;
   }
 
@@ -128,40 +128,40 @@ export class Importer {
    * Applies the source's changes after revision `from`. Returns null if a full comparison is
    * needed.
    */
-  async #follow(from: bigint, ending: AbortSignal): Promise<Imported | null> {
-    const news = new News(this.#source, from + 1n);
+  async #replicate(from: bigint, stopSignal: AbortSignal): Promise<ImportResult | null> {
+    const buffer = new ChangeBuffer(this.#source, from + 1n);
     let revision = from;
-    let goal: bigint | null = null;
+    let finalRevision: bigint | null = null;
     try {
       if (this.#leases.hasExpired) return null;
-      this.#listener.follows(revision);
+      this.#listener.onCaughtUp(revision);
       for (;;) {
-        const changes = news.take();
+        const changes = buffer.take();
         if (changes.length > 0) {
           await this.#write(await this.#operationsOf(changes));
           revision = changes.at(-1)!.revision;
-          this.#listener.follows(revision);
+          this.#listener.onCaughtUp(revision);
         }
-        await this.#leases.follow();
+        await this.#leases.sync();
         if (this.#leases.hasExpired) return null;
-        if (ending.aborted) goal ??= (await this.#source.size()).revision;
-        if (goal !== null && revision >= goal) break;
-        if (changes.length === 0) await setTimeout(POLL_MS);
+        if (stopSignal.aborted) finalRevision ??= (await this.#source.size()).revision;
+        if (finalRevision !== null && revision >= finalRevision) break;
+        if (changes.length === 0) await setTimeout(POLL_INTERVAL_MS);
       }
     } finally {
-      news.close();
+      buffer.close();
     }
-    const [theirs, ours] = [await this.#source.size(), await this.#target.size()];
+    const [sourceSize, targetSize] = [await this.#source.size(), await this.#target.size()];
     await this.#leases.renewAll();
     if (this.#leases.hasExpired) return null;
-    const goesOn = theirs.revision !== revision;
-    if (!goesOn && theirs.count !== ours.count) return null;
-    return { keyCount: ours.count, leaseCount: this.#leases.size, revision, goesOn };
+    const goesOn = sourceSize.revision !== revision;
+    if (!goesOn && sourceSize.count !== targetSize.count) return null;
+    return { keyCount: targetSize.count, leaseCount: this.#leases.size, revision, goesOn };
   }
 
   /** Converts changes to operations, keeping only the last change of each key. */
   async #operationsOf(changes: readonly Change[]): Promise<Operation[]> {
-    const last = new Map(changes.map((change) => [nameOf(change.key), change]));
+    const last = new Map(changes.map((change) => [mapKeyOf(change.key), change]));
     const operations: Operation[] = [];
     for (const { key, kv } of last.values()) {
       operations.push(kv === null ? deletionOf(key) : await this.#putOf(kv));
@@ -170,9 +170,9 @@ export class Importer {
   }
 
   async #putOf({ key, value, lease }: KeyValue): Promise<Operation> {
-    const isThere = lease !== 0n && (await this.#leases.copy(lease));
+    const hasLease = lease !== 0n && (await this.#leases.copy(lease));
     return {
-      request: { case: "requestPut", value: { key, value, lease: isThere ? lease : 0n } },
+      request: { case: "requestPut", value: { key, value, lease: hasLease ? lease : 0n } },
     };
   }
 
@@ -212,12 +212,12 @@ function batchesOf(operations: readonly Operation[]): Operation[][] {
 }
 
 /** Watches the source and buffers its changes. */
-class News {
-  #waiting: Change[] = [];
+class ChangeBuffer {
+  #buffered: Change[] = [];
   #failure: unknown = null;
-  readonly #ending = new AbortController();
+  readonly #abortController = new AbortController();
 
-  constructor(source: Side, fromRevision: bigint) {
+  constructor(source: RemoteStore, fromRevision: bigint) {
     this.#read(source, fromRevision).catch((error: unknown) => {
       this.#failure = error;
     });
@@ -228,31 +228,31 @@ class News {
    * is buffered. Throws the watch's error once the buffer is empty.
    */
   take(): readonly Change[] {
-    const waiting = this.#waiting;
+    const buffered = this.#buffered;
     let end = 0;
-    for (let at = 1; at <= waiting.length && (end === 0 || at <= OPERATIONS_MAX); at += 1) {
-      if (waiting[at]?.revision !== waiting[at - 1]!.revision) end = at;
+    for (let at = 1; at <= buffered.length && (end === 0 || at <= OPERATIONS_MAX); at += 1) {
+      if (buffered[at]?.revision !== buffered[at - 1]!.revision) end = at;
     }
     if (end === 0 && this.#failure !== null) throw this.#failure;
-    this.#waiting = waiting.slice(end);
-    return waiting.slice(0, end);
+    this.#buffered = buffered.slice(end);
+    return buffered.slice(0, end);
   }
 
   close(): void {
-    this.#ending.abort();
+    this.#abortController.abort();
   }
 
-  async #room(): Promise<void> {
-    while (this.#waiting.length > WAITING_MAX && !this.#ending.signal.aborted) {
-      await setTimeout(POLL_MS);
+  async #waitForCapacity(): Promise<void> {
+    while (this.#buffered.length > BUFFERED_CHANGES_MAX && !this.#abortController.signal.aborted) {
+      await setTimeout(POLL_INTERVAL_MS);
     }
   }
 
-  async #read({ client }: Side, fromRevision: bigint): Promise<void> {
-    const { signal } = this.#ending;
-    for await (const change of watch(client, { ...ALL, fromRevision, signal })) {
-      if (change.revision !== this.#waiting.at(-1)?.revision) await this.#room();
-      this.#waiting.push(change);
+  async #read({ client }: RemoteStore, fromRevision: bigint): Promise<void> {
+    const { signal } = this.#abortController;
+    for await (const change of watch(client, { ...ALL_KEYS, fromRevision, signal })) {
+      if (change.revision !== this.#buffered.at(-1)?.revision) await this.#waitForCapacity();
+      this.#buffered.push(change);
     }
   }
 }
@@ -267,6 +267,6 @@ function sizeOf({ request }: Operation): number {
   return (key?.length ?? 0) + (value?.length ?? 0);
 }
 
-function nameOf(key: Uint8Array): string {
+function mapKeyOf(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
 }

@@ -3,30 +3,30 @@
  * them after the cutover.
  */
 import { setTimeout } from "node:timers/promises";
-import type { Side } from "./side.ts";
+import type { RemoteStore } from "./side.ts";
 
-interface Copied {
+interface CopiedLease {
   readonly ttlMs: number;
   renewedMs: number;
 }
 
 /** How often the source's leases are listed. */
-const LOOK_MS = 1000;
+const SYNC_INTERVAL_MS = 1000;
 /** The delay between rounds of renewals. It is well below the shortest TTL. */
-const RENEW_MS = 250;
+const RENEW_INTERVAL_MS = 250;
 
-export class LeaseCopies {
+export class LeaseMirror {
   /**
    * True if a lease has expired at the target but not at the source, which deleted its keys at the
    * target. The importer resets this flag when it begins a comparison.
    */
   hasExpired = false;
-  readonly #source: Side;
-  readonly #target: Side;
-  readonly #copied = new Map<bigint, Copied>();
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  readonly #source: RemoteStore;
+  readonly #target: RemoteStore;
+  readonly #copied = new Map<bigint, CopiedLease>();
+  #lastSyncMs = Number.NEGATIVE_INFINITY;
 
-  constructor(source: Side, target: Side) {
+  constructor(source: RemoteStore, target: RemoteStore) {
     this.#source = source;
     this.#target = target;
   }
@@ -52,14 +52,14 @@ export class LeaseCopies {
    * Grants the leases that the source has and revokes the others, at most once every
    * `SYNC_INTERVAL_MS`.
    */
-  async follow(): Promise<void> {
-    if (performance.now() - this.#lookedMs < LOOK_MS) return;
-    this.#lookedMs = performance.now();
-    const there = new Set(await this.#source.leases());
-    for (const id of there) await this.copy(id);
+  async sync(): Promise<void> {
+    if (performance.now() - this.#lastSyncMs < SYNC_INTERVAL_MS) return;
+    this.#lastSyncMs = performance.now();
+    const sourceIds = new Set(await this.#source.leases());
+    for (const id of sourceIds) await this.copy(id);
     for (const id of this.#copied.keys()) {
       // The list may come from a member that lags after a restart. The TTL comes from the leader.
-      if (there.has(id) || (await this.#source.ttlOf(id)) !== null) continue;
+      if (sourceIds.has(id) || (await this.#source.ttlOf(id)) !== null) continue;
       this.#copied.delete(id);
       await this.#target.revoke(id);
     }
@@ -78,7 +78,7 @@ export class LeaseCopies {
           ([, { ttlMs, renewedMs }]) => nowMs - renewedMs > ttlMs / 4,
         );
         await this.#renew(new Map(due));
-        await setTimeout(RENEW_MS);
+        await setTimeout(RENEW_INTERVAL_MS);
       }
     })();
     return () => {
@@ -96,12 +96,12 @@ export class LeaseCopies {
       // This call waits until the target is available, and throws on a permanent error such as a
       // failed login.
       await this.#target.size();
-      await setTimeout(RENEW_MS);
+      await setTimeout(RENEW_INTERVAL_MS);
     }
   }
 
   /** Removes each lease for which the target responds from `pending`. */
-  async #renew(pending: Map<bigint, Copied>): Promise<void> {
+  async #renew(pending: Map<bigint, CopiedLease>): Promise<void> {
     const nowMs = performance.now();
     for (const [id, ttl] of await this.#target.renew([...pending.keys()])) {
       const copied = pending.get(id);

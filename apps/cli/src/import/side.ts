@@ -7,19 +7,19 @@ import type { RaftClient } from "@raftarium/client";
 import { KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
 import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { insist } from "./asking.ts";
+import { retryForever } from "./asking.ts";
 
 export type Operation = MessageInitShape<typeof RequestOpSchema>;
 
 /** A zero byte as both the key and the range end selects all keys. */
 const ZERO: Uint8Array = new Uint8Array(1);
-export const ALL = { key: ZERO, rangeEnd: ZERO };
+export const ALL_KEYS = { key: ZERO, rangeEnd: ZERO };
 /**
  * The target size of a page. The key limit of each request adapts to the size of the previous page.
  */
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_KEYS_MAX = 5000;
-const RENEW_MS_MAX = 5000;
+const RENEW_TIMEOUT_MS = 5000;
 
 export interface Page {
   readonly kvs: readonly KeyValue[];
@@ -27,24 +27,24 @@ export interface Page {
   readonly next: Uint8Array | null;
 }
 
-export class Side {
+export class RemoteStore {
   readonly name: string;
   readonly client: RaftClient;
   /** True once the import may have changed a key or a lease in this cluster. */
   wasWritten = false;
-  readonly #say: (text: string) => void;
+  readonly #log: (text: string) => void;
   /** Selects the endpoint for lease renewals. It is incremented after a failure. */
-  #turn = 0;
+  #endpointIndex = 0;
 
-  constructor(name: string, client: RaftClient, say: (text: string) => void) {
+  constructor(name: string, client: RaftClient, log: (text: string) => void) {
     this.name = name;
     this.client = client;
-    this.#say = say;
+    this.#log = log;
   }
 
   /** Returns the number of keys and the current revision. */
   async size(): Promise<{ readonly count: number; readonly revision: bigint }> {
-    const { count, header } = await this.#range({ ...ALL, countOnly: true });
+    const { count, header } = await this.#range({ ...ALL_KEYS, countOnly: true });
     return { count: Number(count), revision: header?.revision ?? 0n };
   }
 
@@ -59,7 +59,7 @@ export class Side {
         limit: BigInt(limit),
       });
       const last = kvs.at(-1)?.key;
-      key = more && last !== undefined ? after(last) : null;
+      key = more && last !== undefined ? nextKey(last) : null;
       yield { kvs, next: key };
       const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1);
       const fitting = Math.floor((PAGE_BYTES * kvs.length) / bytes);
@@ -74,20 +74,20 @@ export class Side {
   async write(success: readonly Operation[]): Promise<void> {
     this.wasWritten = true;
     const txn = { success: [...success] };
-    await this.#insist(() => this.client.call(KV.method.txn, txn, "repeatable"));
+    await this.#retry(() => this.client.call(KV.method.txn, txn, "repeatable"));
   }
 
   /** Returns the granted TTL of a lease in seconds, or null if the lease has expired. */
   async ttlOf(ID: bigint): Promise<bigint | null> {
     const { leaseTimeToLive } = Lease.method;
-    const { TTL, grantedTTL } = await this.#insist(() =>
+    const { TTL, grantedTTL } = await this.#retry(() =>
       this.client.call(leaseTimeToLive, { ID }, "read"),
     );
     return TTL < 0n ? null : grantedTTL;
   }
 
   async leases(): Promise<bigint[]> {
-    const { leases } = await this.#insist(() =>
+    const { leases } = await this.#retry(() =>
       this.client.call(Lease.method.leaseLeases, {}, "read"),
     );
     return leases.map(({ ID }) => ID);
@@ -100,10 +100,10 @@ export class Side {
   async grant(ID: bigint, TTL: bigint): Promise<void> {
     this.wasWritten = true;
     const { leaseGrant } = Lease.method;
-    await this.#insist<unknown>(async () => {
+    await this.#retry<unknown>(async () => {
       const granted = await this.client.call(leaseGrant, { ID, TTL }, "repeatable");
-      const isThere = granted.outcome !== "ok" && granted.code === "failed precondition";
-      return isThere ? { ...granted, outcome: "ok", value: null } : granted;
+      const alreadyExists = granted.outcome !== "ok" && granted.code === "failed precondition";
+      return alreadyExists ? { ...granted, outcome: "ok", value: null } : granted;
     });
   }
 
@@ -119,30 +119,30 @@ export class Side {
     const renewed = new Map<bigint, bigint>();
     if (ids.length === 0) return renewed;
     const { leaseKeepAlive } = Lease.method;
-    const signal = AbortSignal.timeout(RENEW_MS_MAX);
+    const signal = AbortSignal.timeout(RENEW_TIMEOUT_MS);
     try {
-      const stream = this.client.streams(this.#turn);
-      const answers = await stream(leaseKeepAlive, signal, async function* () {
+      const stream = this.client.streams(this.#endpointIndex);
+      const responses = await stream(leaseKeepAlive, signal, async function* () {
         for (const ID of ids) yield { ID };
       });
-      for await (const { ID, TTL } of answers) renewed.set(ID, TTL);
+      for await (const { ID, TTL } of responses) renewed.set(ID, TTL);
     } catch {
-      this.#turn += 1;
+      this.#endpointIndex += 1;
     }
     return renewed;
   }
 
   #range(request: MessageInitShape<typeof KV.method.range.input>): Promise<RangeResponse> {
-    return this.#insist(() => this.client.range(request));
+    return this.#retry(() => this.client.range(request));
   }
 
-  #insist<Value>(ask: Parameters<typeof insist<Value>>[1]): Promise<Value> {
-    return insist(this.name, ask, this.#say);
+  #retry<Value>(send: Parameters<typeof retryForever<Value>>[1]): Promise<Value> {
+    return retryForever(this.name, send, this.#log);
   }
 }
 
 /** Returns the smallest key that is greater than `key`. */
-export function after(key: Uint8Array): Uint8Array {
+export function nextKey(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);
   return next;

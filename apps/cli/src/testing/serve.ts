@@ -7,16 +7,16 @@ import { StatusError, addService, type ServiceImplementation } from "@raftarium/
 import { Metadata } from "@grpc/grpc-js";
 import { bind } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
-import { run, type Run, type World } from "./run.ts";
+import { run, type RunResult, type TestEnvironment } from "./run.ts";
 
 export type Kv = ServiceImplementation<typeof KV>;
 
-function refuse(_call: unknown, done: (error: Error) => void): void {
+function rejectUnimplemented(_call: unknown, done: (error: Error) => void): void {
   done(new StatusError(Status.UNIMPLEMENTED, "not in this test"));
 }
 
-export function refusing<S extends DescService>({ methods }: S): ServiceImplementation<S> {
-  const all = methods.map(({ localName }) => [localName, refuse]);
+export function unimplemented<S extends DescService>({ methods }: S): ServiceImplementation<S> {
+  const all = methods.map(({ localName }) => [localName, rejectUnimplemented]);
   return Object.fromEntries(all) as ServiceImplementation<S>;
 }
 
@@ -25,15 +25,15 @@ export function refusing<S extends DescService>({ methods }: S): ServiceImplemen
  * UNIMPLEMENTED.
  */
 export interface Client {
-  (argv: readonly string[], world?: World): Promise<Run>;
+  (argv: readonly string[], environment?: TestEnvironment): Promise<RunResult>;
   readonly endpoint: string;
 }
 
 export async function clientOf(methods: Partial<Kv> = {}): Promise<Client> {
   const server = new Server();
-  addService(server, KV, { ...refusing(KV), ...methods });
+  addService(server, KV, { ...unimplemented(KV), ...methods });
   addService(server, Cluster, {
-    ...refusing(Cluster),
+    ...unimplemented(Cluster),
     memberList: (_call, done) =>
       done(null, { members: [{ ID: 1n, name: "node-1", peerURLs: ["http://h:1"] }] }),
     memberAdd: (call, done) => {
@@ -44,14 +44,14 @@ export async function clientOf(methods: Partial<Kv> = {}): Promise<Client> {
     },
   });
   addService(server, MembershipService, {
-    ...refusing(MembershipService),
+    ...unimplemented(MembershipService),
     setVoters: (call, done) =>
       call.request.nodeIds.join() === "1,2"
         ? done(null, {})
-        : done(refused(Status.NOT_FOUND, "etcdserver: member not found", "failed")),
+        : done(statusError(Status.NOT_FOUND, "etcdserver: member not found", "failed")),
   });
   addService(server, Maintenance, {
-    ...refusing(Maintenance),
+    ...unimplemented(Maintenance),
     status: (_call, done) =>
       done(null, {
         header: { memberId: 1n, revision: 9n },
@@ -63,16 +63,18 @@ export async function clientOf(methods: Partial<Kv> = {}): Promise<Client> {
     moveLeader: (call, done) =>
       call.request.targetID === 2n
         ? done(null, {})
-        : done(refused(Status.FAILED_PRECONDITION, "etcdserver: bad leader transferee", "failed")),
+        : done(
+            statusError(Status.FAILED_PRECONDITION, "etcdserver: bad leader transferee", "failed"),
+          ),
   });
   onTestFinished(() => server.forceShutdown());
   const endpoint = await bind(server);
-  const client = (argv: readonly string[], world?: World) =>
-    run(["--endpoints", endpoint, ...argv], world);
+  const client = (argv: readonly string[], environment?: TestEnvironment) =>
+    run(["--endpoints", endpoint, ...argv], environment);
   return Object.assign(client, { endpoint });
 }
 
-export function refused(code: Status, text: string, outcome: string): StatusError {
+export function statusError(code: Status, text: string, outcome: string): StatusError {
   const metadata = new Metadata();
   metadata.set("raftarium-outcome", outcome);
   return new StatusError(code, text, metadata);

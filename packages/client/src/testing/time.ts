@@ -8,7 +8,7 @@ import type { Endpoint } from "../calls.ts";
  * several attempts fit before a deadline even on a slow host. Returns a function that reads the
  * clock without advancing it.
  */
-export function moveClockByReading(): () => number {
+export function useSteppingClock(): () => number {
   let nowMs = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 1));
   onTestFinished(() => clock.mockRestore());
@@ -16,7 +16,7 @@ export function moveClockByReading(): () => number {
 }
 
 /** Wraps an endpoint so that it ignores the timeout of each attempt. */
-export function awaited({ name, transport }: Endpoint): Endpoint {
+export function withoutTimeout({ name, transport }: Endpoint): Endpoint {
   const unary: Transport["unary"] = (method, signal, _timeoutMs, headers, request) =>
     transport.unary(method, signal, undefined, headers, request);
   return { name, transport: { ...transport, unary } };
