@@ -15,7 +15,7 @@ import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Io } from "./io.ts";
 
 import { escapedJson, type Timeout } from "./text.ts";
-import { createAuthenticator, type Authentication } from "./user.ts";
+import { createAuthenticator, type Authentication } from "./authentication.ts";
 
 export interface GlobalOptions {
   readonly endpoints: readonly string[];

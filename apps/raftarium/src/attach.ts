@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { staticPage } from "@raftarium/app-playground/web-ui/page";
 import { runAttached } from "@raftarium/app-playground/run";
-import { DATA_DIR } from "./places.ts";
+import { DATA_DIR } from "./directories.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 

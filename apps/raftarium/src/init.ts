@@ -8,7 +8,7 @@ import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { visible } from "@raftarium/bytes";
 import { isAddress } from "@raftarium/server/base/address";
-import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-words.ts";
+import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-templates.ts";
 import { COMMAND_NAME } from "./typed.ts";
 
 const HELP = `raftarium init [DIR]: generate configuration files for three local nodes, or for several hosts

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { visible } from "@raftarium/bytes";
 import { closestMatch } from "leven";
 import { COMMANDS, helpText } from "./commands.ts";
-import { CACHE_DIR } from "./places.ts";
+import { CACHE_DIR } from "./directories.ts";
 import { PROGRAMS } from "./programs.ts";
 import { isNewEnough, runOnNewer } from "./runtime.ts";
 

@@ -6,7 +6,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
-import { CACHE_DIR } from "./places.ts";
+import { CACHE_DIR } from "./directories.ts";
 
 /** The newest Node.js version that is published for all platforms in `PACKAGES`. */
 const VERSION = "24.18.1";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { readStderrTail } from "./last-words.ts";
+import { readStderrTail } from "./stderr-tail.ts";
 import { freePorts, requireFreePort } from "./ports.ts";
 import { createSupervisor, unknownNode, type ProcessView, type Supervisor } from "./supervisor.ts";
 

@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { saveRecording } from "../save-recording.ts";
 import type { RunCommand } from "../context.ts";
 import { parseChoice } from "../text.ts";
-import { unknownCommand } from "./mistakes.ts";
+import { unknownCommand } from "./help.ts";
 
 const ACTIONS = ["add", "get", "delete"] as const;
 

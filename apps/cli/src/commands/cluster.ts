@@ -5,7 +5,7 @@ import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
 import type { Member } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Command } from "commander";
-import { DEFAULT_ENDPOINTS } from "../connection.ts";
+import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { RunCommand, Context } from "../context.ts";
 import { parseIds, parseInteger, formatSize, table } from "../text.ts";

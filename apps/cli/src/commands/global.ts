@@ -1,7 +1,7 @@
 /** Defines the global options and resolves them against their environment variables. */
 import { credentialsOf, variableOf } from "@raftarium/client/credentials";
 import { InvalidArgumentError, Option, type Command } from "commander";
-import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from "../connection.ts";
+import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from "../endpoints.ts";
 import type { Io } from "../io.ts";
 import type { GlobalOptions } from "../context.ts";
 import { parseChoice, parseTimeout, type Timeout } from "../text.ts";

@@ -5,7 +5,7 @@ import { KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { once } from "node:events";
 import { expect, test, vi } from "vitest";
 import { Importer } from "./importer.ts";
-import { RemoteStore } from "./side.ts";
+import { RemoteStore } from "./remote-store.ts";
 
 const LEASE = 7n;
 

@@ -6,9 +6,9 @@
 import { CompactedError, watch, type Change } from "@raftarium/client";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { setTimeout } from "node:timers/promises";
-import { ImportError } from "./asking.ts";
+import { ImportError } from "./retry.ts";
 import { LeaseMirror } from "./leases.ts";
-import { ALL_KEYS, type Operation, type Page, type RemoteStore } from "./side.ts";
+import { ALL_KEYS, type Operation, type Page, type RemoteStore } from "./remote-store.ts";
 
 /** The maximum number of operations per transaction. etcd's default limit is 128. */
 const OPERATIONS_MAX = 100;

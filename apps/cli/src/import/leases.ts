@@ -3,7 +3,7 @@
  * them after the cutover.
  */
 import { setTimeout } from "node:timers/promises";
-import type { RemoteStore } from "./side.ts";
+import type { RemoteStore } from "./remote-store.ts";
 
 interface CopiedLease {
   readonly ttlMs: number;

@@ -4,8 +4,8 @@
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
-import { parseCompare, parseOperation } from "./txn-text.ts";
-import { TxnSyntaxError } from "./txn-words.ts";
+import { parseCompare, parseOperation } from "./parser.ts";
+import { TxnSyntaxError } from "./tokenizer.ts";
 
 export interface Transaction {
   readonly compare: MessageInitShape<typeof CompareSchema>[];

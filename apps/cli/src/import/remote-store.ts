@@ -7,7 +7,7 @@ import type { RaftClient } from "@raftarium/client";
 import { KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
 import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { retryForever } from "./asking.ts";
+import { retryForever } from "./retry.ts";
 
 export type Operation = MessageInitShape<typeof RequestOpSchema>;
 

@@ -4,7 +4,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { formatLogLine, readStderrTail } from "./last-words.ts";
+import { formatLogLine, readStderrTail } from "./stderr-tail.ts";
 
 test("formatLogLine returns the message of a JSON log line, and any other line unchanged", () => {
   expect(formatLogLine('{"level":30,"msg":"became leader"}')).toBe("became leader");

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { parseConfig } from "@raftarium/server/config/load";
 import { expect, test } from "vitest";
-import { localConfig, hostConfig, shellQuote } from "./init-words.ts";
+import { localConfig, hostConfig, shellQuote } from "./init-templates.ts";
 
 const NAMES = ["plain", "$HOME", "${HOME}", "a $(echo b) `echo c`", 'it\'s "here"', "a\\b", "~"];
 

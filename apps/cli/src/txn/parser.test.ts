@@ -1,7 +1,7 @@
 /** Tests the parser for the conditions and requests of `raft-client txn`. */
 import { describe, expect, test } from "vitest";
-import { readTransaction } from "./txn-input.ts";
-import { parseCompare, parseOperation } from "./txn-text.ts";
+import { readTransaction } from "./input.ts";
+import { parseCompare, parseOperation } from "./parser.ts";
 
 const bytes = (text: string, encoding: BufferEncoding = "utf8"): Uint8Array =>
   Uint8Array.from(Buffer.from(text, encoding));

@@ -3,7 +3,7 @@
  * Go's escape sequences, single quotes are literal, and a quote inside a token is an ordinary
  * character.
  */
-import { bytesOf } from "./text.ts";
+import { bytesOf } from "../text.ts";
 
 export class TxnSyntaxError extends Error {
   override readonly name = "TxnSyntaxError";
