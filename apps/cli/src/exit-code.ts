@@ -1,4 +1,5 @@
 /** The exit codes of `raft-client`. They are documented in the README. */
+
 export const EXIT = {
   ok: 0,
   /** The request failed and will never take effect. */

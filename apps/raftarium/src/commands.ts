@@ -1,4 +1,5 @@
 /** The list of `raftarium` commands and the top-level help text. */
+
 export const COMMANDS = [
   {
     name: "start",

@@ -9,7 +9,9 @@ import { parseArgs } from "node:util";
 import { visible } from "@raftarium/bytes";
 import { isAddress } from "@raftarium/server/base/address";
 import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-templates.ts";
-import { COMMAND_NAME } from "./typed.ts";
+
+/** The command name to print in instructions. Under npx, `raftarium` is not on the user's PATH. */
+const COMMAND_NAME = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
 
 const HELP = `raftarium init [DIR]: generate configuration files for three local nodes, or for several hosts
 

@@ -1,3 +1,5 @@
+/** An abortable sleep that works in Node.js and browsers. */
+
 /** Resolves after `ms` milliseconds, or as soon as `signal` is aborted. */
 export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {

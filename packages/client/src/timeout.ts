@@ -1,4 +1,5 @@
 /** A request timeout that does not run while the cluster's time is frozen. */
+
 export interface Patience {
   /** Aborted when the timeout expires. */
   readonly signal: AbortSignal;
@@ -8,6 +9,7 @@ export interface Patience {
 
 const POLL_INTERVAL_MS = 250;
 
+/** Starts a timeout of `timeoutMs`. Time does not count while `isFrozen` returns true. */
 export function createPatience(timeoutMs: number, isFrozen: () => boolean): Patience {
   const expired = new AbortController();
   let leftMs = timeoutMs;

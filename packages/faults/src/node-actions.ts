@@ -20,13 +20,17 @@ function defineNodeAction<const Call extends string>(
 
 /** The node actions, in the order in which `raft-client --help` lists them. */
 export const NODE_ACTIONS = {
-  crash: defineNodeAction("crash", "crashNode", ["crash", "SIGKILL", "crashed"]),
+  crash: defineNodeAction("crash", "crashNode", ["crash", "kill a node with SIGKILL", "crashed"]),
   restart: defineNodeAction("restart", "restartNode", ["restart", "restart a node", "restarted"]),
-  pause: defineNodeAction("pause", "pauseNode", ["pause", "SIGSTOP", "paused"]),
-  resume: defineNodeAction("resume", "resumeNode", ["resume", "SIGCONT", "resumed"]),
+  pause: defineNodeAction("pause", "pauseNode", ["pause", "pause a node with SIGSTOP", "paused"]),
+  resume: defineNodeAction("resume", "resumeNode", [
+    "resume",
+    "resume a paused node with SIGCONT",
+    "resumed",
+  ]),
   stop: defineNodeAction("stop", "stopNode", [
     "stop",
-    "SIGTERM: transfer leadership and shut down",
+    "stop a node gracefully with SIGTERM; a leader transfers leadership first",
     "stopped",
   ]),
   "remove-node": defineNodeAction("remove", "removeNode", [

@@ -1,4 +1,5 @@
 /** The supervisor's error type. Its code tells the caller what kind of failure occurred. */
+
 export type SupervisorErrorCode =
   /** No node has the given id. */
   | "unknown-node"

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { SupervisorError } from "./errors.ts";
-import { hasListener } from "./listeners.ts";
+import { readFileSync } from "node:fs";
 
 const LOOPBACK = "127.0.0.1";
 
@@ -87,4 +87,29 @@ function describePortUser(port: number): string {
 export async function listen(server: Server, port: number, host: string): Promise<number> {
   await once(server.listen({ port, host, exclusive: true }), "listening");
   return (server.address() as AddressInfo).port;
+}
+
+const LISTENING = "0A";
+
+/**
+ * Returns whether a socket is listening on the port according to Linux's /proc, or null on other
+ * systems.
+ */
+function hasListener(port: number): boolean | null {
+  const wanted = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+  let isKnown = false;
+  for (const table of ["/proc/net/tcp", "/proc/net/tcp6"]) {
+    let rows: string[];
+    try {
+      rows = readFileSync(table, "utf8").split("\n").slice(1);
+    } catch {
+      continue;
+    }
+    isKnown = true;
+    for (const row of rows) {
+      const [, local = "", , state] = row.trim().split(/\s+/);
+      if (local.endsWith(wanted) && state === LISTENING) return true;
+    }
+  }
+  return isKnown ? false : null;
 }

@@ -139,12 +139,12 @@ test.skipIf(!installed)("keys and leases move here from an etcd, and back", asyn
   await put(ours, "not theirs");
 
   const moving = move(theirs, ours);
-  await eventually("all is copied", () => moving.output().includes("All keys are here"));
+  await eventually("all is copied", () => moving.output().includes("All keys are copied"));
   await put(theirs, "late");
   await callUnary(theirs, KV.method.deleteRange, { key: bytesOf("short") });
   moving.child.kill("SIGINT");
   expect(await moving.ended, moving.output()).toBe(0);
-  expect(moving.output()).toContain("Nothing was written there since");
+  expect(moving.output()).toContain("The source has not changed since");
   const moved = await stored(ours);
   expect(moved).toEqual(await stored(theirs));
   expect(moved).toContainEqual(["leased", "leased", ID]);

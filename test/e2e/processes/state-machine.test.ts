@@ -70,7 +70,7 @@ test("every node takes commands, and every node answers linearizably", async () 
 test("what the machine refuses is a result, and leaves no trace", async () => {
   const leader = await cluster.leader();
   expect(await propose(leader, "add plums -1")).toBe("cannot take 1 from plums: it has 0");
-  expect(await propose(leader, "sing")).toBe("cannot carry out 'sing': expected add NAME AMOUNT");
+  expect(await propose(leader, "sing")).toBe("cannot apply 'sing': expected add NAME AMOUNT");
   expect(await ask(leader, "plums")).toBe("0");
 });
 

@@ -71,14 +71,14 @@ test.skipIf(noGo !== null)(`election.go${noGo ? ` (not run: ${noGo})` : ""}`, as
   const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
   expect(built.stderr).toBe("");
   const first = start("./election");
-  await says(first, " leads");
+  await says(first, " leading");
   const second = start("./election");
-  await says(second, "waits to lead");
+  await says(second, "campaigning");
   await replaceLeader();
-  expect(second.output()).not.toContain(" leads");
+  expect(second.output()).not.toContain(" leading");
   first.child.kill("SIGINT");
-  await says(second, " leads");
-  expect(first.output().match(/waits to lead/g)).toHaveLength(1);
+  await says(second, " leading");
+  expect(first.output().match(/campaigning/g)).toHaveLength(1);
 });
 
 test.skipIf(noPython !== null)(`watch.py${noPython ? ` (not run: ${noPython})` : ""}`, async () => {
@@ -121,10 +121,10 @@ test("lock.ts", async () => {
     },
   });
   const first = start(process.execPath, outfile);
-  await says(first, "works with the token");
+  await says(first, "working with the token");
   const second = start(process.execPath, outfile);
-  await says(second, "waits for the lock");
+  await says(second, "waiting for the lock");
   await replaceLeader();
-  await says(first, `: ${(first.output().match(/works/g) ?? []).length + 1} of 60`);
+  await says(first, `: ${(first.output().match(/working/g) ?? []).length + 1} of 60`);
   expect(second.output()).not.toContain("token");
 });

@@ -120,12 +120,12 @@ const membersJson = ({ members }: Members): object => ({
 
 /** Prints the status of each endpoint. Returns `EXIT.failed` if no endpoint responds. */
 function status(
-  { io, options, withNodes, json, line }: Context,
+  { io, options, withClient, json, line }: Context,
   watch: boolean,
 ): Promise<ExitCode> {
   const timeoutMs = Math.min(options.timeout.callMs, STATUS_TIMEOUT_MS_MAX);
   const usesDefaultEndpoints = options.endpoints === DEFAULT_ENDPOINTS;
-  return withNodes(async (client) => {
+  return withClient(async (client) => {
     for (;;) {
       const allStatuses = await client.status({ timeoutMs });
       const statuses = usesDefaultEndpoints

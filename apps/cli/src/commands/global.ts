@@ -88,7 +88,10 @@ export function sharedOptions({ parent }: Command): Option[] {
 }
 
 /** Resolves the global options from flags and the environment. Warns if `--timeout` has no unit. */
-export function globalOptionsOf(program: Command, io: Pick<Io, "env" | "complain">): GlobalOptions {
+export function globalOptionsOf(
+  program: Command,
+  io: Pick<Io, "env" | "printError">,
+): GlobalOptions {
   const options = program.opts<
     Omit<GlobalOptions, "user"> & { user?: string; password?: string }
   >();

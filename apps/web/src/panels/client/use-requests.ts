@@ -1,5 +1,5 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
-import { createPatience } from "@raftarium/client/patience";
+import { createPatience } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
 import { useRef, useState } from "react";
 import { REQUEST_DEFAULTS } from "../../commands/types.ts";
