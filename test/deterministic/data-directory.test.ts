@@ -1,4 +1,7 @@
-/** Data directories that a released version wrote open whole. Real processes: test/e2e/processes. */
+/**
+ * Tests that data directories written by a released version are recovered completely, without
+ * starting a node process.
+ */
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -37,46 +40,52 @@ function readSnapshot(storage: OpenedStorage, write: (piece: Uint8Array) => void
   });
 }
 
-test.each([1, 2, 3])("format 1, node %i: state, session and log are whole", async (nodeId) => {
-  const dataDir = join(directory, `node-${nodeId}`);
-  content.copyDataDirectory(nodeId, dataDir);
-  const opened = await toPromise<OpenedDisk>((done) => openDisk(dataDir, done));
-  const { cluster, limits } = content.SETTINGS;
-  const onFatal = ({ message }: { message: string }): void => expect.fail(message);
-  const options = {
-    disk: opened.disk,
-    cluster,
-    nodeId,
-    segmentBytes: limits.segmentBytes,
-    onFatal,
-  };
-  const storage = await toPromise<OpenedStorage>((done) => openStorage(options, done));
+test.each([1, 2, 3])(
+  "node %i's format 1 data directory is recovered with all keys and its client session",
+  async (nodeId) => {
+    const dataDir = join(directory, `node-${nodeId}`);
+    content.copyDataDirectory(nodeId, dataDir);
+    const opened = await toPromise<OpenedDisk>((done) => openDisk(dataDir, done));
+    const { cluster, limits } = content.SETTINGS;
+    const onFatal = ({ message }: { message: string }): void => expect.fail(message);
+    const options = {
+      disk: opened.disk,
+      cluster,
+      nodeId,
+      segmentBytes: limits.segmentBytes,
+      onFatal,
+    };
+    const storage = await toPromise<OpenedStorage>((done) => openStorage(options, done));
 
-  expect(storage.recovered.snapshot?.index).toBe(150);
-  const kv = createKv();
-  const machine = withSessions(kv, { encode: encodeResult, decode: decodeResult });
-  const restoring = machine.restore();
-  await readSnapshot(storage, (piece) => restoring.write(piece));
-  restoring.end();
-  for (const { index, kind, data } of storage.recovered.entries) {
-    if (kind === "command") machine.apply(data, index);
-  }
+    expect(storage.recovered.snapshot?.index).toBe(150);
+    const kv = createKv();
+    const machine = withSessions(kv, { encode: encodeResult, decode: decodeResult });
+    const restoring = machine.restore();
+    await readSnapshot(storage, (piece) => restoring.write(piece));
+    restoring.end();
+    for (const { index, kind, data } of storage.recovered.entries) {
+      if (kind === "command") machine.apply(data, index);
+    }
 
-  const all = kv.range({ kind: "range", key: bytes("key/"), rangeEnd: bytes("key0") });
-  expect(all).toMatchObject({ ok: true, response: { count: content.KEY_COUNT } });
-  for (let number = 0; number < content.KEY_COUNT; number += 1) {
-    const found = kv.range({ kind: "range", key: keyOf(number) });
-    expect(found).toMatchObject({ response: { kvs: [{ value: valueOf(number), version: 1 }] } });
-  }
-  expect(kv.range({ kind: "range", key: bytes("deleted") })).toMatchObject({
-    response: { kvs: [] },
-  });
-  expect(kv.stats().compactedRevision).toBe(content.COMPACTED_REVISION);
-  const position = { session: content.SESSION, sequence: 1, answeredThrough: 0 };
-  const again = loggedCommand(encodePut(bytes("once"), bytes("yes")), position);
-  expect(machine.apply(again, 1000).result).toMatchObject({ ok: true, response: { revision: 2 } });
-  expect(kv.stats().revision).toBe(204);
+    const all = kv.range({ kind: "range", key: bytes("key/"), rangeEnd: bytes("key0") });
+    expect(all).toMatchObject({ ok: true, response: { count: content.KEY_COUNT } });
+    for (let number = 0; number < content.KEY_COUNT; number += 1) {
+      const found = kv.range({ kind: "range", key: keyOf(number) });
+      expect(found).toMatchObject({ response: { kvs: [{ value: valueOf(number), version: 1 }] } });
+    }
+    expect(kv.range({ kind: "range", key: bytes("deleted") })).toMatchObject({
+      response: { kvs: [] },
+    });
+    expect(kv.stats().compactedRevision).toBe(content.COMPACTED_REVISION);
+    const position = { session: content.SESSION, sequence: 1, answeredThrough: 0 };
+    const again = loggedCommand(encodePut(bytes("once"), bytes("yes")), position);
+    expect(machine.apply(again, 1000).result).toMatchObject({
+      ok: true,
+      response: { revision: 2 },
+    });
+    expect(kv.stats().revision).toBe(204);
 
-  await new Promise<void>((resolve) => storage.close(resolve));
-  opened.unlock();
-});
+    await new Promise<void>((resolve) => storage.close(resolve));
+    opened.unlock();
+  },
+);

@@ -1,3 +1,4 @@
+/** Tests NodeDisk, the data directory lock and FaultyDisk on the real file system. */
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -50,7 +51,7 @@ async function refusal(path: string): Promise<DataDirectoryError> {
     if (error instanceof DataDirectoryError) return error;
     throw error;
   }
-  throw new Error(`expected ${path} to be refused, but it opened`);
+  throw new Error(`expected opening ${path} to fail, but it succeeded`);
 }
 
 function ask(run: (done: (error: DiskError | null) => void) => void): Promise<DiskError | null> {
@@ -80,8 +81,8 @@ function append(storage: OpenedStorage, index: number, size = 500): Promise<void
 const close = (storage: OpenedStorage): Promise<void> =>
   new Promise((resolve) => storage.close(resolve));
 
-describe("the Disk port on the file system", () => {
-  test("writes pieces where they belong, and reads fewer bytes only at the end", async () => {
+describe("NodeDisk", () => {
+  test("NodeDisk writes buffers at the given position, and a read is short only at the end of the file", async () => {
     const disk = new NodeDisk(directory);
     await new Promise<void>((resolve) => {
       disk.open("a", "create", (error, file) => {
@@ -104,22 +105,22 @@ describe("the Disk port on the file system", () => {
     expect(await ask((done) => disk.open("c", "existing", done))).toMatchObject({ code: "ENOENT" });
   });
 
-  test("a quota that is used up is a full disk", () => {
+  test("toDiskError maps an exceeded quota (EDQUOT) to ENOSPC", () => {
     const error = Object.assign(new Error("EDQUOT: quota exceeded"), { code: "EDQUOT" });
     expect(toDiskError(error)).toEqual({ code: "ENOSPC", message: "EDQUOT: quota exceeded" });
   });
 
-  test("writes through only where that reaches the platter", () => {
+  test("writeThroughFlag uses O_DSYNC on Linux but not on macOS, where it is not durable", () => {
     expect(writeThroughFlag("linux")).toBe(fs.constants.O_DSYNC);
     expect(writeThroughFlag("darwin")).toBe(0);
   });
 
-  test("free space is counted in the file system's blocks, not in what is best moved at once", () => {
+  test("freeBytesOf counts blocks in units of frsize, and falls back to bsize", () => {
     expect(freeBytesOf({ bavail: 10, bsize: 1_048_576, frsize: 4096 })).toBe(40_960);
     expect(freeBytesOf({ bavail: 10, bsize: 4096 })).toBe(40_960);
   });
 
-  test("allocates zeros up to a size and keeps what is there", async () => {
+  test("allocate extends a file with zeros and preserves its existing content", async () => {
     const disk = new NodeDisk(directory);
     fs.writeFileSync(join(directory, "a"), "abc");
     await new Promise<void>((resolve) => {
@@ -136,7 +137,7 @@ describe("the Disk port on the file system", () => {
     expect(content.subarray(3).every((byte) => byte === 0)).toBe(true);
   });
 
-  test("storage keeps its log over restarts", async () => {
+  test("storage on a NodeDisk recovers its log after each restart", async () => {
     const fatal: StorageError[] = [];
     for (let round = 0; round < 3; round += 1) {
       const opened = await openDirectory(directory);
@@ -155,20 +156,22 @@ describe("the Disk port on the file system", () => {
 });
 
 describe("the data directory", () => {
-  test("is made when it isn't there, and belongs to one process at a time", async () => {
+  test("openDisk creates a missing directory and locks it exclusively", async () => {
     const path = join(directory, "deep", "down");
     const opened = await openDirectory(path);
     expect(fs.statSync(path).isDirectory()).toBe(true);
     const error = await refusal(path);
     expect(error.code).toBe("LOCKED");
     expect(error.message).toMatch(/expected it to be free, but another process uses it; stop/);
-    // By any name that leads to it.
+    // The lock also applies when the directory is opened through a symlink.
     fs.symlinkSync(path, join(directory, "link"));
     expect((await refusal(join(directory, "link"))).code).toBe("LOCKED");
     opened.unlock();
   });
 
-  /** Starts a process that opens the directory; `before` is what starts it. */
+  /**
+   * Starts a process that opens the directory. `wrapper` is an optional command that launches it.
+   */
   function startOther(...before: string[]): ChildProcess {
     const program = fileURLToPath(new URL("testing/open-directory.ts", import.meta.url));
     const [command, ...args] = [...before, process.execPath, program, directory];
@@ -192,7 +195,7 @@ describe("the data directory", () => {
     expect(String(line)).toBe("open\n");
   }
 
-  test("a second process exits at once; kill -9 frees the directory", async () => {
+  test("a second process cannot open a locked directory until the first is killed", async () => {
     const first = startOther();
     await expectOpen(first);
     await expectRefused(startOther());
@@ -207,7 +210,7 @@ describe("the data directory", () => {
   const noContainer =
     spawnSync(unshare, [...options, "true"]).status === 0 ? "" : " (needs `unshare`, as root)";
   test.skipIf(noContainer !== "" && process.env["CI"] !== "true")(
-    `so does one in a container of its own${noContainer}`,
+    `the directory lock applies across network and PID namespaces${noContainer}`,
     async () => {
       const first = startOther(...container);
       await expectOpen(first);
@@ -215,7 +218,7 @@ describe("the data directory", () => {
       await expectRefused(startOther(...container));
       expect(first.exitCode).toBeNull();
       first.kill("SIGKILL");
-      // The process inside ends a moment after `unshare` does.
+      // The process inside the namespace exits shortly after `unshare` does.
       await expect
         .poll(async () => (await openDirectory(directory)).unlock(), DEADLINE)
         .toBe(undefined);
@@ -224,7 +227,7 @@ describe("the data directory", () => {
   );
 
   test.runIf(process.platform === "linux")(
-    "a process of the first release keeps us out",
+    "openDisk fails with LOCKED while a process of the first release holds its socket lock",
     async () => {
       const { dev, ino } = fs.statSync(directory, { bigint: true });
       const old = createServer();
@@ -236,7 +239,7 @@ describe("the data directory", () => {
     },
   );
 
-  test("elsewhere than on Linux a lock that a crash left isn't its id's next owner's", async () => {
+  test("a PID lock file left by a crash is ignored when another process has reused the PID", async () => {
     const lock = join(directory, "lock");
     const take = (): Promise<string> =>
       new Promise((resolve) => {
@@ -252,7 +255,7 @@ describe("the data directory", () => {
     expect(fs.existsSync(lock)).toBe(false);
   });
 
-  test("a file in its place, or on the way to it, is named", async () => {
+  test("openDisk fails with NOT_A_DIRECTORY if the path or one of its parents is a file", async () => {
     const path = join(directory, "file");
     fs.writeFileSync(path, "");
     for (const place of [path, join(path, "below")]) {
@@ -262,32 +265,37 @@ describe("the data directory", () => {
     }
   });
 
-  test.runIf(process.platform === "linux")("one that can't be made is named, and why", async () => {
-    // Not even the superuser makes directories there.
-    for (const path of ["/sys/raftarium", "/sys/raftarium/deep/down"]) {
-      const error = await refusal(path);
-      expect(error.code).toBe("NO_PERMISSION");
-      expect(error.message).toMatch(
-        /expected to be allowed to read and write, got E\w+ for \/sys;/,
+  test.runIf(process.platform === "linux")(
+    "openDisk reports the path and the cause if it cannot create the directory",
+    async () => {
+      // Even root cannot create directories in /sys.
+      for (const path of ["/sys/raftarium", "/sys/raftarium/deep/down"]) {
+        const error = await refusal(path);
+        expect(error.code).toBe("NO_PERMISSION");
+        expect(error.message).toMatch(
+          /expected to be allowed to read and write, got E\w+ for \/sys;/,
+        );
+      }
+      expect((await refusal("/proc/raftarium/deep")).message).toContain(
+        "does not allow creating entries",
       );
-    }
-    expect((await refusal("/proc/raftarium/deep")).message).toContain("nothing can be made in it");
-    fs.symlinkSync(join(directory, "nothing"), join(directory, "link"));
-    expect((await refusal(join(directory, "link"))).message).toContain("leads nowhere");
-  });
+      fs.symlinkSync(join(directory, "nothing"), join(directory, "link"));
+      expect((await refusal(join(directory, "link"))).message).toContain("is a dangling link");
+    },
+  );
 
-  test("a read-only mount is named", () => {
+  test("the error for a read-only file system names the read-only directory", () => {
     const error = Object.assign(new Error("EROFS"), { code: "EROFS" });
     expect(cannotUse("/data/node-1", error, "/data").message).toBe(
       "cannot use data directory /data/node-1: expected to be allowed to read and write, got " +
-        "EROFS: /data is mounted read-only; mount it so that it can be written, or choose another " +
+        "EROFS: /data is mounted read-only; mount it read-write, or choose another " +
         "dataDir",
     );
   });
 });
 
-describe("disk faults", () => {
-  test("a failing write ends storage, once", async () => {
+describe("FaultyDisk", () => {
+  test("an injected write failure is reported once as fatal, and the write is never acknowledged", async () => {
     const fatal: StorageError[] = [];
     const disk = new FaultyDisk(new NodeDisk(directory));
     const storage = await openLog(disk, fatal);
@@ -305,7 +313,7 @@ describe("disk faults", () => {
     await close(storage);
   });
 
-  test("a full disk takes what is promised, says that it is full, and recovers", async () => {
+  test("storage on a full disk completes pending writes, reports that it is not writable, and recovers", async () => {
     const fatal: StorageError[] = [];
     const disk = new FaultyDisk(new NodeDisk(directory));
     const storage = await openLog(disk, fatal);
@@ -327,7 +335,7 @@ describe("disk faults", () => {
     await close(again);
   });
 
-  test("a slow disk delays syncs by the given cluster time, and nothing else", async () => {
+  test("a slow-disk fault delays each fsync by the configured cluster time", async () => {
     const delays: number[] = [];
     const disk = new FaultyDisk(new NodeDisk(directory), (delayMs, task) => {
       delays.push(delayMs);
@@ -338,12 +346,12 @@ describe("disk faults", () => {
     expect(delays).toEqual([]);
     disk.set({ ...NO_DISK_FAULT, delayMs: 300 });
     await append(storage, 2);
-    // The next segment may be prepared meanwhile, and is synced, too.
+    // The next segment may be preallocated concurrently, which adds more delayed fsyncs.
     expect(new Set(delays)).toEqual(new Set([300]));
     await close(storage);
   });
 
-  test("a sound disk costs no more than one without a gate: a write goes through in one", async () => {
+  test("FaultyDisk passes writeThrough to the underlying file as a single call unless a fault rejects it", async () => {
     const inner = new NodeDisk(directory);
     const open = inner.open.bind(inner);
     const calls: string[] = [];

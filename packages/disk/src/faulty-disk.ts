@@ -1,17 +1,18 @@
+/** A Disk wrapper that injects the playground's disk faults. */
 import { NO_DISK_FAULT, type DiskFault } from "@raftarium/faults";
 import type { Disk, DiskCallback, DiskError, DiskFile } from "@raftarium/storage";
 
 const BROKEN: DiskError = { code: "EIO", message: "EIO: i/o error (injected)" };
 const FULL: DiskError = { code: "ENOSPC", message: "ENOSPC: no space left (injected)" };
 
-/** Runs `task` after this much cluster time, in milliseconds. */
+/** Runs `task` after `delayMs` milliseconds of cluster time. */
 export type Delay = (delayMs: number, task: () => void) => void;
 
 /**
- * A gate before a disk's calls, for a node started for the playground. `set` a fault and it
- * holds for every call that begins from then on: added time before each sync; the next write
- * fails (once); what needs new space fails. Writes into space that is allocated already go on
- * when the disk is full, as on a real one.
+ * Injects faults into the calls to a Disk, for nodes that run in the playground. A fault applies to
+ * every call that starts after `set`. It can delay each fsync, fail the next write once, or fail
+ * every operation that needs new space. As on a real full disk, writes to preallocated space still
+ * succeed.
  */
 export class FaultyDisk implements Disk {
   readonly #disk: Disk;
@@ -69,7 +70,7 @@ export class FaultyDisk implements Disk {
     } else this.#disk.freeBytes(done);
   }
 
-  /** True once after `fail` was set: that write is the one that fails. */
+  /** Returns true once after `fail` was set, and clears it so that only one write fails. */
   takeFailure(): boolean {
     const { fail } = this.#fault;
     if (fail) this.#fault = { ...this.#fault, fail: false };
@@ -79,7 +80,7 @@ export class FaultyDisk implements Disk {
 
 class FaultyFile implements DiskFile {
   readonly file: DiskFile;
-  /** Bytes known to be allocated. */
+  /** The number of bytes of the file that are known to be allocated. */
   end = 0;
   readonly #gate: FaultyDisk;
   readonly #delay: Delay;
@@ -107,7 +108,10 @@ class FaultyFile implements DiskFile {
     this.#unlessFaulty(pieces, position, done, () => this.file.write(pieces, position, done));
   }
 
-  /** Runs `write` if this write may succeed; else `done` gets the error. */
+  /**
+   * Calls `write` unless an injected fault rejects this write, in which case `done` receives the
+   * error.
+   */
   #unlessFaulty(
     pieces: readonly Uint8Array[],
     position: number,
@@ -124,7 +128,7 @@ class FaultyFile implements DiskFile {
       write();
       return;
     }
-    // A file opened before the gate has seen it grow: ask how long it is.
+    // The file may have been allocated before it was opened, so read its last byte to check.
     this.file.read(end - 1, 1, (error, data) => {
       if (error !== null || data.length !== 1) {
         done(FULL);

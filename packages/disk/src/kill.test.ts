@@ -1,3 +1,4 @@
+/** Tests that acknowledged entries survive when a real process is killed while it writes. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
@@ -19,7 +20,10 @@ beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "raftarium-kill-"));
 });
 
-/** Runs the process, kills it after `lineCount` lines, and returns the last index it printed. */
+/**
+ * Runs the writer process, kills it after `lineCount` lines of output, and returns the last index
+ * that it printed.
+ */
 async function appendAndKill(lineCount: number): Promise<number> {
   const program = fileURLToPath(new URL("testing/append-entries.ts", import.meta.url));
   const child = spawn(process.execPath, [program, directory], {
@@ -34,7 +38,7 @@ async function appendAndKill(lineCount: number): Promise<number> {
     if (lines === lineCount) child.kill("SIGKILL");
   }
   const [, signal] = await ended;
-  expect(signal, "it was killed, it did not end by itself").toBe("SIGKILL");
+  expect(signal, "the process must be killed, not exit by itself").toBe("SIGKILL");
   return last;
 }
 
@@ -49,7 +53,7 @@ function open(): Promise<OpenedStorage> {
   });
 }
 
-test("kill -9 in the middle of writes loses no entry that was answered", async () => {
+test("kill -9 during writes loses no acknowledged entry", async () => {
   for (let round = 1; round <= ROUNDS; round += 1) {
     const appended = await appendAndKill(20 * round);
     const storage = await open();
@@ -59,7 +63,9 @@ test("kill -9 in the middle of writes loses no entry that was answered", async (
     for (const [at, entry] of entries.entries()) {
       const data = new Uint8Array((at + 1) % 500).fill(at + 1);
       if (entry.index !== at + 1 || Buffer.compare(entry.data, data) !== 0) {
-        throw new Error(`entry ${at + 1} came back as ${entry.index} with other bytes`);
+        throw new Error(
+          `entry ${at + 1} was recovered with the wrong index (${entry.index}) or data`,
+        );
       }
     }
     await new Promise<void>((resolve) => storage.close(resolve));

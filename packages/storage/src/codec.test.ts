@@ -1,3 +1,4 @@
+/** Tests the on-disk encodings (checksums, WAL frames and snapshot headers) and TermRanges. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
@@ -53,13 +54,13 @@ function add(builder: FrameBuilder, one: LogRecord): void {
 }
 
 describe("CRC-32C", () => {
-  test("gives the check value of the Castagnoli polynomial, and of 32 zeros (RFC 3720)", () => {
+  test("crc32c matches the standard check value and the test vectors of RFC 3720", () => {
     expect(crc32c(bytesOf("123456789"))).toBe(0xe306_9283);
     expect(crc32c(new Uint8Array(32))).toBe(0x8a91_36aa);
     expect(crc32c(new Uint8Array(32).fill(0xff))).toBe(0x62a8_ab43);
   });
 
-  test("of two parts is the one of the whole, wherever it is cut", () => {
+  test("crc32c computed in two parts equals the checksum of the whole input at any split point", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 100 }), (bytes, at) => {
         const cut = Math.min(at, bytes.length);
@@ -71,7 +72,7 @@ describe("CRC-32C", () => {
 });
 
 describe("numbers and text", () => {
-  test("every safe integer comes back; what is beyond them is not a number", () => {
+  test("putU64 and getU64 round-trip every safe integer, and a larger value decodes as NaN", () => {
     const bytes = new Uint8Array(8);
     fc.assert(
       fc.property(safe, (value) => {
@@ -82,7 +83,7 @@ describe("numbers and text", () => {
     expect(getU64(new Uint8Array(8).fill(0xff), 0)).toBeNaN();
   });
 
-  test("text is UTF-8 as TextEncoder has it", () => {
+  test("text is encoded as the same UTF-8 that TextEncoder produces", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         expect([...bytesOf(text)]).toEqual([...new TextEncoder().encode(text)]);
@@ -92,7 +93,7 @@ describe("numbers and text", () => {
     expect(decodedText(bytesOf("a\ud800b"))).toBe("a\ufffdb");
   });
 
-  test("reading past the end is noticed, however long the text claims to be", () => {
+  test("ByteReader fails if a text's length prefix exceeds the input", () => {
     const reader = new ByteReader(new ByteWriter().u32(0xffff_ffff).take());
     expect(reader.text()).toBe("");
     expect(reader.failed).toBe(true);
@@ -100,7 +101,7 @@ describe("numbers and text", () => {
 });
 
 describe("frames", () => {
-  test("any records come back from a frame, and the header says the same", () => {
+  test("a WAL frame round-trips arbitrary records and its header fields", () => {
     const builder = new FrameBuilder();
     fc.assert(
       fc.property(fc.array(record, { maxLength: 20 }), safe, (records, chain) => {
@@ -119,7 +120,7 @@ describe("frames", () => {
     );
   });
 
-  test("any one bit turned in a frame is noticed", () => {
+  test("scanSegment detects any single flipped bit in a frame", () => {
     const builder = new FrameBuilder();
     builder.begin();
     builder.addSegment({
@@ -143,7 +144,7 @@ describe("frames", () => {
     }
   });
 
-  test("a frame that is not where it says it is, is none", () => {
+  test("getFrameHeader rejects a frame whose recorded offset differs from its position", () => {
     const builder = new FrameBuilder();
     builder.begin();
     const { bytes } = builder.finish(64, 0, 0);
@@ -152,7 +153,7 @@ describe("frames", () => {
 });
 
 describe("snapshot headers", () => {
-  test("metadata and configuration come back", () => {
+  test("a snapshot header round-trips its metadata and configuration", () => {
     const ids = fc.array(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { maxLength: 5 });
     const configuration = fc.record({
       voters: ids,
@@ -177,7 +178,7 @@ describe("snapshot headers", () => {
 });
 
 describe("term ranges", () => {
-  test("agree with a plain list of terms over appends, truncations and resets", () => {
+  test("TermRanges matches a plain list of terms across appends, truncations and resets", () => {
     const step = fc.record({
       back: fc.nat({ max: 4 }),
       newTerm: fc.boolean(),

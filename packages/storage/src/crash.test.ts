@@ -1,12 +1,11 @@
 /**
- * Loss of power at every moment. A script of writes runs over a MemoryDisk; after each disk
- * operation the disk is copied, loses power in many ways (each unsynced sector and name there or
- * not), and is opened by the real code. What comes back must be exactly the state after some
- * prefix of the writes, and no shorter one than what was acknowledged.
+ * Crash-consistency tests. A script of writes runs on a MemoryDisk. After each disk operation the
+ * disk is cloned, loses power in many ways (each unsynced sector and directory entry is kept or
+ * lost), and is reopened by the production code. The recovered state must equal the state after
+ * some prefix of the writes that includes every acknowledged write.
  *
- * The order of events within one image is the one of the ALICE and CrashMonkey papers: all
- * subsets of what no sync covers, here those that matter (nothing, everything, each single one
- * there or lost) and a number of random ones.
+ * As in the ALICE and CrashMonkey papers, a crash state is a subset of the unsynced changes. These
+ * tests try none, all, each single change kept or lost, and some random subsets.
  */
 import { describe, expect, test } from "vitest";
 
@@ -22,31 +21,34 @@ import {
 import type { Script, Step } from "./testing/model.ts";
 import { Chances, Rig, entries, entry, hard } from "./testing/rig.ts";
 
-/** Ways to lose power: a chooser for each. `choices` is about how many there are to make. */
+/**
+ * Yields one RNG for each power-loss outcome to test. `choices` is roughly the number of unsynced
+ * changes.
+ */
 function* waysToCrash(choices: number, randomCount: number, seed: number) {
-  yield { name: "nothing unsynced is there", integer: (min: number) => min };
+  yield { name: "all unsynced changes lost", integer: (min: number) => min };
   if (choices === 0) return;
-  yield { name: "everything is there", integer: (_: number, max: number) => max };
+  yield { name: "all unsynced changes kept", integer: (_: number, max: number) => max };
   for (let at = 0; at < Math.min(choices, 6); at += 1) {
     let seen = 0;
-    yield { name: `only ${at} is there`, integer: () => Number(seen++ === at) };
+    yield { name: `only change ${at} kept`, integer: () => Number(seen++ === at) };
     let counted = 0;
-    yield { name: `only ${at} is lost`, integer: () => Number(counted++ !== at) };
+    yield { name: `only change ${at} lost`, integer: () => Number(counted++ !== at) };
   }
   for (let one = 0; one < randomCount; one += 1) {
     const chances = new Chances(seed * 1000 + one);
-    yield { name: `chance ${one}`, integer: chances.integer.bind(chances) };
+    yield { name: `random outcome ${one}`, integer: chances.integer.bind(chances) };
   }
 }
 
 interface Plan {
   readonly name: string;
   readonly steps: readonly Step[];
-  /** How many steps are asked for before the disk may do anything. */
+  /** The number of steps that are issued before any disk operation completes. */
   readonly inFlight: number;
 }
 
-/** Runs the plan, and calls `moment` after every disk operation. */
+/** Runs the plan and calls `onCrashPoint` after every disk operation. */
 function play(plan: Plan, moment: (rig: Rig, script: Script) => void): void {
   const script = beginScript({ hardState: hard(0, null), snapshot: null, entries: [] });
   const rig = new Rig();
@@ -78,11 +80,19 @@ const growing = Array.from({ length: 14 }, (_, at) =>
 const large = Array.from({ length: 14 }, (_, at) => persist(null, [entry(at + 1, at + 1, 1700)]));
 
 const plans: readonly Plan[] = [
-  { name: "votes and replaced entries, one at a time", steps: votes, inFlight: 1 },
-  { name: "votes and replaced entries, all at once", steps: votes, inFlight: 9 },
-  { name: "many segments", steps: growing, inFlight: 2 },
   {
-    name: "own snapshots and compaction",
+    name: "votes and overwritten entries written one at a time survive power loss",
+    steps: votes,
+    inFlight: 1,
+  },
+  {
+    name: "votes and overwritten entries written concurrently survive power loss",
+    steps: votes,
+    inFlight: 9,
+  },
+  { name: "a log that spans many segments survives power loss", steps: growing, inFlight: 2 },
+  {
+    name: "local snapshots and compaction survive power loss",
     steps: [
       ...large,
       snapshot("local", 8, 8),
@@ -95,7 +105,7 @@ const plans: readonly Plan[] = [
     inFlight: 3,
   },
   {
-    name: "a leader's snapshot ahead of the log, then entries after it",
+    name: "a received snapshot beyond the end of the log, and later entries, survive power loss",
     steps: [
       persist(hard(2, 1), entries(1, 5, 2, 200)),
       snapshot("received", 30, 2),
@@ -108,7 +118,7 @@ const plans: readonly Plan[] = [
     inFlight: 2,
   },
   {
-    name: "a leader's snapshot that contradicts the log, or agrees with it",
+    name: "a received snapshot that matches or conflicts with the log survives power loss",
     steps: [
       persist(hard(2, 1), entries(1, 9, 2, 100)),
       snapshot("received", 4, 2),
@@ -120,7 +130,7 @@ const plans: readonly Plan[] = [
   },
 ];
 
-describe("power may fail at any moment", () => {
+describe("power loss after every disk operation", () => {
   for (const plan of plans) {
     test(
       plan.name,
@@ -134,7 +144,7 @@ describe("power may fail at any moment", () => {
             const image = new Rig(rig);
             image.disk.crash(way);
             images += 1;
-            const label = `moment ${moments}, ${way.name}`;
+            const label = `crash point ${moments}, ${way.name}`;
             const before = images % 3 === 0 ? new Rig(image) : null;
             check(image, script, label);
             if (before !== null) checkAfterwards(before, label);
@@ -146,7 +156,7 @@ describe("power may fail at any moment", () => {
     );
   }
 
-  test("and again while a node recovers from the first time", () => {
+  test("acknowledged writes survive a second power loss during recovery", () => {
     let images = 0;
     play(plans[3]!, (rig, script) => {
       if (rig.disk.pendingCount === 0) return;
@@ -165,7 +175,7 @@ describe("power may fail at any moment", () => {
     expect(images).toBeGreaterThan(200);
   }, 60_000);
 
-  test("kill -9 loses nothing that was written", () => {
+  test("kill -9 after any disk operation loses no acknowledged write", () => {
     play(plans[3]!, (rig, script) => {
       const image = new Rig(rig);
       check(image, script, `operation ${rig.completed}`);

@@ -1,11 +1,14 @@
-/** What storage says to bytes that are not what it wrote: torn tails are cut, damage is refused. */
+/**
+ * Tests recovery from damaged files: a torn tail is truncated, and corruption of durable data
+ * prevents opening.
+ */
 import { describe, expect, test } from "vitest";
 import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./frame.ts";
 import { DURABLE_FILE, segmentName, snapshotName } from "./names.ts";
 import { Rig, bytesOf, entries, entry, hard } from "./testing/rig.ts";
 import { FIRST, written, compacted, segments } from "./testing/written.ts";
 
-/** Where each frame of a segment begins; the last one is the mark. */
+/** Returns the offset of each frame in a segment. The last frame is the marker. */
 function frameOffsets(bytes: Uint8Array): number[] {
   const offsets: number[] = [];
   for (let at = 0; ;) {
@@ -16,7 +19,10 @@ function frameOffsets(bytes: Uint8Array): number[] {
   }
 }
 
-/** The same, written by the first release: only the log says how far it is durable. */
+/**
+ * Returns the directory of `withThreeEntries` as the first release wrote it, without the `durable`
+ * file.
+ */
 function writtenBefore(): Rig {
   const rig = written();
   rig.disk.unplace(DURABLE_FILE);
@@ -29,14 +35,14 @@ function withContent(rig: Rig, path: string, bytes: Uint8Array): Rig {
   return other;
 }
 
-describe("a torn tail is cut off", () => {
+describe("torn tail", () => {
   const rig = writtenBefore();
   const bytes = rig.disk.content(FIRST);
   const offsets = frameOffsets(bytes);
   const tail = offsets[2]!;
   const mark = offsets.at(-1)!;
 
-  test("a file cut at every byte of its last frames opens with the frames before the cut", () => {
+  test("a segment truncated at any byte of its tail recovers the complete frames before that byte", () => {
     for (let cut = tail; cut <= mark + FRAME_HEADER_BYTES; cut += 1) {
       const image = withContent(rig, FIRST, bytes.slice(0, cut));
       const { recovered } = image.open();
@@ -46,11 +52,11 @@ describe("a torn tail is cut off", () => {
     }
   });
 
-  test("so does one whose last frames are zeros from any byte on", () => {
+  test("a segment whose tail is zeroed from any byte opens and accepts new entries", () => {
     for (let cut = tail; cut < mark + FRAME_HEADER_BYTES; cut += 1) {
       const image = withContent(rig, FIRST, bytes.slice().fill(0, cut));
       const storage = image.open();
-      // What is written after the cut is found again, and nothing of what was cut off.
+      // Entries written after the truncation are recovered, and the truncated ones are not.
       const next = storage.recovered.entries.length + 1;
       image.persist(storage, { hardState: hard(6, null), entries: [entry(next, 6)] });
       const again = new Rig(image).open().recovered;
@@ -62,7 +68,7 @@ describe("a torn tail is cut off", () => {
     }
   });
 
-  test("and says what it cut", () => {
+  test("recovery truncates a torn tail and reports its file, offset and size", () => {
     const last = offsets.at(-2)!;
     const torn = bytes.slice();
     torn.fill(0, last + 40);
@@ -72,8 +78,9 @@ describe("a torn tail is cut off", () => {
     expect(storage.torn).toEqual({ file: FIRST, offset: last, bytes: bytes.length - last });
   });
 
-  test("a frame that was cut off never comes back, even where its place is taken by the same", () => {
-    // The second entry's frame is lost, the one after it is not, and knows of no sync of the second.
+  test("a truncated frame does not reappear when its predecessor is rewritten with identical bytes", () => {
+    // The second entry's frame is lost. The third survives, but its watermark does not cover the
+    // second.
     const source = new Rig();
     const first = source.open();
     source.persist(first, { entries: [entry(1, 1)] });
@@ -93,21 +100,24 @@ describe("a torn tail is cut off", () => {
   });
 });
 
-describe("a segment that lost its end is refused, though it looks like one that never had it", () => {
+describe("loss of a segment's durable tail", () => {
   const rig = written();
   const bytes = rig.disk.content(FIRST);
   const end = frameOffsets(bytes).at(-1)!;
-  /** With the segment made ahead of time, and on a disk that had no space for it. */
+  /**
+   * The same directory without the preallocated next segment, as on a disk that had no space for
+   * it.
+   */
   const alone = new Rig(rig);
   alone.disk.unplace(segmentName(2));
 
   test.each([
-    ["cut", (at: number) => bytes.slice(0, at)],
-    ["zeros", (at: number) => bytes.slice().fill(0, at)],
-  ])("%s from any byte on", (_, damagedFrom) => {
+    ["truncated", (at: number) => bytes.slice(0, at)],
+    ["zeroed", (at: number) => bytes.slice().fill(0, at)],
+  ])("a segment %s from any durable byte fails with CORRUPT_LOG", (_, damagedFrom) => {
     for (const before of [rig, alone]) {
       for (let at = 0; at < end; at += 1) {
-        // Only what pads the last frame: nothing is damaged.
+        // Skip offsets where only the last frame's padding is zeroed, which changes nothing.
         if (
           damagedFrom(at).length === bytes.length &&
           bytes.subarray(at, end).every((b) => b === 0)
@@ -116,13 +126,13 @@ describe("a segment that lost its end is refused, though it looks like one that 
         const error = withContent(before, FIRST, damagedFrom(at)).refusal();
         expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST });
       }
-      // Where the frames end nothing is lost.
+      // Damage that starts after the last frame loses no data.
       const whole = withContent(before, FIRST, damagedFrom(end)).open();
       expect(whole.recovered.entries).toEqual(entries(1, 3, 5));
     }
   });
 
-  test("cut, under load, when nothing was marked for a while", () => {
+  test("a segment truncated under load, before any marker was written, fails with CORRUPT_LOG", () => {
     const busy = new Rig();
     const storage = busy.open();
     for (let index = 1; index <= 5; index += 1) {
@@ -136,7 +146,7 @@ describe("a segment that lost its end is refused, though it looks like one that 
     }
   });
 
-  test("removed, and those after it, too", () => {
+  test("removing the newest segments fails with MISSING_LOG unless only the preallocated one is gone", () => {
     const long = compacted();
     const names = segments(long);
     for (const name of names.slice(1).toReversed()) {
@@ -146,13 +156,15 @@ describe("a segment that lost its end is refused, though it looks like one that 
     }
   });
 
-  test("emptied, after the first release", () => {
+  test("an emptied segment fails with CORRUPT_LOG even without the durable file", () => {
     const error = withContent(writtenBefore(), FIRST, new Uint8Array(0)).refusal();
     expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset: 0 });
-    expect(error.message).toContain(`no beginning, though ${segmentName(2)} was made after it`);
+    expect(error.message).toContain(
+      `no valid first frame, although ${segmentName(2)} was created after it`,
+    );
   });
 
-  test("what says so may lose either half, not both", () => {
+  test("the durable file tolerates the loss of either slot, but not of both", () => {
     const content = rig.disk.content(DURABLE_FILE);
     const half = content.length / 2;
     for (const from of [0, half]) {
@@ -165,7 +177,7 @@ describe("a segment that lost its end is refused, though it looks like one that 
     }
   });
 
-  test("what is before the damage can be saved, as docs/data-directory.md says", () => {
+  test("the procedure in docs/data-directory.md salvages the entries before a corrupt frame", () => {
     const long = compacted();
     const names = segments(long);
     const damaged = names[2]!;
@@ -186,8 +198,8 @@ describe("a segment that lost its end is refused, though it looks like one that 
   });
 });
 
-describe("damage to what was durable is refused, naming file and place", () => {
-  test("any byte turned in any frame before the mark", () => {
+describe("corruption of durable data", () => {
+  test("a flipped bit in any durable frame fails with CORRUPT_LOG at that frame's offset", () => {
     const rig = written();
     const bytes = rig.disk.content(FIRST);
     const offsets = frameOffsets(bytes);
@@ -197,7 +209,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
       damaged[at] = damaged[at]! ^ (1 << (at % 8));
       const offset = offsets.findLast((start) => start <= at)!;
       const header = getFrameHeader(bytes, offset)!;
-      // Padding is the one thing that means nothing.
+      // Padding is the only part of a frame that no checksum covers.
       if (at >= offset + FRAME_HEADER_BYTES + header.bodyLength) continue;
       const error = withContent(rig, FIRST, damaged).refusal();
       expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset });
@@ -205,7 +217,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     }
   });
 
-  test("a lost write in the middle", () => {
+  test("a lost write in the middle of a segment fails with CORRUPT_LOG", () => {
     const rig = written();
     const bytes = rig.disk.content(FIRST);
     const [, , , from, to] = frameOffsets(bytes);
@@ -213,7 +225,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     expect(error).toMatchObject({ code: "CORRUPT_LOG", offset: from });
   });
 
-  test("a lost write where there was a mark before", () => {
+  test("a lost write that leaves an old marker frame in place fails with CORRUPT_LOG", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 5)] });
@@ -228,7 +240,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset: mark });
   });
 
-  test("the end of a segment that another one follows", () => {
+  test("a zeroed tail in a segment that is not the last fails with CORRUPT_LOG", () => {
     const rig = new Rig();
     const storage = rig.open();
     for (let index = 1; index <= 30; index += 1) {
@@ -240,7 +252,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset: last });
   });
 
-  test("a frame of another history in the middle", () => {
+  test("a valid frame copied from a different log breaks the checksum chain", () => {
     const [one, two] = [1, 2].map((seed) => {
       const rig = new Rig();
       const storage = rig.open();
@@ -258,7 +270,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     expect(error.message).toContain("expected a frame that follows checksum");
   });
 
-  test("a segment of another history in the middle", () => {
+  test("a valid segment copied from a different log fails with CORRUPT_LOG", () => {
     const [one, two] = [1, 2].map((seed) => {
       const rig = new Rig();
       const storage = rig.open();
@@ -272,7 +284,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     expect(error).toMatchObject({ code: "CORRUPT_LOG" });
   });
 
-  test("a snapshot, at any byte", () => {
+  test("a snapshot that is corrupted or truncated at any byte prevents opening", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 4, 1) });
@@ -283,7 +295,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
       const damaged = bytes.slice();
       damaged[at] = damaged[at]! ^ (1 << (at % 8));
       const { code, file } = withContent(rig, name, damaged).refusal();
-      // Four bytes of the header are the format version.
+      // Bytes 4 to 7 of the header hold the format version.
       expect(code, `byte ${at}`).toBe(at >= 4 && at < 8 ? "UNKNOWN_FORMAT" : "CORRUPT_SNAPSHOT");
       expect(file).toBe(name);
     }
@@ -293,7 +305,7 @@ describe("damage to what was durable is refused, naming file and place", () => {
     }
   });
 
-  test("a snapshot that rots while it is in use ends the node when somebody reads it", () => {
+  test("a snapshot corrupted after opening causes a fatal error when it is read", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 4, 1) });

@@ -1,17 +1,17 @@
 /**
- * The Disk port: the few file operations that storage is built on. Callback-shaped, so that the
- * simulator decides what completes when, and what a crash leaves behind.
+ * The Disk port: the file operations that storage is built on. It uses callbacks so that the
+ * simulator controls when each operation completes and what a crash leaves behind.
  *
- * Paths are relative to the data directory, with `/`. Callbacks run in a later turn. Nothing is
- * durable before `sync` of the file (its bytes) and `syncDirectory` (its name).
+ * Paths are relative to the data directory and use `/`. Callbacks run asynchronously. A file's
+ * content is durable only after `sync`, and its name only after `syncDirectory`.
  */
 export interface DiskError {
-  /** As in errno: `ENOSPC`, `EIO`, `ENOENT`... */
+  /** An errno code such as `ENOSPC`, `EIO` or `ENOENT`. */
   readonly code: string;
   readonly message: string;
 }
 
-/** Called once the operation is over; `error` null: it did what it should. */
+/** Called when an operation completes. `error` is null on success. */
 export type DiskCallback<Found extends readonly unknown[] = []> = (
   error: DiskError | null,
   ...found: Found
@@ -23,40 +23,48 @@ export interface DiskEntry {
 }
 
 export interface DiskFile {
-  /** Writes all of `pieces`, one after the other, from byte `position` on. */
-  write(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void;
+  /** Writes all of `buffers` consecutively, starting at byte `position`. */
+  write(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void;
   /**
-   * Writes and flushes just these bytes, in one go: what was written before without a `sync` is
-   * not flushed by it. Half the time of `write` and then `sync` on the same thread pool.
+   * Writes and flushes these bytes in one operation. Earlier unsynced writes are not flushed. This
+   * takes half as long as `write` followed by `sync` on the same thread pool.
    */
-  writeThrough(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void;
-  /** Flushes what was written to this file (fdatasync). */
+  writeThrough(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void;
+  /** Flushes all writes to this file (fdatasync). */
   sync(done: DiskCallback): void;
   truncate(size: number, done: DiskCallback): void;
-  /** Reads up to `length` bytes; fewer only at the end of the file. */
+  /** Reads up to `length` bytes. The result is shorter only at the end of the file. */
   read(position: number, length: number, done: DiskCallback<[data: Uint8Array]>): void;
   close(done: DiskCallback): void;
 }
 
 export interface Disk {
-  /** `create`: makes it, fails with EEXIST if it is there. Missing: ENOENT. */
+  /**
+   * Opens a file. Mode `create` fails with EEXIST if the file exists, and mode `existing` fails
+   * with ENOENT if it does not.
+   */
   open(
     path: string,
     mode: "create" | "existing",
     done: DiskCallback<[file: DiskFile | null]>,
   ): void;
-  /** Reserves space, so that later writes neither move the end nor fail for want of it. */
+  /**
+   * Preallocates the file to `size` bytes, so that later writes neither extend it nor run out of
+   * space.
+   */
   allocate(file: DiskFile, size: number, done: DiskCallback): void;
   rename(from: string, to: string, done: DiskCallback): void;
   remove(path: string, done: DiskCallback): void;
   list(done: DiskCallback<[files: readonly DiskEntry[]]>): void;
-  /** Flushes names: creations, renames and removals. */
+  /** Fsyncs the directory, which makes file creations, renames and removals durable. */
   syncDirectory(done: DiskCallback): void;
   /**
-   * How many bytes new files could take; may answer at once. Left out: nobody knows, and a full disk
-   * shows when something is refused.
+   * Reports the free space in bytes, and may call `done` synchronously. If a Disk omits this
+   * method, a full disk is detected only when an operation fails.
    */
   freeBytes?(done: DiskCallback<[bytes: number]>): void;
-  /** A monotonic clock, microseconds: for measuring syncs, never for decisions. */
+  /**
+   * Returns monotonic time in microseconds. It is used only to measure fsyncs, never for decisions.
+   */
   nowUs(): number;
 }

@@ -1,7 +1,8 @@
 /**
- * How far the log is durable, recorded outside of the log: a segment that lost its end looks like
- * one that never had it. The file `durable` may be behind the log, and is never ahead of it. It has
- * two places, a page each. One of them is durable whenever the other is written over:
+ * The `durable` file records how far the WAL is durable. It is kept outside the WAL because a
+ * segment that lost its tail looks like one that was never written further. The file may lag behind
+ * the WAL but is never ahead of it. It has two slots of 4 KiB each, and one slot is always durable
+ * while the other is overwritten.
  */
 import { crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 
@@ -11,18 +12,18 @@ import { DURABLE_FILE, DURABLE_TEMPORARY } from "./names.ts";
 import type { Space } from "./space.ts";
 import { closeAll, run, wait, type Steps } from "./steps.ts";
 
-/** A place in the log up to which it was durable. */
+/** A position up to which the WAL is known to be durable. */
 export interface DurableMark {
-  /** The segment's sequence. All segments before it are durable, too. */
+  /** The sequence number of the segment. All earlier segments are also durable. */
   readonly sequence: number;
-  /** The size that the segment's file has at least. */
+  /** The minimum size of the segment file, in bytes. */
   readonly fileBytes: number;
-  /** Where the last durable frame ends, and its checksum. */
+  /** The end offset of the last durable frame, whose checksum is `chain`. */
   readonly end: number;
   readonly chain: number;
 }
 
-/** "RfDu", read little-endian. */
+/** The ASCII bytes "RfDu" as a little-endian integer. */
 const MAGIC = 0x7544_6652;
 const PLACE_BYTES = 4096;
 const MARK_BYTES = 44;
@@ -39,7 +40,7 @@ function encodeMark({ sequence, fileBytes, end, chain }: DurableMark, counter: n
   return bytes;
 }
 
-/** `place` is the one that it stands in. */
+/** Decodes the given slot. Returns null if the slot is empty or corrupt. */
 function decodeMark(bytes: Uint8Array, place: number): Omit<FoundDurableFile, "file"> | null {
   const at = place * PLACE_BYTES;
   if (at + MARK_BYTES > bytes.length || getU32(bytes, at) !== MAGIC) return null;
@@ -53,7 +54,7 @@ function decodeMark(bytes: Uint8Array, place: number): Omit<FoundDurableFile, "f
   return { mark, counter: getU64(bytes, at + 4), place };
 }
 
-/** Reads what an earlier process recorded: the open file and its newest mark. */
+/** Opens the `durable` file of an earlier process and returns it with its newest position. */
 export function* readDurableFile(space: Space): Steps<FoundDurableFile> {
   const file = yield* space.openFile(DURABLE_FILE);
   const bytes = yield* space.read(file, DURABLE_FILE, 0, PLACE_BYTES + MARK_BYTES);
@@ -61,7 +62,8 @@ export function* readDurableFile(space: Space): Steps<FoundDurableFile> {
     .filter((one) => one !== null)
     .toSorted((a, b) => b.counter - a.counter);
   if (newest === undefined) return yield* space.refuse(corruptDurable());
-  // Of two marks only the older one is durable for certain.
+  // If both slots are valid, only the older one is certain to be durable, so overwrite the newer
+  // one.
   return { ...newest, file, place: older === undefined ? 1 - newest.place : newest.place };
 }
 
@@ -69,19 +71,22 @@ export interface FoundDurableFile {
   readonly file: DiskFile;
   readonly mark: DurableMark;
   readonly counter: number;
-  /** The one to write over next. */
+  /** The slot to overwrite next. */
   readonly place: number;
 }
 
-/** Keeps the file up to date. If there is no space for the file, the log works without it. */
+/**
+ * Keeps the `durable` file up to date. If there is no space to create the file, the WAL works
+ * without it.
+ */
 export class DurableFile {
   readonly #space: Space;
   #file: DiskFile | null;
   #counter: number;
-  /** The one to write over next: the other one is durable. */
+  /** The slot to overwrite next. The other slot is durable. */
   #place: number;
   #busy = false;
-  /** Called once when nothing is on its way any more. */
+  /** Resumes a write that is waiting for the one in flight to complete. */
   #waiting: (() => void) | null = null;
 
   constructor(space: Space, found: FoundDurableFile | null) {
@@ -95,7 +100,7 @@ export class DurableFile {
     return this.#file === null ? 0 : 2 * PLACE_BYTES;
   }
 
-  /** The mark is durable when `done` runs. */
+  /** Records the position and calls `done` once it is durable. */
   write(mark: DurableMark, done: () => void): void {
     run(this.#write(mark), done);
   }
@@ -113,8 +118,8 @@ export class DurableFile {
   }
 
   /**
-   * The mark will be durable sooner or later, unless a newer one replaces it. Costs no sync, and
-   * nobody waits.
+   * Records the position without an fsync and without waiting. Does nothing if a write is in
+   * flight.
    */
   note(mark: DurableMark): void {
     if (this.#busy || this.#file === null) return;
@@ -135,7 +140,10 @@ export class DurableFile {
     return encodeMark(mark, this.#counter);
   }
 
-  /** Some file systems need new space even to overwrite: on a full disk the mark stays behind. */
+  /**
+   * Writes the next slot durably. Returns false on a full disk, because some file systems need new
+   * space even to overwrite. The recorded position then lags behind.
+   */
   *#writeThrough(file: DiskFile, mark: DurableMark): Steps<boolean> {
     const bytes = this.#next(mark);
     const write = (done: DiskCallback): void =>
@@ -152,7 +160,10 @@ export class DurableFile {
     waiting?.();
   }
 
-  /** The file gets its name only once it has a mark: without one it would count as damaged. */
+  /**
+   * Creates the file under a temporary name first, because a `durable` file without a valid slot
+   * counts as corrupt.
+   */
   *#create(mark: DurableMark): Steps {
     const path = DURABLE_TEMPORARY;
     const file = yield* wait<DiskFile | null>((next) =>

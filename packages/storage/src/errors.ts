@@ -1,39 +1,40 @@
+/** The errors that storage reports, each with a message that tells the operator what to do. */
 import type { DiskError } from "./disk.ts";
 import { DURABLE_FILE } from "./names.ts";
 
-/** Named for what the operator does next; docs in the package's README. */
+/** Classifies a storage error. The package's README lists the remedy for each code. */
 export type StorageErrorCode =
-  /** Bytes that were durable once are not what was written. */
+  /** Data that was durable has been corrupted, in the WAL or (next code) in a snapshot. */
   | "CORRUPT_LOG"
   | "CORRUPT_SNAPSHOT"
   /** The files were written by another cluster or another node. */
   | "FOREIGN_DATA"
-  /** The files were written by another version of this program. */
+  /** The files use a format version that this program does not support. */
   | "UNKNOWN_FORMAT"
-  /** A file of the log is not there, or all of them. */
+  /** One or all of the WAL segments are missing. */
   | "MISSING_LOG"
-  /** The log starts after the entry that follows the snapshot. */
+  /** Entries are missing between the snapshot and the start of the log. */
   | "SNAPSHOT_GAP"
-  /** The disk refused an operation. It is never tried again: the process must end. */
+  /** A disk operation failed. The operation is never retried, and the process must exit. */
   | "DISK_FAILED"
-  /** No space to start with. */
+  /** There is not enough space to open storage, or an fsync failed with ENOSPC. */
   | "DISK_FULL";
 
-/** Why storage can't open, or can't go on. */
+/** An error that prevents storage from opening or continuing. */
 export interface StorageError {
   readonly code: StorageErrorCode;
-  /** Relative to the data directory. */
+  /** The affected file, relative to the data directory. */
   readonly file: string;
-  /** Byte offset in `file`, or null where none applies. */
+  /** The byte offset in `file`, or null if none applies. */
   readonly offset: number | null;
-  /** One sentence for people: what was expected, what was found, what to do. */
+  /** A message for the operator that says what was expected, what was found and what to do. */
   readonly message: string;
 }
 
 const START_AS_NEW =
-  "this node must not vote with it: remove the data directory and add the node as a new member " +
-  "with a new id; if no other node has the data, put back a copy of the whole directory, or see " +
-  "docs/data-directory.md for what can be saved";
+  "this node must not vote with this data: remove the data directory and add the node as a new member " +
+  "with a new id; if no other node has the data, restore a copy of the whole directory, or see " +
+  "docs/data-directory.md for how to salvage data";
 
 export function corruptLog(file: string, offset: number, reason: string): StorageError {
   const message =
@@ -42,11 +43,11 @@ export function corruptLog(file: string, offset: number, reason: string): Storag
   return { code: "CORRUPT_LOG", file, offset, message };
 }
 
-/** The file that says how far the log was durable. */
+/** Returns the error for a corrupt `durable` file, which records how far the WAL is durable. */
 export function corruptDurable(): StorageError {
   const message =
-    `cannot open the log: ${DURABLE_FILE} is damaged, and without it nobody knows whether the ` +
-    `log has lost its end; ${START_AS_NEW}`;
+    `cannot open the log: ${DURABLE_FILE} is damaged, so it is not possible to check whether the ` +
+    `log was truncated; ${START_AS_NEW}`;
   return { code: "CORRUPT_LOG", file: DURABLE_FILE, offset: 0, message };
 }
 
@@ -59,7 +60,7 @@ export function corruptSnapshot(file: string, offset: number, reason: string): S
 
 export function foreignData(file: string, expected: string, found: string): StorageError {
   const message =
-    `cannot open the data directory: expected files of ${expected}, ${file} is of ${found}; ` +
+    `cannot open the data directory: expected files of ${expected}, but ${file} belongs to ${found}; ` +
     "give each node a data directory of its own";
   return { code: "FOREIGN_DATA", file, offset: 0, message };
 }
@@ -72,18 +73,18 @@ export function unknownFormat(file: string, expected: number, found: number): St
 }
 
 export function missingLog(file: string, reason: string): StorageError {
-  const message = `cannot open the log: ${file} is missing: ${reason}; put it back, or ${START_AS_NEW}`;
+  const message = `cannot open the log: ${file} is missing: ${reason}; restore the file; otherwise ${START_AS_NEW}`;
   return { code: "MISSING_LOG", file, offset: null, message };
 }
 
 export function snapshotGap(file: string, reason: string): StorageError {
-  const message = `cannot open the log: ${reason}; put the missing file back, or ${START_AS_NEW}`;
+  const message = `cannot open the log: ${reason}; restore the missing file; otherwise ${START_AS_NEW}`;
   return { code: "SNAPSHOT_GAP", file, offset: null, message };
 }
 
 export function diskFailed(operation: string, file: string, error: DiskError): StorageError {
   const message =
-    `cannot ${operation} ${file}: the disk said ${error.code} (${error.message}); ` +
+    `cannot ${operation} ${file}: the disk returned ${error.code} (${error.message}); ` +
     `${REMEDIES[error.code] ?? "check the disk"}, then start the node again`;
   return {
     code: error.code === "ENOSPC" ? "DISK_FULL" : "DISK_FAILED",
@@ -93,13 +94,13 @@ export function diskFailed(operation: string, file: string, error: DiskError): S
   };
 }
 
-/** What the operator should do about each code; for all others the disk itself is in doubt. */
+/** Advice for the operator by errno code. Any other code suggests a faulty disk. */
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: "free some space",
   EACCES: "let the node's user read and write all files of the data directory",
   EPERM: "let the node's user read and write all files of the data directory",
-  EROFS: "see why the file system is read-only (after an error of the disk, often), mount it anew",
+  EROFS: "find out why the file system is read-only (often after a disk error) and remount it",
   EMFILE: "raise the number of files that a process may open (ulimit -n)",
-  ENFILE: "raise the number of files that may be open on this machine",
-  ENOENT: "see who else removes or moves files of the data directory",
+  ENFILE: "raise the system-wide limit on open files",
+  ENOENT: "check whether another process removes or moves files in the data directory",
 };

@@ -1,4 +1,4 @@
-/** A disk that fails, and a disk that is full. */
+/** Tests storage on a failing disk and on a full disk, and the crash model of MemoryDisk. */
 import { describe, expect, test } from "vitest";
 
 import { RESERVE_FILE, segmentName, snapshotName } from "./names.ts";
@@ -6,9 +6,9 @@ import { MemoryDisk } from "./testing/memory-disk.ts";
 import type { StorageError } from "./errors.ts";
 import { Rig, entries, entry, hard, snapshotChunk } from "./testing/rig.ts";
 
-describe("the first failed write or sync is the last", () => {
+describe("disk failure", () => {
   for (const kind of ["write", "sync"] as const) {
-    test(`a ${kind} that fails is reported once, answered never, and not tried again`, () => {
+    test(`a failed ${kind} is reported once as fatal, and is never acknowledged or retried`, () => {
       const rig = new Rig();
       const storage = rig.open();
       rig.persist(storage, { entries: [entry(1, 1)] });
@@ -17,7 +17,7 @@ describe("the first failed write or sync is the last", () => {
       const answered: number[] = [];
       storage.persist({ hardState: hard(2, 1), entries: [] }, () => answered.push(1));
       rig.run();
-      // The disk works again, as after an fsync that failed: nothing may come of it.
+      // The disk works again, as it may after a failed fsync, but storage must not use it.
       failing = false;
       const before = rig.trace.length;
       storage.persist({ hardState: hard(3, 1), entries: [] }, () => answered.push(2));
@@ -28,12 +28,14 @@ describe("the first failed write or sync is the last", () => {
       expect(answered).toEqual([]);
       expect(rig.trace.length).toBe(before);
       expect(rig.fatal).toMatchObject([{ code: "DISK_FAILED", file: segmentName(1) }]);
-      expect(rig.fatal[0]?.message).toContain(`cannot write ${segmentName(1)}: the disk said EIO`);
+      expect(rig.fatal[0]?.message).toContain(
+        `cannot write ${segmentName(1)}: the disk returned EIO`,
+      );
       rig.close(storage);
     });
   }
 
-  test("what a failed sync gave up is not trusted because it can be read", () => {
+  test("data left in the page cache by a failed fsync is made durable when it is recovered", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 1)] });
@@ -41,7 +43,7 @@ describe("the first failed write or sync is the last", () => {
     storage.persist({ hardState: hard(2, 1), entries: [entry(2, 2)] }, () => undefined);
     rig.run();
     expect(rig.fatal).toMatchObject([{ code: "DISK_FAILED" }]);
-    // The next process finds it, and promises on it; then power is lost.
+    // The next process recovers the data from the page cache and relies on it. Then power is lost.
     const next = new Rig(rig);
     const found = next.open().recovered;
     expect(found.entries).toEqual([entry(1, 1), entry(2, 2)]);
@@ -49,7 +51,7 @@ describe("the first failed write or sync is the last", () => {
     expect(new Rig(next).open().recovered).toEqual(found);
   });
 
-  test("at every operation of a snapshot, too", () => {
+  test("a failure at any disk operation of a snapshot is fatal and leaves the log recoverable", () => {
     const play = (failAt: number): Rig => {
       const rig = new Rig();
       const storage = rig.open();
@@ -64,7 +66,7 @@ describe("the first failed write or sync is the last", () => {
       if (failAt < 5) expect(answered, `operation ${failAt}`).toBe(false);
       return rig;
     };
-    // open, write, sync, rename, sync of the directory.
+    // The five operations are open, write, fsync, rename and directory fsync.
     for (let failAt = 0; failAt < 5; failAt += 1) {
       const rig = play(failAt);
       expect(rig.fatal.length, `operation ${failAt}`).toBe(1);
@@ -73,7 +75,7 @@ describe("the first failed write or sync is the last", () => {
     expect(play(5).fatal).toEqual([]);
   });
 
-  test("while opening, it is the answer", () => {
+  test("a disk failure during opening is passed to the open callback instead of onFatal", () => {
     const rig = new Rig();
     rig.persist(rig.open(), { entries: entries(1, 5, 1) });
     for (let failAt = 0; ; failAt += 1) {
@@ -90,8 +92,8 @@ describe("the first failed write or sync is the last", () => {
   });
 });
 
-describe("a full disk", () => {
-  test("what is promised still fits; proposals are refused until there is space", () => {
+describe("full disk", () => {
+  test("on a full disk, writes use the reserve and storage is not writable until space is freed", () => {
     const rig = new Rig();
     const storage = rig.open();
     let index = 0;
@@ -107,17 +109,17 @@ describe("a full disk", () => {
     };
     expect(write()).toBe(true);
     expect(storage.stats().writable).toBe(true);
-    // Not a byte more than there is: the active segment, the one after it, and the reserve.
+    // Limit the disk to its current usage: the active segment, the next segment and the reserve.
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
     let written = 1;
     while (write()) written += 1;
     expect(storage.stats().writable).toBe(false);
     expect(rig.fatal).toEqual([]);
-    // Two segments of 4096 bytes and most of the reserve.
+    // The writes fill two segments of 4096 bytes and most of the reserve.
     expect(written).toBeGreaterThan(28);
     expect(rig.disk.files().map((file) => file.path)).not.toContain(RESERVE_FILE);
 
-    // Space comes back: the write that waited completes, in its turn, and the reserve is made.
+    // Once space is available, the blocked write completes in order and the reserve is recreated.
     rig.disk.capacityBytes += 100_000;
     let asked = 0;
     while (!storage.stats().writable && asked < 20) {
@@ -130,7 +132,7 @@ describe("a full disk", () => {
     expect(new Rig(rig).open().recovered.entries).toEqual(entries(1, index, 1, 300));
   });
 
-  test("a write that waits needs no other call: time passes, and space is looked for", () => {
+  test("a write blocked on a full disk is retried by ticks alone once space is freed", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 1, 1) });
@@ -145,7 +147,8 @@ describe("a full disk", () => {
       });
       rig.run();
     }
-    // A follower in this state acknowledges nothing, so its leader sends it nothing more.
+    // A blocked follower acknowledges nothing, so its leader sends no more entries and only ticks
+    // arrive.
     rig.disk.capacityBytes += 100_000;
     for (let ticks = 0; ticks < 20; ticks += 1) {
       storage.tick();
@@ -155,7 +158,7 @@ describe("a full disk", () => {
     expect(rig.fatal).toEqual([]);
   });
 
-  test("is seen when the next segment is allocated, while the last one still has room", () => {
+  test("a full disk is detected when preallocating the next segment, while votes can still be written", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
@@ -168,7 +171,7 @@ describe("a full disk", () => {
     expect(new Rig(rig).open().recovered.hardState).toEqual(hard(9, 1));
   });
 
-  test("a snapshot waits for space, or takes the reserve; the log does not wait for it", () => {
+  test("a snapshot that waits for disk space does not block WAL writes", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 5, 1) });
@@ -192,7 +195,7 @@ describe("a full disk", () => {
     expect(rig.disk.files().map((file) => file.path)).toContain(snapshotName(3));
   });
 
-  test("the log and a snapshot may run out of space in the same moment", () => {
+  test("a WAL write and a snapshot that run out of space together both complete once space is freed", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 5, 1) });
@@ -220,7 +223,7 @@ describe("a full disk", () => {
     ]);
   });
 
-  test("a sync that finds no space is not waited out: what it should have kept may be gone", () => {
+  test("an fsync that fails with ENOSPC is fatal instead of being retried", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.fault = (operation) => (operation.kind === "sync" ? "ENOSPC" : null);
@@ -229,7 +232,7 @@ describe("a full disk", () => {
     expect(rig.fatal).toMatchObject([{ code: "DISK_FULL" }]);
   });
 
-  test("opening on one says so, and closing one that waits does not wait", () => {
+  test("opening on a full disk fails with DISK_FULL, and close does not wait for a blocked write", () => {
     const rig = new Rig();
     rig.disk.capacityBytes = 1000;
     expect(rig.refusal()).toMatchObject({ code: "DISK_FULL" });
@@ -242,8 +245,8 @@ describe("a full disk", () => {
   });
 });
 
-describe("the disk in memory", () => {
-  test("keeps what was synced and only that, when power fails at its worst", () => {
+describe("MemoryDisk", () => {
+  test("MemoryDisk keeps only synced data and names after a worst-case power loss", () => {
     const tasks: (() => void)[] = [];
     const disk = new MemoryDisk({ schedule: (_, complete) => tasks.push(complete) });
     const run = (): void => {
@@ -268,7 +271,7 @@ describe("the disk in memory", () => {
     expect([...disk.content("a")]).toEqual([1, 2, 3]);
   });
 
-  test("a crash keeps sectors of one write apart, and ends what was on its way", () => {
+  test("a MemoryDisk crash can tear a write at sector boundaries and cancels its callback", () => {
     const tasks: (() => void)[] = [];
     const disk = new MemoryDisk({ schedule: (_, complete) => tasks.push(complete) });
     const run = (): void => {

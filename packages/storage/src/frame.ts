@@ -1,26 +1,26 @@
 /**
- * The frame: what one write puts into a segment. A segment is a row of frames, then zeros.
+ * The WAL frame format. Each write appends one frame, and a segment holds frames followed by zeros.
  *
  *     offset  bytes
  *          0      4  magic
  *          4      4  length of the body, without padding
  *          8      4  CRC-32C of the body
- *         12      4  chain: the header checksum of the frame before
+ *         12      4  chain: the header checksum of the previous frame
  *         16      4  this frame's own offset in the segment
- *         20      4  watermark: a sync that covered all bytes before this offset has succeeded
+ *         20      4  watermark: all bytes before this offset have been fsynced
  *         24      4  number of records in the body
- *         28      4  CRC-32C of the 28 bytes before: the header checksum
+ *         28      4  header checksum: CRC-32C of the preceding 28 bytes
  *         32      …  the body, zero-padded to a multiple of 8
  *
- * The watermark distinguishes a torn tail from damage. Bytes before a watermark found anywhere later in
- * the segment were durable: if they are unreadable, acknowledged entries are lost. Bytes that no
- * watermark covers were never promised to anybody. A frame without records is a *mark*: it
- * carries a watermark while the log is idle, and the next frame is written over it.
+ * The watermark distinguishes a torn tail from corruption. Bytes below the watermark of any later frame
+ * were durable, so acknowledged entries are lost if they are unreadable. Bytes that no watermark
+ * covers are treated as an unacknowledged write. A frame without records is a *marker*: it
+ * records the watermark while the WAL is idle, and the next frame overwrites it.
  */
 import { crc32c, getU32, putU32 } from "@raftarium/bytes";
 
 export const FRAME_HEADER_BYTES = 32;
-/** "RfLg", read little-endian. */
+/** The ASCII bytes "RfLg" as a little-endian integer. */
 const MAGIC = 0x674c_6652;
 
 export interface FrameHeader {
@@ -30,21 +30,21 @@ export interface FrameHeader {
   readonly offset: number;
   readonly watermark: number;
   readonly recordCount: number;
-  /** The header's own checksum: the next frame's `chain`. */
+  /** The header checksum, which the next frame stores as its `chain`. */
   readonly checksum: number;
 }
 
-/** `size` rounded up to a multiple of 8. */
+/** Rounds `size` up to a multiple of 8. */
 export function align8(size: number): number {
   return Math.ceil(size / 8) * 8;
 }
 
-/** Bytes that a frame with this much body takes. */
+/** Returns the size of a frame with a body of this length, including header and padding. */
 export function frameSize(bodyLength: number): number {
   return FRAME_HEADER_BYTES + align8(bodyLength);
 }
 
-/** Writes the header at `at` and returns its checksum. */
+/** Writes a frame header at offset `at` and returns its checksum. */
 export function putFrameHeader(
   target: Uint8Array,
   at: number,
@@ -63,8 +63,8 @@ export function putFrameHeader(
 }
 
 /**
- * The header at `at`; null if there is none, if it is damaged, or if it was written for another
- * place.
+ * Reads the frame header at offset `at`. Returns null if the header is absent, corrupt, or records
+ * a different offset.
  */
 export function getFrameHeader(source: Uint8Array, at: number): FrameHeader | null {
   if (at + FRAME_HEADER_BYTES > source.length) return null;

@@ -1,6 +1,7 @@
 /**
- * Random lives of one directory: random writes, death at a random moment (of the process, of the
- * power, or by a sync that fails), and on from what is found. A seed that failed once joins `KEPT_SEEDS`.
+ * Randomized crash test. Each incarnation issues random writes, ends at a random point (by a kill,
+ * a power loss or a failed fsync), and the next one continues from the recovered state. Add any
+ * seed that fails to `REGRESSION_SEEDS`.
  */
 import { expect, test } from "vitest";
 
@@ -13,11 +14,13 @@ const SEEDS = 150;
 const LIVES = 5;
 const STEPS_MAX = 25;
 
-/** What the next step may build on. */
+/** The state of the log that the next random step must be consistent with. */
 interface Position {
   term: number;
   last: number;
-  /** The newest snapshot asked for: nothing up to it may be replaced. */
+  /**
+   * The index of the newest requested snapshot. Entries up to this index must not be overwritten.
+   */
   floor: number;
 }
 
@@ -61,7 +64,7 @@ function randomStep(chances: Chances, script: Script): Step {
   return snapshot("local", index, known, chances.integer(0, 3000));
 }
 
-/** Returns how many of its lives ended in the middle of something. */
+/** Runs all incarnations for one seed, and returns how many of them ended with unsynced changes. */
 function live(seed: number): number {
   const chances = new Chances(seed);
   let rig = new Rig();
@@ -80,14 +83,14 @@ function live(seed: number): number {
     const next = rig.copy();
     if (rig.disk.pendingCount > 0) interrupted += 1;
     if (chances.integer(0, 3) > 0) next.disk.crash(chances);
-    storage = check(next, script, `seed ${seed}, life ${life}`);
+    storage = check(next, script, `seed ${seed}, incarnation ${life}`);
     if (failsAt === steps) expect(rig.fatal).toEqual([]);
     rig = next;
   }
   return interrupted;
 }
 
-test("whatever happens in one life, the next one finds what was answered", () => {
+test("every acknowledged write is recovered across repeated random crashes", () => {
   let interrupted = 0;
   for (let seed = 1; seed <= SEEDS; seed += 1) interrupted += live(seed);
   for (const seed of KEPT_SEEDS) live(seed);

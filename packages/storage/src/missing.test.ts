@@ -1,15 +1,15 @@
-/** What storage says when files are missing, or are those of others. */
+/** Tests opening a data directory with missing files, or with files of another node or cluster. */
 import { describe, expect, test } from "vitest";
 import { DURABLE_FILE, LOCAL_SNAPSHOT_TEMPORARY, RESERVE_FILE, snapshotName } from "./names.ts";
 import { Rig, bytesOf, entries } from "./testing/rig.ts";
 import { FIRST, written, compacted, segments } from "./testing/written.ts";
 
-describe("what is missing is refused", () => {
-  test("any segment", () => {
+describe("missing files", () => {
+  test("storage fails to open if any started WAL segment is missing", () => {
     const rig = compacted();
     const names = segments(rig);
     expect(names.length).toBeGreaterThan(4);
-    // The last one is prepared and empty: nothing is lost with it.
+    // Skip the last segment, which is only preallocated and holds no data.
     for (const name of names.slice(0, -1)) {
       const image = new Rig(rig);
       image.disk.unplace(name);
@@ -17,27 +17,31 @@ describe("what is missing is refused", () => {
     }
   });
 
-  test("the snapshot that the log follows", () => {
+  test("storage fails to open if the snapshot that precedes a compacted log is missing", () => {
     const rig = compacted();
     rig.disk.unplace(snapshotName(20));
     expect(new Rig(rig).refusal()).toMatchObject({ code: "MISSING_LOG" });
   });
 
-  test("the whole log, once there was one", () => {
+  test("storage fails to open without any WAL segment if another file shows that the directory was used", () => {
     const rig = compacted();
     for (const name of segments(rig)) rig.disk.unplace(name);
     expect(new Rig(rig).refusal()).toMatchObject({ code: "MISSING_LOG" });
     rig.disk.unplace(snapshotName(20));
-    expect(new Rig(rig).refusal(), "the reserve shows it").toMatchObject({ code: "MISSING_LOG" });
+    expect(new Rig(rig).refusal(), "the reserve file shows earlier use").toMatchObject({
+      code: "MISSING_LOG",
+    });
     rig.disk.unplace(RESERVE_FILE);
-    expect(new Rig(rig).refusal(), "and so does this").toMatchObject({ code: "MISSING_LOG" });
+    expect(new Rig(rig).refusal(), "the durable file shows earlier use").toMatchObject({
+      code: "MISSING_LOG",
+    });
     rig.disk.unplace(DURABLE_FILE);
     expect(new Rig(rig).open().recovered.entries).toEqual([]);
   });
 });
 
-describe("files of others are refused", () => {
-  test("another cluster, another node, and a snapshot of another node", () => {
+describe("foreign and unknown files", () => {
+  test("a WAL or snapshot of another cluster or node fails with FOREIGN_DATA", () => {
     const rig = written();
     const foreign = { code: "FOREIGN_DATA", file: FIRST };
     expect(new Rig(rig).refusal({ cluster: "other" })).toMatchObject(foreign);
@@ -45,7 +49,7 @@ describe("files of others are refused", () => {
       ...foreign,
       message:
         'cannot open the data directory: expected files of node 4 of cluster "demo", ' +
-        'log-0000000001 is of node 3 of cluster "demo"; give each node a data directory of its own',
+        'but log-0000000001 belongs to node 3 of cluster "demo"; give each node a data directory of its own',
     });
     const other = new Rig();
     const storage = other.open({ nodeId: 4 });
@@ -55,7 +59,7 @@ describe("files of others are refused", () => {
     expect(new Rig(rig).refusal()).toMatchObject({ code: "FOREIGN_DATA", file: snapshotName(2) });
   });
 
-  test("unfinished files of our own are removed, files of others stay", () => {
+  test("opening removes storage's temporary files and keeps unknown files", () => {
     const rig = written();
     rig.disk.place(LOCAL_SNAPSHOT_TEMPORARY, bytesOf(10, 1));
     rig.disk.place("notes.txt", bytesOf(10, 1));

@@ -1,4 +1,4 @@
-/** The names of storage's files in the data directory; everything else there is left alone. */
+/** The names of storage's files in the data directory. Storage ignores all other files. */
 
 export const RESERVE_FILE = "reserve";
 export const DURABLE_FILE = "durable";
@@ -10,7 +10,7 @@ export function segmentName(sequence: number): string {
   return `log-${String(sequence).padStart(10, "0")}`;
 }
 
-/** The sequence in a segment's name, or null for any other name. */
+/** Returns the sequence number in a segment's file name, or null if the name is not a segment's. */
 export function segmentSequence(name: string): number | null {
   const match = /^log-(\d{10,16})$/.exec(name);
   return match === null ? null : Number(match[1]);
@@ -20,7 +20,7 @@ export function snapshotName(index: number): string {
   return `snapshot-${String(index).padStart(16, "0")}`;
 }
 
-/** The index in a snapshot's name, or null for any other name. */
+/** Returns the log index in a snapshot's file name, or null if the name is not a snapshot's. */
 export function snapshotIndex(name: string): number | null {
   const match = /^snapshot-(\d{16})$/.exec(name);
   return match === null ? null : Number(match[1]);

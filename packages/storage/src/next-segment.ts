@@ -1,4 +1,4 @@
-/** The segment after the newest one, made ahead of time, so that going on in it costs nothing. */
+/** Preallocates the next WAL segment so that rotation does not wait for file creation. */
 import type { LogIndex } from "@raftarium/node";
 
 import type { DiskCallback, DiskFile } from "./disk.ts";
@@ -6,13 +6,16 @@ import { segmentName } from "./names.ts";
 import type { Space } from "./space.ts";
 import { run, wait, type Steps } from "./steps.ts";
 
-/** A segment that is on disk. */
+/** Describes a WAL segment file. */
 export interface SegmentInfo {
   readonly sequence: number;
   readonly path: string;
-  /** Bytes of the file. */
+  /** The size of the file. */
   bytes: number;
-  /** The last entry in it; 0 without any. Entries before it with a higher index were replaced. */
+  /**
+   * The index of the last entry written to the segment, or 0 if it has none. Any earlier entry with
+   * a higher index has been overwritten.
+   */
   lastIndex: LogIndex;
 }
 
@@ -24,9 +27,9 @@ export interface OpenSegment {
 export class NextSegment {
   readonly #space: Space;
   readonly #segmentBytes: number;
-  /** The newest one's, after which it comes. */
+  /** Returns the sequence number of the newest started segment. */
   readonly #lastSequence: () => number;
-  /** Allocated, its name durable, nothing in it. */
+  /** The preallocated segment, which is empty and has a durable directory entry. */
   #prepared: OpenSegment | null = null;
   #preparing = false;
   #onPrepared: (() => void) | null = null;
@@ -38,12 +41,15 @@ export class NextSegment {
     space.want((done) => this.provide(done));
   }
 
-  /** null: it is not there yet. */
+  /** The preallocated segment, or null if it has not been created yet. */
   get prepared(): OpenSegment | null {
     return this.#prepared;
   }
 
-  /** Hands it over, with room for so many bytes, as soon as there is one. */
+  /**
+   * Waits for the preallocated segment, grows it to at least `bytesMin`, and hands it to the
+   * caller.
+   */
   *take(bytesMin: number): Steps<OpenSegment> {
     while (this.#prepared === null) {
       yield* wait((next) => {
@@ -63,7 +69,10 @@ export class NextSegment {
     return segment;
   }
 
-  /** Makes it, if it is not there; `done(false)`: there is no space for one. */
+  /**
+   * Creates the next segment if necessary. `done` receives false if there is no space, or if its
+   * creation is still in progress.
+   */
   provide(done: (present: boolean) => void): void {
     if (this.#prepared !== null || this.#preparing) {
       done(this.#prepared !== null);
@@ -72,7 +81,7 @@ export class NextSegment {
     this.#preparing = true;
     const sequence = this.#lastSequence() + 1;
     const path = segmentName(sequence);
-    // The reserve has room for a small segment only.
+    // On a full disk, the space released from the reserve only fits a small segment.
     const bytes = this.#space.writable
       ? this.#segmentBytes
       : Math.min(this.#segmentBytes, this.#space.smallSegmentBytes);

@@ -1,14 +1,14 @@
 import { FRAME_HEADER_BYTES, frameSize, getFrameHeader } from "./frame.ts";
 
-/** A stretch of a file: bytes from `start` to before `end`. */
+/** A byte range of a file, from `start` (inclusive) to `end` (exclusive). */
 export interface ByteRange {
   readonly start: number;
   readonly end: number;
 }
 
 /**
- * The parts of a segment that a later frame proves to have been durable: a flipped bit in one of
- * them must be refused at the next opening. For tests that damage disks.
+ * Returns the byte ranges of a WAL segment that a later watermark proves durable. Recovery must
+ * detect a flipped bit in any of them. Used by tests that corrupt disks.
  */
 export function provenRanges(segment: Uint8Array): readonly ByteRange[] {
   const frames: ByteRange[] = [];
@@ -17,7 +17,7 @@ export function provenRanges(segment: Uint8Array): readonly ByteRange[] {
     const header = getFrameHeader(segment, at);
     if (header === null) break;
     watermark = Math.max(watermark, header.watermark);
-    // The padding after a body means nothing.
+    // Exclude the padding, which no checksum covers.
     frames.push({ start: at, end: at + FRAME_HEADER_BYTES + header.bodyLength });
     at += frameSize(header.bodyLength);
   }
@@ -25,7 +25,8 @@ export function provenRanges(segment: Uint8Array): readonly ByteRange[] {
 }
 
 /**
- * Whether the segment was begun; otherwise it was only allocated ahead of time, and proves nothing.
+ * Returns true if the segment has a valid first frame header, and false if it was only
+ * preallocated.
  */
 export function isBegun(segment: Uint8Array): boolean {
   return getFrameHeader(segment, 0) !== null;

@@ -1,4 +1,4 @@
-/** Power is lost while a node is made a cluster of its own: it is one then, or all is as before. */
+/** Tests power loss while a surviving node is converted to a single-member cluster. */
 import { loggedState, recoverAlone } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { Chances, Rig, entries, hard } from "./testing/rig.ts";
@@ -11,7 +11,7 @@ const members = {
 };
 const survivor = { id: 3, address: "three:1", directoryId: 103, clusterId: 555 };
 
-test("the recovery of a node is on disk whole or not at all, and can be repeated", () => {
+test("recoverAlone is atomic: after power loss the node has either the old or the new configuration", () => {
   const rig = new Rig();
   rig.open().persist({ hardState: hard(4, 1), entries: entries(1, 9, 4), sync: true }, () => {});
   rig.run();
@@ -31,10 +31,10 @@ test("the recovery of a node is on disk whole or not at all, and can be repeated
       after.disk.crash(chance);
       const { hardState, ...rest } = after.open().recovered;
       const { lastIndex, configuration } = loggedState({ hardState, ...rest });
-      found.add(`${hardState.term}: ${lastIndex}, ${configuration?.voters.join() ?? "as before"}`);
+      found.add(`${hardState.term}: ${lastIndex}, ${configuration?.voters.join() ?? "unchanged"}`);
       if (wasDone) expect(lastIndex).toBe(10);
     }
     goesOn = rig.step();
   }
-  expect([...found]).toEqual(["4: 9, as before", "5: 10, 3"]);
+  expect([...found]).toEqual(["4: 9, unchanged", "5: 10, 3"]);
 });

@@ -1,3 +1,7 @@
+/**
+ * WAL recovery: validates the segments, replays their records and reconciles the log with the
+ * snapshot.
+ */
 import type { Entry, HardState, RecoveredState } from "@raftarium/node";
 
 import type { DiskFile } from "./disk.ts";
@@ -14,37 +18,46 @@ import type { Space } from "./space.ts";
 import type { Steps } from "./steps.ts";
 import { TermRanges } from "./term-ranges.ts";
 
-/** A segment file, read and scanned. */
+/** A segment file that has been read and scanned. */
 export interface ScannedSegment {
   readonly info: SegmentInfo;
   readonly file: DiskFile;
   readonly scan: SegmentScan;
 }
 
-/** A torn tail that is to be cut off, or was. */
+/** The incomplete write at the end of the WAL that recovery truncates. */
 export interface TornTail {
   readonly file: string;
   readonly offset: number;
   readonly bytes: number;
 }
 
-/** What the files add up to; nothing has been changed yet. */
+/** The result of analyzing the data directory, before any file is modified. */
 export interface RecoveryPlan {
   /** The segments that make up the log, in order. */
   readonly segments: readonly ScannedSegment[];
-  /** Segments that were prepared and never begun, or that a removal left behind: to be removed. */
+  /**
+   * Segments to delete: those that were preallocated but never started, and those left over from
+   * compaction.
+   */
   readonly removable: readonly ScannedSegment[];
   readonly torn: TornTail | null;
   readonly state: RecoveredState;
   readonly terms: TermRanges;
   readonly hardState: HardState;
-  /** The log doesn't hold the snapshot's last entry: it must be emptied before anything else. */
+  /**
+   * True if the log does not contain the snapshot's last entry, and must be reset before any other
+   * write.
+   */
   readonly mustReset: boolean;
 }
 
 const READ_BYTES = 1024 * 1024;
 
-/** Reads a whole file, a megabyte at a time. `durable`: what an earlier process said of the log. */
+/**
+ * Reads a segment in 1 MiB chunks and scans it. `durable` is the position from the `durable` file,
+ * if there is one.
+ */
 export function* readSegment(
   space: Space,
   info: SegmentInfo,
@@ -55,7 +68,7 @@ export function* readSegment(
   let bytes: Uint8Array | null = null;
   for (let at = 0; at < info.bytes;) {
     const part = yield* space.read(file, path, at, Math.min(READ_BYTES, info.bytes - at));
-    // Mostly it is all of the file.
+    // Avoid the copy if one read returned the whole file.
     if (part.length === info.bytes) bytes = part;
     else (bytes ??= new Uint8Array(info.bytes)).set(part, at);
     if (part.length === 0) break;
@@ -66,8 +79,11 @@ export function* readSegment(
 }
 
 /**
- * Decides what the log is. `all` are the segment files in ascending order, `hasReserve` says
- * that this directory was in use before, `durable` how far the log was durable then.
+ * Validates the segments and determines the recovered log.
+ *
+ * @param all the segment files in ascending order
+ * @param hasReserve whether the reserve file exists, which shows that the directory was used before
+ * @param durable the position recorded in the `durable` file, if there is one
  */
 export function planRecovery(
   owner: SnapshotOwner,
@@ -91,10 +107,10 @@ export function planRecovery(
   const lost = checkBeginnings(all.slice(begun), last, durable);
   if (lost !== null) return lost;
   if (prepared !== undefined && prepared.sequence !== last + 1) {
-    return missingLog(segmentName(prepared.sequence - 1), `${prepared.path} was made after it`);
+    return missingLog(segmentName(prepared.sequence - 1), `${prepared.path} was created after it`);
   }
   if (begun === 0 && (snapshot !== null || hasReserve)) {
-    return missingLog("log-*", "without it this node can't know its term and its vote");
+    return missingLog("log-*", "without it this node's term and vote are unknown");
   }
   const run = lastRun(all, begun);
   const broken = checkRun(run) ?? checkDurable(run, durable);
@@ -120,9 +136,9 @@ function checkOwner({ info, scan }: ScannedSegment, owner: SnapshotOwner): Stora
 }
 
 /**
- * The segments up to the last begun one without a gap in their sequence. What is before a gap
- * is left over from a compaction whose removals became durable in another order, unless the log
- * turns out not to reach back to the snapshot.
+ * Returns the contiguous sequence of segments that ends with the last started one. Segments before
+ * a gap are left over from a compaction whose deletions became durable out of order. If they were
+ * needed after all, `replay` reports a gap after the snapshot.
  */
 function lastRun(all: readonly ScannedSegment[], begun: number): readonly ScannedSegment[] {
   let first = begun - 1;
@@ -135,13 +151,13 @@ function damaged(info: SegmentInfo, scan: SegmentScan): StorageError {
   const proof =
     evidence === null
       ? ""
-      : `, and byte ${evidence.offset} says that all before byte ${evidence.watermark} was synced`;
+      : `, and the frame at byte ${evidence.offset} records that all data before byte ${evidence.watermark} was synced`;
   return corruptLog(info.path, scan.end, scan.reason + proof);
 }
 
 /**
- * Checks the segments after `sequence`, the last one that was begun: at most one is prepared ahead
- * of time, and only once the one before it is begun.
+ * Checks the segments after `last`, the last started one. At most one segment may be preallocated,
+ * and the `durable` file must not show that it was started.
  */
 function checkBeginnings(
   without: readonly ScannedSegment[],
@@ -157,18 +173,21 @@ function checkBeginnings(
   if (first === undefined || (begun === null && second === undefined)) return null;
   const proof =
     begun === null
-      ? `${second?.info.path} was made after it`
+      ? `${second?.info.path} was created after it`
       : `${durable?.end} bytes were durable`;
-  return corruptLog(first.info.path, 0, `it has no beginning, though ${proof}`);
+  return corruptLog(first.info.path, 0, `it has no valid first frame, although ${proof}`);
 }
 
-/** What was durable must still be there, and the file as large as it was. */
+/**
+ * Checks that the WAL still reaches the position in the `durable` file, and that the segment has
+ * not shrunk.
+ */
 function checkDurable(
   run: readonly ScannedSegment[],
   durable: DurableMark | null,
 ): StorageError | null {
   const segment = run.find(({ info }) => info.sequence === durable?.sequence);
-  // Compacted since.
+  // There is nothing to check without a recorded position, or if its segment has been compacted.
   if (durable === null || segment === undefined) return null;
   const { info, scan } = segment;
   if (scan.chainAsked !== durable.chain) {
@@ -178,14 +197,14 @@ function checkDurable(
         : `the frame that ends at byte ${durable.end} is not the one that was durable`;
     return corruptLog(info.path, Math.min(scan.end, durable.end), reason);
   }
-  // Storage itself only ever cuts the last segment, and only where a frame ends.
+  // Storage itself truncates only the last segment, and only at a frame boundary.
   const isCut = info.bytes < durable.fileBytes && info.bytes !== scan.end;
   if (segment !== run.at(-1) || !isCut) return null;
   const reason = `expected a file of ${durable.fileBytes} bytes, found ${info.bytes}`;
   return corruptLog(info.path, scan.end, reason);
 }
 
-/** Each segment but the last must end exactly where the next one says that it does. */
+/** Checks that each segment ends at the offset and checksum that its successor records. */
 function checkRun(run: readonly ScannedSegment[]): StorageError | null {
   for (let at = 0; at < run.length; at += 1) {
     const { info, scan } = run[at]!;
@@ -209,8 +228,8 @@ function checkRun(run: readonly ScannedSegment[]): StorageError | null {
 }
 
 /**
- * Plays the records of all segments, one after the other, and joins snapshot and log: what a
- * snapshot covers is dropped, and so is a log that contradicts it.
+ * Replays the records of all segments and reconciles the log with the snapshot. Entries covered by
+ * the snapshot are dropped, and so is a log that conflicts with it.
  */
 function replay(
   segments: readonly ScannedSegment[],
@@ -254,7 +273,10 @@ function tornTail(last: ScannedSegment | undefined): TornTail | null {
   return { file: info.path, offset: scan.end, bytes: info.bytes - scan.end };
 }
 
-/** The log starts too late for what was before it to be known. */
+/**
+ * Returns the error for a log whose first entry is not preceded by the snapshot or by the start of
+ * history.
+ */
 function gap(
   { path, sequence }: SegmentInfo,
   firstIndex: number,
@@ -279,7 +301,10 @@ class Replay {
     this.terms = new TermRanges(baseIndex, baseTerm);
   }
 
-  /** Returns what is wrong with the record, or null. */
+  /**
+   * Applies a record. Returns a description of the problem if the record is invalid, and null
+   * otherwise.
+   */
   take(record: LogChange, info: SegmentInfo): string | null {
     switch (record.type) {
       case "hard-state":

@@ -1,33 +1,46 @@
+/** Parses the frames of one WAL segment and distinguishes a torn tail from corruption. */
 import { crc32c, getU32 } from "@raftarium/bytes";
 
 import { FRAME_HEADER_BYTES, frameSize, getFrameHeader } from "./frame.ts";
 import { decodeRecords, type LogChange, type LogRecord, type SegmentRecord } from "./records.ts";
 
-/** What one segment's bytes say. */
+/** The result of scanning one WAL segment. */
 export interface SegmentScan {
-  /** Null: no valid first frame, so the segment was prepared and never begun (or is damaged). */
+  /**
+   * The segment record, or null if the first frame is invalid because the segment is unused or
+   * corrupt.
+   */
   readonly segment: SegmentRecord | null;
-  /** The first frame's chain: the last checksum of the segment before. */
+  /** The first frame's `chain`, which is the last checksum of the previous segment. */
   readonly previousChain: number;
-  /** All records of the valid frames, the segment record excluded. */
+  /** The records of all valid frames, excluding the segment record. */
   readonly records: readonly LogChange[];
-  /** Where the valid frames end; the next one would begin here. */
+  /** The offset at which the valid frames end and the next frame would be written. */
   readonly end: number;
   /** The checksum of the last valid frame. */
   readonly chain: number;
-  /** The checksum of the frame that ends at `endAsked`; null: there is none. */
+  /** The checksum of the frame that ends at `expectedEnd`, or null if no frame ends there. */
   readonly chainAsked: number | null;
-  /** The valid frames' bytes that no watermark covers: to be written again before they are relied on. */
+  /**
+   * The bytes of valid frames that no watermark covers. Recovery must rewrite them before relying
+   * on them.
+   */
   readonly unproven: Uint8Array;
-  /** Something other than zeros (and a mark) follows `end`: a torn tail, or damage. */
+  /**
+   * True if anything other than zeros or a marker frame follows `end`, which indicates a torn tail
+   * or corruption.
+   */
   readonly dirty: boolean;
-  /** Why the frame at `end` is not valid; only of interest when `dirty`. */
+  /** Explains why there is no valid frame at `end`. Meaningful only if `dirty` is true. */
   readonly reason: string;
-  /** Where a watermark beyond `end` was found: the bytes at `end` were durable once. */
+  /**
+   * A frame whose watermark exceeds `end`, which proves that the invalid bytes were once durable.
+   * Null if there is none.
+   */
   readonly evidence: { readonly offset: number; readonly watermark: number } | null;
 }
 
-/** Reads frame after frame until the first one that isn't valid, then says what is behind it. */
+/** Reads frames up to the first invalid one, and then classifies the rest of the segment. */
 export function scanSegment(bytes: Uint8Array, endAsked: number | null = null): SegmentScan {
   let segment: SegmentRecord | null = null;
   let previousChain = 0;
@@ -48,21 +61,21 @@ export function scanSegment(bytes: Uint8Array, endAsked: number | null = null): 
     }
     watermark = Math.max(watermark, frame.watermark);
     if (frame.records === null) {
-      // The frame is intact but was written by another node: no crash causes that, so it is never
-      // cut off.
+      // A crash cannot produce a frame with valid checksums and undecodable records, so treat it as
+      // corruption and never truncate it.
       reason = "the frame's records cannot be decoded";
       evidence = { offset: end, watermark: end + frame.size };
       break;
     }
     if (frame.records.length === 0) {
-      reason = "only zeros follow a mark, other bytes do";
+      reason = "expected only zeros after a marker frame, found other bytes";
       tailFrom = end + FRAME_HEADER_BYTES;
       break;
     }
     if (end === 0) {
       const first = frame.records[0]!;
       if (first.type !== "segment") {
-        reason = "the first record does not open a segment";
+        reason = "the first record is not a segment record";
         break;
       }
       segment = first;
@@ -91,7 +104,7 @@ export function scanSegment(bytes: Uint8Array, endAsked: number | null = null): 
 }
 
 interface Frame {
-  /** Null: the checksum is right, but */
+  /** The frame's records, or null if they cannot be decoded although the checksum is valid. */
   readonly records: readonly LogRecord[] | null;
   readonly previousChain: number;
   readonly chain: number;
@@ -99,7 +112,10 @@ interface Frame {
   readonly size: number;
 }
 
-/** The frame at `at`, or why there is none. `chain` null: whatever its chain is. */
+/**
+ * Returns the frame at offset `at`, or the reason why it is invalid. If `chain` is null, the
+ * checksum chain is not checked.
+ */
 function readFrame(bytes: Uint8Array, at: number, chain: number | null): Frame | string {
   const header = getFrameHeader(bytes, at);
   if (header === null) return "no valid frame header";
@@ -120,7 +136,7 @@ function readFrame(bytes: Uint8Array, at: number, chain: number | null): Frame |
 
 function isZero(bytes: Uint8Array, from: number): boolean {
   let at = from;
-  // Nearly all of a fresh segment is looked at here, so eight bytes at a time.
+  // Compare eight bytes at a time, because this loop covers nearly all of a new segment.
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (; at + 8 <= bytes.length; at += 8) {
     if ((words.getInt32(at, true) | words.getInt32(at + 4, true)) !== 0) return false;
@@ -130,15 +146,16 @@ function isZero(bytes: Uint8Array, from: number): boolean {
 }
 
 /**
- * Looks at every place where a frame could begin for one that says: bytes beyond `offset` were
- * synced before I was written.
+ * Searches every aligned position for a frame whose watermark shows that the bytes at `offset` were
+ * fsynced.
  */
 function findWatermarkBeyond(
   bytes: Uint8Array,
   offset: number,
 ): { offset: number; watermark: number } | null {
   for (let at = offset; at + FRAME_HEADER_BYTES <= bytes.length; at += 8) {
-    // A cheap look at the watermark first: nearly all places fail here or at the magic number.
+    // Check the watermark before the checksum: nearly all positions fail here or on the magic
+    // number.
     if (getU32(bytes, at + 20) <= offset) continue;
     const header = getFrameHeader(bytes, at);
     if (header !== null && header.watermark > offset) {

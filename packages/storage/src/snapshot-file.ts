@@ -1,3 +1,4 @@
+/** Opens, verifies and reads completed snapshot files. */
 import type { SnapshotMetadata } from "@raftarium/node";
 
 import type { DiskFile } from "./disk.ts";
@@ -20,7 +21,7 @@ import type { SnapshotOwner } from "./snapshot-format.ts";
 import type { Space } from "./space.ts";
 import { wait, type Steps } from "./steps.ts";
 
-/** Blocks checked in one turn while opening: 1 MiB. */
+/** The number of blocks verified per read during opening (1 MiB). */
 const BLOCKS_PER_READ = 16;
 
 interface FoundHeader {
@@ -28,15 +29,17 @@ interface FoundHeader {
   readonly headerBytes: number;
 }
 
-/** A finished snapshot, open for reading. Damage ends storage, as a failing disk does. */
+/**
+ * A completed snapshot file, open for reading. Corruption is fatal to storage, like a disk failure.
+ */
 export class SnapshotFile {
   readonly metadata: SnapshotMetadata;
-  /** Bytes of data in it. */
+  /** The size of the snapshot data in bytes. */
   readonly size: number;
-  /** Bytes of the whole file. */
+  /** The size of the file, including header, block prefixes and footer. */
   readonly fileBytes: number;
   path: string;
-  /** Whether a reader has begun and not finished. */
+  /** True while a reader has started the snapshot but not yet reached its end. */
   streaming = false;
   readonly #space: Space;
   readonly #file: DiskFile;
@@ -62,8 +65,8 @@ export class SnapshotFile {
   }
 
   /**
-   * Reads up to `bytesMax` bytes of data from `offset` on; `last` with the end of the snapshot.
-   * Every block that is touched is checked.
+   * Reads up to `bytesMax` bytes of data from `offset`, and verifies the checksum of every block
+   * read. `last` is true at the end of the snapshot.
    */
   read(offset: number, bytesMax: number, done: (data: Uint8Array, last: boolean) => void): void {
     const end = Math.min(this.size, offset + bytesMax);
@@ -77,14 +80,14 @@ export class SnapshotFile {
     });
   }
 
-  /** Checks every block, a megabyte at a time. */
+  /** Verifies the checksum of every block, reading 1 MiB at a time. */
   *verify(): Steps {
     for (let first = 0; first * BLOCK_DATA_BYTES < this.size; first += BLOCKS_PER_READ) {
       yield* wait((next) => this.#readBlocks(first, BLOCKS_PER_READ, () => next()));
     }
   }
 
-  /** Closes once nobody reads any more. */
+  /** Closes the file once no read is in flight. */
   close(done: () => void): void {
     this.#closing = done;
     this.#closeIfIdle();
@@ -94,11 +97,13 @@ export class SnapshotFile {
     const done = this.#closing;
     if (done === null || this.#reads > 0) return;
     this.#closing = null;
-    // It was only read: an error on closing loses nothing.
+    // Ignore errors from close, because the file has no unsynced data.
     this.#file.close(() => done());
   }
 
-  /** Gives the data of these blocks, one after the other. */
+  /**
+   * Reads `count` blocks starting at block `first`, and passes their concatenated data to `done`.
+   */
   #readBlocks(first: number, count: number, done: (data: Uint8Array) => void): void {
     const start = blockOffset(this.#headerBytes, first);
     const end = Math.min(first + count, Math.ceil(this.size / BLOCK_DATA_BYTES));
@@ -115,7 +120,7 @@ export class SnapshotFile {
     });
   }
 
-  /** Checks them, and moves their data together in the same memory. */
+  /** Verifies the blocks and concatenates their data in place by removing the block prefixes. */
   #joinBlocks(
     bytes: Uint8Array,
     first: number,
@@ -141,7 +146,9 @@ export class SnapshotFile {
   }
 }
 
-/** Opens a finished snapshot and checks all of it, and that it is this node's. */
+/**
+ * Opens a completed snapshot, verifies all its checksums, and checks that it belongs to this node.
+ */
 export function* openSnapshotFile(
   space: Space,
   path: string,
@@ -169,7 +176,8 @@ function checkHeader(
   owner: SnapshotOwner,
 ): FoundHeader | StorageError {
   const prefix = decodeHeaderPrefix(bytes);
-  if (prefix === null) return corruptSnapshot(path, 0, "it does not begin as a snapshot does");
+  if (prefix === null)
+    return corruptSnapshot(path, 0, "the file does not start with a snapshot header");
   if (prefix.formatVersion !== FORMAT_VERSION) {
     return unknownFormat(path, FORMAT_VERSION, prefix.formatVersion);
   }

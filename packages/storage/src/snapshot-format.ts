@@ -1,5 +1,5 @@
 /**
- * A snapshot file.
+ * The snapshot file format.
  *
  *     header   magic u32 · format version u32 · length of the rest u32 · CRC-32C of the rest u32 ·
  *              node id u64 · index u64 · term u64 · configuration index u64 · configuration ·
@@ -8,15 +8,15 @@
  *              every block but the last has BLOCK_DATA_BYTES of data
  *     footer   magic u32 · CRC-32C of the next 16 bytes u32 · number of blocks u64 · size u64
  *
- * Blocks of one size make any offset easy to find, and let a chunk be served without trusting a
- * byte that was not checked.
+ * Fixed-size blocks allow seeking to any offset, and allow a chunk to be verified before it is
+ * served without reading the whole file.
  */
 import { ByteReader, ByteWriter, crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 import type { Configuration, Identities, NodeId, SnapshotMetadata } from "@raftarium/node";
 
 import { FORMAT_VERSION } from "./records.ts";
 
-/** "RfSn" and "RfSe", read little-endian. */
+/** The ASCII bytes "RfSn" (header) and "RfSe" (footer) as little-endian integers. */
 const HEADER_MAGIC = 0x6e53_6652;
 const FOOTER_MAGIC = 0x6553_6652;
 
@@ -25,7 +25,7 @@ export const BLOCK_DATA_BYTES = 64 * 1024;
 export const BLOCK_PREFIX_BYTES = 8;
 const BLOCK_BYTES = BLOCK_PREFIX_BYTES + BLOCK_DATA_BYTES;
 export const FOOTER_BYTES = 24;
-/** More members than any cluster has: a longer header is damage. */
+/** No real configuration needs a header this large, so a longer one counts as corrupt. */
 export const HEADER_BYTES_MAX = 1024 * 1024;
 
 export interface SnapshotOwner {
@@ -46,7 +46,7 @@ export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
     .u64(metadata.configurationIndex);
   putConfiguration(body, metadata.configuration);
   body.text(header.cluster);
-  // At the end, where versions without identities don't look.
+  // Identities come last, so that versions that predate them can still read the header.
   const { identities } = metadata.configuration;
   if (identities !== undefined) putIdentities(body, identities);
   const encoded = body.take();
@@ -59,7 +59,10 @@ export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
   return bytes;
 }
 
-/** What the first bytes say: the version and how long the whole header is; null: no snapshot. */
+/**
+ * Returns the format version and the total header length, or null if the bytes do not start a
+ * snapshot.
+ */
 export function decodeHeaderPrefix(
   bytes: Uint8Array,
 ): { formatVersion: number; headerBytes: number } | null {
@@ -67,7 +70,7 @@ export function decodeHeaderPrefix(
   return { formatVersion: getU32(bytes, 4), headerBytes: HEADER_PREFIX_BYTES + getU32(bytes, 8) };
 }
 
-/** The whole header, or null when its checksum is wrong or it makes no sense. */
+/** Decodes the whole header. Returns null if its checksum is wrong or it is malformed. */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | null {
   if (getU32(bytes, 12) !== crc32c(bytes, HEADER_PREFIX_BYTES)) return null;
   const reader = new ByteReader(bytes, HEADER_PREFIX_BYTES);
@@ -114,7 +117,7 @@ function getById<Value>(reader: ByteReader, read: () => Value): Record<NodeId, V
   return Object.fromEntries(reader.list(reader.u32(), () => [reader.u64(), read()]));
 }
 
-/** Where block `number` begins. */
+/** Returns the file offset of block `number`. */
 export function blockOffset(headerBytes: number, number: number): number {
   return headerBytes + number * BLOCK_BYTES;
 }
@@ -126,7 +129,10 @@ export function blockPrefix(number: number, data: Uint8Array): Uint8Array {
   return prefix;
 }
 
-/** Is the block that begins at `at` in `bytes` whole, with this number and length? */
+/**
+ * Returns true if the block at offset `at` is complete and its checksum matches the given number
+ * and length.
+ */
 export function isBlockValid(
   bytes: Uint8Array,
   at: number,
@@ -150,14 +156,14 @@ export function encodeFooter(blockCount: number, size: number): Uint8Array {
   return bytes;
 }
 
-/** The size of the snapshot's data, or null when the footer is damaged. */
+/** Returns the block count and the data size, or null if the footer is corrupt. */
 export function decodeFooter(bytes: Uint8Array): { blockCount: number; size: number } | null {
   if (bytes.length !== FOOTER_BYTES || getU32(bytes, 0) !== FOOTER_MAGIC) return null;
   if (getU32(bytes, 4) !== crc32c(bytes, 8)) return null;
   return { blockCount: getU64(bytes, 8), size: getU64(bytes, 16) };
 }
 
-/** Bytes of data in block `number` of a snapshot with `size` bytes. */
+/** Returns the data length of block `number` in a snapshot of `size` bytes. */
 export function blockLength(size: number, number: number): number {
   return Math.min(BLOCK_DATA_BYTES, size - number * BLOCK_DATA_BYTES);
 }

@@ -1,4 +1,6 @@
-/** Snapshots and the space they take: room is kept for the next one, and none for what was given up. */
+/**
+ * Tests that disk space is kept free for the next snapshot and is released by abandoned snapshots.
+ */
 import { describe, expect, test } from "vitest";
 import { LOCAL_SNAPSHOT_TEMPORARY, RECEIVED_SNAPSHOT_TEMPORARY, snapshotName } from "./names.ts";
 import type { OpenedStorage } from "./storage.ts";
@@ -9,7 +11,7 @@ const KIB = 1024;
 const usedBytes = (rig: Rig): number => rig.disk.files().reduce((sum, { size }) => sum + size, 0);
 const names = (rig: Rig): string[] => rig.disk.files().map(({ path }) => path);
 
-/** Time passes, and space is looked for. */
+/** Runs enough ticks for storage to check the free space again. */
 function wait(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): void {
   for (let ticks = 0; ticks < 60; ticks += 1) {
     storage.tick(snapshotBytes);
@@ -17,7 +19,10 @@ function wait(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): void {
   }
 }
 
-/** The first chunk of a long snapshot; returns how its chunks ended so far. */
+/**
+ * Writes two chunks of an unfinished snapshot and fills the disk between them. Returns each chunk's
+ * result.
+ */
 function begin(rig: Rig, storage: OpenedStorage, origin: "local" | "received"): unknown[] {
   const ended: unknown[] = [];
   const data = new Uint8Array(200 * KIB);
@@ -25,7 +30,7 @@ function begin(rig: Rig, storage: OpenedStorage, origin: "local" | "received"): 
     const chunk = snapshotChunk(3, 1, { origin, offset, data });
     storage.writeSnapshotChunk(chunk, (kept) => ended.push(kept));
     rig.run();
-    // Now somebody takes what is left of the disk.
+    // Simulate another process that takes the remaining disk space.
     if (offset === 0) rig.disk.capacityBytes = usedBytes(rig);
   }
   return ended;
@@ -33,13 +38,13 @@ function begin(rig: Rig, storage: OpenedStorage, origin: "local" | "received"): 
 
 describe("an unfinished snapshot", () => {
   for (const origin of ["local", "received"] as const) {
-    test(`${origin}: where there is no space for the rest nothing is left of it`, () => {
+    test(`a ${origin} snapshot that runs out of space is deleted`, () => {
       const rig = new Rig();
       const storage = rig.open();
       rig.persist(storage, { entries: entries(1, 5, 1) });
       expect(begin(rig, storage, origin)).toEqual([true, false]);
       expect(names(rig).filter((name) => name.endsWith(".tmp"))).toEqual([]);
-      // What it held serves the log, and the next one.
+      // The released space is available to the WAL and to the next snapshot.
       rig.persist(storage, { entries: [entry(6, 1, 20 * KIB)] });
       const again = snapshotChunk(4, 1, { origin, done: true });
       storage.writeSnapshotChunk(again, () => undefined);
@@ -48,7 +53,7 @@ describe("an unfinished snapshot", () => {
       expect(rig.fatal).toEqual([]);
     });
 
-    test(`${origin}: one that is given up is removed at once`, () => {
+    test(`dropSnapshot deletes an unfinished ${origin} snapshot immediately`, () => {
       const rig = new Rig();
       const storage = rig.open();
       const path = origin === "local" ? LOCAL_SNAPSHOT_TEMPORARY : RECEIVED_SNAPSHOT_TEMPORARY;
@@ -65,8 +70,8 @@ describe("an unfinished snapshot", () => {
   }
 });
 
-describe("room for the next snapshot", () => {
-  /** Writes entries of 1 KiB until the disk counts as full; returns how many. */
+describe("headroom for the next snapshot", () => {
+  /** Writes 1 KiB entries until storage reports a full disk, and returns their number. */
   function fill(rig: Rig, storage: OpenedStorage, from = 1): number {
     let index = from;
     for (; storage.stats().writable && index < from + 1000; index += 1) {
@@ -75,7 +80,7 @@ describe("room for the next snapshot", () => {
     return index - from;
   }
 
-  test("a log that grows leaves it, so that it can be compacted", () => {
+  test("a growing log leaves enough free space for the snapshot that compacts it", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 200 * KIB;
@@ -83,7 +88,7 @@ describe("room for the next snapshot", () => {
     expect(count).toBeGreaterThan(70);
     expect(count).toBeLessThan(110);
     expect(storage.stats()).toMatchObject({ writable: false, short: true, spare: true });
-    // All of it is still there; without this the next line would never come to an end.
+    // Without the headroom, this snapshot would wait for space forever.
     rig.snapshot(storage, count, 1, { data: new Uint8Array(70 * KIB) });
     storage.compact(count);
     wait(rig, storage);
@@ -102,7 +107,7 @@ describe("room for the next snapshot", () => {
     expect(storage.reservedBytes()).toBeGreaterThan(freeBytes());
   });
 
-  test("it is left while a snapshot takes the place of another one, too", () => {
+  test("headroom is preserved while a new snapshot replaces the previous one", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 400 * KIB;
@@ -111,7 +116,7 @@ describe("room for the next snapshot", () => {
     }
     rig.snapshot(storage, 60, 1, { data: new Uint8Array(60 * KIB) });
     storage.compact(60);
-    // So fast that no time passes.
+    // Write without running any ticks.
     let last = 60;
     while (storage.space!().writable && last < 1000) {
       last += 1;
@@ -128,7 +133,7 @@ describe("room for the next snapshot", () => {
     expect(kept).toEqual([true, true]);
   });
 
-  test("what the state machine says counts, if it is less", () => {
+  test("the headroom follows the snapshot size that the state machine reports if that is smaller", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 200 * KIB;
@@ -138,7 +143,7 @@ describe("room for the next snapshot", () => {
     expect(storage.stats().writable).toBe(false);
   });
 
-  test("before it is full a snapshot is worth its while, and right after one it is not", () => {
+  test("storage reports low space before the disk is full, and stops after a snapshot", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 208 * KIB;
@@ -152,7 +157,7 @@ describe("room for the next snapshot", () => {
     expect(storage.stats().short).toBe(false);
   });
 
-  test("of what is kept for promises, deletes leave some", () => {
+  test("on a full disk, `spare` turns false while small writes still fit", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 1, 1) });

@@ -1,46 +1,58 @@
+/** Monitors free disk space so that the next snapshot always fits. */
 import type { SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
 import type { Space } from "./space.ts";
 
-/** Free space is checked again after this many calls of `tick` in which something was written. */
+/** After a write, free space is checked again within this many ticks. */
 const TICKS_PER_LOOK = 50;
-/** This many ticks after a leader's snapshot got its name, the log that it replaces is removed. */
+/**
+ * The number of ticks allowed, after a received snapshot is installed, for deleting the log that it
+ * replaces.
+ */
 const TICKS_TO_SETTLE = 20;
 /**
- * A snapshot is worth taking if the log since the last one has at least this share of its length.
+ * An early snapshot is worthwhile only if the log written since the last one is at least 1/8 of its
+ * size.
  */
 const WORTH = 8;
 
 /**
- * Keeps enough space free for the next snapshot. A log that took all the space could never be
- * compacted again, whatever is deleted: so the disk counts as full before that.
+ * Keeps enough disk space free for the next snapshot. A log that filled the disk could never be
+ * compacted again, so the disk is reported as full before that happens.
  *
- * The next snapshot is expected to be as large as the state machine says, and no larger than the
- * current one and all that was written since.
+ * The next snapshot's size is estimated as the size that the state machine reports, capped at the
+ * size of the current snapshot plus the entries written since.
  */
 export class SnapshotRoom {
   readonly #space: Space;
   readonly #snapshots: SnapshotStore;
-  /** Bytes that count as free: of unfinished snapshots, and of files that are being removed. */
+  /**
+   * Returns the bytes that count as free because they belong to unfinished snapshots or to files
+   * being deleted.
+   */
   readonly #passingBytes: () => number;
-  /** Free space is checked again when this many bytes were written. */
+  /** Free space is checked again after this many bytes have been written. */
   readonly #bytesPerLook: number;
-  /** Bytes of entries in the log since the current snapshot. */
+  /** The size of the log entries written since the current snapshot. */
   #sinceBytes: number;
-  /** The part of these bytes that was written before the snapshot in progress began. */
+  /** The part of `#bytesSinceSnapshot` that was written before the snapshot in progress started. */
   #coveredBytes = 0;
-  /** The first tick checks: the disk may be full already. */
+  /**
+   * Bytes written since the last check. Starts at 1 so that the first tick detects a disk that is
+   * already full.
+   */
   #unseenBytes = 1;
   #ticks = TICKS_PER_LOOK;
   /**
-   * For a moment the disk holds a leader's snapshot and the log that it replaces: no time to judge
-   * its free space.
+   * Free space is not checked while this is positive, because the disk briefly holds both a
+   * received snapshot and the log that it replaces.
    */
   #settlingTicks = 0;
   #saidBytes = Number.MAX_SAFE_INTEGER;
   /**
-   * There is room for one more snapshot, but soon not for two: the next one is worth taking now.
+   * True if free space is less than twice the next snapshot's size and a snapshot is worth taking
+   * now.
    */
   short = false;
 
@@ -56,7 +68,7 @@ export class SnapshotRoom {
     this.#passingBytes = passingBytes;
     this.#bytesPerLook = Math.floor(segmentBytes / 8);
     this.#sinceBytes = sinceBytes;
-    // Asks for more than is needed: otherwise the disk would be full again after a few writes.
+    // Require one extra segment of free space, or the disk would be full again after a few writes.
     space.want((done) => {
       if (this.#settlingTicks > 0) done(false);
       else this.#look((spareBytes) => done(spareBytes >= segmentBytes));
@@ -86,12 +98,15 @@ export class SnapshotRoom {
     this.#coveredBytes = this.#sinceBytes;
   }
 
-  /** The last chunk of a leader's snapshot is being written. */
+  /** Suspends checks when the last chunk of a received snapshot is about to be written. */
   receiving(): void {
     this.#settlingTicks = Number.MAX_SAFE_INTEGER;
   }
 
-  /** `installed`: the snapshot is the current one now; otherwise nothing is left of it. */
+  /**
+   * Records the end of a snapshot. `installed` is true if it completed, and false if it was
+   * discarded for lack of space.
+   */
   finished(origin: SnapshotChunk["origin"], installed: boolean): void {
     if (origin === "received") this.#settlingTicks = installed ? TICKS_TO_SETTLE : 0;
     if (!installed) return;
@@ -109,7 +124,9 @@ export class SnapshotRoom {
     });
   }
 
-  /** Calls back with the free space that is left beyond the next snapshot. */
+  /**
+   * Measures the free space and passes `done` the amount that would remain after the next snapshot.
+   */
   #look(done: (spareBytes: number) => void): void {
     const { disk } = this.#space;
     if (disk.freeBytes === undefined) {
@@ -119,9 +136,9 @@ export class SnapshotRoom {
     const passingBytes = this.#passingBytes();
     disk.freeBytes((error, freeBytes) => {
       if (this.#space.failed) return;
-      // If free space can't be measured, the disk counts as writable: a full one shows in other
-      // ways, too.
-      // Some may have been removed meanwhile: rather too much now than a false alarm.
+      // If free space cannot be measured, assume that there is enough: ENOSPC still reveals a full
+      // disk. Files may have been deleted during the measurement, so use the larger reclaimable
+      // size to avoid a false alarm.
       const roomBytes =
         error === null
           ? freeBytes + Math.max(passingBytes, this.#passingBytes())

@@ -1,3 +1,4 @@
+/** Writes snapshot chunks to a temporary file in the snapshot format. */
 import type { SnapshotChunk } from "@raftarium/node";
 
 import type { DiskCallback, DiskFile } from "./disk.ts";
@@ -13,14 +14,14 @@ import type { Space } from "./space.ts";
 import { closeAll, run, type Steps } from "./steps.ts";
 
 /**
- * Written chunks are flushed every so often, so that no sync of the log waits behind a large
- * snapshot.
+ * The snapshot file is fsynced after this many bytes, so that a WAL fsync never waits behind a
+ * large flush.
  */
 const BYTES_PER_SYNC = 1024 * 1024;
 
 /**
- * Writes the chunks of one snapshot after the other to one temporary file. Takes a chunk at a
- * time: the next one after `done` of the one before.
+ * Writes one snapshot at a time to a temporary file. The caller must wait for each chunk to
+ * complete before writing the next.
  */
 export class SnapshotWriter {
   readonly #space: Space;
@@ -30,7 +31,7 @@ export class SnapshotWriter {
   #position = 0;
   #headerBytes = 0;
   #blockNumber = 0;
-  /** Collects a block whose data comes in several pieces; null until it is needed. */
+  /** Buffers a block whose data spans several chunks. Allocated on demand. */
   #block: Uint8Array | null = null;
   #blockFilled = 0;
   #size = 0;
@@ -43,8 +44,9 @@ export class SnapshotWriter {
   }
 
   /**
-   * The result is the finished, synced snapshot (under its temporary name) after the last chunk, and
-   * null after the others. `false`: there is no space for it, and nothing is left of it.
+   * Writes one chunk. Returns the fsynced snapshot, still under its temporary name, after the last
+   * chunk, and null after any other. Returns false if the disk is full, in which case the file has
+   * been deleted.
    */
   *write(chunk: SnapshotChunk): Steps<SnapshotFile | null | false> {
     if (chunk.offset === 0) {
@@ -64,8 +66,8 @@ export class SnapshotWriter {
       this.#position += piece.length;
       this.#unsyncedBytes += piece.length;
     }
-    // A chunk that is too small for a block is kept for later: nothing is written then, but the
-    // callback still comes in a later turn.
+    // A chunk smaller than a block is only buffered. The write is then empty, but still completes
+    // asynchronously.
     const write = (done: DiskCallback): void => file.write(pieces, position, done);
     if (!(yield* this.#space.insist("write", this.#path, write, mayWait(chunk)))) {
       yield* this.drop();
@@ -83,7 +85,7 @@ export class SnapshotWriter {
     return new SnapshotFile(this.#space, file, this.#path, header, this.#size);
   }
 
-  /** Removes what there is of an unfinished snapshot. */
+  /** Closes and deletes the unfinished snapshot, if there is one. */
   *drop(): Steps {
     const file = this.#file;
     this.#file = null;
@@ -92,12 +94,12 @@ export class SnapshotWriter {
     yield* this.#space.removeAll([this.#path]);
   }
 
-  /** Bytes of the unfinished file. */
+  /** The size of the unfinished file, or 0 if there is none. */
   get fileBytes(): number {
     return this.#file === null ? 0 : this.#position;
   }
 
-  /** Closes an unfinished file; what is left of it is removed at the next start. */
+  /** Closes an unfinished file without deleting it. The next start deletes it. */
   close(done: () => void): void {
     run(closeAll([this.#file]), done);
     this.#file = null;
@@ -117,7 +119,7 @@ export class SnapshotWriter {
     this.#unsyncedBytes = 0;
   }
 
-  /** What the chunk adds to the file. */
+  /** Returns the buffers that this chunk appends to the file. */
   #take(chunk: SnapshotChunk): readonly Uint8Array[] {
     const pieces: Uint8Array[] = [];
     if (chunk.offset === 0) {
@@ -131,8 +133,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * Cuts `data` into blocks; the rest waits for more, unless it is the last. A block that lies in
-   * `data` as a whole is written from there.
+   * Splits `data` into blocks, and buffers the remainder unless this is the last chunk. A block
+   * that lies entirely within `data` is not copied.
    */
   #takeBlocks(data: Uint8Array, last: boolean, pieces: Uint8Array[]): void {
     let at = 0;
@@ -156,7 +158,7 @@ export class SnapshotWriter {
 
   #pushGathered(pieces: Uint8Array[]): void {
     if (this.#block !== null) this.#pushBlock(this.#block.subarray(0, this.#blockFilled), pieces);
-    // The disk may still be reading this block, so it is not reused.
+    // The buffer cannot be reused, because the write that references it may still be in flight.
     this.#block = null;
     this.#blockFilled = 0;
   }
@@ -168,9 +170,9 @@ export class SnapshotWriter {
 }
 
 /**
- * Whether a write waits when there is no space. The last chunk of a leader's snapshot must, because
- * the core counts on it. So may a snapshot of a single chunk, which occupies next to nothing
- * meanwhile. All others would keep space from the log.
+ * Returns true if the chunk should wait for space on a full disk. The last chunk of a received
+ * snapshot must wait, because the Raft core relies on it. A single-chunk snapshot may wait, because
+ * it occupies almost no space meanwhile. Any other snapshot would hold space that the WAL needs.
  */
 function mayWait({ origin, offset, done }: SnapshotChunk): boolean {
   return done && (offset === 0 || origin === "received");

@@ -1,15 +1,15 @@
-/** Snapshots: written in pieces, read in pieces, and what they leave behind. */
+/** Tests writing and reading snapshots in chunks, and their effect on the recovered log. */
 import { describe, expect, test } from "vitest";
 import { snapshotName } from "./names.ts";
 import { Rig, bytesOf, entries, hard, metadata, snapshotChunk } from "./testing/rig.ts";
 
-/** Comparing large arrays element by element takes seconds. */
+/** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */
 function same(a: Uint8Array | null, b: Uint8Array): boolean {
   return a !== null && Buffer.compare(a, b) === 0;
 }
 
 describe("snapshots", () => {
-  test("one of our own stands for the log before it, and keeps the log after it", () => {
+  test("a local snapshot replaces the entries that it covers and keeps the later ones", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { hardState: hard(1, null, 5), entries: entries(1, 9, 1) });
@@ -27,7 +27,7 @@ describe("snapshots", () => {
     expect(again.readSnapshot(reopened, 5)).toBeNull();
   });
 
-  test("chunks of any size make the same file", () => {
+  test("the snapshot file is identical for any chunk size", () => {
     const data = bytesOf(150_000, 11);
     const files = [data.length, 65_536, 1000, 70_001].map((size) => {
       const rig = new Rig();
@@ -46,7 +46,7 @@ describe("snapshots", () => {
     for (const file of files) expect(same(file, files[0]!)).toBe(true);
   });
 
-  test("an empty one is one", () => {
+  test("an empty snapshot can be written, recovered and read", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 2, 1) });
@@ -55,7 +55,7 @@ describe("snapshots", () => {
     expect(again.readSnapshot(again.open(), 2)).toEqual(new Uint8Array(0));
   });
 
-  test("a chunk at offset 0 starts over", () => {
+  test("a chunk at offset 0 discards the unfinished snapshot and starts a new one", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 2, 1) });
@@ -66,7 +66,7 @@ describe("snapshots", () => {
     expect(new Rig(rig).open().recovered.snapshot).toEqual(metadata(2, 1));
   });
 
-  test("a leader's, ahead of the log, takes the place of all of it", () => {
+  test("a received snapshot beyond the end of the log replaces the whole log", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { hardState: hard(3, 2), entries: entries(1, 5, 1) });
@@ -78,7 +78,7 @@ describe("snapshots", () => {
     expect(recovered.hardState).toEqual(hard(3, 2, 40));
   });
 
-  test("a leader's whose last entry the log holds keeps what follows it (section 7)", () => {
+  test("a received snapshot whose last entry is in the log keeps the later entries (section 7)", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -86,7 +86,7 @@ describe("snapshots", () => {
     expect(new Rig(rig).open().recovered.entries).toEqual(entries(7, 9, 1));
   });
 
-  test("what counts is the term that the log has now, not one that was replaced", () => {
+  test("a received snapshot is compared with the current term of its last entry, not an overwritten one", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -95,7 +95,7 @@ describe("snapshots", () => {
     expect(new Rig(rig).open().recovered.entries).toEqual(entries(7, 9, 2));
   });
 
-  test("a leader's whose last entry has another term in the log drops the log", () => {
+  test("a received snapshot whose last entry conflicts with the log discards the log", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -104,7 +104,7 @@ describe("snapshots", () => {
     expect(new Rig(rig).open().recovered.entries).toEqual(entries(7, 7, 2));
   });
 
-  test("a received one and one of our own, at the same time, do not touch each other", () => {
+  test("a local and a received snapshot can be written concurrently", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -132,7 +132,7 @@ describe("snapshots", () => {
     expect(recovered.entries).toEqual([]);
   });
 
-  test("an older one does not take the place of a newer one", () => {
+  test("an older snapshot does not replace a newer one", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -143,7 +143,7 @@ describe("snapshots", () => {
     expect(recovered.entries).toEqual(entries(9, 9, 1));
   });
 
-  test("the one before stays while a peer is in the middle of it, and goes at its end", () => {
+  test("the previous snapshot is kept while a peer reads it, and is deleted after its last chunk", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -158,7 +158,7 @@ describe("snapshots", () => {
     expect(rig.readSnapshot(storage, 4)).toBeNull();
   });
 
-  test("a chunk out of order is a mistake of the caller, and says so", () => {
+  test("writeSnapshotChunk throws if a chunk is out of order", () => {
     const rig = new Rig();
     const storage = rig.open();
     expect(() =>

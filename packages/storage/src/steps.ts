@@ -1,6 +1,7 @@
 /**
- * Straight-line code over callbacks: `yield* wait(begin)` goes on when `begin` is called back, in
- * that same turn. If it never is, the steps end there, as everything does when storage has failed.
+ * Generator-based coroutines over callbacks. `yield* wait(begin)` resumes synchronously when
+ * `begin` calls back. If it never does, as after a fatal storage error, the coroutine never
+ * resumes.
  */
 export type Steps<Result = void> = Generator<Begin, Result, unknown>;
 
@@ -19,7 +20,10 @@ export function run<Result>(steps: Steps<Result>, done: (result: Result) => void
   goOn();
 }
 
-/** Closes files that were only read, or whose bytes are synced: an error loses nothing. */
+/**
+ * Closes files in order and ignores errors, which is safe only for files without unsynced data that
+ * matters.
+ */
 export function* closeAll(
   files: Iterable<{ close(done: () => void): void } | null | undefined>,
 ): Steps {

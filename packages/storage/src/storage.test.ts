@@ -1,21 +1,22 @@
+/** Tests persistence, group commit, compaction and closing. */
 import { describe, expect, test } from "vitest";
 import { DURABLE_FILE, DURABLE_TEMPORARY, RESERVE_FILE, segmentName } from "./names.ts";
 import { Rig, bytesOf, entries, entry, hard, metadata } from "./testing/rig.ts";
 
-/** Comparing large arrays element by element takes seconds. */
+/** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */
 function same(a: Uint8Array | null, b: Uint8Array): boolean {
   return a !== null && Buffer.compare(a, b) === 0;
 }
 
-describe("what was persisted comes back", () => {
-  test("an empty directory opens as a node that has never voted", () => {
+describe("persistence", () => {
+  test("an empty directory opens with term 0, no vote and no entries", () => {
     const rig = new Rig();
     const storage = rig.open();
     expect(storage.recovered).toEqual({ hardState: hard(0, null), snapshot: null, entries: [] });
     expect(storage.torn).toBeNull();
   });
 
-  test("hard state and entries of every kind", () => {
+  test("the hard state and entries of every kind are recovered after a restart", () => {
     const rig = new Rig();
     const all = [
       entry(1, 1),
@@ -27,7 +28,7 @@ describe("what was persisted comes back", () => {
     expect(again.recovered).toEqual({ hardState: hard(2, 5, 3), snapshot: null, entries: all });
   });
 
-  test("entries of a new leader replace the ones from their index on", () => {
+  test("entries from a new leader overwrite the log from their first index", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
@@ -38,7 +39,7 @@ describe("what was persisted comes back", () => {
     ]);
   });
 
-  test("over many segments, and the last hard state wins over the ones repeated in them", () => {
+  test("a log that spans many segments is recovered with the latest hard state", () => {
     const rig = new Rig();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
@@ -54,7 +55,7 @@ describe("what was persisted comes back", () => {
     expect(recovered.hardState).toEqual(hard(60, 60));
   });
 
-  test("an entry larger than a segment", () => {
+  test("an entry larger than a segment is recovered", () => {
     const rig = new Rig();
     const storage = rig.open();
     const big = entry(2, 1, 20_000);
@@ -68,7 +69,7 @@ describe("what was persisted comes back", () => {
     ]);
   });
 
-  test("the log goes on in the same segment after a restart", () => {
+  test("the WAL continues in the same segment after a restart", () => {
     let rig = new Rig();
     let storage = rig.open();
     for (let index = 1; index <= 5; index += 1) {
@@ -86,7 +87,7 @@ describe("what was persisted comes back", () => {
     ]);
   });
 
-  test("an entry that leaves a gap is a mistake of the caller, and says so", () => {
+  test("persist throws if an entry would leave a gap in the log", () => {
     const rig = new Rig();
     const storage = rig.open();
     expect(() => rig.persist(storage, { entries: [entry(2, 1)] })).toThrow(
@@ -96,7 +97,7 @@ describe("what was persisted comes back", () => {
 });
 
 describe("group commit", () => {
-  test("what arrives during a write goes into one more write and one more sync", () => {
+  test("writes that arrive during a write are batched into one frame with one fsync", () => {
     const rig = new Rig();
     const storage = rig.open();
     const before = rig.trace.length;
@@ -109,12 +110,13 @@ describe("group commit", () => {
     rig.run();
     expect(done).toEqual(entries(1, 20, 1).map((one) => one.index));
     const kinds = rig.trace.slice(before).map((operation) => operation.kind);
-    // The first entry alone, the other 19 together, both flushed in one go; the mark, written twice.
+    // Two write-throughs (the first entry, then the other 19), followed by the marker frame and the
+    // `durable` file.
     expect(kinds).toEqual(["sync", "sync", "write", "write"]);
     expect(storage.stats().syncCount).toBe(3);
   });
 
-  test("a mark waits for a tick in which nothing was asked", () => {
+  test("a marker frame is written only after a tick without writes", () => {
     const rig = new Rig();
     const storage = rig.open();
     const before = rig.trace.length;
@@ -127,7 +129,7 @@ describe("group commit", () => {
       write(index);
       rig.tick();
     }
-    // Each written and flushed in one go.
+    // Each write-through appears in the trace as one sync.
     const writes = Array.from({ length: 5 }, () => "sync");
     expect(rig.trace.slice(before).map(({ kind }) => kind)).toEqual(writes);
     for (const _tick of [1, 2, 3]) {
@@ -137,7 +139,7 @@ describe("group commit", () => {
     expect(rig.trace.slice(before).map(({ kind }) => kind)).toEqual([...writes, "write", "write"]);
   });
 
-  test("under load, where nothing is marked, it is written now and then how far it is durable", () => {
+  test("the durable file is updated periodically under continuous writes", () => {
     const rig = new Rig();
     const storage = rig.open({ segmentBytes: 64 * 1024 });
     const before = rig.trace.length;
@@ -147,12 +149,12 @@ describe("group commit", () => {
       while (rig.step());
       rig.tick();
     }
-    // It was made under another name.
+    // The trace shows the path under which the file was opened, which is its temporary name.
     const written = rig.trace.slice(before).filter(({ path }) => path === DURABLE_TEMPORARY);
     expect(written.map(({ kind }) => kind)).toEqual(["write", "write"]);
   });
 
-  test("what is answered survives the loss of power in that moment", () => {
+  test("a write survives a power loss at the moment that it is acknowledged", () => {
     const rig = new Rig();
     const storage = rig.open();
     const survivors: unknown[] = [];
@@ -175,7 +177,7 @@ describe("group commit", () => {
     ]);
   });
 
-  test("an empty write leaves no trace", () => {
+  test("an empty write causes no fsync and does not affect later writes", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 1)] });
@@ -186,7 +188,7 @@ describe("group commit", () => {
     expect(new Rig(rig).open().recovered.entries).toEqual(entries(1, 2, 1));
   });
 
-  test("many writes at once are cut into frames of bounded size, in order", () => {
+  test("a burst of writes is split into frames of bounded size and acknowledged in order", () => {
     const rig = new Rig();
     const storage = rig.open();
     const done: number[] = [];
@@ -204,7 +206,7 @@ describe("group commit", () => {
 });
 
 describe("compaction", () => {
-  test("removes whole segments up to the snapshot, and the hard state survives", () => {
+  test("compaction deletes whole segments up to the snapshot and preserves the hard state", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { hardState: hard(7, 3) });
@@ -214,7 +216,7 @@ describe("compaction", () => {
     const before = storage.stats().diskBytes;
     storage.compact(50);
     rig.run();
-    expect(storage.stats().diskBytes, "no snapshot, so nothing may go").toBe(before);
+    expect(storage.stats().diskBytes, "nothing may be deleted without a snapshot").toBe(before);
     rig.snapshot(storage, 40, 7, {});
     storage.compact(50);
     rig.run();
@@ -231,8 +233,8 @@ describe("compaction", () => {
   });
 });
 
-describe("§7 the log and the snapshot that stands for it", () => {
-  test("[23] the log goes only when the snapshot is durable, wherever power fails between", () => {
+describe("§7 log compaction and snapshots", () => {
+  test("[23] log segments are deleted only after the snapshot is durable, whenever power fails", () => {
     const rig = new Rig();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
@@ -278,7 +280,7 @@ describe("§7 the log and the snapshot that stands for it", () => {
 });
 
 describe("compaction after a restart", () => {
-  test("knows from the files which entries are where", () => {
+  test("compaction after a restart deletes only the segments that the snapshot covers", () => {
     const rig = new Rig();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
@@ -297,7 +299,7 @@ describe("compaction after a restart", () => {
 });
 
 describe("closing", () => {
-  test("waits for what was asked for, and syncs it", () => {
+  test("close waits for pending writes and makes them durable", () => {
     const rig = new Rig();
     const storage = rig.open();
     const events: string[] = [];

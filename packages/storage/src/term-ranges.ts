@@ -1,14 +1,15 @@
+/** A compact index from log index to term. */
 import type { LogIndex, Term } from "@raftarium/node";
 
 /**
- * Which term each index of the log has, as runs of equal terms: terms never decrease along a
- * log (paper, 5.3), so there are as many runs as there were leaders.
+ * Stores the term of each log entry as runs of equal terms. Terms never decrease along a log (Raft
+ * paper, section 5.3), so there is one run for each leader that appended entries.
  *
- * Invariant: the log holds the entries from baseIndex + 1 to lastIndex; runs are ascending.
+ * Invariant: the log holds the entries from baseIndex + 1 to lastIndex, and the runs are ascending.
  */
 export class TermRanges {
   baseIndex: LogIndex;
-  /** Null: not known (the entry is gone). */
+  /** The term of the entry at `baseIndex`, or null if it is unknown. */
   baseTerm: Term | null;
   lastIndex: LogIndex;
   readonly #runs: { from: LogIndex; term: Term }[] = [];
@@ -23,7 +24,10 @@ export class TermRanges {
     return this.termAt(this.lastIndex) ?? 0;
   }
 
-  /** Appends an entry; what the log has from `index` on is dropped. `index` ≤ lastIndex + 1. */
+  /**
+   * Appends an entry, discarding existing entries from `index` onward. Requires `index` ≤ lastIndex
+   * + 1.
+   */
   append(index: LogIndex, term: Term): void {
     if (index <= this.baseIndex) {
       this.reset(index - 1, null);
@@ -41,7 +45,9 @@ export class TermRanges {
     this.#runs.length = 0;
   }
 
-  /** Null: not in the log, or not known. */
+  /**
+   * Returns the term at `index`, or null if the index is outside the log or its term is unknown.
+   */
   termAt(index: LogIndex): Term | null {
     if (index > this.lastIndex || index < this.baseIndex) return null;
     if (index === this.baseIndex) return this.baseTerm;

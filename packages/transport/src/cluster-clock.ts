@@ -1,13 +1,16 @@
-/** Cluster time: passes `speed` times as fast as the wall clock, and not at all while frozen. */
+/** A clock for cluster time, which runs at `speed` times wall-clock time and stops while frozen. */
 export class ClusterClock {
   readonly #nowUs: () => number;
   #speed = 1;
   #frozen = true;
-  /** Both clocks' times when speed or freeze last changed. */
+  /**
+   * The wall-clock time of the last change of speed or freeze. `#clusterUs` is the cluster time at
+   * that moment.
+   */
   #wallUs: number;
   #clusterUs = 0;
 
-  /** Frozen at first. `nowUs`: the machine's monotonic clock, microseconds. */
+  /** Creates a frozen clock. `nowUs` returns the host's monotonic time in microseconds. */
   constructor(nowUs: () => number) {
     this.#nowUs = nowUs;
     this.#wallUs = nowUs();
@@ -21,7 +24,7 @@ export class ClusterClock {
     return this.#speed;
   }
 
-  /** False: nothing changed. */
+  /** Sets the speed and the frozen state. Returns false if neither changed. */
   set(speed: number, frozen: boolean): boolean {
     if (speed === this.#speed && frozen === this.#frozen) return false;
     const nowUs = this.#nowUs();
@@ -32,7 +35,7 @@ export class ClusterClock {
     return true;
   }
 
-  /** Puts a frozen clock forward. */
+  /** Advances the clock if it is frozen. */
   pass(us: number): void {
     if (this.#frozen) this.#clusterUs += us;
   }
@@ -41,12 +44,12 @@ export class ClusterClock {
     return this.#toClusterUs(this.#nowUs());
   }
 
-  /** How much cluster time has passed since then, at the speed that is set now. */
+  /** Returns the cluster time elapsed since `wallUs`, assuming the current speed throughout. */
   sinceUs(wallUs: number): number {
     return this.#frozen ? 0 : Math.max(0, this.#nowUs() - wallUs) * this.#speed;
   }
 
-  /** The wall clock at that moment of cluster time, if nothing is changed until then. */
+  /** Converts a cluster time to wall-clock time, assuming that the speed does not change. */
   toWallUs(clusterUs: number): number {
     return this.#wallUs + (clusterUs - this.#clusterUs) / this.#speed;
   }

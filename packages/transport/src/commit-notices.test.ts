@@ -1,3 +1,4 @@
+/** Tests when commit notices are held, replaced and sent. */
 import type { Envelope } from "@raftarium/node";
 import { append, envelope, vote } from "@raftarium/node/testing";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -7,7 +8,7 @@ let notices: CommitNotices;
 let sent: Envelope[];
 let isObserved: boolean;
 
-/** The leader sends an append with so many entries, now. */
+/** Sends an append with the given number of entries, stamped with the current time. */
 function send(entries: number, leaderCommit: number, more = {}): Envelope {
   const message = { ...append(Array.from({ length: entries }, () => 1)), leaderCommit, ...more };
   const one = envelope(message, { sentAtUs: Date.now() * 1000 });
@@ -15,13 +16,13 @@ function send(entries: number, leaderCommit: number, more = {}): Envelope {
   return one;
 }
 
-/** What leaves until the end of this turn. */
+/** Returns the messages sent by the end of the current event loop turn. */
 function leaves(): Envelope[] {
   vi.advanceTimersByTime(0);
   return sent.splice(0);
 }
 
-/** Index 1 is committed, and index 2 follows at once. */
+/** Starts each test under frequent writes: index 1 is committed and index 2 follows immediately. */
 beforeEach(() => {
   vi.useFakeTimers();
   sent = [];
@@ -35,7 +36,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
-test("where writes follow one another, the next append takes a notice's place", () => {
+test("under frequent writes, the next append replaces a held commit notice", () => {
   send(0, 2);
   expect(leaves()).toEqual([]);
   const next = send(1, 2);
@@ -43,7 +44,7 @@ test("where writes follow one another, the next append takes a notice's place", 
   expect(sent).toEqual([next]);
 });
 
-test("if none comes, the latest notice leaves when the first has waited long enough", () => {
+test("if no append follows, the latest commit notice is sent at the first notice's deadline", () => {
   send(0, 2);
   vi.advanceTimersByTime(HELD_MS_MAX - 1);
   const latest = send(0, 3);
@@ -51,7 +52,7 @@ test("if none comes, the latest notice leaves when the first has waited long eno
   expect(sent).toEqual([latest]);
 });
 
-test("after a write that came alone, it waits for a turn and no longer", () => {
+test("after an isolated write, a commit notice waits only one event loop turn", () => {
   vi.advanceTimersByTime(HELD_MS_MAX);
   const entries = send(1, 1);
   const notice = send(0, 2);
@@ -61,27 +62,30 @@ test("after a write that came alone, it waits for a turn and no longer", () => {
 
 test.for([
   ["a heartbeat", 1, {}],
-  ["a round that reads wait for", 2, { readRound: 7 }],
-] as const)("%s leaves at once", ([, leaderCommit, more]) => {
-  const urgent = send(0, leaderCommit, more);
-  expect(sent).toEqual([urgent]);
-});
+  ["a new read round", 2, { readRound: 7 }],
+] as const)(
+  "%s is sent immediately instead of being held as a commit notice",
+  ([, leaderCommit, more]) => {
+    const urgent = send(0, leaderCommit, more);
+    expect(sent).toEqual([urgent]);
+  },
+);
 
 test.for([
-  ["says less", 1, {}],
-  ["is of another term", 2, { term: 2 }],
-] as const)("an append that %s takes nobody's place", ([, leaderCommit, more]) => {
+  ["has a lower commit index", 1, {}],
+  ["has a different term", 2, { term: 2 }],
+] as const)("an append that %s does not replace a held commit notice", ([, leaderCommit, more]) => {
   const both = [send(0, 2), send(1, leaderCommit, more)];
   expect(sent).toEqual(both);
 });
 
-test("no other message overtakes it", () => {
+test("a held commit notice is sent before any later message", () => {
   const both = [send(0, 2), envelope(vote())] as const;
   notices.send(both[1]);
   expect(sent).toEqual(both);
 });
 
-test("while somebody observes, all of them leave, within a turn", () => {
+test("while an observer is attached, every commit notice is sent within one event loop turn", () => {
   isObserved = true;
   const all = [send(0, 2), send(1, 2), send(0, 3), send(0, 4)];
   expect(leaves()).toEqual(all);

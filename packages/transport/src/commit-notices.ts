@@ -1,17 +1,23 @@
 /**
- * Appends to one peer that only say what is committed now. Each waits a turn, so that the clients whose
- * writes were committed are answered first. Where writes follow one another closely it waits for the next
- * append, which says the same: that spares both nodes a message and its answer. To Raft it is then lost,
- * as any message may be.
+ * Delays and coalesces commit notices: AppendEntries messages that only advance a peer's commit
+ * index. Each notice waits one event loop turn, so that clients receive their responses first.
+ * Under frequent writes it waits for the next append, which carries the same commit index and
+ * replaces it. That saves a message and its reply, and is safe because Raft tolerates message loss.
  */
 import type { Envelope } from "@raftarium/node";
 
-/** The longest that a follower, and whoever watches there, learns of a commit later for it. */
+/**
+ * The longest that a commit notice is held, and so the longest added delay for watches on a
+ * follower.
+ */
 export const HELD_MS_MAX = 2;
 
 export interface CommitNoticePorts {
   send(envelope: Envelope): void;
-  /** Whoever has seen a message leave must see it arrive. */
+  /**
+   * Returns true while an observer is attached. No notice is dropped then, because the observer has
+   * seen it being sent.
+   */
   isObserved(): boolean;
 }
 
@@ -20,19 +26,22 @@ export class CommitNotices {
   #held: Envelope | null = null;
   #timer: NodeJS.Timeout | undefined;
   #turn: NodeJS.Immediate | undefined;
-  /** Of the last append. */
+  /** The term, commit index and read round of the last append. */
   #term = 0;
   #leaderCommit = 0;
   #readRound = 0;
   #noticedAtUs = -Infinity;
-  /** The last entries came so soon after a notice that they could have taken its place. */
+  /** True if the last entries followed a notice soon enough to have replaced it. */
   #entriesFollow = false;
 
   constructor(ports: CommitNoticePorts) {
     this.#ports = ports;
   }
 
-  /** Takes every message to the peer, and keeps their order. */
+  /**
+   * Sends or holds a message. All messages to the peer must pass through here to preserve their
+   * order.
+   */
   send(envelope: Envelope): void {
     const { message, sentAtUs } = envelope;
     if (message.type !== "append-entries") return this.#sendNow(envelope);
@@ -40,8 +49,8 @@ export class CommitNotices {
     const isSameTerm = term === this.#term;
     const mayOmit = !this.#ports.isObserved();
     if (mayOmit && isSameTerm && leaderCommit >= this.#leaderCommit) this.#held = null;
-    // Not a heartbeat: its answer shows that the peer lives, however slow its disk is. Nor a round that
-    // reads wait for.
+    // Never hold a heartbeat, whose reply shows that the peer is alive even if its disk is slow, or
+    // a new read round, which reads are waiting for.
     const isNews = isSameTerm && leaderCommit > this.#leaderCommit && readRound === this.#readRound;
     this.#term = term;
     this.#leaderCommit = leaderCommit;
@@ -51,13 +60,13 @@ export class CommitNotices {
     if (this.#held !== null) this.release();
     this.#held = envelope;
     this.#noticedAtUs = sentAtUs;
-    // One that takes another's place leaves when that would have.
+    // A notice that replaces another keeps the earlier deadline.
     if (this.#timer !== undefined || this.#turn !== undefined) return;
     if (mayOmit && this.#entriesFollow) this.#timer = setTimeout(this.release, HELD_MS_MAX);
     else this.#turn = setImmediate(this.release);
   }
 
-  /** What waits leaves now. */
+  /** Sends the held notice immediately, if there is one. */
   readonly release = (): void => {
     clearTimeout(this.#timer);
     clearImmediate(this.#turn);

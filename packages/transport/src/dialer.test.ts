@@ -1,4 +1,4 @@
-/** The dialing end, with a server that behaves as the test wants; and what waits to be sent. */
+/** Tests the dialer's handshake checks and send backpressure against a scripted server. */
 import { Server } from "@grpc/grpc-js";
 import type { ServerDuplexStream } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
@@ -14,7 +14,10 @@ import { exchange, frameOf, greet, hello, send } from "./testing/raw.ts";
 
 type ServerCall = ServerDuplexStream<Buffer, Buffer>;
 
-/** A server that behaves as the test wants, at the other end of a dialer. */
+/**
+ * Starts a gRPC server that handles Exchange calls with the given function, and returns its
+ * address.
+ */
 async function startFake(exchangeHandler: (call: ServerCall) => void): Promise<string> {
   const server = new Server({ ...SERVER_OPTIONS, "grpc-node.flow_control_window": 65_535 });
   server.addService({ exchange }, { exchange: exchangeHandler });
@@ -29,14 +32,14 @@ const envelopeOf = (source: number): Buffer => {
   return frameOf(envelope(voteResponse(), { source, target: 1 }));
 };
 
-describe("the dialer refuses", () => {
+describe("dialer handshake", () => {
   test.each<[string, Buffer[], RegExp]>([
-    ["another node", [helloOf2({ source: 4 })], /node 4 answered at its address/],
-    ["another cluster", [helloOf2({ cluster: "other" })], /expected cluster "test"/],
+    ["a hello from the wrong node", [helloOf2({ source: 4 })], /node 4 answered at its address/],
+    ["a hello from another cluster", [helloOf2({ cluster: "other" })], /expected cluster "test"/],
     ["a reply before the hello", [envelopeOf(2), helloOf2()], /expected a hello first/],
-    ["a reply of another node", [helloOf2(), envelopeOf(3)], /expected envelopes of node 2/],
-    ["what does not parse", [Buffer.from([0xff, 0xff])], /cannot decode/],
-  ])("%s", async (_name, answers, reason) => {
+    ["a reply from another node", [helloOf2(), envelopeOf(3)], /expected envelopes of node 2/],
+    ["a malformed frame", [Buffer.from([0xff, 0xff])], /cannot decode/],
+  ])("the dialer rejects %s", async (_name, answers, reason) => {
     const address = await startFake((call) => {
       for (const answer of answers) call.write(answer);
     });
@@ -49,7 +52,10 @@ describe("the dialer refuses", () => {
 });
 
 describe("backpressure", () => {
-  /** A node 2 that accepts, says hello, and then reads nothing until told. */
+  /**
+   * Starts a fake node 2 that completes the handshake and then reads nothing until `read` is
+   * called.
+   */
   async function startDeaf(): Promise<{ address: string; read(): Envelope[] }> {
     const received: Envelope[] = [];
     let resume = (): void => undefined;
@@ -74,7 +80,7 @@ describe("backpressure", () => {
     };
   }
 
-  test("replies that wait for a stream that breaks are lost, and counted", async () => {
+  test("replies queued for a stream that breaks are dropped and counted as lost", async () => {
     const one = await startPeer(1);
     const { call } = greet(one);
     call.pause();
@@ -98,7 +104,7 @@ describe("backpressure", () => {
     expect(one.transport.stats().lostMessages).toBeGreaterThan(lostMessages);
   });
 
-  test("a peer that does not read costs a bounded queue; the newest survive", async () => {
+  test("the queue for a peer that does not read stays bounded and keeps the newest messages", async () => {
     const deaf = await startDeaf();
     const limits = { messagesMax: 50, bytesMax: 1024 * 1024 };
     const one = await startPeer(1, { limits, peers: new Map([[2, deaf.address]]) });
@@ -110,7 +116,7 @@ describe("backpressure", () => {
     const stats = one.transport.stats();
     expect(stats.queuedMessages).toBeLessThanOrEqual(50);
     expect(stats.queuedBytes).toBeLessThanOrEqual(limits.bytesMax);
-    // What the queue did not take, the stream did: its window, and a little more.
+    // The stream itself accepts only about one flow-control window of data.
     expect(stats.sentBytes).toBeLessThan(1024 * 1024);
     expect(stats.overflowedMessages + stats.queuedMessages + stats.sentMessages).toBe(301);
     const dropped = () =>
@@ -129,7 +135,7 @@ describe("backpressure", () => {
     const beat = send(one, heartbeat());
     await expect.poll(() => deaf.read()).toHaveLength(9);
     const order = deaf.read().map(({ sequence }) => sequence);
-    // One chunk was already being written; the heartbeat waits for no second one.
+    // The heartbeat waits only for the chunk that was already being written.
     expect(order.indexOf(beat.sequence)).toBe(1);
     expect(order.filter((sequence) => sequence !== beat.sequence)).toEqual(
       chunks.map(({ sequence }) => sequence),

@@ -1,4 +1,4 @@
-/** One stream that a dialer made, and what is known of who answers on it. */
+/** A dialed stream and the state of its handshake. */
 import type { Sender } from "@raftarium/node";
 import type { RequestsOut } from "./passing.ts";
 import type { PeerStream } from "./peer-stream.ts";
@@ -9,16 +9,16 @@ export interface DialledLink {
   readonly silence: SilenceDetector;
   readonly startedMs: number;
   timer: NodeJS.Timeout;
-  /** Our hello is out: the peer answers on this stream from now on. */
+  /** True once this node's Hello is sent. From then on the peer replies on this stream. */
   greeted: boolean;
   readyAtMs: number | null;
-  /** The incarnation of the process that answered; 0: none has yet. */
+  /** The incarnation of the peer's process, or 0 before its Hello arrives. */
   incarnation: number;
-  /** Of that process. */
+  /** The random instance id of the peer's process, or 0 before its Hello arrives. */
   instance: number;
-  /** The data directory that the messages come from, as the peer's last Hello said. */
+  /** The identity of the peer's data directory, from its latest Hello. */
   sender: Sender | undefined;
-  /** Clients' requests that this stream carries; null: the peer takes none. */
+  /** Forwards client requests on this stream. Null if the peer does not accept them. */
   requests: RequestsOut | null;
   over: boolean;
 }

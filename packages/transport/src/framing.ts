@@ -1,10 +1,15 @@
-/** gRPC's messages on one HTTP/2 stream, both ways, whichever end it is. */
+/**
+ * Reads and writes length-prefixed gRPC messages on an HTTP/2 stream, for both client and server.
+ */
 import type { Http2Stream } from "node:http2";
 import { PREFIX_BYTES } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
 import type { Sink } from "./outbound-stream.ts";
 
-/** Up to this size a message is copied behind its prefix: cheaper than to write two things. */
+/**
+ * Messages up to this size are copied into one buffer with their prefix, which is cheaper than two
+ * writes.
+ */
 const COPIED_BYTES_MAX = 16 * 1024;
 
 export class MessageWriter implements Sink {
@@ -15,7 +20,10 @@ export class MessageWriter implements Sink {
     this.#stream = stream;
   }
 
-  /** False: wait for `drain`. What is written in one turn goes out together. */
+  /**
+   * Writes a message, batched with others from the same tick. Returns false if the caller should
+   * wait for `drain`.
+   */
   write(bytes: Uint8Array, written?: () => void): boolean {
     const stream = this.#stream;
     if (!this.#corked) {
@@ -47,16 +55,16 @@ export class MessageWriter implements Sink {
 }
 
 export class MessageReader {
-  /** The beginning of a message whose end has not arrived. */
+  /** The buffered chunks of an incomplete message. */
   #parts: Buffer[] = [];
   #partBytes = 0;
-  /** Before so many bytes are there, nothing can be done. */
+  /** The number of buffered bytes required before parsing can continue. */
   #neededBytes = PREFIX_BYTES;
 
   /**
-   * Calls `take` with each message that is whole now, until it says false.
+   * Passes each complete message to `onMessage`, and stops if that returns false.
    *
-   * @returns why this can't go on; null: it can.
+   * @returns an error message if the framing is invalid, and null otherwise
    */
   read(arrived: Buffer, take: (message: Buffer) => boolean): string | null {
     let bytes = arrived;

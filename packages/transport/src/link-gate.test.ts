@@ -1,3 +1,4 @@
+/** Tests LinkGate's faults, speed changes and freezing with fake timers. */
 import type { Envelope, Message } from "@raftarium/node";
 import { NO_LINK_FAULT } from "@raftarium/faults";
 import type { LinkFault } from "@raftarium/faults";
@@ -7,7 +8,7 @@ import type { GateSettings } from "./link-gate.ts";
 import { LinkGate, SLOW_MOTION_DELAY_MS } from "./link-gate.ts";
 import { append, envelope, heartbeat, vote } from "@raftarium/node/testing";
 
-/** Wall time starts here, so that nothing works only because a clock began at 0. */
+/** A nonzero start time, so that no test passes only because the clock starts at 0. */
 const START_MS = 5_000_000;
 
 let nowMs = START_MS;
@@ -40,7 +41,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Timers and our clock go on together, a millisecond at a time. */
+/** Advances the fake timers and the clock together, one millisecond at a time. */
 function pass(ms: number): void {
   for (let left = ms; left > 0; left -= 1) {
     nowMs += Math.min(left, 1);
@@ -53,7 +54,7 @@ function configure(fault: Partial<LinkFault> | null, settings: Partial<GateSetti
   gate.configure({ speed: 1, frozen: false, links, ...settings });
 }
 
-/** Sent just now. */
+/** Passes the gate a message that was sent at the current time. */
 function arrive(message: Message, overrides: Partial<Envelope> = {}): Envelope {
   const sent = envelope(message, { sentAtUs: nowMs * 1000, ...overrides });
   gate.receive(sent);
@@ -65,14 +66,14 @@ const sequences = (envelopes: readonly Envelope[]): number[] =>
 const kinds = (): string[] => observed.map(({ kind }) => kind);
 
 describe("without a fault", () => {
-  test("at speed 1 a message goes through at once, and the gate has nothing to report", () => {
+  test("without faults at speed 1, the gate delivers a message immediately and emits no observation", () => {
     configure(null);
     const sent = arrive(vote());
     expect(delivered).toEqual([sent]);
     expect(observed).toEqual([]);
   });
 
-  test("nothing goes through before the first configure", () => {
+  test("the gate delivers nothing before the first configure", () => {
     arrive(vote());
     pass(1000);
     expect(delivered).toEqual([]);
@@ -81,7 +82,7 @@ describe("without a fault", () => {
     expect(delivered).toHaveLength(1);
   });
 
-  test("slow motion delays every link, in cluster time, from the moment of sending", () => {
+  test("slow motion delays every link in cluster time, measured from the send time", () => {
     configure(null, { speed: 0.05 });
     const sentAtUs = nowMs * 1000;
     pass(40);
@@ -98,7 +99,7 @@ describe("without a fault", () => {
 });
 
 describe("faults", () => {
-  test("cut: nothing arrives, in this direction only", () => {
+  test("a cut link drops its messages and does not affect other senders", () => {
     configure({ cut: true });
     const sent = arrive(vote());
     const other = arrive(vote(), { source: 3 });
@@ -113,14 +114,14 @@ describe("faults", () => {
     ]);
   });
 
-  test("a link to another node is none of this gate's business", () => {
+  test("the gate ignores a fault on a link to another node", () => {
     const links = [{ source: 1, target: 3, ...NO_LINK_FAULT, cut: true }];
     configure(null, { links });
     arrive(vote());
     expect(delivered).toHaveLength(1);
   });
 
-  test("delay is divided by the speed", () => {
+  test("a link's wall-clock delay is its configured delay divided by the speed", () => {
     configure({ delayMs: 10 }, { speed: 0.5 });
     arrive(vote());
     pass(2 * (10 + SLOW_MOTION_DELAY_MS) - 1);
@@ -129,13 +130,13 @@ describe("faults", () => {
     expect(delivered).toHaveLength(1);
   });
 
-  test("a message that was on its way for longer than the delay goes through at once", () => {
+  test("a message that was in flight longer than the link delay is delivered immediately", () => {
     configure({ delayMs: 10 });
     arrive(vote(), { sentAtUs: (nowMs - 11) * 1000 });
     expect(delivered).toHaveLength(1);
   });
 
-  test("without jitter the order is kept, even when the delay shrinks meanwhile", () => {
+  test("without jitter, messages stay in order even if the delay is reduced", () => {
     configure({ delayMs: 50 });
     const first = arrive(append([1]));
     configure({ delayMs: 5 });
@@ -146,7 +147,7 @@ describe("faults", () => {
     expect(delivered).toEqual([first, second]);
   });
 
-  test("what was cut in flight holds nobody up afterwards", () => {
+  test("a message dropped by a cut does not delay later messages", () => {
     configure({ delayMs: 5000 });
     arrive(vote());
     configure({ cut: true });
@@ -155,7 +156,7 @@ describe("faults", () => {
     expect(delivered).toHaveLength(1);
   });
 
-  test("with jitter a message can overtake", () => {
+  test("with jitter, a message can overtake an earlier one", () => {
     chance = [0.9, 0.1];
     configure({ delayMs: 10, jitterMs: 100 });
     const first = arrive(append([1]));
@@ -166,7 +167,7 @@ describe("faults", () => {
     expect(delivered).toEqual([second, first]);
   });
 
-  test("drop: as often as it says", () => {
+  test("the gate drops messages at the configured drop rate", () => {
     configure({ dropRate: 0.5 });
     chance = [0.49, 0.5];
     arrive(vote());
@@ -175,7 +176,7 @@ describe("faults", () => {
     expect(delivered).toHaveLength(1);
   });
 
-  test("duplicate: the same message twice, as often as it says", () => {
+  test("the gate duplicates messages at the configured duplicate rate", () => {
     configure({ duplicateRate: 0.5 });
     chance = [0.49, 0.5];
     const twice = arrive(vote());
@@ -183,7 +184,7 @@ describe("faults", () => {
     expect(delivered).toEqual([twice, twice, once]);
   });
 
-  test("some kinds: the others are not affected, and overtake", () => {
+  test("a fault limited to certain message kinds lets other kinds overtake unaffected", () => {
     configure({ delayMs: 50, messageKinds: ["append"] });
     const slow = arrive(append([1]));
     const fast = arrive(heartbeat());
@@ -197,7 +198,7 @@ describe("faults", () => {
     expect(kinds().at(-1)).toBe("message-dropped");
   });
 
-  test("a message cut in flight does not arrive, though the link heals before it is due", () => {
+  test("a message cut in flight is lost even if the link heals before it is due", () => {
     configure({ delayMs: 50 });
     arrive(vote());
     pass(10);
@@ -224,8 +225,8 @@ describe("faults", () => {
   });
 });
 
-describe("speed changes while messages fly", () => {
-  test("what is left of a delay passes at the new speed, and the new due time is reported", () => {
+describe("speed changes with messages in flight", () => {
+  test("after a speed change, the remaining delay elapses at the new speed and the new due time is reported", () => {
     configure({ delayMs: 85 }, { speed: 0.5 });
     arrive(vote());
     pass(100);
@@ -241,7 +242,7 @@ describe("speed changes while messages fly", () => {
   });
 });
 
-test("a message that flies slowly comes sooner when the speed goes up", () => {
+test("a message in flight arrives sooner when the speed increases", () => {
   configure({ delayMs: 85 }, { speed: 0.01 });
   arrive(vote());
   pass(5000);
@@ -256,7 +257,7 @@ describe("freeze", () => {
   const freeze = (fault: Partial<LinkFault> | null = null): void =>
     configure(fault, { frozen: true });
 
-  test("messages wait, and thawing lets them go on with what is left of their delays", () => {
+  test("a frozen gate holds messages, and unfreezing resumes their remaining delays", () => {
     configure({ delayMs: 50 });
     const before = arrive(vote());
     pass(20);
@@ -281,7 +282,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([before, during]);
   });
 
-  test("messages held without a delay come in the order of their arrival", () => {
+  test("messages held by a freeze without a link delay are delivered in arrival order", () => {
     freeze();
     const sent = [arrive(vote()), arrive(append([1])), arrive(heartbeat())];
     configure(null);
@@ -290,7 +291,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([...sent, later]);
   });
 
-  test("what is left of each delay is reported, and passes when it is let pass", () => {
+  test("a frozen gate reports each remaining delay, which shrinks when cluster time is advanced", () => {
     freeze({ delayMs: 50 });
     arrive(vote());
     pass(10_000);
@@ -304,7 +305,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([]);
   });
 
-  test("what is put on hold waits for its step, whatever time does; the next ones don't", () => {
+  test("a message put on hold waits for the next step without blocking later messages", () => {
     freeze();
     const [first, second] = [arrive(vote()), arrive(vote())];
     const { source, incarnation, sequence } = first;
@@ -318,7 +319,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([second, first]);
   });
 
-  test("step delivers one, drops one, or delivers one and keeps a copy", () => {
+  test("step delivers, drops or duplicates a single held message", () => {
     freeze();
     const [first, second, third] = [arrive(vote()), arrive(vote()), arrive(vote())];
     const id = ({ source, incarnation, sequence }: Envelope) => ({ source, incarnation, sequence });
@@ -336,7 +337,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([second, third, third]);
   });
 
-  test("a cut takes what is held", () => {
+  test("cutting a link drops the messages held by a frozen gate", () => {
     freeze();
     arrive(vote());
     freeze({ cut: true });
@@ -345,7 +346,7 @@ describe("freeze", () => {
   });
 });
 
-test("repeating a configuration changes nothing", () => {
+test("repeating the same gate configuration has no effect", () => {
   configure({ delayMs: 50 });
   arrive(vote());
   const before = observed.length;
@@ -355,7 +356,7 @@ test("repeating a configuration changes nothing", () => {
   expect(delivered).toHaveLength(1);
 });
 
-test("while nobody observes, nothing is reported and everything works", () => {
+test("without an observer, the gate applies faults but emits no observations", () => {
   observing = false;
   configure({ delayMs: 5 });
   arrive(vote());
@@ -366,7 +367,7 @@ test("while nobody observes, nothing is reported and everything works", () => {
   expect(observed).toEqual([]);
 });
 
-test("a speed that is none is refused", () => {
+test("configure rejects a speed of 0", () => {
   expect(() => configure(null, { speed: 0 })).toThrow(
     "cannot set the speed: expected a number above 0, got 0",
   );

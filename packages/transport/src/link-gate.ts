@@ -1,11 +1,11 @@
 /**
- * Faults of the links that lead to one node, applied by the receiver: so a message in flight
- * outlives the node that sent it, and a link that is cut meanwhile loses it. Only a node that was
- * started for a playground has a gate.
+ * Injects faults into a node's incoming links. Faults are applied on the receiving side, so a
+ * message in flight survives a crash of its sender and is lost if the link is cut meanwhile. Only
+ * nodes that run in the playground have a gate.
  *
- * Every delay is in cluster time, counted from the moment of sending on the clock that all
- * processes of the machine share. At a speed below 1 each link has a delay of its own
- * (SLOW_MOTION_DELAY_MS), so that a person can see a message on its way.
+ * Delays are in cluster time, measured from the send time on the monotonic clock that all processes
+ * on the host share. At speeds below 1, every link gets an extra delay (SLOW_MOTION_DELAY_MS) so
+ * that messages in flight are visible in the web UI.
  */
 import { NO_LINK_FAULT, affects, type LinkView, type LinkFault } from "@raftarium/faults";
 import { flightOf, type Envelope } from "@raftarium/node";
@@ -13,19 +13,22 @@ import { messageKindOf } from "@raftarium/observer";
 import type { MessageId, MessageKind, ObservationBody } from "@raftarium/observer";
 import { ClusterClock } from "./cluster-clock.ts";
 
-/** What slow motion adds to every link, each way, in cluster time. None at speed 1. */
+/** The one-way delay, in cluster time, that is added to every link at speeds below 1. */
 export const SLOW_MOTION_DELAY_MS = 15;
 
-/** No timer is finer: what is due within this much wall time goes now rather than a turn late. */
+/**
+ * Messages due within this much wall-clock time are delivered now, because timers are not precise
+ * enough to wait for them.
+ */
 const SLACK_US = 500;
-/** Beyond 2^31 ms a timer would fire at once. */
+/** The longest timer that is set. Node.js fires a timer of 2^31 ms or more immediately. */
 const TIMER_MS_MAX = 1_000_000_000;
 
 export interface GateSettings {
-  /** 1: real time; 0.05: twenty times slower. Above 0. */
+  /** The ratio of cluster time to real time, above 0. For example, 0.05 is twenty times slower. */
   readonly speed: number;
   readonly frozen: boolean;
-  /** All faulty links; those that lead to other nodes are ignored. */
+  /** All faulty links in the cluster. Links that lead to other nodes are ignored. */
   readonly links: readonly LinkView[];
 }
 
@@ -33,20 +36,23 @@ export type StepAction = "deliver" | "drop" | "duplicate" | "hold";
 
 export interface GateOptions {
   readonly nodeId: number;
-  /** The machine's monotonic clock, microseconds: the one that envelopes are stamped with. */
+  /** Returns the host's monotonic time in microseconds, from the clock that stamps envelopes. */
   readonly nowUs: () => number;
-  /** From 0 up to, but not including, 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
-  /** The senders are on other machines: delays are counted from a message's arrival. */
+  /** True if senders run on other hosts. Delays are then measured from a message's arrival. */
   readonly clocksDiffer?: boolean;
-  /** Before a message off the wire is judged: the last moment to notice that time stood still. */
+  /**
+   * Called before faults are applied to a received message, so that the caller can first account
+   * for a pause of the process.
+   */
   readonly beforeReceive?: () => void;
 }
 
-/** What the gate hands messages to. */
+/** Receives the messages and observations that leave the gate. */
 export interface GateExit {
   deliver(envelope: Envelope): void;
-  /** null while nobody observes. */
+  /** Returns the current observer, or null if none is attached. */
   observer(): ((body: ObservationBody) => void) | null;
 }
 
@@ -54,18 +60,21 @@ interface Held {
   readonly envelope: Envelope;
   readonly kind: MessageKind;
   /**
-   * Messages of one lane keep their order. null: this message may overtake others and be overtaken.
+   * Messages in the same lane are delivered in order. If null, the message may be reordered freely.
    */
   readonly lane: string | null;
-  /** In cluster time. */
+  /** The delivery time, in cluster microseconds. */
   readonly due: number;
 }
 
-/** Frozen until the first `configure`: nothing gets through before its faults are known. */
+/**
+ * Applies link faults to incoming messages. The gate is frozen until the first `configure`, so that
+ * no message passes before its faults are known.
+ */
 export class LinkGate {
   readonly #options: GateOptions;
   readonly #clock: ClusterClock;
-  /** In the order in which they fall due; ties in the order of their arrival. */
+  /** The held messages, sorted by due time and then by arrival. */
   #held: Held[] = [];
   #faults = new Map<number, LinkFault>();
   #exit: GateExit | null = null;
@@ -81,14 +90,12 @@ export class LinkGate {
     return this.#held.length;
   }
 
-  /** Called by the transport, once. */
+  /** Sets the destination of delivered messages. The transport calls this once. */
   connect(exit: GateExit): void {
     this.#exit = exit;
   }
 
-  /**
-   * Sets everything at once; repeating it changes nothing. It also holds for messages in flight.
-   */
+  /** Replaces all settings, which also apply to messages in flight. This method is idempotent. */
   configure({ speed, frozen, links }: GateSettings): void {
     if (!(Number.isFinite(speed) && speed > 0)) {
       throw new RangeError(`cannot set the speed: expected a number above 0, got ${speed}`);
@@ -103,7 +110,7 @@ export class LinkGate {
     this.#arm();
   }
 
-  /** An envelope came off the wire. */
+  /** Applies the link's faults to an envelope received from the network. */
   receive(envelope: Envelope): void {
     this.#options.beforeReceive?.();
     const kind = messageKindOf(envelope.message);
@@ -117,15 +124,15 @@ export class LinkGate {
   }
 
   /**
-   * Handles one held message: delivers it, drops it, delivers it and keeps a copy, or holds it until
-   * it is stepped again, whatever time does. False: no such message is held.
+   * Applies an action to one held message: deliver it, drop it, deliver it and keep a copy, or hold
+   * it until the next `step` regardless of time. Returns false if the message is not held.
    */
   step(id: MessageId, action: StepAction): boolean {
     const held = this.#held.find(({ envelope }) => sameId(envelope, id));
     if (held === undefined) return false;
     this.#held.splice(this.#held.indexOf(held), 1);
     if (action === "drop") this.#drop(held.envelope, "stepped");
-    // It leaves its lane: what was sent after it need not wait.
+    // Remove the message from its lane, so that later messages do not wait for it.
     else if (action === "hold") this.#hold({ ...held, lane: null, due: Infinity });
     else {
       this.#exit?.deliver(held.envelope);
@@ -135,7 +142,10 @@ export class LinkGate {
     return true;
   }
 
-  /** What is held, and for how much cluster time still; null: until it is stepped. */
+  /**
+   * Returns the held messages with their remaining delay in cluster time, which is null for a
+   * message held until `step`.
+   */
   waiting(): { readonly envelope: Envelope; readonly leftUs: number | null }[] {
     const nowUs = this.#clock.nowUs();
     return this.#held.map(({ envelope, due }) => ({
@@ -144,13 +154,13 @@ export class LinkGate {
     }));
   }
 
-  /** While frozen: so much cluster time passes, and nothing is let go. */
+  /** Advances cluster time while the gate is frozen, without delivering any message. */
   pass(us: number): void {
     this.#clock.pass(us);
     for (const held of this.#held) this.#emitArriving(held);
   }
 
-  /** Whatever is held is lost with the process. */
+  /** Discards all held messages. */
   close(): void {
     this.#held = [];
     this.#arm();
@@ -165,7 +175,7 @@ export class LinkGate {
     return rate > 0 && this.#options.random() < rate;
   }
 
-  /** Through at once, or held until it is due. */
+  /** Delivers the message immediately if it is due, and holds it otherwise. */
   #pass(envelope: Envelope, kind: MessageKind, fault: LinkFault): void {
     const lane = laneOf(envelope, kind, fault);
     const due = this.#dueUs(envelope, fault, lane);
@@ -174,7 +184,7 @@ export class LinkGate {
       this.#arm();
       return;
     }
-    // A timer may be late by a turn, so messages that were due earlier go first.
+    // Deliver overdue messages first, because their timer may not have fired yet.
     this.#release();
     this.#exit?.deliver(envelope);
   }
@@ -191,7 +201,7 @@ export class LinkGate {
   }
 
   #hold(held: Held): void {
-    // Nearly every message is due after all others, and so goes at the end.
+    // Search from the end, because a new message is nearly always due last.
     const before = this.#held.findLastIndex(({ due }) => due <= held.due);
     this.#held.splice(before + 1, 0, held);
     this.#emitArriving(held);
@@ -232,7 +242,7 @@ export class LinkGate {
     }
   }
 
-  /** One timer, for the first that is due. */
+  /** Sets the single timer for the earliest due message. */
   #arm(): void {
     const first = this.#clock.frozen ? undefined : this.#held[0];
     if (this.#timer !== null && first?.due === this.#timerDue) return;
@@ -254,7 +264,10 @@ export class LinkGate {
   }
 }
 
-/** Jitter lets messages overtake. A fault of some kinds lets the others overtake these. */
+/**
+ * Returns the message's ordering lane. With jitter there is none. A fault limited to certain
+ * message kinds uses a lane per kind, so that other kinds can overtake.
+ */
 function laneOf(envelope: Envelope, kind: MessageKind, fault: LinkFault): string | null {
   if (fault.jitterMs > 0) return null;
   return fault.messageKinds.length === 0 ? `${envelope.source}` : `${envelope.source} ${kind}`;

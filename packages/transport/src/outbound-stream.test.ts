@@ -1,3 +1,4 @@
+/** Tests the queueing and backpressure of OutboundStream. */
 import type { Envelope, Message } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
 import { readFrame } from "./exchange.ts";
@@ -5,7 +6,7 @@ import type { Sink } from "./outbound-stream.ts";
 import { OutboundStream } from "./outbound-stream.ts";
 import { append, envelope, heartbeat, snapshotChunk, vote } from "@raftarium/node/testing";
 
-/** A stream that takes what it is told to take, and is done with it when it is told. */
+/** A sink that lets the test control when it is full and when each write completes. */
 class FakeSink implements Sink {
   readonly written: number[] = [];
   readonly callbacks: (() => void)[] = [];
@@ -58,7 +59,7 @@ function send(...envelopes: Envelope[]): number[] {
   return envelopes.map(({ sequence }) => sequence);
 }
 
-test("a new stream is written to, though the one before was full when it broke", () => {
+test("a new stream is written to even if the previous one was full when it broke", () => {
   outbound.attach(sink);
   sink.full = true;
   send(envelope(vote()), envelope(vote()));
@@ -68,7 +69,7 @@ test("a new stream is written to, though the one before was full when it broke",
   expect(send(envelope(vote()))).toEqual(sink.written);
 });
 
-test("a stream that is full is not written to until it drains", () => {
+test("a full stream is not written to until it drains", () => {
   outbound.attach(sink);
   sink.full = true;
   const [first = 0, second = 0, third = 0] = send(
@@ -82,7 +83,7 @@ test("a stream that is full is not written to until it drains", () => {
   expect(sink.written).toEqual([first, second, third]);
 });
 
-test("a stream that has not written much yet is left alone, even if it would take more", () => {
+test("writing pauses while too many bytes are unflushed, even if the stream accepts more", () => {
   outbound.attach(sink);
   const sequences = send(...Array.from({ length: 5 }, () => envelope(append([100_000]))));
   expect(sink.written).toEqual(sequences.slice(0, 3));
@@ -90,7 +91,7 @@ test("a stream that has not written much yet is left alone, even if it would tak
   expect(sink.written).toEqual(sequences.slice(0, 4));
 });
 
-test("one chunk at a time; other messages pass it", () => {
+test("only one snapshot chunk is in flight at a time, and other messages overtake the rest", () => {
   outbound.attach(sink);
   const [first = 0, second = 0, ballot = 0] = send(
     envelope(snapshotChunk(0, 1000)),
@@ -102,7 +103,7 @@ test("one chunk at a time; other messages pass it", () => {
   expect(sink.written).toEqual([first, ballot, second]);
 });
 
-test("what only announces a commit waits, until the peer needs it or the stream goes", () => {
+test("a commit notice is held until it is flushed, and is dropped if the stream closes", () => {
   outbound.attach(sink);
   const notice = (leaderCommit: number) => envelope({ ...heartbeat(), leaderCommit } as Message);
   const [first = 0, second = 0] = send(notice(0), notice(1));
@@ -115,7 +116,7 @@ test("what only announces a commit waits, until the peer needs it or the stream 
   expect(lost).toEqual([last]);
 });
 
-test("without a stream messages are lost, unless one is on its way", () => {
+test("without a stream, messages are dropped unless a connection attempt is in progress", () => {
   send(envelope(vote()));
   expect(lost).toHaveLength(1);
   outbound.wait();
@@ -125,7 +126,7 @@ test("without a stream messages are lost, unless one is on its way", () => {
   expect(sink.written).toEqual([waiting]);
 });
 
-test("what waits when the stream goes is lost, and the next stream starts afresh", () => {
+test("queued messages are dropped when the stream closes, and the next stream starts with a clean state", () => {
   outbound.attach(sink);
   send(...Array.from({ length: 4 }, () => envelope(append([100_000]))));
   sink.full = true;

@@ -1,4 +1,4 @@
-/** Clients' requests on the peers' stream, between transports over real sockets. */
+/** Tests the forwarding of client requests between transports over real sockets. */
 import type { PassedAnswer, PassedRequest } from "@raftarium/protocol";
 import { expect, test, vi } from "vitest";
 import type { Answering, NewRequest, TransportOptions } from "./index.ts";
@@ -15,7 +15,7 @@ const request = (text: string): NewRequest => ({
   patienceMs: 1000,
   headers: [{ name: "raftarium-session", value: "7" }],
 });
-/** The answer that has what was asked. */
+/** Returns a response that echoes the request's message. */
 const echo = ({ id, message }: PassedRequest) => ({
   id,
   code: 0,
@@ -24,7 +24,7 @@ const echo = ({ id, message }: PassedRequest) => ({
   headers: [],
 });
 
-/** Node 1, which asks node 2. */
+/** Starts node 1 as a follower that is connected to node 2, and returns both. */
 async function startAsking(options: Partial<TransportOptions>): Promise<[Peer, Peer]> {
   const leader = await startPeer(2, options);
   const follower = await startPeer(1, { peers: new Map([[2, leader.address]]) });
@@ -32,7 +32,7 @@ async function startAsking(options: Partial<TransportOptions>): Promise<[Peer, P
   return [follower, leader];
 }
 
-test("requests go out as they came, and each gets its answer", async () => {
+test("forwarded requests arrive in order, and each response reaches its own callback", async () => {
   const arrived: [PassedRequest, Answering][] = [];
   const sent: string[] = [];
   const [follower] = await startAsking({
@@ -47,7 +47,7 @@ test("requests go out as they came, and each gets its answer", async () => {
   }
   await expect.poll(() => arrived).toHaveLength(2);
   expect(arrived[1]?.[0]).toMatchObject(request("one"));
-  // The last one first.
+  // Respond in reverse order.
   for (const [asked, to] of arrived) to.add(echo(asked), () => sent.push(`${asked.id}`));
   await expect.poll(() => answers).toHaveLength(2);
   expect(answers.map((answer) => new TextDecoder().decode(answer?.message))).toEqual([
@@ -57,7 +57,7 @@ test("requests go out as they came, and each gets its answer", async () => {
   await expect.poll(() => sent).toEqual(["2", "1"]);
 });
 
-test("all requests of a turn are one frame, and so are their answers", async () => {
+test("requests forwarded in one frame get their responses in one frame", async () => {
   const leader = await startPeer(1, {
     onRequest: (_source, asked, answers) => answers.add(echo(asked)),
   });
@@ -73,7 +73,7 @@ test("all requests of a turn are one frame, and so are their answers", async () 
   ]);
 });
 
-test("a peer of an earlier version, one that is away, and a large request are not for this way", async () => {
+test("forwarding is declined for an older peer, an unknown peer or an oversized request", async () => {
   const [follower] = await startAsking({});
   const onAnswer = vi.fn();
   expect(follower.transport.ask(2, request("one"), onAnswer)).toBe(false);
@@ -84,7 +84,7 @@ test("a peer of an earlier version, one that is away, and a large request are no
   expect(onAnswer).not.toHaveBeenCalled();
 });
 
-test("a stream that breaks leaves open what became of its requests", async () => {
+test("a forwarded request has an unknown outcome if its stream breaks", async () => {
   const arrived: [PassedRequest, Answering][] = [];
   const [follower, leader] = await startAsking({
     onRequest: (_source, ...asked) => arrived.push(asked),
@@ -96,13 +96,13 @@ test("a stream that breaks leaves open what became of its requests", async () =>
   await expect.poll(() => answers).toEqual([null]);
   const [asked, to] = arrived[0]!;
   expect(to.over).toBe(true);
-  // Whoever keeps an answer in mind until it has left must not do so for ever.
+  // The `sent` callback must run even on a closed stream, so that callers can release the response.
   const sent = vi.fn();
   to.add(echo(asked), sent);
   expect(sent).toHaveBeenCalledOnce();
 });
 
-test("a node that leaves sends the answers that it has", async () => {
+test("a node that shuts down first sends its queued responses", async () => {
   const [follower, leader] = await startAsking({
     onRequest: (_source, asked, answers) => {
       answers.add(echo(asked));
@@ -114,7 +114,7 @@ test("a node that leaves sends the answers that it has", async () => {
   await expect.poll(() => answers).toMatchObject([{ code: 0 }]);
 });
 
-test("and refuses what comes too late: its sender may ask another", async () => {
+test("a request forwarded to a node that is shutting down fails definitely, so it can be retried", async () => {
   const answers: (PassedAnswer | null)[] = [];
   const [follower, leader] = await startAsking({
     onRequest: (_source, asked, to) => {

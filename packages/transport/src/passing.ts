@@ -1,24 +1,27 @@
 /**
- * Clients' requests that a follower passes on to its leader, on the stream that it dialled anyway:
- * all of one turn of the event loop in one frame, and their answers likewise. They don't wait in the
- * queue of Raft's messages, where what is too much is dropped: each is sent once, or not at all.
+ * Forwards client requests from a follower to its leader over the existing peer stream. Requests
+ * from one event loop turn are batched into one frame, and so are responses. They bypass the Raft
+ * message queue, which drops messages on overflow, and each is sent at most once.
  */
 import { status as Status } from "@grpc/grpc-js";
 import { encodeFrame, type PassedAnswer, type PassedRequest } from "@raftarium/protocol";
 import { OUTCOME_HEADER, viewAsBuffer } from "@raftarium/grpc";
 import type { Sink } from "./outbound-stream.ts";
 
-/** Larger requests would hold up Raft's messages. */
+/** Larger requests are not forwarded on the peer stream, because they would delay Raft messages. */
 const MESSAGE_BYTES_MAX = 64 * 1024;
-/** What may wait to be sent: beyond it, the peer takes less than comes. */
+/**
+ * The backpressure limit: no request is accepted while more than this many bytes are waiting to be
+ * written.
+ */
 const UNWRITTEN_BYTES_MAX = 1024 * 1024;
 
 export type NewRequest = Omit<PassedRequest, "id">;
 
-/** null: the stream broke, and whether the request was carried out is not known. */
+/** Receives the response, or null if the stream failed and the request's outcome is unknown. */
 export type OnAnswer = (answer: PassedAnswer | null) => void;
 
-/** The follower's side of one stream. */
+/** The follower's side of forwarding on one stream. */
 export class RequestsOut {
   readonly #sink: Sink;
   #batch: PassedRequest[] = [];
@@ -30,7 +33,9 @@ export class RequestsOut {
     this.#sink = sink;
   }
 
-  /** False: it was not sent, and never will be. */
+  /**
+   * Queues a request for forwarding. Returns false if the request is not sent and never will be.
+   */
   ask(request: NewRequest, onAnswer: OnAnswer): boolean {
     const { length } = request.message;
     if (length > MESSAGE_BYTES_MAX || this.#unwrittenBytes > UNWRITTEN_BYTES_MAX) return false;
@@ -40,13 +45,14 @@ export class RequestsOut {
     this.#waiting.set(id, onAnswer);
     const { method, message, patienceMs, headers } = request;
     this.#batch.push({ id, method, message, patienceMs, headers });
-    // While others are under way more may come in this turn; a single client need not wait for them.
+    // With other requests in flight, wait for the end of the turn to batch more. A lone request is
+    // sent without that delay.
     if (this.#waiting.size === 1) process.nextTick(this.#flush);
     else if (this.#batch.length === 1) setImmediate(this.#flush);
     return true;
   }
 
-  /** Answers that nobody waits for are ignored. */
+  /** Passes each response to its request's callback. Responses to unknown requests are ignored. */
   answered(answers: readonly PassedAnswer[]): void {
     for (const answer of answers) {
       const onAnswer = this.#waiting.get(answer.id);
@@ -56,8 +62,9 @@ export class RequestsOut {
   }
 
   /**
-   * The stream is over, or silent for too long. What was not sent yet is refused. `answered`: the peer
-   * has answered all that it took, so the rest is, too.
+   * Fails all pending requests when the stream ends or stays silent. Unsent requests fail
+   * definitely, and sent ones have an unknown outcome. If `restNotAccepted` is true, the peer has
+   * responded to every request that it accepted, so the sent ones fail definitely too.
    */
   lose(answered = false): void {
     const lost = [...this.#waiting];
@@ -81,17 +88,20 @@ export class RequestsOut {
 
 function neverTaken(id: number): PassedAnswer {
   const headers = [{ name: OUTCOME_HEADER, value: "failed" }];
-  const details = "the node leaves, and did not take the request";
+  const details = "the node is shutting down and did not accept the request";
   return { id, code: Status.UNAVAILABLE, details, message: new Uint8Array(0), headers };
 }
 
 const bytesOf = (requests: readonly PassedRequest[]): number =>
   requests.reduce((sum, { message }) => sum + message.length, 0);
 
-/** How a request that arrived is answered: once, by its id. `over`: nobody can be answered any more. */
+/**
+ * Sends the response to a forwarded request. Call `add` once per request. `over` is true once the
+ * stream is gone.
+ */
 export type Answering = Pick<AnswersOut, "add" | "over">;
 
-/** The leader's side of one stream. */
+/** The leader's side of forwarding on one stream. */
 export class AnswersOut {
   readonly #sink: Sink;
   #batch: PassedAnswer[] = [];
@@ -104,29 +114,32 @@ export class AnswersOut {
     this.#sink = sink;
   }
 
-  /** So many requests arrived. */
+  /** Records that `count` more requests have arrived and need a response. */
   expect(count: number): void {
     this.#openCount += count;
   }
 
-  /** The stream is gone. */
+  /** Marks the stream as closed and runs the pending `sent` callbacks. */
   close(): void {
     this.over = true;
     for (const sent of this.#onSent.splice(0)) sent();
   }
 
-  /** Every request that arrived has its answer. */
+  /** True if every received request has a response. */
   get idle(): boolean {
     return this.#openCount === 0;
   }
 
-  /** The peer asks no more: calls `done` when it has all answers. */
+  /**
+   * Calls `done` once every received request has a response. Used after the peer half-closes the
+   * stream.
+   */
   whenIdle(done: () => void): void {
     if (this.#openCount === 0) done();
     else this.#whenIdle = done;
   }
 
-  /** `sent` is called when the answer has left, or can't. */
+  /** Queues a response. `sent` is called once it has been written or can no longer be sent. */
   add(answer: PassedAnswer, sent?: () => void): void {
     this.#openCount -= 1;
     if (this.over) return sent?.();
@@ -135,7 +148,7 @@ export class AnswersOut {
     if (this.#batch.length === 1) process.nextTick(flush, this);
   }
 
-  /** Sends what was answered in this turn. */
+  /** Writes the queued responses as one frame. */
   flush(): void {
     const answers = this.#batch;
     if (answers.length === 0 || this.over) return;

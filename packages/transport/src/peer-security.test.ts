@@ -1,3 +1,4 @@
+/** Tests the fallback from TLS to plaintext between peers. */
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +8,7 @@ import { expect, test } from "vitest";
 import { createPeerSecurity } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";
 
-test("a peer without TLS is dialled without it only where that is allowed", async () => {
+test("a peer without TLS is dialed in plaintext only if plaintext is allowed", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-peers-"));
   const authority = createAuthority(directory);
   const files = new CertificateFiles({ ...authority.node("node"), trustedCaFile: authority.file });

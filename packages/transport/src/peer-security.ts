@@ -1,19 +1,22 @@
-/** TLS between nodes: each shows the other its certificate. */
+/** Mutual TLS between nodes. */
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { identityOf, type CertificateFiles } from "@raftarium/grpc/tls";
 
 /**
- * The server name by which a node asks for another: clients and nodes come to the same port, and each
- * see the certificate, and are held against the CA, that is meant for them.
+ * The TLS server name (SNI) that a node sends when it dials a peer. Clients and peers share one
+ * port, and this name selects the certificate to present and the CA to verify against.
  */
 export const PEER_NAME = "node.raftarium.internal";
 
 export interface PeerSecurity {
-  /** Goes on by TLS, as a node that looks for the one at `host`. */
+  /** Starts TLS on the socket, verifying the peer's certificate against `host`. */
   readonly secure: (socket: Socket, host: string) => TLSSocket;
-  /** Peers without TLS are accepted, and dialled so if they know no other way. */
+  /**
+   * If true, plaintext peers are accepted, and peers that do not support TLS are dialed in
+   * plaintext.
+   */
   readonly allowsPlain: boolean;
 }
 
@@ -31,10 +34,13 @@ export function createPeerSecurity(files: CertificateFiles, allowsPlain: boolean
   };
 }
 
-/** Why the streams between nodes are not for who opened this one; null: they may be. */
+/**
+ * Returns an error message if the stream was opened over TLS by a client instead of a peer, and
+ * null otherwise.
+ */
 export function refusalOfStranger({ session }: ServerHttp2Stream): string | null {
-  // Who may come without TLS is decided where connections are taken.
+  // The listener has already decided whether to allow plaintext connections.
   if (session?.encrypted !== true || (session.socket as TLSSocket).servername === PEER_NAME)
     return null;
-  return "expected a node, found a client: this service is for nodes among themselves";
+  return "expected a node, found a client: this service is only for traffic between nodes";
 }

@@ -1,4 +1,4 @@
-/** The client's half of a stream, against an HTTP/2 server that says what it likes. */
+/** Tests PeerStream against a scripted HTTP/2 server. */
 import { createServer } from "node:http2";
 import type { Http2Server, ServerHttp2Stream } from "node:http2";
 import { status } from "@grpc/grpc-js";
@@ -8,7 +8,10 @@ import { FRAME_BYTES_MAX } from "./exchange.ts";
 import { PeerStream } from "./peer-stream.ts";
 import { gatherUncaught } from "./testing/uncaught.ts";
 
-/** `answer` is called with the stream; what the client sends is gathered in `received`. */
+/**
+ * Starts a server that passes each stream to `handleStream` and collects the client's bytes in
+ * `received`.
+ */
 async function startServer(answer: (stream: ServerHttp2Stream) => void): Promise<{
   readonly address: string;
   readonly received: Buffer[];
@@ -52,7 +55,7 @@ const framed = (text: string): Buffer => {
   return Buffer.concat([prefix, Buffer.from(text)]);
 };
 
-test("messages are found wherever the bytes are cut", async () => {
+test("PeerStream reassembles messages that are split at any byte", async () => {
   const bytes = Buffer.concat([framed("one"), framed(""), framed("three")]);
   for (let cut = 0; cut <= bytes.length; cut += 1) {
     const { address } = await startServer((stream) => {
@@ -65,7 +68,7 @@ test("messages are found wherever the bytes are cut", async () => {
   }
 });
 
-test("what is written arrives framed and in order, and is reported when it is handed over", async () => {
+test("PeerStream writes framed messages in order and calls back for each", async () => {
   const { address, received } = await startServer((stream) => stream.respond(OK));
   const { stream } = open(address);
   const written: number[] = [];
@@ -97,13 +100,13 @@ test.each<[string, (stream: ServerHttp2Stream) => void, [number, RegExp]]>([
     [status.INVALID_ARGUMENT, /^$/],
   ],
   [
-    "no gRPC server at all",
+    "a response from a server that is not gRPC",
     (stream) => stream.respond({ ":status": 404 }, { endStream: true }),
     [status.UNAVAILABLE, /expected HTTP 200, got 404/],
   ],
-  ["a stream that is reset", (stream) => stream.close(2), [status.UNAVAILABLE, /NGHTTP2_INTERNAL/]],
+  ["a stream reset", (stream) => stream.close(2), [status.UNAVAILABLE, /NGHTTP2_INTERNAL/]],
   [
-    "a connection that is cut",
+    "a dropped connection",
     (stream) => stream.session?.destroy(),
     [status.UNAVAILABLE, /closed|ECONNRESET/],
   ],
@@ -116,7 +119,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void, [number, RegExp]]>([
     [status.INTERNAL, /expected a plain message .* got a compressed one/],
   ],
   [
-    "a message that is too long",
+    "an oversized message",
     (stream) => {
       stream.respond(OK);
       const prefix = Buffer.alloc(5);
@@ -125,14 +128,14 @@ test.each<[string, (stream: ServerHttp2Stream) => void, [number, RegExp]]>([
     },
     [status.INTERNAL, new RegExp(`got ${FRAME_BYTES_MAX + 1} bytes`)],
   ],
-])("%s ends it, once", async (_name, answer, [code, details]) => {
+])("%s ends a PeerStream exactly once", async (_name, answer, [code, details]) => {
   const { address } = await startServer(answer);
   const { ends } = open(address);
   await expect.poll(() => ends).toHaveLength(1);
   expect(ends).toEqual([[code, expect.stringMatching(details)]]);
 });
 
-test("nobody there ends it", async () => {
+test("a PeerStream ends with ECONNREFUSED if nothing listens at the address", async () => {
   const { address, server } = await startServer(() => undefined);
   await new Promise<void>((resolve) => void server.close(() => resolve()));
   const { ends } = open(address);
@@ -140,7 +143,7 @@ test("nobody there ends it", async () => {
   expect(ends[0]?.[1]).toMatch(/ECONNREFUSED/);
 });
 
-test("after close nothing is reported, and the server notices", async () => {
+test("closing a PeerStream closes the server's stream and does not call onEnd", async () => {
   let opened = false;
   let gone = false;
   const { address } = await startServer((stream) => {
@@ -157,7 +160,7 @@ test("after close nothing is reported, and the server notices", async () => {
   expect(ends).toEqual([]);
 });
 
-test("closed at any moment, it goes in silence, whatever Node.js still reports of it", async () => {
+test("a PeerStream closed at any point emits no further events and no uncaught errors", async () => {
   const uncaught = gatherUncaught();
   const { address } = await startServer((stream) => {
     stream.respond(OK);

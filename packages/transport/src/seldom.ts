@@ -1,13 +1,13 @@
-/** Lets through what is new, and what repeats once a minute. */
+/** A rate limiter for logs that allows each distinct message once per minute. */
 
 const AGAIN_MS = 60_000;
-/** Of names, and of texts for each: whoever is heard may claim anything, so that the number is bounded. */
+/** Bounds the number of keys, and of messages per key, because remote peers control both. */
 const REMEMBERED_MAX = 100;
 
 export class Seldom<Name> {
   readonly #said = new Map<Name, Map<string, number>>();
 
-  /** Whether to say this of this one now; if so, it counts as said. */
+  /** Returns true if the message should be logged now for this key, and records it as logged. */
   isDue(name: Name, text: string): boolean {
     const now = performance.now();
     const said = this.#said.get(name) ?? new Map<string, number>();
@@ -18,7 +18,7 @@ export class Seldom<Name> {
     return true;
   }
 
-  /** What comes next of this one is new. */
+  /** Resets the key, so that its next message is logged immediately. */
   forget(name: Name): void {
     this.#said.delete(name);
   }

@@ -1,23 +1,24 @@
+/** Tests SilenceDetector and the adaptive SilenceLimit. */
 import { expect, test } from "vitest";
 import { CHECKS_MIN, SilenceLimit, SilenceDetector } from "./silence-detector.ts";
 
-test("whatever comes is a sign of life; who talks, or has just answered, is not asked for one", () => {
+test("any received byte resets the silence count, and a busy or just-pinged stream is not pinged", () => {
   const stream = { receivedBytes: 0, pings: 0, ping: () => void (stream.pings += 1) };
   const silence = new SilenceDetector(stream);
   const look = (receivedBytes: number): string => {
     stream.receivedBytes = receivedBytes;
     stream.pings = 0;
     silence.check();
-    return `${silence.silentChecks}${stream.pings > 0 ? " asked" : ""}`;
+    return `${silence.silentChecks}${stream.pings > 0 ? " pinged" : ""}`;
   };
   expect([0, 0, 17, 17, 17, 17, 17, 17].map(look)).toEqual(
-    // It rests for three looks, is asked, and then says nothing.
-    ["1 asked", "2 asked", "0", "0", "0", "0 asked", "1 asked", "2 asked"],
+    // After the acknowledgement, the stream idles for three checks, is pinged, and stays silent.
+    ["1 pinged", "2 pinged", "0", "0", "0", "0 pinged", "1 pinged", "2 pinged"],
   );
-  expect([1000, 2000, 3000, 3000].map(look)).toEqual(["0", "0", "0", "1 asked"]);
+  expect([1000, 2000, 3000, 3000].map(look)).toEqual(["0", "0", "0", "1 pinged"]);
 });
 
-test("who was only slow is given twice the time, and less again as it goes well", () => {
+test("the silence limit rises to twice a slow peer's delay and then decays", () => {
   const limit = new SilenceLimit();
   expect(limit.checks).toBe(CHECKS_MIN);
   limit.wasSlow(3 * CHECKS_MIN);
@@ -33,7 +34,7 @@ test("who was only slow is given twice the time, and less again as it goes well"
   expect(limit.checks).toBe(CHECKS_MIN);
 });
 
-test("where no connection comes about, it was not slowness", () => {
+test("a failed connection attempt resets the silence limit", () => {
   const limit = new SilenceLimit();
   limit.wasSlow(3 * CHECKS_MIN);
   limit.pathBroke();

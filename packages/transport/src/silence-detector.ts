@@ -1,28 +1,34 @@
 /**
- * Whether a stream shows signs of life. Time is counted in checks, not read from a clock: a process
- * that was itself suspended for long has made one check, which says nothing about its peers.
+ * Detects streams that have stopped receiving data. Time is counted in checks instead of read from
+ * a clock, so that a long suspension of this process counts as one check and does not make its
+ * peers look dead.
  */
 
-/** A stream is suspect after this many checks without a sign of life. */
+/** A stream is suspected dead after at least this many consecutive silent checks. */
 export const CHECKS_MIN = 4;
 
-/** Any received byte is a sign of life, the answer to a ping included. */
+/**
+ * A stream whose liveness can be probed. Any received byte counts, including ping acknowledgements.
+ */
 export interface PingableStream {
   readonly receivedBytes: number;
   ping(): void;
 }
 
-/** What answers a ping, with all that is around it, has no more bytes. */
+/** An upper bound on the size of a ping acknowledgement, including framing. */
 const ANSWER_BYTES_MAX = 32;
-/** A stream on which nobody says anything is asked only after so many checks: pings wake both ends. */
+/**
+ * An idle stream is pinged again only after this many checks, because each ping wakes both
+ * processes.
+ */
 const REST_CHECKS = CHECKS_MIN - 1;
 
 export class SilenceDetector {
   readonly #stream: PingableStream;
   #receivedBytes = 0;
-  /** It has answered: so many checks expect nothing of it. */
+  /** The number of checks to skip after a ping acknowledgement before data is expected again. */
   #restChecks = 0;
-  /** How many checks in a row found nothing new, though it was asked. */
+  /** The number of consecutive checks at which data was expected but none had arrived. */
   silentChecks = 0;
 
   constructor(stream: PingableStream) {
@@ -35,7 +41,7 @@ export class SilenceDetector {
     this.#receivedBytes = receivedBytes;
     if (newBytes > 0) {
       this.silentChecks = 0;
-      // Who talks need not be asked, until it stops.
+      // A stream that carries traffic needs no pings, but is pinged as soon as the traffic stops.
       this.#restChecks = newBytes <= ANSWER_BYTES_MAX ? REST_CHECKS : 0;
       return;
     }
@@ -45,18 +51,22 @@ export class SilenceDetector {
   }
 }
 
-/** Some ten seconds at the usual times. */
+/** The highest silence limit, about ten seconds with the default timeouts. */
 const CHECKS_MAX = 16 * CHECKS_MIN;
-/** Each check without trouble lowers a raised limit by this factor: it halves in some 20 seconds. */
+/**
+ * Each successful check multiplies a raised limit by this factor, which halves it in about 20
+ * seconds.
+ */
 const FADING = 0.995;
 
 /**
- * How many silent checks count as a dead stream. On a slow line an answer may wait behind a part of a
- * snapshot; a peer that proved to be merely slow is given twice the time that it took.
+ * An adaptive limit on the number of silent checks before a stream counts as dead. On a slow link a
+ * ping may queue behind a snapshot chunk, so a peer that proved to be merely slow is allowed twice
+ * the time that it took.
  */
 export class SilenceLimit {
   checks = CHECKS_MIN;
-  /** No attempt to connect has failed since the stream last showed a sign of life. */
+  /** True if no connection attempt has failed since the stream last received data. */
   pathStood = true;
 
   heard(): void {
@@ -64,12 +74,17 @@ export class SilenceLimit {
     this.checks = Math.max(CHECKS_MIN, this.checks * FADING);
   }
 
-  /** A stream that was taken for dead answered after this many checks. */
+  /**
+   * Raises the limit after a stream that was presumed dead responded after `silentChecks` checks.
+   */
   wasSlow(silentChecks: number): void {
     this.checks = Math.min(Math.max(this.checks, 2 * silentChecks), CHECKS_MAX);
   }
 
-  /** No connection comes about, so slowness was not the cause. */
+  /**
+   * Resets the limit after a failed connection attempt, which shows that the link is down and not
+   * merely slow.
+   */
   pathBroke(): void {
     this.pathStood = false;
     this.checks = CHECKS_MIN;

@@ -1,4 +1,7 @@
-/** Connections that fall silent without an end: packets that vanish, paused peers, thin lines. */
+/**
+ * Tests connections that go silent without closing, because of packet loss, a paused peer or a slow
+ * link.
+ */
 import { expect, test, vi } from "vitest";
 import { EXCHANGE_PATH, encodeHello } from "./exchange.ts";
 import { helloTo } from "./handshake.ts";
@@ -11,7 +14,7 @@ import type { Peer } from "./testing/peers.ts";
 import { frameOf } from "./testing/raw.ts";
 import { gatherUncaught } from "./testing/uncaught.ts";
 
-/** Node 1, which dials node 2 over a line, and is not dialled. */
+/** Starts node 1, which dials node 2 through a TCP proxy. Node 2 does not dial node 1. */
 async function startPair(
   losesSilentRequests = false,
 ): Promise<{ one: Peer; two: Peer; line: Line }> {
@@ -29,7 +32,7 @@ async function startPair(
   return { one, two, line };
 }
 
-test("a stream that nothing comes from gives way to a new one, both ways", async () => {
+test("a silent stream is replaced by a new one that carries both requests and replies", async () => {
   const { one, two, line } = await startPair();
   line.silence();
   const lost = envelope(vote());
@@ -45,7 +48,7 @@ test("a stream that nothing comes from gives way to a new one, both ways", async
   expect(one.transport.stats().lostMessages).toBe(0);
 });
 
-test("what a stream that gave way still carries arrives, if it was only slow", async () => {
+test("data on a replaced stream is still delivered if the stream was only slow", async () => {
   const { one, two, line } = await startPair();
   line.silence();
   const chunk = envelope(snapshotChunk(0, 100_000));
@@ -55,13 +58,13 @@ test("what a stream that gave way still carries arrives, if it was only slow", a
   await expect.poll(() => two.received).toEqual([chunk]);
 });
 
-test("a peer that is merely paused keeps its stream, and loses nothing", async () => {
+test("a paused peer keeps its stream and loses no messages", async () => {
   const { one, two, line } = await startPair();
   const { made } = line;
   line.pause();
   const sent = envelope(vote());
   one.transport.send(sent);
-  // It was suspected, and another connection made that says nothing either.
+  // Wait until the dialer suspects the stream and opens a second connection, which is also silent.
   await expect.poll(() => line.made).toBeGreaterThan(made);
   line.resume();
   await expect.poll(() => two.received).toEqual([sent]);
@@ -73,7 +76,7 @@ test("a peer that is merely paused keeps its stream, and loses nothing", async (
   await expect.poll(answer).toContainEqual(reply);
 });
 
-test("clients' requests to a peer that stays silent are given up, or wait for it, as was wished", async () => {
+test("requests forwarded to a silent peer either fail or keep waiting, as configured", async () => {
   const request = { method: "/a.B/C", message: new Uint8Array(1), patienceMs: 1, headers: [] };
   for (const losesSilentRequests of [true, false]) {
     const { one, line } = await startPair(losesSilentRequests);
@@ -81,7 +84,7 @@ test("clients' requests to a peer that stays silent are given up, or wait for it
     line.pause();
     const onAnswer = vi.fn();
     expect(one.transport.ask(2, request, onAnswer)).toBe(true);
-    // By then it was suspected for long enough.
+    // A second connection shows that the silence limit has been reached.
     await expect.poll(() => line.made).toBeGreaterThan(made);
     if (losesSilentRequests) {
       await expect.poll(() => onAnswer).toHaveBeenCalledExactlyOnceWith(null);
@@ -93,7 +96,7 @@ test("clients' requests to a peer that stays silent are given up, or wait for it
   }
 });
 
-test("however a connection breaks, and whenever, no error is left to end a node", async () => {
+test("a connection reset at any point causes no uncaught error", async () => {
   const uncaught = gatherUncaught();
   const two = await startPeer(2);
   const line = await startLine(two.address);
@@ -115,7 +118,8 @@ test("however a connection breaks, and whenever, no error is left to end a node"
     line.reset();
     stream.ping();
     two.transport.send(envelope(voteResponse(), { source: 2, target: 1 }));
-    // Half of them are closed by us at once; the others hear of it first, if they were connected.
+    // Close half of the streams immediately. The others see the reset first, if they were
+    // connected.
     if (round % 2 === 0) stream.close();
     else streams.push(stream);
   }

@@ -1,3 +1,4 @@
+/** Tests the detection of peers that restart from an older copy of their data directory. */
 import type { Envelope, Message } from "@raftarium/node";
 import type { Hello } from "@raftarium/protocol";
 import { expect, test } from "vitest";
@@ -10,14 +11,14 @@ const from2 = (message: Message): Envelope => envelope(message, { source: 2, tar
 
 let instance = 0;
 
-/** Of a process that has just started. */
+/** Returns the Hello of a newly started process. */
 function hello(term: number, index: number, directoryId = 102): Hello {
   instance += 1;
   const whole = { cluster: "test", source: 2, target: 1, incarnation: 2, version: 1 };
   return { ...whole, instance, sender: { ...sender, directoryId }, started: { term, index } };
 }
 
-test("a node that starts with less than it acknowledged has an older copy of its directory", () => {
+test("a peer that starts with less than it acknowledged is rejected as a stale copy", () => {
   const promises = new StaleDirectoryDetector();
   expect(promises.refusalOf(hello(0, 0))).toBeNull();
   promises.observe(from2(acknowledgement(7, 120)));
@@ -25,11 +26,11 @@ test("a node that starts with less than it acknowledged has an older copy of its
   expect(promises.refusalOf(hello(7, 120))).toBeNull();
   expect(promises.refusalOf(hello(7, 119))).toContain("expected entry 120 of term 7");
   expect(promises.refusalOf(hello(6, 500))).toContain("found entry 500 of term 6");
-  // A leader of a later term may have taken back what was not committed.
+  // A leader of a later term may have truncated uncommitted entries.
   expect(promises.refusalOf(hello(8, 3))).toBeNull();
 });
 
-test("a process that connects again has promised more since, and is believed", () => {
+test("a verified process may reconnect after acknowledging more than it started with", () => {
   const promises = new StaleDirectoryDetector();
   const first = hello(0, 0);
   expect(promises.refusalOf(first)).toBeNull();
@@ -38,7 +39,7 @@ test("a process that connects again has promised more since, and is believed", (
   expect(promises.refusalOf(hello(0, 0))).toContain("older copy");
 });
 
-test("a vote is a promise, too; to ask for one, or to be ready to give one, is none", () => {
+test("a vote response counts as an acknowledgement, but a vote request or pre-vote response does not", () => {
   const promises = new StaleDirectoryDetector();
   promises.observe(from2(vote(9)));
   promises.observe(from2({ ...voteResponse(9), preVote: true } as Message));
@@ -47,7 +48,7 @@ test("a vote is a promise, too; to ask for one, or to be ready to give one, is n
   expect(promises.refusalOf(hello(8, 0))).toContain("older copy");
 });
 
-test("who comes with another directory is not judged by what the first one promised", () => {
+test("a peer with a different directory id is not checked against the old directory's acknowledgements", () => {
   const promises = new StaleDirectoryDetector();
   promises.observe(from2(acknowledgement(7, 120)));
   expect(promises.refusalOf(hello(0, 0, 999))).toBeNull();

@@ -1,7 +1,8 @@
 /**
- * Notices peers that start with an older copy of their data directory. For each peer this keeps the
- * latest term in which it answered, and how much of the log it acknowledged there. A peer that starts
- * with less has lost data, and might vote twice or deny entries that it acknowledged.
+ * Detects peers that restart from an older copy of their data directory. For each peer it records
+ * the latest term in which the peer responded and the highest index acknowledged in that term. A
+ * peer that starts with less has lost data, and could vote twice or deny entries that it
+ * acknowledged.
  */
 import type { DirectoryId, Envelope, LogIndex, NodeId, Term } from "@raftarium/node";
 import type { Hello } from "@raftarium/protocol";
@@ -14,14 +15,20 @@ interface Acknowledged {
 
 export class StaleDirectoryDetector {
   readonly #acknowledged = new Map<NodeId, Acknowledged>();
-  /** For each peer, the process that passed the check. What it acknowledges later needs none. */
+  /**
+   * For each peer, the instance id of the process that passed the check. That process is not
+   * checked again when it reconnects.
+   */
   readonly #verified = new Map<NodeId, number>();
 
-  /** Call it with every received message. */
+  /**
+   * Records the term and index that a message acknowledges. Must be called for every received
+   * message.
+   */
   observe({ source, message, sender }: Envelope): void {
     if (sender === undefined) return;
     const isAnswer = message.type === "append-entries-response";
-    // A pre-vote promises nothing.
+    // Ignore pre-vote responses, because a pre-vote is not persisted.
     if (!isAnswer && !(message.type === "request-vote-response" && !message.preVote)) return;
     const { term } = message;
     const index = isAnswer ? message.matchIndex : 0;
@@ -33,7 +40,10 @@ export class StaleDirectoryDetector {
     this.#acknowledged.set(source, { directoryId, term, index });
   }
 
-  /** Why the sender of this Hello is refused; null: it remembers all that it acknowledged to us. */
+  /**
+   * Returns the reason for rejecting the peer if it started with less than it acknowledged, and
+   * null otherwise.
+   */
   refusalOf(hello: Hello): string | null {
     if (this.#verified.get(hello.source) === hello.instance) return null;
     const reason = this.#compare(hello);
@@ -44,14 +54,14 @@ export class StaleDirectoryDetector {
   #compare({ source, sender, started }: Hello): string | null {
     const acknowledged = this.#acknowledged.get(source);
     if (started === undefined || acknowledged === undefined) return null;
-    // Another directory is the core's concern: it knows whose is the member's.
+    // A different directory id is handled by the Raft core, which knows the member's directory.
     if (acknowledged.directoryId !== sender?.directoryId) return null;
     const { term, index } = acknowledged;
     if (started.term > term || (started.term === term && started.index >= index)) return null;
     return (
       `cannot talk to node ${source}: its data directory is an older copy: expected entry ${index} ` +
       `of term ${term}, which it acknowledged, and found entry ${started.index} of term ` +
-      `${started.term}; bring the newest one back, or replace the member`
+      `${started.term}; restore the latest copy, or replace the member`
     );
   }
 }

@@ -1,4 +1,4 @@
-/** Transports over real sockets, in one process. */
+/** Tests transports that communicate over real sockets within one process. */
 import { createServer } from "node:net";
 import { status } from "@grpc/grpc-js";
 import type { ObservationBody } from "@raftarium/observer";
@@ -20,7 +20,7 @@ import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { dialRaw, frameOf, greet, hello, send } from "./testing/raw.ts";
 
-/** A port where nobody listens. */
+/** Returns a port on which nothing is listening. */
 async function freePort(): Promise<number> {
   const server = createServer();
   const port = await listen(server);
@@ -28,7 +28,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** Two nodes, 1 and 2, that know each other and are connected both ways. */
+/** Starts nodes 1 and 2 and waits until they are connected in both directions. */
 async function startPair(
   first: Partial<TransportOptions> = {},
   second: Partial<TransportOptions> = {},
@@ -42,7 +42,7 @@ async function startPair(
 }
 
 describe("delivery", () => {
-  test("requests go out, replies come back, in order, as they were sent", async () => {
+  test("requests and replies are delivered unchanged and in order", async () => {
     const [one, two] = await startPair();
     const requests = [
       send(one, vote()),
@@ -58,7 +58,7 @@ describe("delivery", () => {
     expect(two.transport.stats()).toMatchObject({ receivedMessages: 4, sentMessages: 1 });
   });
 
-  test("a node that is not among the peers is answered all the same", async () => {
+  test("a node that is not a configured peer still receives replies", async () => {
     const one = await startPeer(1);
     const stranger = await startPeer(9, { peers: new Map([[1, one.address]]) });
     send(stranger, vote(), { source: 9, target: 1 });
@@ -67,7 +67,7 @@ describe("delivery", () => {
     await expect.poll(() => stranger.received).toHaveLength(1);
   });
 
-  test("a message to nobody is lost, counted, and reported after send has returned", async () => {
+  test("a message to an unknown node is dropped, counted, and reported after send returns", async () => {
     const one = await startPeer(1);
     const observed: ObservationBody[] = [];
     one.transport.setObserver((body) => observed.push(body));
@@ -80,7 +80,7 @@ describe("delivery", () => {
     expect(one.transport.stats().lostMessages).toBe(1);
   });
 
-  test("what is sent while the first connection is made waits for it", async () => {
+  test("a message sent during the first connection attempt is delivered once it connects", async () => {
     const two = await startPeer(2);
     const one = await startPeer(1, { peers: new Map([[2, two.address]]) });
     const sent = send(one, vote());
@@ -88,7 +88,7 @@ describe("delivery", () => {
     await expect.poll(() => two.received).toEqual([sent]);
   });
 
-  test("observers hear of connections and of what is received", async () => {
+  test("an observer is notified of connection states and received messages until it is removed", async () => {
     const [one, two] = await startPair();
     const observed: ObservationBody[] = [];
     two.transport.setObserver((body) => observed.push(body));
@@ -108,7 +108,7 @@ describe("delivery", () => {
     expect(observed).toHaveLength(2);
   });
 
-  test("what arrives goes through the gate", async () => {
+  test("received messages pass through the link gate", async () => {
     const nowUs = (): number => performance.now() * 1000;
     const gate = new LinkGate({ nodeId: 2, nowUs, random: Math.random });
     const [one, two] = await startPair({}, { gate });
@@ -120,40 +120,45 @@ describe("delivery", () => {
   });
 });
 
-describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
+describe("handshake", () => {
   test.each<[string, Partial<Hello>, RegExp]>([
-    ["wrong cluster", { cluster: "other" }, /expected cluster "test", got "other"/],
-    ["wrong node", { target: 3 }, /it looked for node 3, this is node 1/],
-    ["wrong version", { version: 99 }, /expected protocol version 1, got 99/],
-    ["our own id", { source: 1 }, /this is node 1 itself/],
-    ["no id", { source: 0 }, /expected id and incarnation of at least 1/],
-  ])("%s", async (_name, wrong, reason) => {
-    const one = await startPeer(1);
-    const { call, error } = greet(one, wrong);
-    call.write(frameOf(envelope(vote(), { source: 7, target: 1 })));
-    const { code, details } = await error;
-    expect(code).toBe(status.FAILED_PRECONDITION);
-    expect(details).toMatch(reason);
-    expect(one.received).toEqual([]);
-    expect(one.refusals).toMatchObject([{ by: "us", reason: expect.stringMatching(reason) }]);
-    expect(one.transport.stats().refusals).toBe(1);
-  });
+    ["the wrong cluster", { cluster: "other" }, /expected cluster "test", got "other"/],
+    ["the wrong target node", { target: 3 }, /it looked for node 3, this is node 1/],
+    ["the wrong protocol version", { version: 99 }, /expected protocol version 1, got 99/],
+    ["the receiver's own id", { source: 1 }, /this is node 1 itself/],
+    ["no node id", { source: 0 }, /expected id and incarnation of at least 1/],
+  ])(
+    "a hello with %s is rejected with FAILED_PRECONDITION and no message is delivered",
+    async (_name, wrong, reason) => {
+      const one = await startPeer(1);
+      const { call, error } = greet(one, wrong);
+      call.write(frameOf(envelope(vote(), { source: 7, target: 1 })));
+      const { code, details } = await error;
+      expect(code).toBe(status.FAILED_PRECONDITION);
+      expect(details).toMatch(reason);
+      expect(one.received).toEqual([]);
+      expect(one.refusals).toMatchObject([{ by: "us", reason: expect.stringMatching(reason) }]);
+      expect(one.transport.stats().refusals).toBe(1);
+    },
+  );
 
-  test("a version without leases, once the cluster has had one", async () => {
+  test("a peer without lease support is rejected once the cluster has used leases", async () => {
     let hadLeases = false;
     const [one] = await startPair({ hadLeases: () => hadLeases });
     expect(one.transport.knowsLeases(2)).toBe(true);
     const early = greet(one);
-    // It is welcome, and answered.
+    // The older peer is accepted while no lease has been used.
     await expect.poll(() => early.frames).toHaveLength(1);
     expect(one.transport.knowsLeases(7)).toBe(false);
     hadLeases = true;
-    expect((await greet(one).error).details).toMatch(/start it in the version of the others/);
+    expect((await greet(one).error).details).toMatch(
+      /upgrade it to the version of the other nodes/,
+    );
     greet(one, { source: 8, knowsLeases: true });
     await expect.poll(() => one.transport.knowsLeases(8)).toBe(true);
   });
 
-  test("a version without negative lease ids, once the cluster has granted one", async () => {
+  test("a peer without support for negative lease ids is rejected once the cluster has granted one", async () => {
     let hadNegativeLeaseId = false;
     const [one] = await startPair({ hadNegativeLeaseId: () => hadNegativeLeaseId });
     expect(one.transport.knowsNegativeLeaseIds(2)).toBe(true);
@@ -164,7 +169,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect((await greet(one, { knowsLeases: true }).error).details).toMatch(/negative id/);
   });
 
-  test("a peer with a different state machine is refused, and the error names both", async () => {
+  test("a peer with a different state machine is rejected, and the error names both", async () => {
     const one = await startPeer(1, { stateMachine: "custom:counter" });
     for (const stateMachine of ["kv", "custom:count", "custom:counter2"]) {
       const two = await startPeer(2, { stateMachine, peers: new Map([[1, one.address]]) });
@@ -184,7 +189,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect([...one.refusals, ...two.refusals]).toEqual([]);
   });
 
-  test("where clients reach a peer is what it says of itself", async () => {
+  test("clientUrlsOf returns the client URLs that a peer advertised in its hello", async () => {
     const clientUrls = ["http://raft.example:80"];
     const [one, two] = await startPair({ clientUrls });
     for (const { transport } of [one, two]) expect(transport.clientUrlsOf(1)).toEqual(clientUrls);
@@ -193,7 +198,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     await expect.poll(() => one.transport.clientUrlsOf(7)).toEqual([]);
   });
 
-  test("a second process with an id that is in use; but the same process may come again", async () => {
+  test("a second process with a connected node's id is rejected, but the same process may reconnect", async () => {
     const one = await startPeer(1);
     const first = greet(one);
     await expect.poll(() => first.frames).toHaveLength(1);
@@ -204,7 +209,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
 
     const again = greet(one);
     await expect.poll(() => again.frames).toHaveLength(1);
-    // What was on its way on the first stream is taken in; answers go out on the second.
+    // Messages in flight on the first stream are still accepted, and replies use the second stream.
     const late = envelope(vote(), { source: 7, target: 1 });
     first.call.write(frameOf(late));
     first.call.end();
@@ -215,7 +220,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect(first.frames).toHaveLength(1);
   });
 
-  test("a later start takes over, and the earlier one is refused from then on", async () => {
+  test("a newer incarnation replaces the older one, which is rejected from then on", async () => {
     const one = await startPeer(1);
     const first = greet(one);
     await expect.poll(() => first.frames).toHaveLength(1);
@@ -226,7 +231,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect(details).toMatch(/expected incarnation 2 or later, got 1/);
   });
 
-  test("an envelope in another node's name, one before the hello, and bytes that mean nothing", async () => {
+  test("an envelope with the wrong source, an envelope before the hello and a malformed frame are rejected", async () => {
     const one = await startPeer(1);
     const frame = (source: number) => frameOf(envelope(vote(), { source, target: 1 }));
     const sent: Buffer[][] = [
@@ -243,7 +248,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect(one.transport.stats().refusals).toBe(3);
   });
 
-  test("both sides hear of it, and the dialer reports it once however often it tries", async () => {
+  test("both sides report a rejected handshake once, however often the dialer retries", async () => {
     const one = await startPeer(1);
     const two = await startPeer(2, { cluster: "other", peers: new Map([[1, one.address]]) });
     await expect.poll(() => one.transport.stats().refusals).toBeGreaterThan(1);
@@ -253,7 +258,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect(two.transport.troubles().get(1)).toMatch(/expected cluster/);
   });
 
-  test("where both refuse each other, neither reports it again and again", async () => {
+  test("when two nodes reject each other, each rejection is reported only once", async () => {
     const port = await freePort();
     const one = await startPeer(1, { peers: new Map([[2, `127.0.0.1:${port}`]]) });
     await expect.poll(() => one.transport.troubles().get(2)).toMatch(/^connection refused/);
@@ -266,7 +271,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
     expect(one.refusals.map(({ by }) => by).toSorted()).toEqual(["peer", "us"]);
   });
 
-  test("the dialer refuses whoever answers in another's place", async () => {
+  test("a connection is rejected if a different node listens at the peer's address", async () => {
     const three = await startPeer(3);
     const one = await startPeer(1, { peers: new Map([[2, three.address]]) });
     await expect.poll(() => one.refusals).toHaveLength(1);
@@ -277,7 +282,7 @@ describe("refusals: FAILED_PRECONDITION, and the core sees nothing", () => {
 });
 
 describe("connections", () => {
-  test("a peer that restarts on its port is found again, and the break is reported", async () => {
+  test("the transport reports a broken stream and reconnects when the peer restarts on its port", async () => {
     const [one, two] = await startPair();
     two.stop();
     await expect.poll(() => one.states.at(-1)).toBe("2 backoff");
@@ -299,7 +304,7 @@ describe("connections", () => {
     expect(one.states).toEqual(["2 connecting", "2 ready", "2 backoff", "2 ready"]);
   });
 
-  test("of a peer's several addresses another is tried when one doesn't answer, or stops to", async () => {
+  test("the dialer tries a peer's next address when one is unreachable or stops responding", async () => {
     const [first, second] = [await freePort(), await freePort()];
     const peers = new Map([[2, `127.0.0.1:${first},127.0.0.1:${second}`]]);
     const one = await startPeer(1, { peers });
@@ -313,9 +318,9 @@ describe("connections", () => {
     }
   });
 
-  test("a peer that was away is dialled at once when it comes and dials", async () => {
+  test("an unreachable peer is redialed immediately when it dials this node", async () => {
     const port = await freePort();
-    // No timer fires: only the peer itself can bring about another try.
+    // Disable timers, so that only the peer's incoming connection can trigger another attempt.
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     onTestFinished(() => void vi.useRealTimers());
     const one = await startPeer(1, { peers: new Map([[2, `127.0.0.1:${port}`]]) });
@@ -327,7 +332,7 @@ describe("connections", () => {
     await expect.poll(() => one.states.at(-1)).toBe("2 ready");
   });
 
-  test("a stream to a process that was started anew since is given up, whatever TCP says", async () => {
+  test("the stream to a peer is replaced when the peer dials in with a newer incarnation", async () => {
     const [one] = await startPair();
     const before = one.states.length;
     await greet(one, { source: 2, incarnation: 1 }).error;
@@ -337,7 +342,7 @@ describe("connections", () => {
     expect(one.unreachable).toEqual([2]);
   });
 
-  test("peers can be added, moved and removed", async () => {
+  test("setPeers adds, moves and removes peers", async () => {
     const [one, two] = await startPair();
     const moved = await startPeer(2, { incarnation: 2 });
     one.transport.setPeers(new Map([[2, two.address]]));
@@ -352,7 +357,7 @@ describe("connections", () => {
     expect(one.transport.connections().size).toBe(0);
   });
 
-  test("an address that nobody could dial is refused by name, and harms no other peer", async () => {
+  test("an invalid peer address is reported and does not affect other peers", async () => {
     const two = await startPeer(2);
     const one = await startPeer(1, {
       peers: new Map([
@@ -372,7 +377,7 @@ describe("connections", () => {
     ]);
   });
 
-  test("closing ends both directions, and the other side notices", async () => {
+  test("closing a transport ends the streams in both directions", async () => {
     const [one, two] = await startPair();
     one.transport.close();
     await expect.poll(() => two.states.at(-1)).toBe("1 backoff");

@@ -1,8 +1,9 @@
+/** Tests how MemoryDisk tracks durability. */
 import { expect, test } from "vitest";
 import type { DiskFile } from "../disk.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 
-test("a file is durable once its bytes and its name are", () => {
+test("isDurable is true only when both the file's content and its name are synced", () => {
   const due: (() => void)[] = [];
   const disk = new MemoryDisk({ schedule: (_operation, complete) => due.push(complete) });
   const work = (): void => {

@@ -1,13 +1,22 @@
+/** An in-memory implementation of the Disk port with crash and fault injection. */
 import type { Disk, DiskCallback, DiskEntry, DiskError, DiskFile } from "../disk.ts";
 import { MemoryFile, failure, type MemoryDiskOperation } from "./memory-file.ts";
 import { Inode, type Chance } from "./memory-inode.ts";
 
 export interface MemoryDiskOptions {
-  /** Runs `complete` later, never within the call: the caller decides how long a disk takes. */
+  /**
+   * Schedules `complete`, which lets the caller control disk latency. Must not call it
+   * synchronously.
+   */
   readonly schedule: (operation: MemoryDiskOperation, complete: () => void) => void;
-  /** A code (EIO, ENOSPC…) makes the operation fail without an effect. */
+  /**
+   * Returns an errno code (such as EIO or ENOSPC) to fail the operation, or null to let it succeed.
+   */
   readonly fault?: (operation: MemoryDiskOperation) => string | null;
-  /** All files together; beyond it ENOSPC. Default: no limit. */
+  /**
+   * The limit on the total size of all files, beyond which writes fail with ENOSPC. Defaults to no
+   * limit.
+   */
   readonly capacityBytes?: number;
   readonly nowUs?: () => number;
 }
@@ -18,16 +27,16 @@ type PendingName =
   | { readonly kind: "remove"; readonly path: string };
 
 /**
- * A Disk in memory that knows what is durable and what isn't. Changes are seen at once, as in a
- * page cache; a sync makes those durable that were there when it was asked for. `crash` loses
- * power: each sector and each name that was not synced is there afterwards or not, by chance.
+ * An in-memory Disk that tracks which data is durable. Changes are visible immediately, as in a
+ * page cache, and an fsync makes the changes that preceded it durable. `crash` simulates a power
+ * loss, in which each unsynced sector and directory entry is randomly kept or lost.
  */
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions;
   #names = new Map<string, Inode>();
   #durableNames = new Map<string, Inode>();
   #pendingNames: PendingName[] = [];
-  /** Operations from before a crash never complete. */
+  /** Incremented by `kill` and `crash`, so that operations started earlier never complete. */
   #life = 0;
   capacityBytes: number;
 
@@ -36,7 +45,7 @@ export class MemoryDisk implements Disk {
     this.capacityBytes = options.capacityBytes ?? Number.MAX_SAFE_INTEGER;
   }
 
-  // --- the Disk port ----------------------------------------------------------------------
+  // --- Disk port --------------------------------------------------------------------------
 
   open(
     path: string,
@@ -108,47 +117,53 @@ export class MemoryDisk implements Disk {
     return this.#options.nowUs?.() ?? 0;
   }
 
-  // --- for those who hold it --------------------------------------------------------------
+  // --- Inspection and fault injection -----------------------------------------------------
 
-  /** Names and sizes as the process sees them, sorted by name. */
+  /** Returns the names and sizes of the files visible to the process, sorted by name. */
   files(): { path: string; size: number }[] {
     return [...this.#names]
       .map(([path, inode]) => ({ path, size: inode.size }))
       .toSorted((a, b) => (a.path < b.path ? -1 : 1));
   }
 
-  /** A copy of a file's bytes as the process sees them. */
+  /** Returns a copy of the file's content as the process sees it. */
   content(path: string): Uint8Array {
     return this.#inode(path).read();
   }
 
-  /** What of a file is certain to survive a loss of power now; null: perhaps not even its name. */
+  /**
+   * Returns the file content that is certain to survive a power loss now, or null if the file's
+   * name is not durable.
+   */
   durableContent(path: string): Uint8Array | null {
     const inode = this.#durableNames.get(path);
     return inode === undefined || this.#names.get(path) !== inode ? null : inode.readDurable();
   }
 
-  /** `content` and `durableContent`, to be looked at now and not kept: mostly no copies. */
+  /**
+   * Returns `content` and `durableContent`, usually without copying. The caller must not retain the
+   * arrays.
+   */
   look(path: string): { readonly seen: Uint8Array; readonly durable: Uint8Array | null } {
     const inode = this.#inode(path);
     const { seen, durable } = inode.look();
     return { seen, durable: this.#durableNames.get(path) === inode ? durable : null };
   }
 
-  /** Whether a loss of power now would change neither the file's bytes nor its name. */
+  /** Returns true if a power loss now would change neither the file's content nor its name. */
   isDurable(path: string): boolean {
     const inode = this.#inode(path);
     return this.#durableNames.get(path) === inode && inode.unsyncedCount === 0;
   }
 
-  /** The process is killed: what it wrote stays, and its callbacks never come. */
+  /** Simulates killing the process: written data is kept, and pending callbacks never run. */
   kill(): void {
     this.#life += 1;
   }
 
   /**
-   * Power is lost: callbacks never come. Of what was not synced, each sector and each name is kept
-   * or lost by `chance`; a file may end anywhere it has ended before.
+   * Simulates a power loss: pending callbacks never run, and `rng` decides whether each unsynced
+   * sector, size change and directory entry is kept.
    */
   crash(chance: Chance): void {
     this.#life += 1;
@@ -163,32 +178,35 @@ export class MemoryDisk implements Disk {
     this.#pendingNames = [];
   }
 
-  /** Bit rot: flips one bit, on disk and in the cache. */
+  /** Simulates bit rot by flipping one bit, both on disk and in the page cache. */
   flipBit(path: string, byte: number, bit: number): void {
     this.#inode(path).flipBit(byte, 1 << bit);
   }
 
-  /** Puts a file there, durably, as from a backup; `size`: with zeros up to there. */
+  /**
+   * Durably creates or replaces a file, as if restored from a backup. The content is padded with
+   * zeros to `size`.
+   */
   place(path: string, bytes: Uint8Array, size: number = bytes.length): void {
     const inode = new Inode(bytes.slice(), size);
     this.#names.set(path, inode);
     this.#durableNames.set(path, inode);
   }
 
-  /** Takes a file away, durably, as by mistake. */
+  /** Durably deletes a file, as an operator might by accident. */
   unplace(path: string): void {
     this.#names.delete(path);
     this.#durableNames.delete(path);
   }
 
-  /** How much a crash could lose: unsynced changes to bytes and to names. */
+  /** The number of unsynced changes to file contents and names, which a crash could lose. */
   get pendingCount(): number {
     let count = this.#pendingNames.length;
     for (const inode of new Set(this.#names.values())) count += inode.unsyncedCount;
     return count;
   }
 
-  /** The same disk, with the same things pending, and another schedule. */
+  /** Returns a copy of the disk, including its unsynced changes, that uses the given options. */
   clone(options: MemoryDiskOptions): MemoryDisk {
     const copies = new Map<Inode, Inode>();
     const copy = (inode: Inode): Inode => {
@@ -207,7 +225,7 @@ export class MemoryDisk implements Disk {
     return disk;
   }
 
-  // --- inside -----------------------------------------------------------------------------
+  // --- Internals --------------------------------------------------------------------------
 
   #inode(path: string): Inode {
     const inode = this.#names.get(path);

@@ -1,7 +1,8 @@
+/** An open file on a MemoryDisk. */
 import type { DiskCallback, DiskError, DiskFile } from "../disk.ts";
 import type { Inode, PendingChange, PendingWrite } from "./memory-inode.ts";
 
-/** One operation on its way, as `schedule` and `fault` get it. */
+/** Describes a disk operation to the `schedule` and `fault` callbacks. */
 export interface MemoryDiskOperation {
   readonly kind:
     | "open"
@@ -15,13 +16,13 @@ export interface MemoryDiskOperation {
     | "remove"
     | "list"
     | "sync-directory";
-  /** "" for the directory. */
+  /** The file's path, or "" for an operation on the directory. */
   readonly path: string;
-  /** Bytes written, read or allocated; 0 for the rest. */
+  /** The number of bytes written, read or allocated, or 0 for other operations. */
   readonly bytes: number;
 }
 
-/** What an open file asks of its disk. */
+/** The services that a MemoryFile needs from its disk. */
 export interface MemoryFileHost {
   fault(operation: MemoryDiskOperation): DiskError | null;
   later(operation: MemoryDiskOperation, complete: () => void): void;
@@ -39,7 +40,7 @@ export class MemoryFile implements DiskFile {
     this.#host = host;
   }
 
-  /** A write, and a sync that covers only what it wrote: one request, as the disk sees it. */
+  /** Writes the buffers and syncs only those bytes, as a single scheduled operation. */
   writeThrough(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void {
     const written = this.#write(pieces, position, done);
     if (written !== null) this.#flush([written], done);
@@ -52,7 +53,7 @@ export class MemoryFile implements DiskFile {
     this.#host.later(operation, () => done(null));
   }
 
-  /** Changes what the process sees from now on; null: it failed, and `failed` will be called. */
+  /** Applies a write to the visible content. On failure, returns null and schedules `failed`. */
   #write(
     pieces: readonly Uint8Array[],
     position: number,

@@ -1,31 +1,34 @@
-/** A file's bytes in a MemoryDisk: as the process sees them, and what of them is durable. */
+/**
+ * The content of a MemoryDisk file, both as the process sees it and as it would survive a power
+ * loss.
+ */
 
 const SECTOR_BYTES = 512;
-/** Up to this size a loop is cheaper than making the view that `set` needs. */
+/** Up to this size, copying in a loop is faster than creating the view that `set` needs. */
 const LOOP_BYTES_MAX = 128;
-/** A file that has its size already gets memory for so much of it at once. */
+/** The maximum amount of a preallocated file that gets memory up front on its first write. */
 const FIRST_BYTES_MAX = 4096;
 
-/** Chooses a whole number from `min` to `max`, both included. */
+/** Returns a random integer from `min` to `max`, inclusive. */
 export interface Chance {
   integer(min: number, max: number): number;
 }
 
-/** Bytes that no sync has covered yet. */
+/** A write that has not been synced yet. */
 export interface PendingWrite {
   readonly kind: "write";
   readonly position: number;
   readonly length: number;
-  /** null: what is seen there now. */
+  /** A copy of the written bytes, or null while the visible content still holds them. */
   bytes: Uint8Array | null;
 }
 
-/** A change to a file that no sync has covered yet. */
+/** A change to a file that has not been synced yet. */
 export type PendingChange = PendingWrite | { readonly kind: "size"; readonly size: number };
 
-/** A file's bytes. Those behind the end of `bytes` are zero, as nobody has written them yet. */
+/** A file's content. If `size` exceeds the length of `bytes`, the rest reads as zeros. */
 interface Content {
-  /** Behind `size`, zeros. */
+  /** The backing buffer, which holds only zeros beyond `size`. */
   bytes: Uint8Array;
   size: number;
 }
@@ -34,15 +37,21 @@ const NOTHING = new Uint8Array(0);
 
 export class Inode {
   readonly #seen: Content;
-  /** The content after a loss of power now, if no pending change survives. */
+  /** The content after a power loss in which no pending change survives. */
   readonly #durable: Content;
   #pending: PendingChange[] = [];
-  /** Writes whose sync failed: the process sees them, but no later sync makes them durable. */
+  /**
+   * The number of writes whose fsync failed. They remain visible, but no later fsync makes them
+   * durable.
+   */
   #dropped = 0;
-  /** No pending write reaches beyond. */
+  /** An upper bound on the end offsets of the pending writes. */
   #pendingEnd = 0;
 
-  /** @param bytes what is there, durably; the inode keeps them. Then come zeros, up to `size`. */
+  /**
+   * Creates a file with durable content `bytes`, padded with zeros to `size`. Takes ownership of
+   * `bytes`.
+   */
   constructor(bytes: Uint8Array = NOTHING, size: number = bytes.length) {
     this.#seen = { bytes, size };
     this.#durable = { bytes: bytes.slice(), size };
@@ -56,22 +65,28 @@ export class Inode {
     return this.#pending;
   }
 
-  /** Whether a loss of power now could lose anything. */
+  /** The number of changes that a power loss could lose. */
   get unsyncedCount(): number {
     return this.#pending.length + this.#dropped;
   }
 
-  /** A copy of what the process sees, from `start` to before `end`, at most to the end. */
+  /**
+   * Returns a copy of the visible content from `start` to `end` (exclusive), limited to the file
+   * size.
+   */
   read(start = 0, end = this.size): Uint8Array {
     return copyOf(this.#seen, start, Math.max(start, Math.min(end, this.size)));
   }
 
-  /** A copy of what is there for certain after losing power now. */
+  /** Returns a copy of the content that is certain to survive a power loss. */
   readDurable(): Uint8Array {
     return copyOf(this.#durable, 0, this.#durable.size);
   }
 
-  /** As `read` and `readDurable`, but to be looked at now and not kept: mostly no copy. */
+  /**
+   * Returns the visible and the durable content, usually without copying. The caller must not
+   * retain the arrays.
+   */
   look(): { readonly seen: Uint8Array; readonly durable: Uint8Array } {
     return { seen: viewOf(this.#seen), durable: viewOf(this.#durable) };
   }
@@ -100,19 +115,19 @@ export class Inode {
     this.#pending.push({ kind: "size", size });
   }
 
-  /** A sync that covers these changes, a part of what is pending, is done. */
+  /** Completes an fsync by making the pending changes in `covered` durable. */
   flush(covered: readonly PendingChange[]): void {
     const pending = this.#pending;
     const flushed = pending.filter((change) => covered.includes(change));
     for (const change of flushed) this.#applyDurably(change);
-    // Nearly always all of it.
+    // Fast path: an fsync nearly always covers all pending changes.
     this.#pending = flushed.length === pending.length ? [] : withoutFlushed(pending, flushed);
     if (this.#pending.length === 0) this.#pendingEnd = 0;
   }
 
   /**
-   * A sync that covers these changes failed. As on Linux, the page cache treats them as written
-   * from now on: they can be read, but a later sync succeeds without writing them.
+   * Handles a failed fsync of the changes in `covered`. As on Linux, their pages are marked clean:
+   * they can still be read, but a later fsync succeeds without writing them.
    */
   drop(covered: readonly PendingChange[]): void {
     const dropped = new Set(covered.filter(({ kind }) => kind === "write"));
@@ -120,7 +135,9 @@ export class Inode {
     this.#dropped += dropped.size;
   }
 
-  /** Power is lost: decides what of the pending changes reached the platter, sector by sector. */
+  /**
+   * Simulates a power loss by deciding, sector by sector, which pending changes reached the disk.
+   */
   settle(chance: Chance): void {
     for (const change of this.#pending) {
       const parts = change.kind === "size" ? [change] : sectorsOf(change);
@@ -132,7 +149,7 @@ export class Inode {
     this.#pendingEnd = 0;
   }
 
-  /** Turns a bit, wherever it is written. */
+  /** Flips a bit in both the visible and the durable content. */
   flipBit(byte: number, mask: number): void {
     for (const content of [this.#seen, this.#durable]) {
       if (byte >= content.size) continue;
@@ -141,7 +158,7 @@ export class Inode {
     }
   }
 
-  /** The same, with the same things pending. */
+  /** Returns a copy of the inode, including its pending changes. */
   clone(): Inode {
     this.#detach(0, this.#pendingEnd);
     const made = new Inode();
@@ -153,7 +170,10 @@ export class Inode {
     return made;
   }
 
-  /** The visible content is about to change: pending writes get copies of what they wrote. */
+  /**
+   * Gives pending writes that overlap the range their own copy of their bytes, before the visible
+   * content changes.
+   */
   #detach(start: number, end: number): void {
     if (start >= this.#pendingEnd) return;
     for (const change of this.#pending) {
@@ -189,11 +209,11 @@ function viewOf(content: Content): Uint8Array {
   return size <= bytes.length ? bytes.subarray(0, size) : copyOf(content, 0, size);
 }
 
-/** Makes the content so long at least, and has memory for all of that. */
+/** Grows the content, and its backing buffer, to at least `end` bytes. */
 function reach(content: Content, end: number): void {
   const { bytes, size } = content;
   if (end > bytes.length) {
-    // A file that is written will be written on.
+    // Allocate extra memory, because more writes are likely to follow.
     const first = Math.min(size, FIRST_BYTES_MAX);
     content.bytes = new Uint8Array(Math.max(end, first, bytes.length * 2));
     content.bytes.set(bytes);
@@ -206,7 +226,7 @@ function resize(content: Content, size: number): void {
   content.size = size;
 }
 
-/** In the memory that it has, where that is enough. */
+/** Copies `source` into `target`, reusing the target's buffer if it is large enough. */
 function copyInto(target: Content, source: Content): void {
   if (source.bytes.length > target.bytes.length) target.bytes = source.bytes.slice();
   else {
@@ -227,7 +247,7 @@ function copyBytes(
   else for (let at = 0; at < length; at += 1) target[to + at] = source[from + at]!;
 }
 
-/** A write, cut where sectors end: what a disk writes as one. */
+/** Splits a write at sector boundaries. A sector is the unit that a disk writes atomically. */
 function sectorsOf(write: PendingWrite): PendingWrite[] {
   const sectors: PendingWrite[] = [];
   for (let at = 0; at < write.length;) {
@@ -245,8 +265,8 @@ function partOf({ position, bytes }: PendingWrite, from: number, to: number): Pe
 }
 
 /**
- * What is still pending once `covered` is durable. An older write must not come back over a newer
- * one that was flushed: only its other bytes remain pending.
+ * Returns the changes that remain pending once `covered` is durable. Older writes are trimmed so
+ * that they cannot later overwrite a newer write that was flushed.
  */
 function withoutFlushed(
   pending: readonly PendingChange[],

@@ -1,26 +1,32 @@
-/** A model of what storage may find after losing power: the state after some prefix of its writes. */
+/**
+ * A reference model for crash tests: storage must recover the state after some prefix of its
+ * writes.
+ */
 import type { Entry, HardState, RecoveredState } from "@raftarium/node";
 
 import type { OpenedStorage } from "../storage.ts";
 import { bytesOf, entry, hard, snapshotChunk, type Rig } from "./rig.ts";
 
-/** What a node would find, its snapshots aside. */
+/** The hard state and log of a node, without its snapshots. */
 export interface State {
   readonly hardState: HardState;
   readonly log: readonly Entry[];
 }
 
 export interface Script {
-  /** States after 0, 1, 2… writes of the log's lane. */
+  /** The expected state after 0, 1, 2, … writes on the main queue. */
   readonly states: State[];
-  /** Index into `states`: what was answered (everything before it, too). */
+  /** The index in `states` of the latest acknowledged write. */
   acknowledged: number;
-  /** Highest index of a snapshot that was answered; index and term of all that were asked for. */
+  /**
+   * The highest index of an acknowledged snapshot. `requestedSnapshots` maps each requested
+   * snapshot's index to its term.
+   */
   snapshotDone: number;
   readonly snapshotsAsked: Map<number, number>;
 }
 
-/** A script that has done nothing yet, over a storage that recovered this. */
+/** Returns an empty script that starts from the recovered state. */
 export function beginScript(recovered: RecoveredState): Script {
   const { hardState, entries: log, snapshot: found } = recovered;
   return {
@@ -31,7 +37,7 @@ export function beginScript(recovered: RecoveredState): Script {
   };
 }
 
-/** One call into storage, and what it does to the states that may be found later. */
+/** Makes one call to storage and records its effect in the model. */
 export type Step = (storage: OpenedStorage, script: Script) => void;
 
 export function persist(hardState: HardState | null, list: Entry[]): Step {
@@ -82,23 +88,28 @@ export const compact =
   (storage) =>
     storage.compact(index);
 
-/** Opens one image and compares what it finds with the states that are allowed. Returns it. */
+/**
+ * Opens storage on a crashed disk, checks the recovered state against the model, and returns the
+ * storage.
+ */
 export function check(image: Rig, script: Script, label: string): OpenedStorage {
   const storage = openImage(image, label);
   const { recovered } = storage;
   const snapshotIndex = recovered.snapshot?.index ?? 0;
   const { commitIndex } = recovered.hardState;
   if (commitIndex < snapshotIndex || commitIndex > snapshotIndex + recovered.entries.length) {
-    throw new Error(`${label}: commit index ${commitIndex} is beside snapshot ${snapshotIndex}`);
+    throw new Error(
+      `${label}: commit index ${commitIndex} is outside the log that follows snapshot ${snapshotIndex}`,
+    );
   }
   if (snapshotIndex < script.snapshotDone) {
     throw new Error(
-      `${label}: snapshot ${script.snapshotDone} was answered, ${snapshotIndex} found`,
+      `${label}: snapshot ${script.snapshotDone} was acknowledged, but snapshot ${snapshotIndex} was recovered`,
     );
   }
   const snapshotTerm = snapshotIndex === 0 ? 0 : script.snapshotsAsked.get(snapshotIndex);
   if (snapshotTerm === undefined) {
-    throw new Error(`${label}: snapshot ${snapshotIndex} was never asked for`);
+    throw new Error(`${label}: recovered snapshot ${snapshotIndex}, which was never written`);
   }
   const found = describeRecovered(recovered);
   const allowed = script.states
@@ -110,20 +121,23 @@ export function check(image: Rig, script: Script, label: string): OpenedStorage 
   return storage;
 }
 
-/** What was found is relied on: it must survive the next loss of power, and what comes after. */
+/**
+ * Checks that the recovered state survives another power loss, and that the log then accepts a new
+ * entry.
+ */
 export function checkAfterwards(image: Rig, label: string): void {
-  // Nothing is done after the answer that could make up for a sync that was forgotten before.
+  // Stop as soon as opening completes, so that later operations cannot hide a missing fsync.
   const opened: OpenedStorage[] = [];
   image.begin((_, storage) => opened.push(storage!));
   while (opened.length === 0 && image.step());
   const found = opened[0]!.recovered;
   const second = image.copy();
   second.disk.crash({ integer: (min) => min });
-  const storage = openImage(second, `${label}, then again without power`);
+  const storage = openImage(second, `${label}, after a second power loss`);
   demandEqual(storage.recovered, found, label);
   const next = (found.entries.at(-1)?.index ?? found.snapshot?.index ?? 0) + 1;
   second.persist(storage, { hardState: hard(99, 1), entries: [entry(next, 99)] });
-  const third = openImage(second.copy(), `${label}, then with one more entry`).recovered;
+  const third = openImage(second.copy(), `${label}, after appending one more entry`).recovered;
   const expected = {
     ...found,
     hardState: hard(99, 1),
@@ -139,7 +153,7 @@ function demandEqual(found: RecoveredState, expected: RecoveredState, label: str
 
 function openImage(image: Rig, label: string): OpenedStorage {
   const result = image.tryOpen();
-  if ("code" in result) throw new Error(`${label}: refused: ${result.message}`);
+  if ("code" in result) throw new Error(`${label}: storage failed to open: ${result.message}`);
   return result;
 }
 
@@ -151,12 +165,12 @@ function describeEntry(one: Entry): unknown {
   return [one.index, one.term, one.data.length, one.data.at(-1)];
 }
 
-/** What is to be found of a state beside this snapshot. */
+/** Describes what recovery should return for `state` together with the given snapshot. */
 function describeState(state: State, snapshotIndex: number, snapshotTerm: number): string {
   const { term, votedFor } = state.hardState;
   const after = state.log.filter((one) => one.index > snapshotIndex);
   const known = state.log.find((one) => one.index === snapshotIndex)?.term ?? snapshotTerm;
-  // A log that contradicts the snapshot, or does not reach it, is dropped.
+  // A log that conflicts with the snapshot, or is not contiguous with it, is discarded.
   const holds = known === snapshotTerm && (after[0]?.index ?? 0) <= snapshotIndex + 1;
   return JSON.stringify([term, votedFor, holds ? after.map(describeEntry) : []]);
 }

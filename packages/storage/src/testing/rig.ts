@@ -1,4 +1,7 @@
-/** A storage over a MemoryDisk whose operations complete one by one, when the test says so. */
+/**
+ * A test rig that runs storage on a MemoryDisk and lets the test complete disk operations one at a
+ * time.
+ */
 import type { Entry, HardState, LogWrite, SnapshotChunk, SnapshotMetadata } from "@raftarium/node";
 
 import type { StorageError } from "../errors.ts";
@@ -10,7 +13,7 @@ import type { OpenedStorage } from "../storage.ts";
 const CLUSTER = "demo";
 const NODE_ID = 3;
 
-/** A linear congruential generator: the same seed, the same choices. */
+/** A seeded linear congruential generator. */
 export class Chances {
   #state: number;
 
@@ -27,9 +30,9 @@ export class Chances {
 export class Rig {
   readonly disk: MemoryDisk;
   readonly fatal: StorageError[] = [];
-  /** Every operation asked for, in order. */
+  /** Every disk operation that was started, in order. */
   readonly trace: MemoryDiskOperation[] = [];
-  /** Decides which operations fail; see MemoryDisk. */
+  /** Decides which operations fail. See `MemoryDiskOptions.fault`. */
   fault: (operation: MemoryDiskOperation) => string | null = () => null;
   completed = 0;
   #tasks: (() => void)[] = [];
@@ -46,12 +49,12 @@ export class Rig {
     this.disk = from === undefined ? new MemoryDisk(options) : from.disk.clone(options);
   }
 
-  /** The same disk at this moment, with what is unsynced, and a life of its own. */
+  /** Returns an independent rig with a copy of the disk, including its unsynced changes. */
   copy(): Rig {
     return new Rig(this);
   }
 
-  /** Completes the oldest outstanding operation; false: there is none. */
+  /** Completes the oldest pending disk operation. Returns false if there is none. */
   step(): boolean {
     const task = this.#tasks.shift();
     if (task === undefined) return false;
@@ -60,15 +63,20 @@ export class Rig {
     return true;
   }
 
-  /** Completes operations until none is outstanding, and time has passed in which none was. */
+  /**
+   * Completes all pending operations, and runs enough idle ticks for the marker frame to be
+   * written.
+   */
   run(): void {
     for (const _tick of ["busy", "calm", "marked"]) {
-      while (this.step()) if (this.completed > 1_000_000) throw new Error("the disk never rests");
+      while (this.step())
+        if (this.completed > 1_000_000)
+          throw new Error("storage is still not idle after 1,000,000 disk operations");
       this.tick();
     }
   }
 
-  /** Time passes for every storage that was opened. */
+  /** Calls `tick` on every storage that this rig opened. */
   tick(): void {
     for (const storage of this.#opened) storage.tick();
   }
@@ -94,14 +102,14 @@ export class Rig {
     );
   }
 
-  /** Opens and lets all of it complete. */
+  /** Opens storage, runs until the disk is idle, and returns the storage or the error. */
   tryOpen(options: Partial<StorageOptions> = {}): StorageError | OpenedStorage {
     let result: StorageError | OpenedStorage | null = null;
     this.begin((error, storage) => {
       result = error ?? storage;
     }, options);
     this.run();
-    if (result === null) throw new Error("opening never ended");
+    if (result === null) throw new Error("opening never completed");
     return result;
   }
 
@@ -111,14 +119,14 @@ export class Rig {
     return result;
   }
 
-  /** Opens and expects to be refused. */
+  /** Opens storage, expects that to fail, and returns the error. */
   refusal(options: Partial<StorageOptions> = {}): StorageError {
     const result = this.tryOpen(options);
     if ("code" in result) return result;
-    throw new Error("expected storage to refuse to open, but it opened");
+    throw new Error("expected opening storage to fail, but it succeeded");
   }
 
-  /** Persists and lets it complete. */
+  /** Persists a write and runs until it completes. */
   persist(storage: OpenedStorage, write: Partial<LogWrite>): void {
     let done = false;
     storage.persist({ hardState: null, entries: [], ...write }, () => {
@@ -128,7 +136,7 @@ export class Rig {
     if (!done) throw new Error("the write never completed");
   }
 
-  /** Writes a whole snapshot and lets it complete. */
+  /** Writes a snapshot as a single chunk and runs until it completes. */
   snapshot(
     storage: OpenedStorage,
     index: number,
@@ -153,7 +161,10 @@ export class Rig {
     if (!done) throw new Error("closing never completed");
   }
 
-  /** What a peer would read of a snapshot, `bytesMax` at a time; null: it is not there. */
+  /**
+   * Reads a whole snapshot in chunks of `bytesMax`, as a peer would. Returns null if the snapshot
+   * does not exist.
+   */
   readSnapshot(storage: OpenedStorage, index: number, bytesMax = 1000): Uint8Array | null {
     const all: number[] = [];
     let going = true;
@@ -208,7 +219,7 @@ export function snapshotChunk(
   };
 }
 
-/** Recognisable bytes, with zeros among them. */
+/** Returns a deterministic byte pattern that includes zeros. */
 export function bytesOf(length: number, seed: number): Uint8Array {
   return Uint8Array.from({ length }, (_, at) => (at * seed + (at >> 3)) & 0xff);
 }

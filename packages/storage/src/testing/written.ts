@@ -1,10 +1,13 @@
-/** Directories as storage leaves them. */
+/** Prepared data directories for tests. */
 import { segmentName } from "../names.ts";
 import { Rig, entry, hard } from "./rig.ts";
 
 export const FIRST = segmentName(1);
 
-/** A directory with five synced frames (a segment opening, a vote, three entries) and a mark. */
+/**
+ * Returns a directory with five synced frames (the segment record, a vote and three entries) and a
+ * marker.
+ */
 export function written(): Rig {
   const rig = new Rig();
   const storage = rig.open();
@@ -13,7 +16,7 @@ export function written(): Rig {
   return rig;
 }
 
-/** A snapshot at 20, compacted up to it, entries to 60, many segments. */
+/** Returns a directory with 60 entries in many segments, compacted up to a snapshot at index 20. */
 export function compacted(): Rig {
   const rig = new Rig();
   const storage = rig.open();

@@ -1,21 +1,24 @@
-/** A line between two nodes, of TCP connections that can fall silent without being told to end. */
+/** A TCP proxy between two nodes that can stall connections without closing them. */
 import { listen } from "@raftarium/grpc/testing/servers";
 import { connect, createServer } from "node:net";
 import type { Socket } from "node:net";
 import { onTestFinished } from "vitest";
 
 export interface Line {
-  /** Where to dial instead of the node at the other end. */
+  /** The address to dial instead of the target node's. */
   readonly address: string;
-  /** How many connections were ever made. */
+  /** The total number of connections accepted. */
   readonly made: number;
-  /** From now on nothing passes on the connections there are; new ones are as good as any. */
+  /** Stalls all existing connections. New connections work normally. */
   silence(): void;
-  /** Nothing passes on new ones either: they are made, as the kernel of a paused process does it. */
+  /**
+   * Stalls existing and new connections. New ones are still accepted, as by the kernel of a paused
+   * process.
+   */
   pause(): void;
-  /** What was held up goes on, everywhere. */
+  /** Resumes all stalled connections. */
   resume(): void;
-  /** Ends all connections as when a machine loses its power and comes back: with a reset. */
+  /** Resets all connections, as a host does after it reboots from a power loss. */
   reset(): void;
 }
 

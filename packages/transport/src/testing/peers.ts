@@ -1,4 +1,4 @@
-/** Nodes for tests: a transport and its server, in this process, on real sockets. */
+/** Test peers: a transport and its gRPC server, running in this process on real sockets. */
 import { Server } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
 import { bind } from "@raftarium/grpc/testing/servers";
@@ -16,7 +16,7 @@ export interface Peer {
   stop(): void;
 }
 
-/** Goes with the test, unless it is stopped before. */
+/** Starts a peer that is stopped automatically when the test finishes. */
 export async function startPeer(
   nodeId: number,
   overrides: Partial<TransportOptions> & { readonly listen?: string } = {},
@@ -43,7 +43,7 @@ export async function startPeer(
   transport.start();
   const stop = (): void => {
     transport.close();
-    // As when the process is killed: connections are cut, not drained.
+    // Drop connections without draining them, as when a process is killed.
     server.forceShutdown();
   };
   onTestFinished(stop);

@@ -1,4 +1,4 @@
-/** Peers that say what they like. */
+/** Raw gRPC clients that let tests send arbitrary frames to a transport. */
 import { Client, credentials } from "@grpc/grpc-js";
 import type { ClientDuplexStream, MethodDefinition, ServiceError } from "@grpc/grpc-js";
 import type { Envelope, Message } from "@raftarium/node";
@@ -12,7 +12,7 @@ import type { Peer } from "./peers.ts";
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** RaftService/Exchange as grpc-js carries it, with frames as bytes. */
+/** The grpc-js definition of RaftService/Exchange, with frames left as raw bytes. */
 export const exchange: MethodDefinition<Buffer, Buffer> = {
   ...toMethodDefinition(RaftService.method.exchange),
   requestSerialize: asIs,
@@ -37,7 +37,7 @@ export interface RawCall {
   readonly frames: unknown[];
 }
 
-/** A client that says what it likes. */
+/** Opens an Exchange stream to the peer without sending a Hello. */
 export function dialRaw(peer: Peer): RawCall {
   const client = new Client(peer.address, credentials.createInsecure());
   const { path, requestSerialize, responseDeserialize } = exchange;
@@ -53,7 +53,7 @@ export function dialRaw(peer: Peer): RawCall {
   return { call, error, end, frames };
 }
 
-/** Such a client, once it has said hello. */
+/** Opens an Exchange stream to the peer and sends a Hello. */
 export function greet(peer: Peer, overrides: Partial<Hello> = {}): RawCall {
   const dialled = dialRaw(peer);
   dialled.call.write(encodeHello(hello(overrides)));

@@ -1,7 +1,10 @@
-/** What would end a node: errors that nobody caught. */
+/** Captures uncaught errors, which would terminate a real node. */
 import { onTestFinished } from "vitest";
 
-/** Gathers them, instead of the test runner, until the test is over. */
+/**
+ * Collects uncaught exceptions and unhandled rejections, in place of the test runner's handlers,
+ * until the test finishes.
+ */
 export function gatherUncaught(): readonly unknown[] {
   const errors: unknown[] = [];
   const gather = (error: unknown): void => void errors.push(error);
