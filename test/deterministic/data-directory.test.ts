@@ -23,7 +23,7 @@ function toPromise<T>(
   });
 }
 
-function readSnapshot(storage: OpenedStorage, write: (piece: Uint8Array) => void): Promise<void> {
+function readSnapshot(storage: OpenedStorage, write: (chunk: Uint8Array) => void): Promise<void> {
   const index = storage.recovered.snapshot?.index ?? 0;
   return new Promise((resolve, reject) => {
     const readFrom = (offset: number): void =>
@@ -59,12 +59,12 @@ test.each([1, 2, 3])(
 
     expect(storage.recovered.snapshot?.index).toBe(150);
     const kv = createKv();
-    const machine = withSessions(kv, { encode: encodeResult, decode: decodeResult });
-    const restoring = machine.restore();
-    await readSnapshot(storage, (piece) => restoring.write(piece));
+    const stateMachine = withSessions(kv, { encode: encodeResult, decode: decodeResult });
+    const restoring = stateMachine.restore();
+    await readSnapshot(storage, (chunk) => restoring.write(chunk));
     restoring.end();
     for (const { index, kind, data } of storage.recovered.entries) {
-      if (kind === "command") machine.apply(data, index);
+      if (kind === "command") stateMachine.apply(data, index);
     }
 
     const all = kv.range({ kind: "range", key: bytes("key/"), rangeEnd: bytes("key0") });
@@ -78,8 +78,8 @@ test.each([1, 2, 3])(
     });
     expect(kv.stats().compactedRevision).toBe(content.COMPACTED_REVISION);
     const position = { session: content.SESSION, sequence: 1, answeredThrough: 0 };
-    const again = loggedCommand(encodePut(bytes("once"), bytes("yes")), position);
-    expect(machine.apply(again, 1000).result).toMatchObject({
+    const retried = loggedCommand(encodePut(bytes("once"), bytes("yes")), position);
+    expect(stateMachine.apply(retried, 1000).result).toMatchObject({
       ok: true,
       response: { revision: 2 },
     });

@@ -13,7 +13,7 @@ import { openStorage } from "@raftarium/storage";
 import type { Disk, DiskError, DiskFile, OpenedStorage, StorageError } from "@raftarium/storage";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 
-import { cannotUse, toDiskError } from "./errors.ts";
+import { toDataDirectoryError, toDiskError } from "./errors.ts";
 import { DataDirectoryError, FaultyDisk, NodeDisk, openDisk } from "./index.ts";
 import type { OpenedDisk } from "./index.ts";
 import { lockByProcessId } from "./lock.ts";
@@ -44,7 +44,7 @@ function openDirectory(path: string): Promise<OpenedDisk> {
   });
 }
 
-async function refusal(path: string): Promise<DataDirectoryError> {
+async function openError(path: string): Promise<DataDirectoryError> {
   try {
     (await openDirectory(path)).unlock();
   } catch (error) {
@@ -54,7 +54,9 @@ async function refusal(path: string): Promise<DataDirectoryError> {
   throw new Error(`expected opening ${path} to fail, but it succeeded`);
 }
 
-function ask(run: (done: (error: DiskError | null) => void) => void): Promise<DiskError | null> {
+function awaitCallback(
+  run: (done: (error: DiskError | null) => void) => void,
+): Promise<DiskError | null> {
   return new Promise((resolve) => run(resolve));
 }
 
@@ -96,13 +98,17 @@ describe("NodeDisk", () => {
       });
     });
     expect([...fs.readFileSync(join(directory, "a"))]).toEqual([0, 0, 1]);
-    await ask((done) => disk.rename("a", "b", done));
-    await ask((done) => disk.syncDirectory(done));
+    await awaitCallback((done) => disk.rename("a", "b", done));
+    await awaitCallback((done) => disk.syncDirectory(done));
     const files = await new Promise((resolve) => disk.list((_, list) => resolve(list)));
     expect(files).toEqual([{ path: "b", size: 3 }]);
-    expect(await ask((done) => disk.remove("a", done))).toMatchObject({ code: "ENOENT" });
-    expect(await ask((done) => disk.open("b", "create", done))).toMatchObject({ code: "EEXIST" });
-    expect(await ask((done) => disk.open("c", "existing", done))).toMatchObject({ code: "ENOENT" });
+    expect(await awaitCallback((done) => disk.remove("a", done))).toMatchObject({ code: "ENOENT" });
+    expect(await awaitCallback((done) => disk.open("b", "create", done))).toMatchObject({
+      code: "EEXIST",
+    });
+    expect(await awaitCallback((done) => disk.open("c", "existing", done))).toMatchObject({
+      code: "ENOENT",
+    });
   });
 
   test("toDiskError maps an exceeded quota (EDQUOT) to ENOSPC", () => {
@@ -160,33 +166,33 @@ describe("the data directory", () => {
     const path = join(directory, "deep", "down");
     const opened = await openDirectory(path);
     expect(fs.statSync(path).isDirectory()).toBe(true);
-    const error = await refusal(path);
+    const error = await openError(path);
     expect(error.code).toBe("LOCKED");
     expect(error.message).toMatch(/expected it to be free, but another process uses it; stop/);
     // The lock also applies when the directory is opened through a symlink.
     fs.symlinkSync(path, join(directory, "link"));
-    expect((await refusal(join(directory, "link"))).code).toBe("LOCKED");
+    expect((await openError(join(directory, "link"))).code).toBe("LOCKED");
     opened.unlock();
   });
 
   /**
    * Starts a process that opens the directory. `wrapper` is an optional command that launches it.
    */
-  function startOther(...before: string[]): ChildProcess {
+  function spawnOpener(...wrapper: string[]): ChildProcess {
     const program = fileURLToPath(new URL("testing/open-directory.ts", import.meta.url));
-    const [command, ...args] = [...before, process.execPath, program, directory];
+    const [command, ...args] = [...wrapper, process.execPath, program, directory];
     const child = spawn(command, args, { stdio: ["ignore", "pipe", "pipe"] });
     children.push(child);
     return child;
   }
 
-  async function expectRefused(child: ChildProcess): Promise<void> {
-    let complaint = "";
+  async function expectLocked(child: ChildProcess): Promise<void> {
+    let stderr = "";
     child.stderr!.on("data", (data) => {
-      complaint += String(data);
+      stderr += String(data);
     });
     const [code] = await once(child, "close");
-    expect(complaint).toContain("LOCKED: cannot use data directory");
+    expect(stderr).toContain("LOCKED: cannot use data directory");
     expect(code).toBe(1);
   }
 
@@ -196,9 +202,9 @@ describe("the data directory", () => {
   }
 
   test("a second process cannot open a locked directory until the first is killed", async () => {
-    const first = startOther();
+    const first = spawnOpener();
     await expectOpen(first);
-    await expectRefused(startOther());
+    await expectLocked(spawnOpener());
     expect(first.exitCode).toBeNull();
     first.kill("SIGKILL");
     await once(first, "exit");
@@ -212,10 +218,10 @@ describe("the data directory", () => {
   test.skipIf(noContainer !== "" && process.env["CI"] !== "true")(
     `the directory lock applies across network and PID namespaces${noContainer}`,
     async () => {
-      const first = startOther(...container);
+      const first = spawnOpener(...container);
       await expectOpen(first);
-      await expectRefused(startOther());
-      await expectRefused(startOther(...container));
+      await expectLocked(spawnOpener());
+      await expectLocked(spawnOpener(...container));
       expect(first.exitCode).toBeNull();
       first.kill("SIGKILL");
       // The process inside the namespace exits shortly after `unshare` does.
@@ -232,7 +238,7 @@ describe("the data directory", () => {
       const { dev, ino } = fs.statSync(directory, { bigint: true });
       const old = createServer();
       await once(old.listen({ path: `\0raftarium-${dev}-${ino}` }), "listening");
-      expect((await refusal(directory)).code).toBe("LOCKED");
+      expect((await openError(directory)).code).toBe("LOCKED");
       old.close();
       await once(old, "close");
       (await openDirectory(directory)).unlock();
@@ -258,10 +264,10 @@ describe("the data directory", () => {
   test("openDisk fails with NOT_A_DIRECTORY if the path or one of its parents is a file", async () => {
     const path = join(directory, "file");
     fs.writeFileSync(path, "");
-    for (const place of [path, join(path, "below")]) {
-      const error = await refusal(place);
+    for (const target of [path, join(path, "below")]) {
+      const error = await openError(target);
       expect(error.code).toBe("NOT_A_DIRECTORY");
-      expect(error.message).toContain(`cannot use data directory ${place}: expected a directory`);
+      expect(error.message).toContain(`cannot use data directory ${target}: expected a directory`);
     }
   });
 
@@ -270,23 +276,23 @@ describe("the data directory", () => {
     async () => {
       // Even root cannot create directories in /sys.
       for (const path of ["/sys/raftarium", "/sys/raftarium/deep/down"]) {
-        const error = await refusal(path);
+        const error = await openError(path);
         expect(error.code).toBe("NO_PERMISSION");
         expect(error.message).toMatch(
           /expected to be allowed to read and write, got E\w+ for \/sys;/,
         );
       }
-      expect((await refusal("/proc/raftarium/deep")).message).toContain(
+      expect((await openError("/proc/raftarium/deep")).message).toContain(
         "does not allow creating entries",
       );
       fs.symlinkSync(join(directory, "nothing"), join(directory, "link"));
-      expect((await refusal(join(directory, "link"))).message).toContain("is a dangling link");
+      expect((await openError(join(directory, "link"))).message).toContain("is a dangling link");
     },
   );
 
   test("the error for a read-only file system names the read-only directory", () => {
     const error = Object.assign(new Error("EROFS"), { code: "EROFS" });
-    expect(cannotUse("/data/node-1", error, "/data").message).toBe(
+    expect(toDataDirectoryError("/data/node-1", error, "/data").message).toBe(
       "cannot use data directory /data/node-1: expected to be allowed to read and write, got " +
         "EROFS: /data is mounted read-only; mount it read-write, or choose another " +
         "dataDir",
@@ -301,15 +307,15 @@ describe("FaultyDisk", () => {
     const storage = await openLog(disk, fatal);
     await append(storage, 1);
     disk.set({ ...NO_DISK_FAULT, fail: true });
-    let answered = false;
+    let acknowledged = false;
     void append(storage, 2).then(() => {
-      answered = true;
+      acknowledged = true;
     });
     await expect.poll(() => fatal.length, DEADLINE).toBe(1);
     expect(fatal[0]).toMatchObject({ code: "DISK_FAILED" });
     expect(fatal[0]?.message).toContain("EIO");
     expect(disk.fault.fail, "only one write fails").toBe(false);
-    expect(answered).toBe(false);
+    expect(acknowledged).toBe(false);
     await close(storage);
   });
 
@@ -330,9 +336,9 @@ describe("FaultyDisk", () => {
     await append(storage, index + 1);
     await close(storage);
     expect(fatal).toEqual([]);
-    const again = await openLog(new NodeDisk(directory), fatal);
-    expect(again.recovered.entries.length).toBe(index + 1);
-    await close(again);
+    const reopened = await openLog(new NodeDisk(directory), fatal);
+    expect(reopened.recovered.entries.length).toBe(index + 1);
+    await close(reopened);
   });
 
   test("a slow-disk fault delays each fsync by the configured cluster time", async () => {
@@ -359,10 +365,10 @@ describe("FaultyDisk", () => {
       open(path, mode, (error, file) => {
         if (file !== null) {
           for (const name of ["write", "writeThrough", "sync"] as const) {
-            const call = file[name].bind(file) as (...given: unknown[]) => void;
-            vi.spyOn(file, name).mockImplementation((...given: unknown[]) => {
+            const call = file[name].bind(file) as (...args: unknown[]) => void;
+            vi.spyOn(file, name).mockImplementation((...args: unknown[]) => {
               calls.push(name);
-              call(...given);
+              call(...args);
             });
           }
         }
@@ -372,15 +378,19 @@ describe("FaultyDisk", () => {
     const opened = await new Promise<DiskFile>((resolve, reject) => {
       disk.open("log", "create", (error, file) => (file === null ? reject(error!) : resolve(file)));
     });
-    const piece = [new Uint8Array([1, 2, 3])];
-    expect(await ask((done) => opened.writeThrough(piece, 0, done))).toBeNull();
+    const buffers = [new Uint8Array([1, 2, 3])];
+    expect(await awaitCallback((done) => opened.writeThrough(buffers, 0, done))).toBeNull();
     expect(calls).toEqual(["writeThrough"]);
     disk.set({ ...NO_DISK_FAULT, fail: true });
-    expect((await ask((done) => opened.writeThrough(piece, 3, done)))?.code).toBe("EIO");
+    expect((await awaitCallback((done) => opened.writeThrough(buffers, 3, done)))?.code).toBe(
+      "EIO",
+    );
     disk.set({ ...NO_DISK_FAULT, full: true });
-    expect((await ask((done) => opened.writeThrough(piece, 3, done)))?.code).toBe("ENOSPC");
-    expect(await ask((done) => opened.writeThrough(piece, 0, done))).toBeNull();
+    expect((await awaitCallback((done) => opened.writeThrough(buffers, 3, done)))?.code).toBe(
+      "ENOSPC",
+    );
+    expect(await awaitCallback((done) => opened.writeThrough(buffers, 0, done))).toBeNull();
     expect(calls).toEqual(["writeThrough", "writeThrough"]);
-    await ask((done) => opened.close(done));
+    await awaitCallback((done) => opened.close(done));
   });
 });

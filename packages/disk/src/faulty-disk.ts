@@ -2,8 +2,8 @@
 import { NO_DISK_FAULT, type DiskFault } from "@raftarium/faults";
 import type { Disk, DiskCallback, DiskError, DiskFile } from "@raftarium/storage";
 
-const BROKEN: DiskError = { code: "EIO", message: "EIO: i/o error (injected)" };
-const FULL: DiskError = { code: "ENOSPC", message: "ENOSPC: no space left (injected)" };
+const IO_ERROR: DiskError = { code: "EIO", message: "EIO: i/o error (injected)" };
+const NO_SPACE_ERROR: DiskError = { code: "ENOSPC", message: "ENOSPC: no space left (injected)" };
 
 /** Runs `task` after `delayMs` milliseconds of cluster time. */
 export type Delay = (delayMs: number, task: () => void) => void;
@@ -38,7 +38,7 @@ export class FaultyDisk implements Disk {
     done: DiskCallback<[file: DiskFile | null]>,
   ): void {
     if (mode === "create" && this.#fault.full) {
-      setImmediate(() => done(FULL, null));
+      setImmediate(() => done(NO_SPACE_ERROR, null));
       return;
     }
     this.#disk.open(path, mode, (error, file) => {
@@ -49,7 +49,7 @@ export class FaultyDisk implements Disk {
   allocate(file: DiskFile, size: number, done: DiskCallback): void {
     const faulty = file as FaultyFile;
     if (this.#fault.full && size > faulty.end) {
-      setImmediate(() => done(FULL));
+      setImmediate(() => done(NO_SPACE_ERROR));
       return;
     }
     this.#disk.allocate(faulty.file, size, (error) => {
@@ -82,30 +82,30 @@ class FaultyFile implements DiskFile {
   readonly file: DiskFile;
   /** The number of bytes of the file that are known to be allocated. */
   end = 0;
-  readonly #gate: FaultyDisk;
+  readonly #disk: FaultyDisk;
   readonly #delay: Delay;
 
-  constructor(file: DiskFile, gate: FaultyDisk, delay: Delay) {
+  constructor(file: DiskFile, disk: FaultyDisk, delay: Delay) {
     this.file = file;
-    this.#gate = gate;
+    this.#disk = disk;
     this.#delay = delay;
   }
 
-  writeThrough(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void {
-    if (this.#gate.fault.delayMs > 0) {
-      this.write(pieces, position, (error) => {
+  writeThrough(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void {
+    if (this.#disk.fault.delayMs > 0) {
+      this.write(buffers, position, (error) => {
         if (error === null) this.sync(done);
         else done(error);
       });
       return;
     }
-    this.#unlessFaulty(pieces, position, done, () =>
-      this.file.writeThrough(pieces, position, done),
+    this.#unlessFaulty(buffers, position, done, () =>
+      this.file.writeThrough(buffers, position, done),
     );
   }
 
-  write(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void {
-    this.#unlessFaulty(pieces, position, done, () => this.file.write(pieces, position, done));
+  write(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void {
+    this.#unlessFaulty(buffers, position, done, () => this.file.write(buffers, position, done));
   }
 
   /**
@@ -113,17 +113,17 @@ class FaultyFile implements DiskFile {
    * error.
    */
   #unlessFaulty(
-    pieces: readonly Uint8Array[],
+    buffers: readonly Uint8Array[],
     position: number,
     done: DiskCallback,
     write: () => void,
   ): void {
-    if (this.#gate.takeFailure()) {
-      setImmediate(() => done(BROKEN));
+    if (this.#disk.takeFailure()) {
+      setImmediate(() => done(IO_ERROR));
       return;
     }
-    const end = pieces.reduce((sum, piece) => sum + piece.length, position);
-    if (!this.#gate.fault.full || end <= this.end) {
+    const end = buffers.reduce((sum, buffer) => sum + buffer.length, position);
+    if (!this.#disk.fault.full || end <= this.end) {
       this.end = Math.max(this.end, end);
       write();
       return;
@@ -131,7 +131,7 @@ class FaultyFile implements DiskFile {
     // The file may have been allocated before it was opened, so read its last byte to check.
     this.file.read(end - 1, 1, (error, data) => {
       if (error !== null || data.length !== 1) {
-        done(FULL);
+        done(NO_SPACE_ERROR);
         return;
       }
       this.end = Math.max(this.end, end);
@@ -140,7 +140,7 @@ class FaultyFile implements DiskFile {
   }
 
   sync(done: DiskCallback): void {
-    const { delayMs } = this.#gate.fault;
+    const { delayMs } = this.#disk.fault;
     if (delayMs > 0) this.#delay(delayMs, () => this.file.sync(done));
     else this.file.sync(done);
   }

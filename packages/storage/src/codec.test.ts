@@ -170,8 +170,8 @@ describe("snapshot headers", () => {
     fc.assert(
       fc.property(metadata, fc.string(), safe, (one, cluster, nodeId) => {
         const header = { cluster, nodeId, metadata: one };
-        const back = decodeSnapshotHeader(encodeSnapshotHeader(header));
-        expect(back).toEqual(header);
+        const decoded = decodeSnapshotHeader(encodeSnapshotHeader(header));
+        expect(decoded).toEqual(header);
       }),
     );
   });
@@ -190,7 +190,7 @@ describe("term ranges", () => {
         let base = 0;
         let terms: (number | null)[] = [0];
         let term = 1;
-        for (const { back, newTerm, reset } of steps) {
+        for (const { back: decoded, newTerm, reset } of steps) {
           if (newTerm) term += 1;
           if (reset === 0) {
             base = base + terms.length + 2;
@@ -198,7 +198,7 @@ describe("term ranges", () => {
             ranges.reset(base, term);
             continue;
           }
-          const index = Math.max(1, base + terms.length - back);
+          const index = Math.max(1, base + terms.length - decoded);
           if (index <= base) {
             base = index - 1;
             terms = [null];

@@ -5,8 +5,13 @@
 import { describe, expect, test } from "vitest";
 import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./frame.ts";
 import { DURABLE_FILE, segmentName, snapshotName } from "./names.ts";
-import { Rig, bytesOf, entries, entry, hard } from "./testing/rig.ts";
-import { FIRST, written, compacted, segments } from "./testing/written.ts";
+import { Rig, bytesOf, entries, entry, hardStateOf } from "./testing/rig.ts";
+import {
+  FIRST_SEGMENT,
+  withThreeEntries,
+  withCompactedLog,
+  segmentNames,
+} from "./testing/written.ts";
 
 /** Returns the offset of each frame in a segment. The last frame is the marker. */
 function frameOffsets(bytes: Uint8Array): number[] {
@@ -23,8 +28,8 @@ function frameOffsets(bytes: Uint8Array): number[] {
  * Returns the directory of `withThreeEntries` as the first release wrote it, without the `durable`
  * file.
  */
-function writtenBefore(): Rig {
-  const rig = written();
+function withoutDurableFile(): Rig {
+  const rig = withThreeEntries();
   rig.disk.unplace(DURABLE_FILE);
   return rig;
 }
@@ -36,35 +41,35 @@ function withContent(rig: Rig, path: string, bytes: Uint8Array): Rig {
 }
 
 describe("torn tail", () => {
-  const rig = writtenBefore();
-  const bytes = rig.disk.content(FIRST);
+  const rig = withoutDurableFile();
+  const bytes = rig.disk.content(FIRST_SEGMENT);
   const offsets = frameOffsets(bytes);
   const tail = offsets[2]!;
-  const mark = offsets.at(-1)!;
+  const marker = offsets.at(-1)!;
 
   test("a segment truncated at any byte of its tail recovers the complete frames before that byte", () => {
-    for (let cut = tail; cut <= mark + FRAME_HEADER_BYTES; cut += 1) {
-      const image = withContent(rig, FIRST, bytes.slice(0, cut));
-      const { recovered } = image.open();
+    for (let cut = tail; cut <= marker + FRAME_HEADER_BYTES; cut += 1) {
+      const reopened = withContent(rig, FIRST_SEGMENT, bytes.slice(0, cut));
+      const { recovered } = reopened.open();
       const whole = offsets.filter((offset) => offset <= cut).length - 1;
-      expect(recovered.hardState, `cut at ${cut}`).toEqual(hard(5, 2));
+      expect(recovered.hardState, `cut at ${cut}`).toEqual(hardStateOf(5, 2));
       expect(recovered.entries.length, `cut at ${cut}`).toBe(Math.min(3, whole - 2));
     }
   });
 
   test("a segment whose tail is zeroed from any byte opens and accepts new entries", () => {
-    for (let cut = tail; cut < mark + FRAME_HEADER_BYTES; cut += 1) {
-      const image = withContent(rig, FIRST, bytes.slice().fill(0, cut));
-      const storage = image.open();
+    for (let cut = tail; cut < marker + FRAME_HEADER_BYTES; cut += 1) {
+      const reopened = withContent(rig, FIRST_SEGMENT, bytes.slice().fill(0, cut));
+      const storage = reopened.open();
       // Entries written after the truncation are recovered, and the truncated ones are not.
       const next = storage.recovered.entries.length + 1;
-      image.persist(storage, { hardState: hard(6, null), entries: [entry(next, 6)] });
-      const again = new Rig(image).open().recovered;
+      reopened.persist(storage, { hardState: hardStateOf(6, null), entries: [entry(next, 6)] });
+      const again = new Rig(reopened).open().recovered;
       expect(again.entries, `zeros from ${cut}`).toEqual([
         ...storage.recovered.entries,
         entry(next, 6),
       ]);
-      expect(again.hardState).toEqual(hard(6, null));
+      expect(again.hardState).toEqual(hardStateOf(6, null));
     }
   });
 
@@ -72,10 +77,10 @@ describe("torn tail", () => {
     const last = offsets.at(-2)!;
     const torn = bytes.slice();
     torn.fill(0, last + 40);
-    const image = withContent(rig, FIRST, torn);
-    const storage = image.open();
-    expect(image.disk.content(FIRST)).toEqual(bytes.slice(0, last));
-    expect(storage.torn).toEqual({ file: FIRST, offset: last, bytes: bytes.length - last });
+    const reopened = withContent(rig, FIRST_SEGMENT, torn);
+    const storage = reopened.open();
+    expect(reopened.disk.content(FIRST_SEGMENT)).toEqual(bytes.slice(0, last));
+    expect(storage.torn).toEqual({ file: FIRST_SEGMENT, offset: last, bytes: bytes.length - last });
   });
 
   test("a truncated frame does not reappear when its predecessor is rewritten with identical bytes", () => {
@@ -86,36 +91,36 @@ describe("torn tail", () => {
     source.persist(first, { entries: [entry(1, 1)] });
     source.persist(first, { entries: [entry(2, 1)] });
     source.persist(first, { entries: [entry(3, 1)] });
-    const content = source.disk.content(FIRST);
-    const [, , second = 0, third = 0, mark = 0] = frameOffsets(content);
-    content.fill(0, mark);
+    const content = source.disk.content(FIRST_SEGMENT);
+    const [, , second = 0, third = 0, marker = 0] = frameOffsets(content);
+    content.fill(0, marker);
     putFrameHeader(content, third, { ...getFrameHeader(content, third)!, watermark: second });
     content.fill(0, second, third);
     source.disk.unplace(DURABLE_FILE);
-    const image = withContent(source, FIRST, content);
-    const storage = image.open();
+    const reopened = withContent(source, FIRST_SEGMENT, content);
+    const storage = reopened.open();
     expect(storage.recovered.entries).toEqual([entry(1, 1)]);
-    image.persist(storage, { entries: [entry(2, 1)] });
-    expect(new Rig(image).open().recovered.entries).toEqual(entries(1, 2, 1));
+    reopened.persist(storage, { entries: [entry(2, 1)] });
+    expect(new Rig(reopened).open().recovered.entries).toEqual(entries(1, 2, 1));
   });
 });
 
 describe("loss of a segment's durable tail", () => {
-  const rig = written();
-  const bytes = rig.disk.content(FIRST);
+  const rig = withThreeEntries();
+  const bytes = rig.disk.content(FIRST_SEGMENT);
   const end = frameOffsets(bytes).at(-1)!;
   /**
    * The same directory without the preallocated next segment, as on a disk that had no space for
    * it.
    */
-  const alone = new Rig(rig);
-  alone.disk.unplace(segmentName(2));
+  const withoutNextSegment = new Rig(rig);
+  withoutNextSegment.disk.unplace(segmentName(2));
 
   test.each([
     ["truncated", (at: number) => bytes.slice(0, at)],
     ["zeroed", (at: number) => bytes.slice().fill(0, at)],
   ])("a segment %s from any durable byte fails with CORRUPT_LOG", (_, damagedFrom) => {
-    for (const before of [rig, alone]) {
+    for (const before of [rig, withoutNextSegment]) {
       for (let at = 0; at < end; at += 1) {
         // Skip offsets where only the last frame's padding is zeroed, which changes nothing.
         if (
@@ -123,11 +128,11 @@ describe("loss of a segment's durable tail", () => {
           bytes.subarray(at, end).every((b) => b === 0)
         )
           continue;
-        const error = withContent(before, FIRST, damagedFrom(at)).refusal();
-        expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST });
+        const error = withContent(before, FIRST_SEGMENT, damagedFrom(at)).openError();
+        expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT });
       }
       // Damage that starts after the last frame loses no data.
-      const whole = withContent(before, FIRST, damagedFrom(end)).open();
+      const whole = withContent(before, FIRST_SEGMENT, damagedFrom(end)).open();
       expect(whole.recovered.entries).toEqual(entries(1, 3, 5));
     }
   });
@@ -139,26 +144,26 @@ describe("loss of a segment's durable tail", () => {
       storage.persist({ hardState: null, entries: [entry(index, 5)] }, () => undefined);
       while (busy.step());
     }
-    const content = busy.disk.content(FIRST);
+    const content = busy.disk.content(FIRST_SEGMENT);
     for (const cut of [0, 100, 300, 500, 1024, 2048]) {
-      const error = withContent(busy, FIRST, content.slice(0, cut)).refusal();
-      expect(error, `cut at ${cut}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST });
+      const error = withContent(busy, FIRST_SEGMENT, content.slice(0, cut)).openError();
+      expect(error, `cut at ${cut}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT });
     }
   });
 
   test("removing the newest segments fails with MISSING_LOG unless only the preallocated one is gone", () => {
-    const long = compacted();
-    const names = segments(long);
+    const long = withCompactedLog();
+    const names = segmentNames(long);
     for (const name of names.slice(1).toReversed()) {
       long.disk.unplace(name);
       if (name === names.at(-1)) expect(new Rig(long).open().recovered.entries.length).toBe(40);
-      else expect(new Rig(long).refusal()).toMatchObject({ code: "MISSING_LOG" });
+      else expect(new Rig(long).openError()).toMatchObject({ code: "MISSING_LOG" });
     }
   });
 
   test("an emptied segment fails with CORRUPT_LOG even without the durable file", () => {
-    const error = withContent(writtenBefore(), FIRST, new Uint8Array(0)).refusal();
-    expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset: 0 });
+    const error = withContent(withoutDurableFile(), FIRST_SEGMENT, new Uint8Array(0)).openError();
+    expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT, offset: 0 });
     expect(error.message).toContain(
       `no valid first frame, although ${segmentName(2)} was created after it`,
     );
@@ -172,20 +177,20 @@ describe("loss of a segment's durable tail", () => {
       expect(withContent(rig, DURABLE_FILE, damaged).open().recovered.entries.length).toBe(3);
     }
     for (const damaged of [new Uint8Array(0), content.slice().fill(0)]) {
-      const error = withContent(rig, DURABLE_FILE, damaged).refusal();
+      const error = withContent(rig, DURABLE_FILE, damaged).openError();
       expect(error).toMatchObject({ code: "CORRUPT_LOG", file: DURABLE_FILE });
     }
   });
 
   test("the procedure in docs/data-directory.md salvages the entries before a corrupt frame", () => {
-    const long = compacted();
-    const names = segments(long);
+    const long = withCompactedLog();
+    const names = segmentNames(long);
     const damaged = names[2]!;
     const content = long.disk.content(damaged);
-    const place = frameOffsets(content)[2]!;
-    long.disk.flipBit(damaged, place + 50, 1);
-    const { file, offset } = new Rig(long).refusal();
-    expect([file, offset]).toEqual([damaged, place]);
+    const frameOffset = frameOffsets(content)[2]!;
+    long.disk.flipBit(damaged, frameOffset + 50, 1);
+    const { file, offset } = new Rig(long).openError();
+    expect([file, offset]).toEqual([damaged, frameOffset]);
     long.disk.place(file, content.slice(0, offset!));
     for (const name of names.slice(3)) long.disk.unplace(name);
     long.disk.unplace(DURABLE_FILE);
@@ -200,28 +205,32 @@ describe("loss of a segment's durable tail", () => {
 
 describe("corruption of durable data", () => {
   test("a flipped bit in any durable frame fails with CORRUPT_LOG at that frame's offset", () => {
-    const rig = written();
-    const bytes = rig.disk.content(FIRST);
+    const rig = withThreeEntries();
+    const bytes = rig.disk.content(FIRST_SEGMENT);
     const offsets = frameOffsets(bytes);
-    const mark = offsets.at(-1)!;
-    for (let at = 0; at < mark; at += 1) {
+    const marker = offsets.at(-1)!;
+    for (let at = 0; at < marker; at += 1) {
       const damaged = bytes.slice();
       damaged[at] = damaged[at]! ^ (1 << (at % 8));
       const offset = offsets.findLast((start) => start <= at)!;
       const header = getFrameHeader(bytes, offset)!;
       // Padding is the only part of a frame that no checksum covers.
       if (at >= offset + FRAME_HEADER_BYTES + header.bodyLength) continue;
-      const error = withContent(rig, FIRST, damaged).refusal();
-      expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset });
+      const error = withContent(rig, FIRST_SEGMENT, damaged).openError();
+      expect(error, `byte ${at}`).toMatchObject({
+        code: "CORRUPT_LOG",
+        file: FIRST_SEGMENT,
+        offset,
+      });
       expect(error.message).toMatch(/remove the data directory and add the node as a new member/);
     }
   });
 
   test("a lost write in the middle of a segment fails with CORRUPT_LOG", () => {
-    const rig = written();
-    const bytes = rig.disk.content(FIRST);
+    const rig = withThreeEntries();
+    const bytes = rig.disk.content(FIRST_SEGMENT);
     const [, , , from, to] = frameOffsets(bytes);
-    const error = withContent(rig, FIRST, bytes.fill(0, from, to)).refusal();
+    const error = withContent(rig, FIRST_SEGMENT, bytes.fill(0, from, to)).openError();
     expect(error).toMatchObject({ code: "CORRUPT_LOG", offset: from });
   });
 
@@ -229,15 +238,15 @@ describe("corruption of durable data", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 5)] });
-    const before = rig.disk.content(FIRST);
-    const mark = frameOffsets(before).at(-1)!;
+    const before = rig.disk.content(FIRST_SEGMENT);
+    const marker = frameOffsets(before).at(-1)!;
     rig.persist(storage, { entries: [entry(2, 5)] });
-    const lost = frameOffsets(rig.disk.content(FIRST)).at(-1)!;
+    const lost = frameOffsets(rig.disk.content(FIRST_SEGMENT)).at(-1)!;
     rig.persist(storage, { entries: [entry(3, 5)] });
-    const bytes = rig.disk.content(FIRST);
-    bytes.set(before.subarray(mark, lost), mark);
-    const error = withContent(rig, FIRST, bytes).refusal();
-    expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset: mark });
+    const bytes = rig.disk.content(FIRST_SEGMENT);
+    bytes.set(before.subarray(marker, lost), marker);
+    const error = withContent(rig, FIRST_SEGMENT, bytes).openError();
+    expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT, offset: marker });
   });
 
   test("a zeroed tail in a segment that is not the last fails with CORRUPT_LOG", () => {
@@ -246,10 +255,10 @@ describe("corruption of durable data", () => {
     for (let index = 1; index <= 30; index += 1) {
       rig.persist(storage, { entries: [entry(index, 1, 300)] });
     }
-    const bytes = rig.disk.content(FIRST);
+    const bytes = rig.disk.content(FIRST_SEGMENT);
     const last = frameOffsets(bytes).at(-1)!;
-    const error = withContent(rig, FIRST, bytes.fill(0, last)).refusal();
-    expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST, offset: last });
+    const error = withContent(rig, FIRST_SEGMENT, bytes.fill(0, last)).openError();
+    expect(error).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT, offset: last });
   });
 
   test("a valid frame copied from a different log breaks the checksum chain", () => {
@@ -260,12 +269,12 @@ describe("corruption of durable data", () => {
         const data = bytesOf(50, seed);
         rig.persist(storage, { entries: [{ index, term: 1, kind: "command", data }] });
       }
-      return rig.disk.content(FIRST);
+      return rig.disk.content(FIRST_SEGMENT);
     });
     const offsets = frameOffsets(one!);
     const mixed = one!.slice();
     mixed.set(two!.subarray(offsets[2], offsets[3]), offsets[2]);
-    const error = withContent(new Rig(), FIRST, mixed).refusal();
+    const error = withContent(new Rig(), FIRST_SEGMENT, mixed).openError();
     expect(error).toMatchObject({ code: "CORRUPT_LOG", offset: offsets[2] });
     expect(error.message).toContain("expected a frame that follows checksum");
   });
@@ -280,7 +289,7 @@ describe("corruption of durable data", () => {
       }
       return rig;
     });
-    const error = withContent(one!, segmentName(2), two!.disk.content(segmentName(2))).refusal();
+    const error = withContent(one!, segmentName(2), two!.disk.content(segmentName(2))).openError();
     expect(error).toMatchObject({ code: "CORRUPT_LOG" });
   });
 
@@ -294,13 +303,13 @@ describe("corruption of durable data", () => {
     for (let at = 0; at < bytes.length; at += 1) {
       const damaged = bytes.slice();
       damaged[at] = damaged[at]! ^ (1 << (at % 8));
-      const { code, file } = withContent(rig, name, damaged).refusal();
+      const { code, file } = withContent(rig, name, damaged).openError();
       // Bytes 4 to 7 of the header hold the format version.
       expect(code, `byte ${at}`).toBe(at >= 4 && at < 8 ? "UNKNOWN_FORMAT" : "CORRUPT_SNAPSHOT");
       expect(file).toBe(name);
     }
     for (let cut = 0; cut < bytes.length; cut += 1) {
-      const { code } = withContent(rig, name, bytes.slice(0, cut)).refusal();
+      const { code } = withContent(rig, name, bytes.slice(0, cut)).openError();
       expect(code, `cut at ${cut}`).toBe("CORRUPT_SNAPSHOT");
     }
   });
@@ -311,12 +320,12 @@ describe("corruption of durable data", () => {
     rig.persist(storage, { entries: entries(1, 4, 1) });
     rig.snapshot(storage, 3, 1, { data: bytesOf(300, 6) });
     rig.disk.flipBit(snapshotName(3), 200, 3);
-    let answered = false;
+    let completed = false;
     storage.readSnapshotChunk(3, 0, 100, () => {
-      answered = true;
+      completed = true;
     });
     rig.run();
-    expect(answered).toBe(false);
+    expect(completed).toBe(false);
     expect(rig.fatal).toMatchObject([{ code: "CORRUPT_SNAPSHOT", file: snapshotName(3) }]);
   });
 });

@@ -9,11 +9,11 @@ import { crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 import type { DiskCallback, DiskFile } from "./disk.ts";
 import { corruptDurable } from "./errors.ts";
 import { DURABLE_FILE, DURABLE_TEMPORARY } from "./names.ts";
-import type { Space } from "./space.ts";
-import { closeAll, run, wait, type Steps } from "./steps.ts";
+import type { StorageIo } from "./space.ts";
+import { closeAll, run, wait, type Coroutine } from "./steps.ts";
 
 /** A position up to which the WAL is known to be durable. */
-export interface DurableMark {
+export interface DurablePosition {
   /** The sequence number of the segment. All earlier segments are also durable. */
   readonly sequence: number;
   /** The minimum size of the segment file, in bytes. */
@@ -25,11 +25,14 @@ export interface DurableMark {
 
 /** The ASCII bytes "RfDu" as a little-endian integer. */
 const MAGIC = 0x7544_6652;
-const PLACE_BYTES = 4096;
-const MARK_BYTES = 44;
+const SLOT_BYTES = 4096;
+const POSITION_BYTES = 44;
 
-function encodeMark({ sequence, fileBytes, end, chain }: DurableMark, counter: number): Uint8Array {
-  const bytes = new Uint8Array(MARK_BYTES);
+function encodeSlot(
+  { sequence, fileBytes, end, chain }: DurablePosition,
+  counter: number,
+): Uint8Array {
+  const bytes = new Uint8Array(POSITION_BYTES);
   putU32(bytes, 0, MAGIC);
   putU64(bytes, 4, counter);
   putU64(bytes, 12, sequence);
@@ -41,38 +44,38 @@ function encodeMark({ sequence, fileBytes, end, chain }: DurableMark, counter: n
 }
 
 /** Decodes the given slot. Returns null if the slot is empty or corrupt. */
-function decodeMark(bytes: Uint8Array, place: number): Omit<FoundDurableFile, "file"> | null {
-  const at = place * PLACE_BYTES;
-  if (at + MARK_BYTES > bytes.length || getU32(bytes, at) !== MAGIC) return null;
+function decodeSlot(bytes: Uint8Array, slot: number): Omit<RecoveredDurableFile, "file"> | null {
+  const at = slot * SLOT_BYTES;
+  if (at + POSITION_BYTES > bytes.length || getU32(bytes, at) !== MAGIC) return null;
   if (getU32(bytes, at + 40) !== crc32c(bytes, at, at + 40)) return null;
-  const mark = {
+  const position = {
     sequence: getU64(bytes, at + 12),
     fileBytes: getU64(bytes, at + 20),
     end: getU64(bytes, at + 28),
     chain: getU32(bytes, at + 36),
   };
-  return { mark, counter: getU64(bytes, at + 4), place };
+  return { position, counter: getU64(bytes, at + 4), slot };
 }
 
 /** Opens the `durable` file of an earlier process and returns it with its newest position. */
-export function* readDurableFile(space: Space): Steps<FoundDurableFile> {
-  const file = yield* space.openFile(DURABLE_FILE);
-  const bytes = yield* space.read(file, DURABLE_FILE, 0, PLACE_BYTES + MARK_BYTES);
-  const [newest, older] = [decodeMark(bytes, 0), decodeMark(bytes, 1)]
+export function* readDurableFile(io: StorageIo): Coroutine<RecoveredDurableFile> {
+  const file = yield* io.openFile(DURABLE_FILE);
+  const bytes = yield* io.read(file, DURABLE_FILE, 0, SLOT_BYTES + POSITION_BYTES);
+  const [newest, older] = [decodeSlot(bytes, 0), decodeSlot(bytes, 1)]
     .filter((one) => one !== null)
     .toSorted((a, b) => b.counter - a.counter);
-  if (newest === undefined) return yield* space.refuse(corruptDurable());
+  if (newest === undefined) return yield* io.abort(corruptDurable());
   // If both slots are valid, only the older one is certain to be durable, so overwrite the newer
   // one.
-  return { ...newest, file, place: older === undefined ? 1 - newest.place : newest.place };
+  return { ...newest, file, slot: older === undefined ? 1 - newest.slot : newest.slot };
 }
 
-export interface FoundDurableFile {
+export interface RecoveredDurableFile {
   readonly file: DiskFile;
-  readonly mark: DurableMark;
+  readonly position: DurablePosition;
   readonly counter: number;
   /** The slot to overwrite next. */
-  readonly place: number;
+  readonly slot: number;
 }
 
 /**
@@ -80,54 +83,54 @@ export interface FoundDurableFile {
  * without it.
  */
 export class DurableFile {
-  readonly #space: Space;
+  readonly #io: StorageIo;
   #file: DiskFile | null;
   #counter: number;
   /** The slot to overwrite next. The other slot is durable. */
-  #place: number;
+  #slot: number;
   #busy = false;
   /** Resumes a write that is waiting for the one in flight to complete. */
   #waiting: (() => void) | null = null;
 
-  constructor(space: Space, found: FoundDurableFile | null) {
-    this.#space = space;
-    this.#file = found?.file ?? null;
-    this.#counter = found?.counter ?? 0;
-    this.#place = found?.place ?? 0;
+  constructor(io: StorageIo, recovered: RecoveredDurableFile | null) {
+    this.#io = io;
+    this.#file = recovered?.file ?? null;
+    this.#counter = recovered?.counter ?? 0;
+    this.#slot = recovered?.slot ?? 0;
   }
 
   get fileBytes(): number {
-    return this.#file === null ? 0 : 2 * PLACE_BYTES;
+    return this.#file === null ? 0 : 2 * SLOT_BYTES;
   }
 
   /** Records the position and calls `done` once it is durable. */
-  write(mark: DurableMark, done: () => void): void {
-    run(this.#write(mark), done);
+  write(position: DurablePosition, done: () => void): void {
+    run(this.#write(position), done);
   }
 
-  *#write(mark: DurableMark): Steps {
+  *#write(position: DurablePosition): Coroutine {
     if (this.#busy) {
       yield* wait((next) => {
         this.#waiting = next;
       });
     }
     this.#busy = true;
-    if (this.#file === null) yield* this.#create(mark);
-    else yield* this.#writeThrough(this.#file, mark);
-    this.#rest();
+    if (this.#file === null) yield* this.#create(position);
+    else yield* this.#writeThrough(this.#file, position);
+    this.#release();
   }
 
   /**
    * Records the position without an fsync and without waiting. Does nothing if a write is in
    * flight.
    */
-  note(mark: DurableMark): void {
+  writeUnsynced(position: DurablePosition): void {
     if (this.#busy || this.#file === null) return;
     this.#busy = true;
-    const bytes = this.#next(mark);
-    const rest = (): void => this.#rest();
-    const written = this.#space.guard("write", DURABLE_FILE, rest, rest);
-    this.#file.write([bytes], this.#place * PLACE_BYTES, written);
+    const bytes = this.#encodeNext(position);
+    const release = (): void => this.#release();
+    const written = this.#io.guard("write", DURABLE_FILE, release, release);
+    this.#file.write([bytes], this.#slot * SLOT_BYTES, written);
   }
 
   close(done: () => void): void {
@@ -135,25 +138,25 @@ export class DurableFile {
     this.#file = null;
   }
 
-  #next(mark: DurableMark): Uint8Array {
+  #encodeNext(position: DurablePosition): Uint8Array {
     this.#counter += 1;
-    return encodeMark(mark, this.#counter);
+    return encodeSlot(position, this.#counter);
   }
 
   /**
    * Writes the next slot durably. Returns false on a full disk, because some file systems need new
    * space even to overwrite. The recorded position then lags behind.
    */
-  *#writeThrough(file: DiskFile, mark: DurableMark): Steps<boolean> {
-    const bytes = this.#next(mark);
+  *#writeThrough(file: DiskFile, position: DurablePosition): Coroutine<boolean> {
+    const bytes = this.#encodeNext(position);
     const write = (done: DiskCallback): void =>
-      file.writeThrough([bytes], this.#place * PLACE_BYTES, done);
-    const written = yield* this.#space.try("write", DURABLE_FILE, write);
-    if (written) this.#place = 1 - this.#place;
+      file.writeThrough([bytes], this.#slot * SLOT_BYTES, done);
+    const written = yield* this.#io.try("write", DURABLE_FILE, write);
+    if (written) this.#slot = 1 - this.#slot;
     return written;
   }
 
-  #rest(): void {
+  #release(): void {
     this.#busy = false;
     const waiting = this.#waiting;
     this.#waiting = null;
@@ -164,18 +167,18 @@ export class DurableFile {
    * Creates the file under a temporary name first, because a `durable` file without a valid slot
    * counts as corrupt.
    */
-  *#create(mark: DurableMark): Steps {
+  *#create(position: DurablePosition): Coroutine {
     const path = DURABLE_TEMPORARY;
     const file = yield* wait<DiskFile | null>((next) =>
-      this.#space.createFile(path, 2 * PLACE_BYTES, next),
+      this.#io.createFile(path, 2 * SLOT_BYTES, next),
     );
     if (file === null) return;
-    if (yield* this.#writeThrough(file, mark)) {
-      yield* this.#space.rename(path, DURABLE_FILE);
+    if (yield* this.#writeThrough(file, position)) {
+      yield* this.#io.rename(path, DURABLE_FILE);
       this.#file = file;
     } else {
       yield* closeAll([file]);
-      yield* this.#space.removeAll([path]);
+      yield* this.#io.removeAll([path]);
     }
   }
 }

@@ -31,7 +31,7 @@ export interface StorageError {
   readonly message: string;
 }
 
-const START_AS_NEW =
+const REPLACE_MEMBER_ADVICE =
   "this node must not vote with this data: remove the data directory and add the node as a new member " +
   "with a new id; if no other node has the data, restore a copy of the whole directory, or see " +
   "docs/data-directory.md for how to salvage data";
@@ -39,7 +39,7 @@ const START_AS_NEW =
 export function corruptLog(file: string, offset: number, reason: string): StorageError {
   const message =
     `cannot open the log: ${file} is damaged at byte ${offset}: ${reason}; ` +
-    `these bytes were durable, so acknowledged entries may be lost; ${START_AS_NEW}`;
+    `these bytes were durable, so acknowledged entries may be lost; ${REPLACE_MEMBER_ADVICE}`;
   return { code: "CORRUPT_LOG", file, offset, message };
 }
 
@@ -47,14 +47,14 @@ export function corruptLog(file: string, offset: number, reason: string): Storag
 export function corruptDurable(): StorageError {
   const message =
     `cannot open the log: ${DURABLE_FILE} is damaged, so it is not possible to check whether the ` +
-    `log was truncated; ${START_AS_NEW}`;
+    `log was truncated; ${REPLACE_MEMBER_ADVICE}`;
   return { code: "CORRUPT_LOG", file: DURABLE_FILE, offset: 0, message };
 }
 
 export function corruptSnapshot(file: string, offset: number, reason: string): StorageError {
   const message =
     `cannot open the snapshot: ${file} is damaged at byte ${offset}: ${reason}; ` +
-    `the log before it may be gone; ${START_AS_NEW}`;
+    `the log before it may be gone; ${REPLACE_MEMBER_ADVICE}`;
   return { code: "CORRUPT_SNAPSHOT", file, offset, message };
 }
 
@@ -73,12 +73,12 @@ export function unknownFormat(file: string, expected: number, found: number): St
 }
 
 export function missingLog(file: string, reason: string): StorageError {
-  const message = `cannot open the log: ${file} is missing: ${reason}; restore the file; otherwise ${START_AS_NEW}`;
+  const message = `cannot open the log: ${file} is missing: ${reason}; restore the file; otherwise ${REPLACE_MEMBER_ADVICE}`;
   return { code: "MISSING_LOG", file, offset: null, message };
 }
 
 export function snapshotGap(file: string, reason: string): StorageError {
-  const message = `cannot open the log: ${reason}; restore the missing file; otherwise ${START_AS_NEW}`;
+  const message = `cannot open the log: ${reason}; restore the missing file; otherwise ${REPLACE_MEMBER_ADVICE}`;
   return { code: "SNAPSHOT_GAP", file, offset: null, message };
 }
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { RESERVE_FILE, segmentName, snapshotName } from "./names.ts";
 import { MemoryDisk } from "./testing/memory-disk.ts";
 import type { StorageError } from "./errors.ts";
-import { Rig, entries, entry, hard, snapshotChunk } from "./testing/rig.ts";
+import { Rig, entries, entry, hardStateOf, snapshotChunk } from "./testing/rig.ts";
 
 describe("disk failure", () => {
   for (const kind of ["write", "sync"] as const) {
@@ -14,18 +14,18 @@ describe("disk failure", () => {
       rig.persist(storage, { entries: [entry(1, 1)] });
       let failing = true;
       rig.fault = (operation) => (operation.kind === kind && failing ? "EIO" : null);
-      const answered: number[] = [];
-      storage.persist({ hardState: hard(2, 1), entries: [] }, () => answered.push(1));
+      const completed: number[] = [];
+      storage.persist({ hardState: hardStateOf(2, 1), entries: [] }, () => completed.push(1));
       rig.run();
       // The disk works again, as it may after a failed fsync, but storage must not use it.
       failing = false;
       const before = rig.trace.length;
-      storage.persist({ hardState: hard(3, 1), entries: [] }, () => answered.push(2));
-      storage.writeSnapshotChunk(snapshotChunk(1, 1, { done: true }), () => answered.push(3));
-      storage.readSnapshotChunk(1, 0, 10, () => answered.push(4));
+      storage.persist({ hardState: hardStateOf(3, 1), entries: [] }, () => completed.push(2));
+      storage.writeSnapshotChunk(snapshotChunk(1, 1, { done: true }), () => completed.push(3));
+      storage.readSnapshotChunk(1, 0, 10, () => completed.push(4));
       storage.compact(1);
       rig.run();
-      expect(answered).toEqual([]);
+      expect(completed).toEqual([]);
       expect(rig.trace.length).toBe(before);
       expect(rig.fatal).toMatchObject([{ code: "DISK_FAILED", file: segmentName(1) }]);
       expect(rig.fatal[0]?.message).toContain(
@@ -40,7 +40,7 @@ describe("disk failure", () => {
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 1)] });
     rig.fault = ({ kind }) => (kind === "sync" ? "EIO" : null);
-    storage.persist({ hardState: hard(2, 1), entries: [entry(2, 2)] }, () => undefined);
+    storage.persist({ hardState: hardStateOf(2, 1), entries: [entry(2, 2)] }, () => undefined);
     rig.run();
     expect(rig.fatal).toMatchObject([{ code: "DISK_FAILED" }]);
     // The next process recovers the data from the page cache and relies on it. Then power is lost.
@@ -52,42 +52,42 @@ describe("disk failure", () => {
   });
 
   test("a failure at any disk operation of a snapshot is fatal and leaves the log recoverable", () => {
-    const play = (failAt: number): Rig => {
+    const runWithFailure = (failAt: number): Rig => {
       const rig = new Rig();
       const storage = rig.open();
       rig.persist(storage, { entries: entries(1, 5, 1) });
       const start = rig.trace.length;
       rig.fault = () => (rig.trace.length - start === failAt ? "EIO" : null);
-      let answered = false;
+      let completed = false;
       storage.writeSnapshotChunk(snapshotChunk(3, 1, { done: true }), () => {
-        answered = true;
+        completed = true;
       });
       rig.run();
-      if (failAt < 5) expect(answered, `operation ${failAt}`).toBe(false);
+      if (failAt < 5) expect(completed, `operation ${failAt}`).toBe(false);
       return rig;
     };
     // The five operations are open, write, fsync, rename and directory fsync.
     for (let failAt = 0; failAt < 5; failAt += 1) {
-      const rig = play(failAt);
+      const rig = runWithFailure(failAt);
       expect(rig.fatal.length, `operation ${failAt}`).toBe(1);
       expect(new Rig(rig).open().recovered.entries.length).toBeGreaterThanOrEqual(2);
     }
-    expect(play(5).fatal).toEqual([]);
+    expect(runWithFailure(5).fatal).toEqual([]);
   });
 
   test("a disk failure during opening is passed to the open callback instead of onFatal", () => {
     const rig = new Rig();
     rig.persist(rig.open(), { entries: entries(1, 5, 1) });
     for (let failAt = 0; ; failAt += 1) {
-      const image = new Rig(rig);
-      image.fault = () => (image.trace.length === failAt ? "EIO" : null);
+      const reopened = new Rig(rig);
+      reopened.fault = () => (reopened.trace.length === failAt ? "EIO" : null);
       const results: (StorageError | null)[] = [];
-      image.begin((error) => results.push(error));
-      image.run();
+      reopened.startOpen((error) => results.push(error));
+      reopened.run();
       expect(results.length, `operation ${failAt}`).toBe(1);
       if (results[0] === null) break;
       expect(results[0]?.code).toBe("DISK_FAILED");
-      expect(image.fatal).toEqual([]);
+      expect(reopened.fatal).toEqual([]);
     }
   });
 });
@@ -121,9 +121,9 @@ describe("full disk", () => {
 
     // Once space is available, the blocked write completes in order and the reserve is recreated.
     rig.disk.capacityBytes += 100_000;
-    let asked = 0;
-    while (!storage.stats().writable && asked < 20) {
-      asked += 1;
+    let attempts = 0;
+    while (!storage.stats().writable && attempts < 20) {
+      attempts += 1;
       rig.run();
     }
     expect(storage.stats().writable).toBe(true);
@@ -137,11 +137,11 @@ describe("full disk", () => {
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 1, 1) });
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
-    let asked = 0;
+    let attempts = 0;
     let done = 0;
-    while (asked === done) {
-      asked += 1;
-      const more = { hardState: null, entries: [entry(1 + asked, 1, 300)] };
+    while (attempts === done) {
+      attempts += 1;
+      const more = { hardState: null, entries: [entry(1 + attempts, 1, 300)] };
       storage.persist(more, () => {
         done += 1;
       });
@@ -154,7 +154,7 @@ describe("full disk", () => {
       storage.tick();
       rig.run();
     }
-    expect(done).toBe(asked);
+    expect(done).toBe(attempts);
     expect(rig.fatal).toEqual([]);
   });
 
@@ -167,8 +167,8 @@ describe("full disk", () => {
     }
     expect(storage.stats().writable).toBe(false);
     expect(rig.disk.files().map((file) => file.path)).toContain(RESERVE_FILE);
-    rig.persist(storage, { hardState: hard(9, 1) });
-    expect(new Rig(rig).open().recovered.hardState).toEqual(hard(9, 1));
+    rig.persist(storage, { hardState: hardStateOf(9, 1) });
+    expect(new Rig(rig).open().recovered.hardState).toEqual(hardStateOf(9, 1));
   });
 
   test("a snapshot that waits for disk space does not block WAL writes", () => {
@@ -186,7 +186,7 @@ describe("full disk", () => {
     expect(storage.stats().writable).toBe(false);
     rig.persist(storage, { entries: [entry(6, 1)] });
     rig.disk.capacityBytes += 200_000;
-    for (let asked = 0; asked < 20; asked += 1) {
+    for (let attempts = 0; attempts < 20; attempts += 1) {
       storage.stats();
       rig.run();
     }
@@ -210,7 +210,7 @@ describe("full disk", () => {
     rig.run();
     expect(done).toEqual([]);
     rig.disk.capacityBytes += 200_000;
-    for (let asked = 0; asked < 20; asked += 1) {
+    for (let attempts = 0; attempts < 20; attempts += 1) {
       storage.stats();
       rig.run();
     }
@@ -227,7 +227,7 @@ describe("full disk", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.fault = (operation) => (operation.kind === "sync" ? "ENOSPC" : null);
-    storage.persist({ hardState: hard(1, 1), entries: [] }, () => undefined);
+    storage.persist({ hardState: hardStateOf(1, 1), entries: [] }, () => undefined);
     rig.run();
     expect(rig.fatal).toMatchObject([{ code: "DISK_FULL" }]);
   });
@@ -235,7 +235,7 @@ describe("full disk", () => {
   test("opening on a full disk fails with DISK_FULL, and close does not wait for a blocked write", () => {
     const rig = new Rig();
     rig.disk.capacityBytes = 1000;
-    expect(rig.refusal()).toMatchObject({ code: "DISK_FULL" });
+    expect(rig.openError()).toMatchObject({ code: "DISK_FULL" });
     const waiting = new Rig();
     const storage = waiting.open();
     waiting.disk.capacityBytes = 0;
@@ -278,17 +278,17 @@ describe("MemoryDisk", () => {
       while (tasks.length > 0) tasks.shift()!();
     };
     disk.place("a", new Uint8Array(1536));
-    let answered = false;
+    let completed = false;
     disk.open("a", "existing", (_, file) => {
       file!.write([new Uint8Array(1100).fill(7)], 0, () => {
-        answered = true;
+        completed = true;
       });
     });
     tasks.shift()!();
     let sector = 0;
     disk.crash({ integer: () => Number((sector += 1) === 2) });
     run();
-    expect(answered).toBe(false);
+    expect(completed).toBe(false);
     const content = disk.content("a");
     expect([content[0], content[511], content[512], content[1023], content[1024]]).toEqual([
       0, 0, 7, 7, 0,

@@ -5,13 +5,13 @@
  */
 import { expect, test } from "vitest";
 
-import { Chances, Rig, entry, hard } from "./testing/rig.ts";
-import { beginScript, check, compact, persist, snapshot } from "./testing/model.ts";
+import { SeededRng, Rig, entry, hardStateOf } from "./testing/rig.ts";
+import { beginScript, checkRecovery, compact, persist, snapshot } from "./testing/model.ts";
 import type { Script, Step } from "./testing/model.ts";
 
-const KEPT_SEEDS: readonly number[] = [];
+const REGRESSION_SEEDS: readonly number[] = [];
 const SEEDS = 150;
-const LIVES = 5;
+const INCARNATIONS = 5;
 const STEPS_MAX = 25;
 
 /** The state of the log that the next random step must be consistent with. */
@@ -26,64 +26,63 @@ interface Position {
 
 function positionOf(script: Script): Position {
   const { hardState, log } = script.states.at(-1)!;
-  const floor = Math.max(0, ...script.snapshotsAsked.keys());
-  const lastTerm = Math.max(log.at(-1)?.term ?? 0, script.snapshotsAsked.get(floor) ?? 0);
+  const floor = Math.max(0, ...script.requestedSnapshots.keys());
+  const lastTerm = Math.max(log.at(-1)?.term ?? 0, script.requestedSnapshots.get(floor) ?? 0);
   const last = Math.max(floor, log.at(-1)?.index ?? 0);
   return { term: Math.max(hardState.term, lastTerm, 1), last, floor };
 }
 
-function append(chances: Chances, from: number, term: number): Step {
-  const count = chances.integer(1, 4);
+function append(rng: SeededRng, from: number, term: number): Step {
+  const count = rng.integer(1, 4);
   const list = Array.from({ length: count }, (_, at) => {
-    const size = chances.integer(0, 30) === 0 ? 6000 : chances.integer(0, 900);
+    const size = rng.integer(0, 30) === 0 ? 6000 : rng.integer(0, 900);
     return entry(from + at, term, size);
   });
-  const hardState = chances.integer(0, 2) === 0 ? hard(term, chances.integer(1, 5)) : null;
+  const hardState = rng.integer(0, 2) === 0 ? hardStateOf(term, rng.integer(1, 5)) : null;
   return persist(hardState, list);
 }
 
-function randomStep(chances: Chances, script: Script): Step {
+function randomStep(rng: SeededRng, script: Script): Step {
   const { term, last, floor } = positionOf(script);
-  const choice = chances.integer(0, 15);
-  if (choice < 7) return append(chances, last + 1, term);
-  if (choice === 7) return append(chances, chances.integer(floor + 1, last + 1), term + 1);
-  if (choice === 8) return persist(hard(term + 1, chances.integer(1, 5)), []);
-  if (choice === 9) return persist(hard(term, null, last), []);
+  const choice = rng.integer(0, 15);
+  if (choice < 7) return append(rng, last + 1, term);
+  if (choice === 7) return append(rng, rng.integer(floor + 1, last + 1), term + 1);
+  if (choice === 8) return persist(hardStateOf(term + 1, rng.integer(1, 5)), []);
+  if (choice === 9) return persist(hardStateOf(term, null, last), []);
   if (choice === 10) return persist(null, []);
   if (choice === 11) return compact(floor);
   if (choice === 12) {
-    const index = last + chances.integer(1, 20);
-    return snapshot("received", index, term, chances.integer(0, 2000));
+    const index = last + rng.integer(1, 20);
+    return snapshot("received", index, term, rng.integer(0, 2000));
   }
   const { log } = script.states.at(-1)!;
-  const index = chances.integer(floor + 1, Math.max(last, floor + 1));
+  const index = rng.integer(floor + 1, Math.max(last, floor + 1));
   const known = log.find((one) => one.index === index)?.term;
   if (known === undefined) return compact(floor);
-  if (choice === 13)
-    return snapshot("received", index, chances.integer(0, 1) === 0 ? known : term + 1);
-  return snapshot("local", index, known, chances.integer(0, 3000));
+  if (choice === 13) return snapshot("received", index, rng.integer(0, 1) === 0 ? known : term + 1);
+  return snapshot("local", index, known, rng.integer(0, 3000));
 }
 
 /** Runs all incarnations for one seed, and returns how many of them ended with unsynced changes. */
-function live(seed: number): number {
-  const chances = new Chances(seed);
+function runSeed(seed: number): number {
+  const rng = new SeededRng(seed);
   let rig = new Rig();
   let storage = rig.open();
   let interrupted = 0;
-  for (let life = 1; life <= LIVES; life += 1) {
+  for (let incarnation = 1; incarnation <= INCARNATIONS; incarnation += 1) {
     const script = beginScript(storage.recovered);
-    const steps = chances.integer(1, STEPS_MAX);
-    const failsAt = chances.integer(0, 3) === 0 ? chances.integer(0, steps) : steps;
+    const steps = rng.integer(1, STEPS_MAX);
+    const failsAt = rng.integer(0, 3) === 0 ? rng.integer(0, steps) : steps;
     for (let step = 0; step < steps; step += 1) {
       if (step === failsAt) rig.fault = ({ kind }) => (kind === "sync" ? "EIO" : null);
-      randomStep(chances, script)(storage, script);
-      for (let more = chances.integer(0, 12); more > 0 && rig.step(); more -= 1);
+      randomStep(rng, script)(storage, script);
+      for (let more = rng.integer(0, 12); more > 0 && rig.step(); more -= 1);
     }
-    if (chances.integer(0, 3) === 0) rig.run();
+    if (rng.integer(0, 3) === 0) rig.run();
     const next = rig.copy();
     if (rig.disk.pendingCount > 0) interrupted += 1;
-    if (chances.integer(0, 3) > 0) next.disk.crash(chances);
-    storage = check(next, script, `seed ${seed}, incarnation ${life}`);
+    if (rng.integer(0, 3) > 0) next.disk.crash(rng);
+    storage = checkRecovery(next, script, `seed ${seed}, incarnation ${incarnation}`);
     if (failsAt === steps) expect(rig.fatal).toEqual([]);
     rig = next;
   }
@@ -92,7 +91,7 @@ function live(seed: number): number {
 
 test("every acknowledged write is recovered across repeated random crashes", () => {
   let interrupted = 0;
-  for (let seed = 1; seed <= SEEDS; seed += 1) interrupted += live(seed);
-  for (const seed of KEPT_SEEDS) live(seed);
+  for (let seed = 1; seed <= SEEDS; seed += 1) interrupted += runSeed(seed);
+  for (const seed of REGRESSION_SEEDS) runSeed(seed);
   expect(interrupted).toBeGreaterThan(SEEDS);
 }, 60_000);

@@ -2,37 +2,42 @@
 import { describe, expect, test } from "vitest";
 import { DURABLE_FILE, LOCAL_SNAPSHOT_TEMPORARY, RESERVE_FILE, snapshotName } from "./names.ts";
 import { Rig, bytesOf, entries } from "./testing/rig.ts";
-import { FIRST, written, compacted, segments } from "./testing/written.ts";
+import {
+  FIRST_SEGMENT,
+  withThreeEntries,
+  withCompactedLog,
+  segmentNames,
+} from "./testing/written.ts";
 
 describe("missing files", () => {
   test("storage fails to open if any started WAL segment is missing", () => {
-    const rig = compacted();
-    const names = segments(rig);
+    const rig = withCompactedLog();
+    const names = segmentNames(rig);
     expect(names.length).toBeGreaterThan(4);
     // Skip the last segment, which is only preallocated and holds no data.
     for (const name of names.slice(0, -1)) {
-      const image = new Rig(rig);
-      image.disk.unplace(name);
-      expect(image.refusal().code, name).toMatch(/SNAPSHOT_GAP|MISSING_LOG|CORRUPT_LOG/);
+      const reopened = new Rig(rig);
+      reopened.disk.unplace(name);
+      expect(reopened.openError().code, name).toMatch(/SNAPSHOT_GAP|MISSING_LOG|CORRUPT_LOG/);
     }
   });
 
   test("storage fails to open if the snapshot that precedes a compacted log is missing", () => {
-    const rig = compacted();
+    const rig = withCompactedLog();
     rig.disk.unplace(snapshotName(20));
-    expect(new Rig(rig).refusal()).toMatchObject({ code: "MISSING_LOG" });
+    expect(new Rig(rig).openError()).toMatchObject({ code: "MISSING_LOG" });
   });
 
   test("storage fails to open without any WAL segment if another file shows that the directory was used", () => {
-    const rig = compacted();
-    for (const name of segments(rig)) rig.disk.unplace(name);
-    expect(new Rig(rig).refusal()).toMatchObject({ code: "MISSING_LOG" });
+    const rig = withCompactedLog();
+    for (const name of segmentNames(rig)) rig.disk.unplace(name);
+    expect(new Rig(rig).openError()).toMatchObject({ code: "MISSING_LOG" });
     rig.disk.unplace(snapshotName(20));
-    expect(new Rig(rig).refusal(), "the reserve file shows earlier use").toMatchObject({
+    expect(new Rig(rig).openError(), "the reserve file shows earlier use").toMatchObject({
       code: "MISSING_LOG",
     });
     rig.disk.unplace(RESERVE_FILE);
-    expect(new Rig(rig).refusal(), "the durable file shows earlier use").toMatchObject({
+    expect(new Rig(rig).openError(), "the durable file shows earlier use").toMatchObject({
       code: "MISSING_LOG",
     });
     rig.disk.unplace(DURABLE_FILE);
@@ -42,10 +47,10 @@ describe("missing files", () => {
 
 describe("foreign and unknown files", () => {
   test("a WAL or snapshot of another cluster or node fails with FOREIGN_DATA", () => {
-    const rig = written();
-    const foreign = { code: "FOREIGN_DATA", file: FIRST };
-    expect(new Rig(rig).refusal({ cluster: "other" })).toMatchObject(foreign);
-    expect(new Rig(rig).refusal({ nodeId: 4 })).toMatchObject({
+    const rig = withThreeEntries();
+    const foreign = { code: "FOREIGN_DATA", file: FIRST_SEGMENT };
+    expect(new Rig(rig).openError({ cluster: "other" })).toMatchObject(foreign);
+    expect(new Rig(rig).openError({ nodeId: 4 })).toMatchObject({
       ...foreign,
       message:
         'cannot open the data directory: expected files of node 4 of cluster "demo", ' +
@@ -56,16 +61,16 @@ describe("foreign and unknown files", () => {
     other.persist(storage, { entries: entries(1, 4, 1) });
     other.snapshot(storage, 2, 1, {});
     rig.disk.place(snapshotName(2), other.disk.content(snapshotName(2)));
-    expect(new Rig(rig).refusal()).toMatchObject({ code: "FOREIGN_DATA", file: snapshotName(2) });
+    expect(new Rig(rig).openError()).toMatchObject({ code: "FOREIGN_DATA", file: snapshotName(2) });
   });
 
   test("opening removes storage's temporary files and keeps unknown files", () => {
-    const rig = written();
+    const rig = withThreeEntries();
     rig.disk.place(LOCAL_SNAPSHOT_TEMPORARY, bytesOf(10, 1));
     rig.disk.place("notes.txt", bytesOf(10, 1));
-    const image = new Rig(rig);
-    image.open();
-    const names = image.disk.files().map((file) => file.path);
+    const reopened = new Rig(rig);
+    reopened.open();
+    const names = reopened.disk.files().map((file) => file.path);
     expect(names).toContain("notes.txt");
     expect(names).not.toContain(LOCAL_SNAPSHOT_TEMPORARY);
   });

@@ -3,8 +3,8 @@ import type { LogIndex } from "@raftarium/node";
 
 import type { DiskCallback, DiskFile } from "./disk.ts";
 import { segmentName } from "./names.ts";
-import type { Space } from "./space.ts";
-import { run, wait, type Steps } from "./steps.ts";
+import type { StorageIo } from "./space.ts";
+import { run, wait, type Coroutine } from "./steps.ts";
 
 /** Describes a WAL segment file. */
 export interface SegmentInfo {
@@ -24,8 +24,8 @@ export interface OpenSegment {
   readonly file: DiskFile;
 }
 
-export class NextSegment {
-  readonly #space: Space;
+export class SegmentPreallocator {
+  readonly #io: StorageIo;
   readonly #segmentBytes: number;
   /** Returns the sequence number of the newest started segment. */
   readonly #lastSequence: () => number;
@@ -34,11 +34,11 @@ export class NextSegment {
   #preparing = false;
   #onPrepared: (() => void) | null = null;
 
-  constructor(space: Space, segmentBytes: number, lastSequence: () => number) {
-    this.#space = space;
+  constructor(io: StorageIo, segmentBytes: number, lastSequence: () => number) {
+    this.#io = io;
     this.#segmentBytes = segmentBytes;
     this.#lastSequence = lastSequence;
-    space.want((done) => this.provide(done));
+    io.requireForWritable((done) => this.ensure(done));
   }
 
   /** The preallocated segment, or null if it has not been created yet. */
@@ -50,19 +50,19 @@ export class NextSegment {
    * Waits for the preallocated segment, grows it to at least `bytesMin`, and hands it to the
    * caller.
    */
-  *take(bytesMin: number): Steps<OpenSegment> {
+  *take(bytesMin: number): Coroutine<OpenSegment> {
     while (this.#prepared === null) {
       yield* wait((next) => {
         this.#onPrepared = next;
-        this.provide(() => undefined);
+        this.ensure(() => undefined);
       });
     }
     const segment = this.#prepared;
     const { file, info } = segment;
     if (bytesMin > info.bytes) {
-      const { disk } = this.#space;
+      const { disk } = this.#io;
       const allocate = (done: DiskCallback): void => disk.allocate(file, bytesMin, done);
-      yield* this.#space.insist("allocate", info.path, allocate);
+      yield* this.#io.retryOnNoSpace("allocate", info.path, allocate);
       info.bytes = bytesMin;
     }
     this.#prepared = null;
@@ -73,7 +73,7 @@ export class NextSegment {
    * Creates the next segment if necessary. `done` receives false if there is no space, or if its
    * creation is still in progress.
    */
-  provide(done: (present: boolean) => void): void {
+  ensure(done: (present: boolean) => void): void {
     if (this.#prepared !== null || this.#preparing) {
       done(this.#prepared !== null);
       return;
@@ -82,10 +82,10 @@ export class NextSegment {
     const sequence = this.#lastSequence() + 1;
     const path = segmentName(sequence);
     // On a full disk, the space released from the reserve only fits a small segment.
-    const bytes = this.#space.writable
+    const bytes = this.#io.writable
       ? this.#segmentBytes
-      : Math.min(this.#segmentBytes, this.#space.smallSegmentBytes);
-    this.#space.createFile(path, bytes, (file) => {
+      : Math.min(this.#segmentBytes, this.#io.smallSegmentBytes);
+    this.#io.createFile(path, bytes, (file) => {
       this.#preparing = false;
       if (file !== null) {
         this.#prepared = { file, info: { sequence, path, bytes, lastIndex: 0 } };
@@ -95,7 +95,7 @@ export class NextSegment {
       if (waiting === null) return;
       this.#onPrepared = null;
       if (file !== null) waiting();
-      else run(this.#space.whenSpace(), waiting);
+      else run(this.#io.waitForSpace(), waiting);
     });
   }
 }

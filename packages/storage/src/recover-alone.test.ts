@@ -1,7 +1,7 @@
 /** Tests power loss while a surviving node is converted to a single-member cluster. */
 import { loggedState, recoverAlone } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { Chances, Rig, entries, hard } from "./testing/rig.ts";
+import { SeededRng, Rig, entries, hardStateOf } from "./testing/rig.ts";
 
 const members = {
   voters: [1, 2, 3],
@@ -13,28 +13,30 @@ const survivor = { id: 3, address: "three:1", directoryId: 103, clusterId: 555 }
 
 test("recoverAlone is atomic: after power loss the node has either the old or the new configuration", () => {
   const rig = new Rig();
-  rig.open().persist({ hardState: hard(4, 1), entries: entries(1, 9, 4), sync: true }, () => {});
+  rig
+    .open()
+    .persist({ hardState: hardStateOf(4, 1), entries: entries(1, 9, 4), sync: true }, () => {});
   rig.run();
   const storage = rig.open();
   const write = recoverAlone(storage.recovered, members, survivor);
   const found = new Set<string>();
   let done = false;
   storage.persist({ ...write, sync: true }, () => (done = true));
-  for (let seed = 0, goesOn = true; goesOn; seed += 1) {
+  for (let seed = 0, hasMore = true; hasMore; seed += 1) {
     const wasDone = done;
-    for (const chance of [
+    for (const rng of [
       { integer: (min: number) => min },
-      new Chances(seed),
-      new Chances(-seed),
+      new SeededRng(seed),
+      new SeededRng(-seed),
     ]) {
       const after = rig.copy();
-      after.disk.crash(chance);
+      after.disk.crash(rng);
       const { hardState, ...rest } = after.open().recovered;
       const { lastIndex, configuration } = loggedState({ hardState, ...rest });
       found.add(`${hardState.term}: ${lastIndex}, ${configuration?.voters.join() ?? "unchanged"}`);
       if (wasDone) expect(lastIndex).toBe(10);
     }
-    goesOn = rig.step();
+    hasMore = rig.step();
   }
   expect([...found]).toEqual(["4: 9, unchanged", "5: 10, 3"]);
 });

@@ -5,7 +5,7 @@
 import type { Entry, HardState, RecoveredState } from "@raftarium/node";
 
 import type { DiskFile } from "./disk.ts";
-import type { DurableMark } from "./durable-file.ts";
+import type { DurablePosition } from "./durable-file.ts";
 import { corruptLog, foreignData, missingLog, snapshotGap, unknownFormat } from "./errors.ts";
 import type { StorageError } from "./errors.ts";
 import type { SegmentInfo } from "./next-segment.ts";
@@ -13,9 +13,9 @@ import { segmentName } from "./names.ts";
 import { FORMAT_VERSION, type LogChange } from "./records.ts";
 import { scanSegment, type SegmentScan } from "./segment-scan.ts";
 import { describeOwner, type SnapshotFile } from "./snapshot-file.ts";
-import type { SnapshotOwner } from "./snapshot-format.ts";
-import type { Space } from "./space.ts";
-import type { Steps } from "./steps.ts";
+import type { StorageOwner } from "./snapshot-format.ts";
+import type { StorageIo } from "./space.ts";
+import type { Coroutine } from "./steps.ts";
 import { TermRanges } from "./term-ranges.ts";
 
 /** A segment file that has been read and scanned. */
@@ -59,23 +59,23 @@ const READ_BYTES = 1024 * 1024;
  * if there is one.
  */
 export function* readSegment(
-  space: Space,
+  io: StorageIo,
   info: SegmentInfo,
-  durable: DurableMark | null,
-): Steps<ScannedSegment> {
+  durable: DurablePosition | null,
+): Coroutine<ScannedSegment> {
   const { path, sequence } = info;
-  const file = yield* space.openFile(path);
+  const file = yield* io.openFile(path);
   let bytes: Uint8Array | null = null;
   for (let at = 0; at < info.bytes;) {
-    const part = yield* space.read(file, path, at, Math.min(READ_BYTES, info.bytes - at));
+    const part = yield* io.read(file, path, at, Math.min(READ_BYTES, info.bytes - at));
     // Avoid the copy if one read returned the whole file.
     if (part.length === info.bytes) bytes = part;
     else (bytes ??= new Uint8Array(info.bytes)).set(part, at);
     if (part.length === 0) break;
     at += part.length;
   }
-  const endAsked = durable?.sequence === sequence ? durable.end : null;
-  return { info, file, scan: scanSegment(bytes ?? new Uint8Array(0), endAsked) };
+  const expectedEnd = durable?.sequence === sequence ? durable.end : null;
+  return { info, file, scan: scanSegment(bytes ?? new Uint8Array(0), expectedEnd) };
 }
 
 /**
@@ -86,40 +86,40 @@ export function* readSegment(
  * @param durable the position recorded in the `durable` file, if there is one
  */
 export function planRecovery(
-  owner: SnapshotOwner,
+  owner: StorageOwner,
   all: readonly ScannedSegment[],
   snapshot: SnapshotFile | null,
   hasReserve: boolean,
-  durable: DurableMark | null,
+  durable: DurablePosition | null,
 ): RecoveryPlan | StorageError {
   for (const segment of all) {
     const foreign = checkOwner(segment, owner);
     if (foreign !== null) return foreign;
   }
-  let begun = all.length;
-  while (begun > 0 && all[begun - 1]!.scan.segment === null) {
-    const { info, scan } = all[begun - 1]!;
-    if (scan.evidence !== null) return damaged(info, scan);
-    begun -= 1;
+  let startedCount = all.length;
+  while (startedCount > 0 && all[startedCount - 1]!.scan.segment === null) {
+    const { info, scan } = all[startedCount - 1]!;
+    if (scan.evidence !== null) return corruptionError(info, scan);
+    startedCount -= 1;
   }
-  const prepared = all[begun]?.info;
-  const last = all[begun - 1]?.info.sequence ?? 0;
-  const lost = checkBeginnings(all.slice(begun), last, durable);
+  const prepared = all[startedCount]?.info;
+  const last = all[startedCount - 1]?.info.sequence ?? 0;
+  const lost = checkUnstartedSegments(all.slice(startedCount), last, durable);
   if (lost !== null) return lost;
   if (prepared !== undefined && prepared.sequence !== last + 1) {
     return missingLog(segmentName(prepared.sequence - 1), `${prepared.path} was created after it`);
   }
-  if (begun === 0 && (snapshot !== null || hasReserve)) {
+  if (startedCount === 0 && (snapshot !== null || hasReserve)) {
     return missingLog("log-*", "without it this node's term and vote are unknown");
   }
-  const run = lastRun(all, begun);
-  const broken = checkRun(run) ?? checkDurable(run, durable);
+  const segments = contiguousSuffix(all, startedCount);
+  const broken = checkChain(segments) ?? checkDurable(segments, durable);
   if (broken !== null) return broken;
-  const removable = [...all.slice(0, begun - run.length), ...all.slice(begun)];
-  return replay(run, removable, snapshot);
+  const removable = [...all.slice(0, startedCount - segments.length), ...all.slice(startedCount)];
+  return replay(segments, removable, snapshot);
 }
 
-function checkOwner({ info, scan }: ScannedSegment, owner: SnapshotOwner): StorageError | null {
+function checkOwner({ info, scan }: ScannedSegment, owner: StorageOwner): StorageError | null {
   const { segment } = scan;
   if (segment === null) return null;
   if (segment.formatVersion !== FORMAT_VERSION) {
@@ -140,13 +140,16 @@ function checkOwner({ info, scan }: ScannedSegment, owner: SnapshotOwner): Stora
  * a gap are left over from a compaction whose deletions became durable out of order. If they were
  * needed after all, `replay` reports a gap after the snapshot.
  */
-function lastRun(all: readonly ScannedSegment[], begun: number): readonly ScannedSegment[] {
-  let first = begun - 1;
+function contiguousSuffix(
+  all: readonly ScannedSegment[],
+  startedCount: number,
+): readonly ScannedSegment[] {
+  let first = startedCount - 1;
   while (first > 0 && all[first - 1]!.info.sequence === all[first]!.info.sequence - 1) first -= 1;
-  return all.slice(first, begun);
+  return all.slice(first, startedCount);
 }
 
-function damaged(info: SegmentInfo, scan: SegmentScan): StorageError {
+function corruptionError(info: SegmentInfo, scan: SegmentScan): StorageError {
   const { evidence } = scan;
   const proof =
     evidence === null
@@ -159,20 +162,20 @@ function damaged(info: SegmentInfo, scan: SegmentScan): StorageError {
  * Checks the segments after `last`, the last started one. At most one segment may be preallocated,
  * and the `durable` file must not show that it was started.
  */
-function checkBeginnings(
-  without: readonly ScannedSegment[],
+function checkUnstartedSegments(
+  unstarted: readonly ScannedSegment[],
   last: number,
-  durable: DurableMark | null,
+  durable: DurablePosition | null,
 ): StorageError | null {
-  const begun = durable !== null && durable.sequence > last ? durable.sequence : null;
-  const [first, second] = without;
-  if (begun !== null && first?.info.sequence !== begun) {
-    const path = segmentName(begun);
+  const startedSequence = durable !== null && durable.sequence > last ? durable.sequence : null;
+  const [first, second] = unstarted;
+  if (startedSequence !== null && first?.info.sequence !== startedSequence) {
+    const path = segmentName(startedSequence);
     return missingLog(path, `${durable?.end} bytes of it were durable`);
   }
-  if (first === undefined || (begun === null && second === undefined)) return null;
+  if (first === undefined || (startedSequence === null && second === undefined)) return null;
   const proof =
-    begun === null
+    startedSequence === null
       ? `${second?.info.path} was created after it`
       : `${durable?.end} bytes were durable`;
   return corruptLog(first.info.path, 0, `it has no valid first frame, although ${proof}`);
@@ -183,14 +186,14 @@ function checkBeginnings(
  * not shrunk.
  */
 function checkDurable(
-  run: readonly ScannedSegment[],
-  durable: DurableMark | null,
+  segments: readonly ScannedSegment[],
+  durable: DurablePosition | null,
 ): StorageError | null {
-  const segment = run.find(({ info }) => info.sequence === durable?.sequence);
+  const segment = segments.find(({ info }) => info.sequence === durable?.sequence);
   // There is nothing to check without a recorded position, or if its segment has been compacted.
   if (durable === null || segment === undefined) return null;
   const { info, scan } = segment;
-  if (scan.chainAsked !== durable.chain) {
+  if (scan.chainAtExpectedEnd !== durable.chain) {
     const reason =
       scan.end < durable.end
         ? `${durable.end} bytes of frames were durable, found ${scan.end}`
@@ -198,28 +201,28 @@ function checkDurable(
     return corruptLog(info.path, Math.min(scan.end, durable.end), reason);
   }
   // Storage itself truncates only the last segment, and only at a frame boundary.
-  const isCut = info.bytes < durable.fileBytes && info.bytes !== scan.end;
-  if (segment !== run.at(-1) || !isCut) return null;
+  const isTruncated = info.bytes < durable.fileBytes && info.bytes !== scan.end;
+  if (segment !== segments.at(-1) || !isTruncated) return null;
   const reason = `expected a file of ${durable.fileBytes} bytes, found ${info.bytes}`;
   return corruptLog(info.path, scan.end, reason);
 }
 
 /** Checks that each segment ends at the offset and checksum that its successor records. */
-function checkRun(run: readonly ScannedSegment[]): StorageError | null {
-  for (let at = 0; at < run.length; at += 1) {
-    const { info, scan } = run[at]!;
-    const follower = run[at + 1]?.scan;
-    if (scan.evidence !== null) return damaged(info, scan);
-    if (follower === undefined) continue;
-    const segment = follower.segment;
+function checkChain(segments: readonly ScannedSegment[]): StorageError | null {
+  for (let at = 0; at < segments.length; at += 1) {
+    const { info, scan } = segments[at]!;
+    const successor = segments[at + 1]?.scan;
+    if (scan.evidence !== null) return corruptionError(info, scan);
+    if (successor === undefined) continue;
+    const segment = successor.segment;
     if (scan.segment === null || segment === null || segment.previousEnd !== scan.end) {
       const expected = segment?.previousEnd ?? "more";
       const reason = `${scan.reason}; expected ${expected} bytes of frames, found ${scan.end}`;
       return corruptLog(info.path, scan.end, reason);
     }
-    if (follower.previousChain !== scan.chain) {
+    if (successor.previousChain !== scan.chain) {
       const reason =
-        `the next segment follows checksum ${follower.previousChain}, ` +
+        `the next segment follows checksum ${successor.previousChain}, ` +
         `this one ends with ${scan.chain}`;
       return corruptLog(info.path, scan.end, reason);
     }
@@ -240,17 +243,17 @@ function replay(
   const log = new Replay(opening?.lastIndex ?? 0, opening?.lastTerm ?? 0);
   for (const { info, scan } of segments) {
     for (const record of scan.records) {
-      const problem = log.take(record, info);
+      const problem = log.apply(record, info);
       if (problem !== null) return corruptLog(info.path, scan.end, problem);
     }
   }
   const { terms, hardState } = log;
   const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 };
-  if (terms.baseIndex > index) return gap(segments[0]!.info, terms.baseIndex + 1, snapshot);
-  const known = terms.termAt(index);
-  const holds = index <= terms.lastIndex && (known === null || known === term);
-  const entries = holds ? log.entries.slice(index - terms.baseIndex) : [];
-  if (!holds) terms.reset(index, term);
+  if (terms.baseIndex > index) return gapError(segments[0]!.info, terms.baseIndex + 1, snapshot);
+  const logTerm = terms.termAt(index);
+  const matchesSnapshot = index <= terms.lastIndex && (logTerm === null || logTerm === term);
+  const entries = matchesSnapshot ? log.entries.slice(index - terms.baseIndex) : [];
+  if (!matchesSnapshot) terms.reset(index, term);
   const commitIndex = Math.min(Math.max(hardState.commitIndex, index), terms.lastIndex);
   return {
     segments,
@@ -263,7 +266,7 @@ function replay(
     },
     terms,
     hardState,
-    mustReset: !holds,
+    mustReset: !matchesSnapshot,
   };
 }
 
@@ -277,7 +280,7 @@ function tornTail(last: ScannedSegment | undefined): TornTail | null {
  * Returns the error for a log whose first entry is not preceded by the snapshot or by the start of
  * history.
  */
-function gap(
+function gapError(
   { path, sequence }: SegmentInfo,
   firstIndex: number,
   snapshot: SnapshotFile | null,
@@ -305,7 +308,7 @@ class Replay {
    * Applies a record. Returns a description of the problem if the record is invalid, and null
    * otherwise.
    */
-  take(record: LogChange, info: SegmentInfo): string | null {
+  apply(record: LogChange, info: SegmentInfo): string | null {
     switch (record.type) {
       case "hard-state":
         this.hardState = record.hardState;

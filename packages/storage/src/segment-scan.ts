@@ -20,7 +20,7 @@ export interface SegmentScan {
   /** The checksum of the last valid frame. */
   readonly chain: number;
   /** The checksum of the frame that ends at `expectedEnd`, or null if no frame ends there. */
-  readonly chainAsked: number | null;
+  readonly chainAtExpectedEnd: number | null;
   /**
    * The bytes of valid frames that no watermark covers. Recovery must rewrite them before relying
    * on them.
@@ -41,13 +41,13 @@ export interface SegmentScan {
 }
 
 /** Reads frames up to the first invalid one, and then classifies the rest of the segment. */
-export function scanSegment(bytes: Uint8Array, endAsked: number | null = null): SegmentScan {
+export function scanSegment(bytes: Uint8Array, expectedEnd: number | null = null): SegmentScan {
   let segment: SegmentRecord | null = null;
   let previousChain = 0;
   const records: LogChange[] = [];
   let end = 0;
   let chain = 0;
-  let chainAsked: number | null = null;
+  let chainAtExpectedEnd: number | null = null;
   let watermark = 0;
   let tailFrom = 0;
   let reason: string;
@@ -84,7 +84,7 @@ export function scanSegment(bytes: Uint8Array, endAsked: number | null = null): 
     for (const record of frame.records) if (record.type !== "segment") records.push(record);
     chain = frame.chain;
     end += frame.size;
-    if (end === endAsked) chainAsked = chain;
+    if (end === expectedEnd) chainAtExpectedEnd = chain;
   }
   const dirty = !isZero(bytes, tailFrom);
   if (dirty) evidence ??= findWatermarkBeyond(bytes, end);
@@ -95,7 +95,7 @@ export function scanSegment(bytes: Uint8Array, endAsked: number | null = null): 
     records,
     end,
     chain,
-    chainAsked,
+    chainAtExpectedEnd,
     unproven,
     dirty,
     reason,
@@ -137,9 +137,9 @@ function readFrame(bytes: Uint8Array, at: number, chain: number | null): Frame |
 function isZero(bytes: Uint8Array, from: number): boolean {
   let at = from;
   // Compare eight bytes at a time, because this loop covers nearly all of a new segment.
-  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (; at + 8 <= bytes.length; at += 8) {
-    if ((words.getInt32(at, true) | words.getInt32(at + 4, true)) !== 0) return false;
+    if ((view.getInt32(at, true) | view.getInt32(at + 4, true)) !== 0) return false;
   }
   for (; at < bytes.length; at += 1) if (bytes[at] !== 0) return false;
   return true;

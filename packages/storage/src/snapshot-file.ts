@@ -17,14 +17,14 @@ import {
   decodeSnapshotHeader,
   isBlockValid,
 } from "./snapshot-format.ts";
-import type { SnapshotOwner } from "./snapshot-format.ts";
-import type { Space } from "./space.ts";
-import { wait, type Steps } from "./steps.ts";
+import type { StorageOwner } from "./snapshot-format.ts";
+import type { StorageIo } from "./space.ts";
+import { wait, type Coroutine } from "./steps.ts";
 
 /** The number of blocks verified per read during opening (1 MiB). */
 const BLOCKS_PER_READ = 16;
 
-interface FoundHeader {
+interface ParsedHeader {
   readonly metadata: SnapshotMetadata;
   readonly headerBytes: number;
 }
@@ -41,20 +41,20 @@ export class SnapshotFile {
   path: string;
   /** True while a reader has started the snapshot but not yet reached its end. */
   streaming = false;
-  readonly #space: Space;
+  readonly #io: StorageIo;
   readonly #file: DiskFile;
   readonly #headerBytes: number;
   #reads = 0;
   #closing: (() => void) | null = null;
 
   constructor(
-    space: Space,
+    io: StorageIo,
     file: DiskFile,
     path: string,
-    { metadata, headerBytes }: FoundHeader,
+    { metadata, headerBytes }: ParsedHeader,
     size: number,
   ) {
-    this.#space = space;
+    this.#io = io;
     this.#file = file;
     this.path = path;
     this.metadata = metadata;
@@ -81,7 +81,7 @@ export class SnapshotFile {
   }
 
   /** Verifies the checksum of every block, reading 1 MiB at a time. */
-  *verify(): Steps {
+  *verify(): Coroutine {
     for (let first = 0; first * BLOCK_DATA_BYTES < this.size; first += BLOCKS_PER_READ) {
       yield* wait((next) => this.#readBlocks(first, BLOCKS_PER_READ, () => next()));
     }
@@ -115,7 +115,7 @@ export class SnapshotFile {
     this.#file.read(start, length, (error, bytes) => {
       this.#reads -= 1;
       const join = (): void => this.#joinBlocks(bytes, first, end, done);
-      this.#space.guard("read", this.path, join)(error);
+      this.#io.guard("read", this.path, join)(error);
       this.#closeIfIdle();
     });
   }
@@ -134,7 +134,7 @@ export class SnapshotFile {
       if (!isBlockValid(bytes, at, number, length)) {
         const offset = blockOffset(this.#headerBytes, number);
         const reason = `the checksum of block ${number} is wrong`;
-        this.#space.fail(corruptSnapshot(this.path, offset, reason));
+        this.#io.fail(corruptSnapshot(this.path, offset, reason));
         return;
       }
       const next = at + BLOCK_PREFIX_BYTES + length;
@@ -150,21 +150,21 @@ export class SnapshotFile {
  * Opens a completed snapshot, verifies all its checksums, and checks that it belongs to this node.
  */
 export function* openSnapshotFile(
-  space: Space,
+  io: StorageIo,
   path: string,
   fileBytes: number,
-  owner: SnapshotOwner,
-): Steps<SnapshotFile> {
-  const file = yield* space.openFile(path);
+  owner: StorageOwner,
+): Coroutine<SnapshotFile> {
+  const file = yield* io.openFile(path);
   const headerBytesMax = Math.min(fileBytes, HEADER_PREFIX_BYTES + HEADER_BYTES_MAX);
-  const header = checkHeader(path, yield* space.read(file, path, 0, headerBytesMax), owner);
-  if ("code" in header) return yield* space.refuse(header);
+  const header = checkHeader(path, yield* io.read(file, path, 0, headerBytesMax), owner);
+  if ("code" in header) return yield* io.abort(header);
   const footerAt = Math.max(0, fileBytes - FOOTER_BYTES);
-  const size = decodeFooter(yield* space.read(file, path, footerAt, FOOTER_BYTES))?.size ?? -1;
-  const snapshot = new SnapshotFile(space, file, path, header, size);
+  const size = decodeFooter(yield* io.read(file, path, footerAt, FOOTER_BYTES))?.size ?? -1;
+  const snapshot = new SnapshotFile(io, file, path, header, size);
   if (size < 0 || snapshot.fileBytes !== fileBytes) {
     const reason = "the end of the file is missing or damaged";
-    return yield* space.refuse(corruptSnapshot(path, footerAt, reason));
+    return yield* io.abort(corruptSnapshot(path, footerAt, reason));
   }
   yield* snapshot.verify();
   return snapshot;
@@ -173,8 +173,8 @@ export function* openSnapshotFile(
 function checkHeader(
   path: string,
   bytes: Uint8Array,
-  owner: SnapshotOwner,
-): FoundHeader | StorageError {
+  owner: StorageOwner,
+): ParsedHeader | StorageError {
   const prefix = decodeHeaderPrefix(bytes);
   if (prefix === null)
     return corruptSnapshot(path, 0, "the file does not start with a snapshot header");
@@ -191,6 +191,6 @@ function checkHeader(
   return { metadata: header.metadata, headerBytes };
 }
 
-export function describeOwner(owner: SnapshotOwner): string {
+export function describeOwner(owner: StorageOwner): string {
   return `node ${owner.nodeId} of cluster "${owner.cluster}"`;
 }

@@ -28,12 +28,12 @@ export const FOOTER_BYTES = 24;
 /** No real configuration needs a header this large, so a longer one counts as corrupt. */
 export const HEADER_BYTES_MAX = 1024 * 1024;
 
-export interface SnapshotOwner {
+export interface StorageOwner {
   readonly cluster: string;
   readonly nodeId: NodeId;
 }
 
-export interface SnapshotHeader extends SnapshotOwner {
+export interface SnapshotHeader extends StorageOwner {
   readonly metadata: SnapshotMetadata;
 }
 

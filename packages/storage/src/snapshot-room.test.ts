@@ -12,7 +12,7 @@ const usedBytes = (rig: Rig): number => rig.disk.files().reduce((sum, { size }) 
 const names = (rig: Rig): string[] => rig.disk.files().map(({ path }) => path);
 
 /** Runs enough ticks for storage to check the free space again. */
-function wait(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): void {
+function runTicks(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): void {
   for (let ticks = 0; ticks < 60; ticks += 1) {
     storage.tick(snapshotBytes);
     rig.run();
@@ -23,17 +23,17 @@ function wait(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): void {
  * Writes two chunks of an unfinished snapshot and fills the disk between them. Returns each chunk's
  * result.
  */
-function begin(rig: Rig, storage: OpenedStorage, origin: "local" | "received"): unknown[] {
-  const ended: unknown[] = [];
+function writeUntilFull(rig: Rig, storage: OpenedStorage, origin: "local" | "received"): unknown[] {
+  const results: unknown[] = [];
   const data = new Uint8Array(200 * KIB);
   for (const offset of [0, data.length]) {
     const chunk = snapshotChunk(3, 1, { origin, offset, data });
-    storage.writeSnapshotChunk(chunk, (kept) => ended.push(kept));
+    storage.writeSnapshotChunk(chunk, (kept) => results.push(kept));
     rig.run();
     // Simulate another process that takes the remaining disk space.
     if (offset === 0) rig.disk.capacityBytes = usedBytes(rig);
   }
-  return ended;
+  return results;
 }
 
 describe("an unfinished snapshot", () => {
@@ -42,7 +42,7 @@ describe("an unfinished snapshot", () => {
       const rig = new Rig();
       const storage = rig.open();
       rig.persist(storage, { entries: entries(1, 5, 1) });
-      expect(begin(rig, storage, origin)).toEqual([true, false]);
+      expect(writeUntilFull(rig, storage, origin)).toEqual([true, false]);
       expect(names(rig).filter((name) => name.endsWith(".tmp"))).toEqual([]);
       // The released space is available to the WAL and to the next snapshot.
       rig.persist(storage, { entries: [entry(6, 1, 20 * KIB)] });
@@ -91,7 +91,7 @@ describe("headroom for the next snapshot", () => {
     // Without the headroom, this snapshot would wait for space forever.
     rig.snapshot(storage, count, 1, { data: new Uint8Array(70 * KIB) });
     storage.compact(count);
-    wait(rig, storage);
+    runTicks(rig, storage);
     expect(storage.stats().writable).toBe(true);
   });
 
@@ -139,7 +139,7 @@ describe("headroom for the next snapshot", () => {
     rig.disk.capacityBytes = 200 * KIB;
     storage.tick(KIB);
     expect(fill(rig, storage)).toBeGreaterThan(120);
-    wait(rig, storage, 190 * KIB);
+    runTicks(rig, storage, 190 * KIB);
     expect(storage.stats().writable).toBe(false);
   });
 

@@ -2,10 +2,10 @@
 import type { SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
-import type { Space } from "./space.ts";
+import type { StorageIo } from "./space.ts";
 
 /** After a write, free space is checked again within this many ticks. */
-const TICKS_PER_LOOK = 50;
+const TICKS_PER_CHECK = 50;
 /**
  * The number of ticks allowed, after a received snapshot is installed, for deleting the log that it
  * replaces.
@@ -15,7 +15,7 @@ const TICKS_TO_SETTLE = 20;
  * An early snapshot is worthwhile only if the log written since the last one is at least 1/8 of its
  * size.
  */
-const WORTH = 8;
+const SNAPSHOT_TO_LOG_RATIO_MAX = 8;
 
 /**
  * Keeps enough disk space free for the next snapshot. A log that filled the disk could never be
@@ -24,82 +24,82 @@ const WORTH = 8;
  * The next snapshot's size is estimated as the size that the state machine reports, capped at the
  * size of the current snapshot plus the entries written since.
  */
-export class SnapshotRoom {
-  readonly #space: Space;
+export class SnapshotHeadroom {
+  readonly #io: StorageIo;
   readonly #snapshots: SnapshotStore;
   /**
    * Returns the bytes that count as free because they belong to unfinished snapshots or to files
    * being deleted.
    */
-  readonly #passingBytes: () => number;
+  readonly #reclaimableBytes: () => number;
   /** Free space is checked again after this many bytes have been written. */
-  readonly #bytesPerLook: number;
+  readonly #bytesPerCheck: number;
   /** The size of the log entries written since the current snapshot. */
-  #sinceBytes: number;
+  #bytesSinceSnapshot: number;
   /** The part of `#bytesSinceSnapshot` that was written before the snapshot in progress started. */
   #coveredBytes = 0;
   /**
    * Bytes written since the last check. Starts at 1 so that the first tick detects a disk that is
    * already full.
    */
-  #unseenBytes = 1;
-  #ticks = TICKS_PER_LOOK;
+  #uncheckedBytes = 1;
+  #ticks = TICKS_PER_CHECK;
   /**
    * Free space is not checked while this is positive, because the disk briefly holds both a
    * received snapshot and the log that it replaces.
    */
   #settlingTicks = 0;
-  #saidBytes = Number.MAX_SAFE_INTEGER;
+  #reportedBytes = Number.MAX_SAFE_INTEGER;
   /**
    * True if free space is less than twice the next snapshot's size and a snapshot is worth taking
    * now.
    */
-  short = false;
+  isLow = false;
 
   constructor(
-    space: Space,
+    io: StorageIo,
     snapshots: SnapshotStore,
-    passingBytes: () => number,
+    reclaimableBytes: () => number,
     segmentBytes: number,
-    sinceBytes: number,
+    bytesSinceSnapshot: number,
   ) {
-    this.#space = space;
+    this.#io = io;
     this.#snapshots = snapshots;
-    this.#passingBytes = passingBytes;
-    this.#bytesPerLook = Math.floor(segmentBytes / 8);
-    this.#sinceBytes = sinceBytes;
+    this.#reclaimableBytes = reclaimableBytes;
+    this.#bytesPerCheck = Math.floor(segmentBytes / 8);
+    this.#bytesSinceSnapshot = bytesSinceSnapshot;
     // Require one extra segment of free space, or the disk would be full again after a few writes.
-    space.want((done) => {
+    io.requireForWritable((done) => {
       if (this.#settlingTicks > 0) done(false);
-      else this.#look((spareBytes) => done(spareBytes >= segmentBytes));
+      else this.#measure((spareBytes) => done(spareBytes >= segmentBytes));
     });
   }
 
   /** The expected size of the next snapshot. */
   get nextBytes(): number {
-    return Math.min(this.#saidBytes, this.#snapshots.currentBytes + this.#sinceBytes);
+    return Math.min(this.#reportedBytes, this.#snapshots.currentBytes + this.#bytesSinceSnapshot);
   }
 
-  wrote(bytes: number): void {
-    this.#sinceBytes += bytes;
-    this.#unseenBytes += bytes;
-    if (this.#unseenBytes >= this.#bytesPerLook) this.#lookAgain();
+  onWrite(bytes: number): void {
+    this.#bytesSinceSnapshot += bytes;
+    this.#uncheckedBytes += bytes;
+    if (this.#uncheckedBytes >= this.#bytesPerCheck) this.#check();
   }
 
-  tick(saidBytes?: number, count = 1): void {
-    this.#saidBytes = saidBytes ?? this.#saidBytes;
+  tick(reportedBytes?: number, count = 1): void {
+    this.#reportedBytes = reportedBytes ?? this.#reportedBytes;
     this.#settlingTicks = Math.max(0, this.#settlingTicks - count);
-    if (this.#unseenBytes === 0) return;
+    if (this.#uncheckedBytes === 0) return;
     this.#ticks += count;
-    if (this.#ticks >= TICKS_PER_LOOK) this.#lookAgain();
+    if (this.#ticks >= TICKS_PER_CHECK) this.#check();
   }
 
-  begun(): void {
-    this.#coveredBytes = this.#sinceBytes;
+  onSnapshotStarted(): void {
+    this.#coveredBytes = this.#bytesSinceSnapshot;
   }
 
   /** Suspends checks when the last chunk of a received snapshot is about to be written. */
-  receiving(): void {
+  onLastChunkReceived(): void {
     this.#settlingTicks = Number.MAX_SAFE_INTEGER;
   }
 
@@ -107,45 +107,47 @@ export class SnapshotRoom {
    * Records the end of a snapshot. `installed` is true if it completed, and false if it was
    * discarded for lack of space.
    */
-  finished(origin: SnapshotChunk["origin"], installed: boolean): void {
+  onSnapshotFinished(origin: SnapshotChunk["origin"], installed: boolean): void {
     if (origin === "received") this.#settlingTicks = installed ? TICKS_TO_SETTLE : 0;
     if (!installed) return;
-    this.#sinceBytes -= this.#coveredBytes;
+    this.#bytesSinceSnapshot -= this.#coveredBytes;
     this.#coveredBytes = 0;
-    this.short = false;
+    this.isLow = false;
   }
 
-  #lookAgain(): void {
+  #check(): void {
     if (this.#settlingTicks > 0) return;
-    this.#unseenBytes = 0;
+    this.#uncheckedBytes = 0;
     this.#ticks = 0;
-    this.#look((spareBytes) => {
-      if (spareBytes < 0) this.#space.markFull();
+    this.#measure((spareBytes) => {
+      if (spareBytes < 0) this.#io.markFull();
     });
   }
 
   /**
    * Measures the free space and passes `done` the amount that would remain after the next snapshot.
    */
-  #look(done: (spareBytes: number) => void): void {
-    const { disk } = this.#space;
+  #measure(done: (spareBytes: number) => void): void {
+    const { disk } = this.#io;
     if (disk.freeBytes === undefined) {
       done(Number.MAX_SAFE_INTEGER);
       return;
     }
-    const passingBytes = this.#passingBytes();
+    const reclaimableBytes = this.#reclaimableBytes();
     disk.freeBytes((error, freeBytes) => {
-      if (this.#space.failed) return;
+      if (this.#io.failed) return;
       // If free space cannot be measured, assume that there is enough: ENOSPC still reveals a full
       // disk. Files may have been deleted during the measurement, so use the larger reclaimable
       // size to avoid a false alarm.
-      const roomBytes =
+      const availableBytes =
         error === null
-          ? freeBytes + Math.max(passingBytes, this.#passingBytes())
+          ? freeBytes + Math.max(reclaimableBytes, this.#reclaimableBytes())
           : Number.MAX_SAFE_INTEGER;
       const { nextBytes } = this;
-      this.short = roomBytes < 2 * nextBytes && WORTH * this.#sinceBytes >= nextBytes;
-      done(roomBytes - nextBytes);
+      this.isLow =
+        availableBytes < 2 * nextBytes &&
+        SNAPSHOT_TO_LOG_RATIO_MAX * this.#bytesSinceSnapshot >= nextBytes;
+      done(availableBytes - nextBytes);
     });
   }
 }

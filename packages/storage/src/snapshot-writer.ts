@@ -9,9 +9,9 @@ import {
   encodeFooter,
   encodeSnapshotHeader,
 } from "./snapshot-format.ts";
-import type { SnapshotOwner } from "./snapshot-format.ts";
-import type { Space } from "./space.ts";
-import { closeAll, run, type Steps } from "./steps.ts";
+import type { StorageOwner } from "./snapshot-format.ts";
+import type { StorageIo } from "./space.ts";
+import { closeAll, run, type Coroutine } from "./steps.ts";
 
 /**
  * The snapshot file is fsynced after this many bytes, so that a WAL fsync never waits behind a
@@ -24,8 +24,8 @@ const BYTES_PER_SYNC = 1024 * 1024;
  * complete before writing the next.
  */
 export class SnapshotWriter {
-  readonly #space: Space;
-  readonly #owner: SnapshotOwner;
+  readonly #io: StorageIo;
+  readonly #owner: StorageOwner;
   readonly #path: string;
   #file: DiskFile | null = null;
   #position = 0;
@@ -37,8 +37,8 @@ export class SnapshotWriter {
   #size = 0;
   #unsyncedBytes = 0;
 
-  constructor(space: Space, owner: SnapshotOwner, path: string) {
-    this.#space = space;
+  constructor(io: StorageIo, owner: StorageOwner, path: string) {
+    this.#io = io;
     this.#owner = owner;
     this.#path = path;
   }
@@ -48,7 +48,7 @@ export class SnapshotWriter {
    * chunk, and null after any other. Returns false if the disk is full, in which case the file has
    * been deleted.
    */
-  *write(chunk: SnapshotChunk): Steps<SnapshotFile | null | false> {
+  *write(chunk: SnapshotChunk): Coroutine<SnapshotFile | null | false> {
     if (chunk.offset === 0) {
       yield* this.drop();
       yield* this.#create();
@@ -60,38 +60,38 @@ export class SnapshotWriter {
           `${file === null ? 0 : this.#size}, got ${chunk.offset}`,
       );
     }
-    const pieces = this.#take(chunk);
+    const buffers = this.#encodeChunk(chunk);
     const position = this.#position;
-    for (const piece of pieces) {
-      this.#position += piece.length;
-      this.#unsyncedBytes += piece.length;
+    for (const buffer of buffers) {
+      this.#position += buffer.length;
+      this.#unsyncedBytes += buffer.length;
     }
     // A chunk smaller than a block is only buffered. The write is then empty, but still completes
     // asynchronously.
-    const write = (done: DiskCallback): void => file.write(pieces, position, done);
-    if (!(yield* this.#space.insist("write", this.#path, write, mayWait(chunk)))) {
+    const write = (done: DiskCallback): void => file.write(buffers, position, done);
+    if (!(yield* this.#io.retryOnNoSpace("write", this.#path, write, mayWait(chunk)))) {
       yield* this.drop();
       return false;
     }
     if (chunk.done || this.#unsyncedBytes >= BYTES_PER_SYNC) {
       this.#unsyncedBytes = 0;
-      const startUs = this.#space.disk.nowUs();
-      yield* this.#space.do("sync", this.#path, (done) => file.sync(done));
-      this.#space.onSync("snapshot", this.#space.disk.nowUs() - startUs);
+      const startUs = this.#io.disk.nowUs();
+      yield* this.#io.do("sync", this.#path, (done) => file.sync(done));
+      this.#io.onSync("snapshot", this.#io.disk.nowUs() - startUs);
     }
     if (!chunk.done) return null;
     this.#file = null;
     const header = { metadata: chunk.snapshot, headerBytes: this.#headerBytes };
-    return new SnapshotFile(this.#space, file, this.#path, header, this.#size);
+    return new SnapshotFile(this.#io, file, this.#path, header, this.#size);
   }
 
   /** Closes and deletes the unfinished snapshot, if there is one. */
-  *drop(): Steps {
+  *drop(): Coroutine {
     const file = this.#file;
     this.#file = null;
     if (file === null) return;
-    yield* this.#space.do("close", this.#path, (done) => file.close(done));
-    yield* this.#space.removeAll([this.#path]);
+    yield* this.#io.do("close", this.#path, (done) => file.close(done));
+    yield* this.#io.removeAll([this.#path]);
   }
 
   /** The size of the unfinished file, or 0 if there is none. */
@@ -105,13 +105,13 @@ export class SnapshotWriter {
     this.#file = null;
   }
 
-  *#create(): Steps {
+  *#create(): Coroutine {
     const open = (done: DiskCallback): void =>
-      this.#space.disk.open(this.#path, "create", (error, file) => {
+      this.#io.disk.open(this.#path, "create", (error, file) => {
         this.#file = file;
         done(error);
       });
-    yield* this.#space.insist("create", this.#path, open);
+    yield* this.#io.retryOnNoSpace("create", this.#path, open);
     this.#position = 0;
     this.#blockNumber = 0;
     this.#blockFilled = 0;
@@ -120,51 +120,51 @@ export class SnapshotWriter {
   }
 
   /** Returns the buffers that this chunk appends to the file. */
-  #take(chunk: SnapshotChunk): readonly Uint8Array[] {
-    const pieces: Uint8Array[] = [];
+  #encodeChunk(chunk: SnapshotChunk): readonly Uint8Array[] {
+    const buffers: Uint8Array[] = [];
     if (chunk.offset === 0) {
       const header = encodeSnapshotHeader({ ...this.#owner, metadata: chunk.snapshot });
       this.#headerBytes = header.length;
-      pieces.push(header);
+      buffers.push(header);
     }
-    this.#takeBlocks(chunk.data, chunk.done, pieces);
-    if (chunk.done) pieces.push(encodeFooter(this.#blockNumber, this.#size));
-    return pieces;
+    this.#encodeBlocks(chunk.data, chunk.done, buffers);
+    if (chunk.done) buffers.push(encodeFooter(this.#blockNumber, this.#size));
+    return buffers;
   }
 
   /**
    * Splits `data` into blocks, and buffers the remainder unless this is the last chunk. A block
    * that lies entirely within `data` is not copied.
    */
-  #takeBlocks(data: Uint8Array, last: boolean, pieces: Uint8Array[]): void {
+  #encodeBlocks(data: Uint8Array, last: boolean, buffers: Uint8Array[]): void {
     let at = 0;
     while (at < data.length) {
       const part = data.subarray(at, at + BLOCK_DATA_BYTES - this.#blockFilled);
       at += part.length;
       const isWhole = part.length === BLOCK_DATA_BYTES || (last && at === data.length);
-      if (this.#blockFilled === 0 && isWhole) this.#pushBlock(part, pieces);
-      else this.#gather(part, pieces);
+      if (this.#blockFilled === 0 && isWhole) this.#pushBlock(part, buffers);
+      else this.#bufferPart(part, buffers);
     }
     this.#size += data.length;
-    if (last && this.#blockFilled > 0) this.#pushGathered(pieces);
+    if (last && this.#blockFilled > 0) this.#pushBuffered(buffers);
   }
 
-  #gather(part: Uint8Array, pieces: Uint8Array[]): void {
+  #bufferPart(part: Uint8Array, buffers: Uint8Array[]): void {
     this.#block ??= new Uint8Array(BLOCK_DATA_BYTES);
     this.#block.set(part, this.#blockFilled);
     this.#blockFilled += part.length;
-    if (this.#blockFilled === BLOCK_DATA_BYTES) this.#pushGathered(pieces);
+    if (this.#blockFilled === BLOCK_DATA_BYTES) this.#pushBuffered(buffers);
   }
 
-  #pushGathered(pieces: Uint8Array[]): void {
-    if (this.#block !== null) this.#pushBlock(this.#block.subarray(0, this.#blockFilled), pieces);
+  #pushBuffered(buffers: Uint8Array[]): void {
+    if (this.#block !== null) this.#pushBlock(this.#block.subarray(0, this.#blockFilled), buffers);
     // The buffer cannot be reused, because the write that references it may still be in flight.
     this.#block = null;
     this.#blockFilled = 0;
   }
 
-  #pushBlock(data: Uint8Array, pieces: Uint8Array[]): void {
-    pieces.push(blockPrefix(this.#blockNumber, data), data);
+  #pushBlock(data: Uint8Array, buffers: Uint8Array[]): void {
+    buffers.push(blockPrefix(this.#blockNumber, data), data);
     this.#blockNumber += 1;
   }
 }

@@ -1,10 +1,10 @@
 /** Tests writing and reading snapshots in chunks, and their effect on the recovered log. */
 import { describe, expect, test } from "vitest";
 import { snapshotName } from "./names.ts";
-import { Rig, bytesOf, entries, hard, metadata, snapshotChunk } from "./testing/rig.ts";
+import { Rig, bytesOf, entries, hardStateOf, metadata, snapshotChunk } from "./testing/rig.ts";
 
 /** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */
-function same(a: Uint8Array | null, b: Uint8Array): boolean {
+function bytesEqual(a: Uint8Array | null, b: Uint8Array): boolean {
   return a !== null && Buffer.compare(a, b) === 0;
 }
 
@@ -12,19 +12,19 @@ describe("snapshots", () => {
   test("a local snapshot replaces the entries that it covers and keeps the later ones", () => {
     const rig = new Rig();
     const storage = rig.open();
-    rig.persist(storage, { hardState: hard(1, null, 5), entries: entries(1, 9, 1) });
+    rig.persist(storage, { hardState: hardStateOf(1, null, 5), entries: entries(1, 9, 1) });
     const data = bytesOf(200_000, 3);
     rig.snapshot(storage, 6, 1, { data });
-    expect(same(rig.readSnapshot(storage, 6, 70_000), data)).toBe(true);
-    const again = new Rig(rig);
-    const reopened = again.open();
+    expect(bytesEqual(rig.readSnapshot(storage, 6, 70_000), data)).toBe(true);
+    const restarted = new Rig(rig);
+    const reopened = restarted.open();
     expect(reopened.recovered).toEqual({
-      hardState: hard(1, null, 6),
+      hardState: hardStateOf(1, null, 6),
       snapshot: metadata(6, 1),
       entries: entries(7, 9, 1),
     });
-    expect(same(again.readSnapshot(reopened, 6, 64 * 1024), data)).toBe(true);
-    expect(again.readSnapshot(reopened, 5)).toBeNull();
+    expect(bytesEqual(restarted.readSnapshot(reopened, 6, 64 * 1024), data)).toBe(true);
+    expect(restarted.readSnapshot(reopened, 5)).toBeNull();
   });
 
   test("the snapshot file is identical for any chunk size", () => {
@@ -43,7 +43,7 @@ describe("snapshots", () => {
       rig.run();
       return rig.disk.content(snapshotName(4));
     });
-    for (const file of files) expect(same(file, files[0]!)).toBe(true);
+    for (const file of files) expect(bytesEqual(file, files[0]!)).toBe(true);
   });
 
   test("an empty snapshot can be written, recovered and read", () => {
@@ -51,8 +51,8 @@ describe("snapshots", () => {
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 2, 1) });
     rig.snapshot(storage, 2, 1, { data: new Uint8Array(0) });
-    const again = new Rig(rig);
-    expect(again.readSnapshot(again.open(), 2)).toEqual(new Uint8Array(0));
+    const restarted = new Rig(rig);
+    expect(restarted.readSnapshot(restarted.open(), 2)).toEqual(new Uint8Array(0));
   });
 
   test("a chunk at offset 0 discards the unfinished snapshot and starts a new one", () => {
@@ -62,20 +62,20 @@ describe("snapshots", () => {
     storage.writeSnapshotChunk(snapshotChunk(1, 1, { data: bytesOf(100_000, 9) }), () => undefined);
     rig.run();
     rig.snapshot(storage, 2, 1, { data: bytesOf(10, 4) });
-    expect(same(rig.readSnapshot(storage, 2), bytesOf(10, 4))).toBe(true);
+    expect(bytesEqual(rig.readSnapshot(storage, 2), bytesOf(10, 4))).toBe(true);
     expect(new Rig(rig).open().recovered.snapshot).toEqual(metadata(2, 1));
   });
 
   test("a received snapshot beyond the end of the log replaces the whole log", () => {
     const rig = new Rig();
     const storage = rig.open();
-    rig.persist(storage, { hardState: hard(3, 2), entries: entries(1, 5, 1) });
+    rig.persist(storage, { hardState: hardStateOf(3, 2), entries: entries(1, 5, 1) });
     rig.snapshot(storage, 40, 3, { origin: "received" });
     rig.persist(storage, { entries: entries(41, 42, 3) });
     const { recovered } = new Rig(rig).open();
     expect(recovered.snapshot).toEqual(metadata(40, 3));
     expect(recovered.entries).toEqual(entries(41, 42, 3));
-    expect(recovered.hardState).toEqual(hard(3, 2, 40));
+    expect(recovered.hardState).toEqual(hardStateOf(3, 2, 40));
   });
 
   test("a received snapshot whose last entry is in the log keeps the later entries (section 7)", () => {
@@ -108,14 +108,14 @@ describe("snapshots", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
-    const own = bytesOf(100_000, 3);
-    const theirs = bytesOf(100_000, 4);
+    const localData = bytesOf(100_000, 3);
+    const receivedData = bytesOf(100_000, 4);
     const done: string[] = [];
     for (const offset of [0, 50_000]) {
       const end = offset === 50_000;
       for (const [origin, index, data] of [
-        ["local", 8, own],
-        ["received", 30, theirs],
+        ["local", 8, localData],
+        ["received", 30, receivedData],
       ] as const) {
         const part = data.slice(offset, offset + 50_000);
         storage.writeSnapshotChunk(
@@ -126,7 +126,7 @@ describe("snapshots", () => {
     }
     rig.run();
     expect(done.toSorted()).toEqual(["local 0", "local 50000", "received 0", "received 50000"]);
-    expect(same(rig.readSnapshot(storage, 30, 65_536), theirs)).toBe(true);
+    expect(bytesEqual(rig.readSnapshot(storage, 30, 65_536), receivedData)).toBe(true);
     const { recovered } = new Rig(rig).open();
     expect(recovered.snapshot).toEqual(metadata(30, 1));
     expect(recovered.entries).toEqual([]);
@@ -152,7 +152,7 @@ describe("snapshots", () => {
     rig.run();
     rig.snapshot(storage, 6, 1, {});
     expect(rig.disk.files().map((file) => file.path)).toContain(snapshotName(4));
-    expect(same(rig.readSnapshot(storage, 4), bytesOf(1500, 2))).toBe(true);
+    expect(bytesEqual(rig.readSnapshot(storage, 4), bytesOf(1500, 2))).toBe(true);
     rig.run();
     expect(rig.disk.files().map((file) => file.path)).not.toContain(snapshotName(4));
     expect(rig.readSnapshot(storage, 4)).toBeNull();

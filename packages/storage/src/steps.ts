@@ -3,21 +3,23 @@
  * `begin` calls back. If it never does, as after a fatal storage error, the coroutine never
  * resumes.
  */
-export type Steps<Result = void> = Generator<Begin, Result, unknown>;
+export type Coroutine<Result = void> = Generator<AsyncOperation, Result, unknown>;
 
-type Begin = (next: (value: unknown) => void) => void;
+type AsyncOperation = (next: (value: unknown) => void) => void;
 
-export function* wait<Value = void>(begin: (next: (value: Value) => void) => void): Steps<Value> {
+export function* wait<Value = void>(
+  begin: (next: (value: Value) => void) => void,
+): Coroutine<Value> {
   return (yield begin) as Value;
 }
 
-export function run<Result>(steps: Steps<Result>, done: (result: Result) => void): void {
-  const goOn = (value?: unknown): void => {
-    const step = steps.next(value);
+export function run<Result>(coroutine: Coroutine<Result>, done: (result: Result) => void): void {
+  const resume = (value?: unknown): void => {
+    const step = coroutine.next(value);
     if (step.done === true) done(step.value);
-    else step.value(goOn);
+    else step.value(resume);
   };
-  goOn();
+  resume();
 }
 
 /**
@@ -26,6 +28,6 @@ export function run<Result>(steps: Steps<Result>, done: (result: Result) => void
  */
 export function* closeAll(
   files: Iterable<{ close(done: () => void): void } | null | undefined>,
-): Steps {
+): Coroutine {
   for (const file of files) if (file) yield* wait((next) => file.close(() => next()));
 }

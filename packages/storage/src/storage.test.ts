@@ -1,10 +1,10 @@
 /** Tests persistence, group commit, compaction and closing. */
 import { describe, expect, test } from "vitest";
 import { DURABLE_FILE, DURABLE_TEMPORARY, RESERVE_FILE, segmentName } from "./names.ts";
-import { Rig, bytesOf, entries, entry, hard, metadata } from "./testing/rig.ts";
+import { Rig, bytesOf, entries, entry, hardStateOf, metadata } from "./testing/rig.ts";
 
 /** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */
-function same(a: Uint8Array | null, b: Uint8Array): boolean {
+function bytesEqual(a: Uint8Array | null, b: Uint8Array): boolean {
   return a !== null && Buffer.compare(a, b) === 0;
 }
 
@@ -12,7 +12,11 @@ describe("persistence", () => {
   test("an empty directory opens with term 0, no vote and no entries", () => {
     const rig = new Rig();
     const storage = rig.open();
-    expect(storage.recovered).toEqual({ hardState: hard(0, null), snapshot: null, entries: [] });
+    expect(storage.recovered).toEqual({
+      hardState: hardStateOf(0, null),
+      snapshot: null,
+      entries: [],
+    });
     expect(storage.torn).toBeNull();
   });
 
@@ -23,16 +27,20 @@ describe("persistence", () => {
       { index: 2, term: 1, kind: "no-op" as const, data: new Uint8Array(0) },
       { index: 3, term: 2, kind: "configuration" as const, data: bytesOf(9, 5) },
     ];
-    rig.persist(rig.open(), { hardState: hard(2, 5, 3), entries: all });
-    const again = new Rig(rig).open();
-    expect(again.recovered).toEqual({ hardState: hard(2, 5, 3), snapshot: null, entries: all });
+    rig.persist(rig.open(), { hardState: hardStateOf(2, 5, 3), entries: all });
+    const restarted = new Rig(rig).open();
+    expect(restarted.recovered).toEqual({
+      hardState: hardStateOf(2, 5, 3),
+      snapshot: null,
+      entries: all,
+    });
   });
 
   test("entries from a new leader overwrite the log from their first index", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
-    rig.persist(storage, { hardState: hard(4, null), entries: entries(4, 5, 4) });
+    rig.persist(storage, { hardState: hardStateOf(4, null), entries: entries(4, 5, 4) });
     expect(new Rig(rig).open().recovered.entries).toEqual([
       ...entries(1, 3, 1),
       ...entries(4, 5, 4),
@@ -43,7 +51,10 @@ describe("persistence", () => {
     const rig = new Rig();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
-      rig.persist(storage, { hardState: hard(index, index), entries: [entry(index, index, 300)] });
+      rig.persist(storage, {
+        hardState: hardStateOf(index, index),
+        entries: [entry(index, index, 300)],
+      });
     }
     expect(rig.disk.files().filter((file) => file.path.startsWith("log-")).length).toBeGreaterThan(
       4,
@@ -52,7 +63,7 @@ describe("persistence", () => {
     expect(recovered.entries.map((one) => one.index)).toEqual(
       entries(1, 60, 1).map((e) => e.index),
     );
-    expect(recovered.hardState).toEqual(hard(60, 60));
+    expect(recovered.hardState).toEqual(hardStateOf(60, 60));
   });
 
   test("an entry larger than a segment is recovered", () => {
@@ -158,16 +169,16 @@ describe("group commit", () => {
     const rig = new Rig();
     const storage = rig.open();
     const survivors: unknown[] = [];
-    const look = (): void => {
-      const image = new Rig(rig);
-      image.disk.crash({ integer: (min) => min });
-      const { hardState, entries: left } = image.open().recovered;
+    const crashAndRecover = (): void => {
+      const crashed = new Rig(rig);
+      crashed.disk.crash({ integer: (min) => min });
+      const { hardState, entries: left } = crashed.open().recovered;
       survivors.push([hardState.votedFor, left.length]);
     };
-    storage.persist({ hardState: hard(1, 1), entries: [] }, look);
-    storage.persist({ hardState: null, entries: [entry(1, 1)] }, look);
-    storage.persist({ hardState: hard(2, 5), entries: [entry(2, 2)] }, look);
-    storage.persist({ hardState: null, entries: [entry(3, 2)] }, look);
+    storage.persist({ hardState: hardStateOf(1, 1), entries: [] }, crashAndRecover);
+    storage.persist({ hardState: null, entries: [entry(1, 1)] }, crashAndRecover);
+    storage.persist({ hardState: hardStateOf(2, 5), entries: [entry(2, 2)] }, crashAndRecover);
+    storage.persist({ hardState: null, entries: [entry(3, 2)] }, crashAndRecover);
     rig.run();
     expect(survivors).toEqual([
       [1, 0],
@@ -209,7 +220,7 @@ describe("compaction", () => {
   test("compaction deletes whole segments up to the snapshot and preserves the hard state", () => {
     const rig = new Rig();
     const storage = rig.open();
-    rig.persist(storage, { hardState: hard(7, 3) });
+    rig.persist(storage, { hardState: hardStateOf(7, 3) });
     for (let index = 1; index <= 60; index += 1) {
       rig.persist(storage, { entries: [entry(index, 7, 300)] });
     }
@@ -223,7 +234,7 @@ describe("compaction", () => {
     const names = rig.disk.files().map((file) => file.path);
     expect(names).not.toContain(segmentName(1));
     const { recovered } = new Rig(rig).open();
-    expect(recovered.hardState).toEqual(hard(7, 3, 40));
+    expect(recovered.hardState).toEqual(hardStateOf(7, 3, 40));
     expect(recovered.entries.map((one) => one.index)).toEqual(
       entries(41, 60, 7).map((e) => e.index),
     );
@@ -254,27 +265,28 @@ describe("§7 log compaction and snapshots", () => {
       storage.compact(40);
     });
     const filesBefore = rig.disk.files().length;
-    let moments = 0;
-    let goesOn = true;
-    while (goesOn) {
+    let crashPoints = 0;
+    let hasMore = true;
+    while (hasMore) {
       if (!saved) expect(rig.disk.files().length).toBeGreaterThanOrEqual(filesBefore);
       for (const integer of [(min: number) => min, (_: number, max: number) => max]) {
-        const image = new Rig(rig);
-        image.disk.crash({ integer });
-        const reopened = image.open();
+        const crashed = new Rig(rig);
+        crashed.disk.crash({ integer });
+        const reopened = crashed.open();
         const { snapshot, entries: left } = reopened.recovered;
         expect(left.map(({ index }) => index)).toEqual(
           entries((snapshot?.index ?? 0) + 1, 60, 7).map(({ index }) => index),
         );
-        if (snapshot !== null) expect(same(image.readSnapshot(reopened, 40), data)).toBe(true);
+        if (snapshot !== null)
+          expect(bytesEqual(crashed.readSnapshot(reopened, 40), data)).toBe(true);
         if (saved) expect(snapshot?.index).toBe(40);
-        moments += 1;
+        crashPoints += 1;
       }
-      goesOn = rig.step();
+      hasMore = rig.step();
     }
     rig.run();
     expect(saved).toBe(true);
-    expect(moments).toBeGreaterThan(10);
+    expect(crashPoints).toBeGreaterThan(10);
     expect(rig.disk.files().length).toBeLessThan(filesBefore);
   });
 });
@@ -287,11 +299,11 @@ describe("compaction after a restart", () => {
       rig.persist(storage, { entries: [entry(index, 7, 300)] });
     }
     rig.snapshot(storage, 40, 7, {});
-    const again = new Rig(rig);
-    again.open().compact(40);
-    again.run();
-    expect(again.disk.files().length).toBeLessThan(rig.disk.files().length);
-    const { recovered } = new Rig(again).open();
+    const restarted = new Rig(rig);
+    restarted.open().compact(40);
+    restarted.run();
+    expect(restarted.disk.files().length).toBeLessThan(rig.disk.files().length);
+    const { recovered } = new Rig(restarted).open();
     expect(recovered.entries.map((one) => one.index)).toEqual(
       entries(41, 60, 7).map((e) => e.index),
     );

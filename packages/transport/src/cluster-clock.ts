@@ -36,7 +36,7 @@ export class ClusterClock {
   }
 
   /** Advances the clock if it is frozen. */
-  pass(us: number): void {
+  advance(us: number): void {
     if (this.#frozen) this.#clusterUs += us;
   }
 

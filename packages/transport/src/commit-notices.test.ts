@@ -17,7 +17,7 @@ function send(entries: number, leaderCommit: number, more = {}): Envelope {
 }
 
 /** Returns the messages sent by the end of the current event loop turn. */
-function leaves(): Envelope[] {
+function sentThisTurn(): Envelope[] {
   vi.advanceTimersByTime(0);
   return sent.splice(0);
 }
@@ -30,15 +30,15 @@ beforeEach(() => {
   notices = new CommitNotices({ send: (one) => sent.push(one), isObserved: () => isObserved });
   send(1, 0);
   send(0, 1);
-  leaves();
+  sentThisTurn();
   send(1, 1);
-  leaves();
+  sentThisTurn();
 });
 afterEach(() => void vi.useRealTimers());
 
 test("under frequent writes, the next append replaces a held commit notice", () => {
   send(0, 2);
-  expect(leaves()).toEqual([]);
+  expect(sentThisTurn()).toEqual([]);
   const next = send(1, 2);
   vi.runAllTimers();
   expect(sent).toEqual([next]);
@@ -57,7 +57,7 @@ test("after an isolated write, a commit notice waits only one event loop turn", 
   const entries = send(1, 1);
   const notice = send(0, 2);
   expect(sent).toEqual([entries]);
-  expect(leaves()).toEqual([entries, notice]);
+  expect(sentThisTurn()).toEqual([entries, notice]);
 });
 
 test.for([
@@ -88,5 +88,5 @@ test("a held commit notice is sent before any later message", () => {
 test("while an observer is attached, every commit notice is sent within one event loop turn", () => {
   isObserved = true;
   const all = [send(0, 2), send(1, 2), send(0, 3), send(0, 4)];
-  expect(leaves()).toEqual(all);
+  expect(sentThisTurn()).toEqual(all);
 });

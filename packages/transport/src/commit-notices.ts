@@ -25,7 +25,7 @@ export class CommitNotices {
   readonly #ports: CommitNoticePorts;
   #held: Envelope | null = null;
   #timer: NodeJS.Timeout | undefined;
-  #turn: NodeJS.Immediate | undefined;
+  #immediate: NodeJS.Immediate | undefined;
   /** The term, commit index and read round of the last append. */
   #term = 0;
   #leaderCommit = 0;
@@ -51,27 +51,28 @@ export class CommitNotices {
     if (mayOmit && isSameTerm && leaderCommit >= this.#leaderCommit) this.#held = null;
     // Never hold a heartbeat, whose reply shows that the peer is alive even if its disk is slow, or
     // a new read round, which reads are waiting for.
-    const isNews = isSameTerm && leaderCommit > this.#leaderCommit && readRound === this.#readRound;
+    const advancesCommit =
+      isSameTerm && leaderCommit > this.#leaderCommit && readRound === this.#readRound;
     this.#term = term;
     this.#leaderCommit = leaderCommit;
     this.#readRound = readRound;
     if (entries.length > 0) this.#entriesFollow = sentAtUs - this.#noticedAtUs < HELD_MS_MAX * 1000;
-    if (entries.length > 0 || !isNews) return this.#sendNow(envelope);
+    if (entries.length > 0 || !advancesCommit) return this.#sendNow(envelope);
     if (this.#held !== null) this.release();
     this.#held = envelope;
     this.#noticedAtUs = sentAtUs;
     // A notice that replaces another keeps the earlier deadline.
-    if (this.#timer !== undefined || this.#turn !== undefined) return;
+    if (this.#timer !== undefined || this.#immediate !== undefined) return;
     if (mayOmit && this.#entriesFollow) this.#timer = setTimeout(this.release, HELD_MS_MAX);
-    else this.#turn = setImmediate(this.release);
+    else this.#immediate = setImmediate(this.release);
   }
 
   /** Sends the held notice immediately, if there is one. */
   readonly release = (): void => {
     clearTimeout(this.#timer);
-    clearImmediate(this.#turn);
+    clearImmediate(this.#immediate);
     this.#timer = undefined;
-    this.#turn = undefined;
+    this.#immediate = undefined;
     const held = this.#held;
     this.#held = null;
     if (held !== null) this.#ports.send(held);

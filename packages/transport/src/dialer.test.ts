@@ -39,9 +39,9 @@ describe("dialer handshake", () => {
     ["a reply before the hello", [envelopeOf(2), helloOf2()], /expected a hello first/],
     ["a reply from another node", [helloOf2(), envelopeOf(3)], /expected envelopes of node 2/],
     ["a malformed frame", [Buffer.from([0xff, 0xff])], /cannot decode/],
-  ])("the dialer rejects %s", async (_name, answers, reason) => {
+  ])("the dialer rejects %s", async (_name, frames, reason) => {
     const address = await startFake((call) => {
-      for (const answer of answers) call.write(answer);
+      for (const reply of frames) call.write(reply);
     });
     const one = await startPeer(1, { peers: new Map([[2, address]]) });
     await expect.poll(() => one.refusals).toHaveLength(1);
@@ -56,7 +56,7 @@ describe("backpressure", () => {
    * Starts a fake node 2 that completes the handshake and then reads nothing until `read` is
    * called.
    */
-  async function startDeaf(): Promise<{ address: string; read(): Envelope[] }> {
+  async function startStalledPeer(): Promise<{ address: string; read(): Envelope[] }> {
     const received: Envelope[] = [];
     let resume = (): void => undefined;
     const address = await startFake((call) => {
@@ -84,11 +84,11 @@ describe("backpressure", () => {
     const one = await startPeer(1);
     const { call } = greet(one);
     call.pause();
-    const answer = () => {
+    const reply = () => {
       send(one, voteResponse(), { source: 1, target: 7 });
       return one.transport.stats().sentMessages;
     };
-    await expect.poll(answer).toBeGreaterThan(0);
+    await expect.poll(reply).toBeGreaterThan(0);
     const flood = 20_000;
     const before = one.transport.stats();
     for (let count = 0; count < flood; count += 1) {
@@ -105,9 +105,9 @@ describe("backpressure", () => {
   });
 
   test("the queue for a peer that does not read stays bounded and keeps the newest messages", async () => {
-    const deaf = await startDeaf();
+    const stalled = await startStalledPeer();
     const limits = { messagesMax: 50, bytesMax: 1024 * 1024 };
-    const one = await startPeer(1, { limits, peers: new Map([[2, deaf.address]]) });
+    const one = await startPeer(1, { limits, peers: new Map([[2, stalled.address]]) });
     await expect.poll(() => one.states.at(-1)).toBe("2 ready");
     const observed: ObservationBody[] = [];
     one.transport.setObserver((body) => observed.push(body));
@@ -123,18 +123,18 @@ describe("backpressure", () => {
       observed.filter((body) => body.kind === "message-dropped" && body.reason === "overflow");
     await expect.poll(dropped).toHaveLength(one.transport.stats().overflowedMessages);
 
-    await expect.poll(() => deaf.read().at(-1)?.sequence).toBe(last.sequence);
+    await expect.poll(() => stalled.read().at(-1)?.sequence).toBe(last.sequence);
     await expect.poll(() => one.transport.stats().queuedMessages).toBe(0);
   });
 
   test("heartbeats overtake the chunks of a snapshot", async () => {
-    const deaf = await startDeaf();
-    const one = await startPeer(1, { peers: new Map([[2, deaf.address]]) });
+    const stalled = await startStalledPeer();
+    const one = await startPeer(1, { peers: new Map([[2, stalled.address]]) });
     await expect.poll(() => one.states.at(-1)).toBe("2 ready");
     const chunks = Array.from({ length: 8 }, (_, at) => send(one, snapshotChunk(at, 500_000)));
     const beat = send(one, heartbeat());
-    await expect.poll(() => deaf.read()).toHaveLength(9);
-    const order = deaf.read().map(({ sequence }) => sequence);
+    await expect.poll(() => stalled.read()).toHaveLength(9);
+    const order = stalled.read().map(({ sequence }) => sequence);
     // The heartbeat waits only for the chunk that was already being written.
     expect(order.indexOf(beat.sequence)).toBe(1);
     expect(order.filter((sequence) => sequence !== beat.sequence)).toEqual(

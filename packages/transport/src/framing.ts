@@ -66,11 +66,11 @@ export class MessageReader {
    *
    * @returns an error message if the framing is invalid, and null otherwise
    */
-  read(arrived: Buffer, take: (message: Buffer) => boolean): string | null {
-    let bytes = arrived;
+  read(chunk: Buffer, onMessage: (message: Buffer) => boolean): string | null {
+    let bytes = chunk;
     if (this.#partBytes > 0) {
-      this.#parts.push(arrived);
-      this.#partBytes += arrived.length;
+      this.#parts.push(chunk);
+      this.#partBytes += chunk.length;
       if (this.#partBytes < this.#neededBytes) return null;
       bytes = Buffer.concat(this.#parts, this.#partBytes);
       this.#parts = [];
@@ -89,7 +89,7 @@ export class MessageReader {
         this.#neededBytes = PREFIX_BYTES + length;
         break;
       }
-      if (!take(bytes.subarray(at + PREFIX_BYTES, end))) return null;
+      if (!onMessage(bytes.subarray(at + PREFIX_BYTES, end))) return null;
       at = end;
     }
     if (at < bytes.length) {

@@ -12,7 +12,7 @@ import { append, envelope, heartbeat, vote } from "@raftarium/node/testing";
 const START_MS = 5_000_000;
 
 let nowMs = START_MS;
-let chance: number[] = [];
+let randomValues: number[] = [];
 let gate: LinkGate;
 let delivered: Envelope[];
 let observed: ObservationBody[];
@@ -21,14 +21,14 @@ let observing: boolean;
 beforeEach(() => {
   vi.useFakeTimers();
   nowMs = START_MS;
-  chance = [];
+  randomValues = [];
   delivered = [];
   observed = [];
   observing = true;
   gate = new LinkGate({
     nodeId: 2,
     nowUs: () => nowMs * 1000,
-    random: () => chance.shift() ?? 0.999,
+    random: () => randomValues.shift() ?? 0.999,
   });
   gate.connect({
     deliver: (arrived) => delivered.push(arrived),
@@ -42,7 +42,7 @@ afterEach(() => {
 });
 
 /** Advances the fake timers and the clock together, one millisecond at a time. */
-function pass(ms: number): void {
+function advanceTime(ms: number): void {
   for (let left = ms; left > 0; left -= 1) {
     nowMs += Math.min(left, 1);
     vi.advanceTimersByTime(Math.min(left, 1));
@@ -75,25 +75,25 @@ describe("without a fault", () => {
 
   test("the gate delivers nothing before the first configure", () => {
     arrive(vote());
-    pass(1000);
+    advanceTime(1000);
     expect(delivered).toEqual([]);
     configure(null);
-    pass(1);
+    advanceTime(1);
     expect(delivered).toHaveLength(1);
   });
 
   test("slow motion delays every link in cluster time, measured from the send time", () => {
     configure(null, { speed: 0.05 });
     const sentAtUs = nowMs * 1000;
-    pass(40);
+    advanceTime(40);
     arrive(vote(), { sentAtUs });
     const wallMs = SLOW_MOTION_DELAY_MS / 0.05;
     expect(observed).toMatchObject([
       { kind: "message-arriving", sentAtUs, dueAtUs: sentAtUs + wallMs * 1000 },
     ]);
-    pass(wallMs - 40 - 1);
+    advanceTime(wallMs - 40 - 1);
     expect(delivered).toEqual([]);
-    pass(1);
+    advanceTime(1);
     expect(delivered).toHaveLength(1);
   });
 });
@@ -124,9 +124,9 @@ describe("faults", () => {
   test("a link's wall-clock delay is its configured delay divided by the speed", () => {
     configure({ delayMs: 10 }, { speed: 0.5 });
     arrive(vote());
-    pass(2 * (10 + SLOW_MOTION_DELAY_MS) - 1);
+    advanceTime(2 * (10 + SLOW_MOTION_DELAY_MS) - 1);
     expect(delivered).toEqual([]);
-    pass(1);
+    advanceTime(1);
     expect(delivered).toHaveLength(1);
   });
 
@@ -141,9 +141,9 @@ describe("faults", () => {
     const first = arrive(append([1]));
     configure({ delayMs: 5 });
     const second = arrive(vote());
-    pass(49);
+    advanceTime(49);
     expect(delivered).toEqual([]);
-    pass(1);
+    advanceTime(1);
     expect(delivered).toEqual([first, second]);
   });
 
@@ -157,19 +157,19 @@ describe("faults", () => {
   });
 
   test("with jitter, a message can overtake an earlier one", () => {
-    chance = [0.9, 0.1];
+    randomValues = [0.9, 0.1];
     configure({ delayMs: 10, jitterMs: 100 });
     const first = arrive(append([1]));
     const second = arrive(append([1]));
-    pass(20);
+    advanceTime(20);
     expect(delivered).toEqual([second]);
-    pass(80);
+    advanceTime(80);
     expect(delivered).toEqual([second, first]);
   });
 
   test("the gate drops messages at the configured drop rate", () => {
     configure({ dropRate: 0.5 });
-    chance = [0.49, 0.5];
+    randomValues = [0.49, 0.5];
     arrive(vote());
     expect(observed).toMatchObject([{ kind: "message-dropped", reason: "loss" }]);
     arrive(vote());
@@ -178,7 +178,7 @@ describe("faults", () => {
 
   test("the gate duplicates messages at the configured duplicate rate", () => {
     configure({ duplicateRate: 0.5 });
-    chance = [0.49, 0.5];
+    randomValues = [0.49, 0.5];
     const twice = arrive(vote());
     const once = arrive(vote());
     expect(delivered).toEqual([twice, twice, once]);
@@ -189,7 +189,7 @@ describe("faults", () => {
     const slow = arrive(append([1]));
     const fast = arrive(heartbeat());
     expect(delivered).toEqual([fast]);
-    pass(50);
+    advanceTime(50);
     expect(delivered).toEqual([fast, slow]);
     configure({ cut: true, messageKinds: ["vote"] });
     arrive(heartbeat());
@@ -201,22 +201,22 @@ describe("faults", () => {
   test("a message cut in flight is lost even if the link heals before it is due", () => {
     configure({ delayMs: 50 });
     arrive(vote());
-    pass(10);
+    advanceTime(10);
     configure({ cut: true });
     expect(kinds()).toEqual(["message-arriving", "message-dropped"]);
     configure(null);
-    pass(100);
+    advanceTime(100);
     expect(delivered).toEqual([]);
   });
 
   test("a thousand delayed messages arrive in the order of their due times", () => {
     configure({ delayMs: 10, jitterMs: 200 });
-    chance = Array.from({ length: 1000 }, (_, at) => ((at * 7919) % 1000) / 1000);
+    randomValues = Array.from({ length: 1000 }, (_, at) => ((at * 7919) % 1000) / 1000);
     for (let count = 0; count < 1000; count += 1) arrive(vote());
     const due = observed.map((body) => (body.kind === "message-arriving" ? body.dueAtUs : 0));
     const first = delivered.length === 0 ? observed.length : 0;
     expect(first).toBe(1000);
-    pass(210);
+    advanceTime(210);
     const ids = observed.map((body) => (body.kind === "message-arriving" ? body.id.sequence : 0));
     const byDue = ids
       .map((sequence, at) => ({ sequence, due: due[at] ?? 0 }))
@@ -229,15 +229,15 @@ describe("speed changes with messages in flight", () => {
   test("after a speed change, the remaining delay elapses at the new speed and the new due time is reported", () => {
     configure({ delayMs: 85 }, { speed: 0.5 });
     arrive(vote());
-    pass(100);
+    advanceTime(100);
     configure({ delayMs: 85 }, { speed: 0.25 });
     expect(observed.at(-1)).toMatchObject({
       kind: "message-arriving",
       dueAtUs: (nowMs + 200) * 1000,
     });
-    pass(199);
+    advanceTime(199);
     expect(delivered).toEqual([]);
-    pass(1);
+    advanceTime(1);
     expect(delivered).toHaveLength(1);
   });
 });
@@ -245,11 +245,11 @@ describe("speed changes with messages in flight", () => {
 test("a message in flight arrives sooner when the speed increases", () => {
   configure({ delayMs: 85 }, { speed: 0.01 });
   arrive(vote());
-  pass(5000);
+  advanceTime(5000);
   configure({ delayMs: 85 });
-  pass(49);
+  advanceTime(49);
   expect(delivered).toEqual([]);
-  pass(1);
+  advanceTime(1);
   expect(delivered).toHaveLength(1);
 });
 
@@ -260,10 +260,10 @@ describe("freeze", () => {
   test("a frozen gate holds messages, and unfreezing resumes their remaining delays", () => {
     configure({ delayMs: 50 });
     const before = arrive(vote());
-    pass(20);
+    advanceTime(20);
     freeze({ delayMs: 50 });
     const during = arrive(vote());
-    pass(10_000);
+    advanceTime(10_000);
     expect(delivered).toEqual([]);
     expect(gate.heldCount).toBe(2);
     expect(observed).toMatchObject([
@@ -276,9 +276,9 @@ describe("freeze", () => {
       { kind: "message-arriving", dueAtUs: (nowMs + 30) * 1000 },
       { kind: "message-arriving", dueAtUs: (nowMs + 50) * 1000 },
     ]);
-    pass(30);
+    advanceTime(30);
     expect(delivered).toEqual([before]);
-    pass(20);
+    advanceTime(20);
     expect(delivered).toEqual([before, during]);
   });
 
@@ -287,14 +287,14 @@ describe("freeze", () => {
     const sent = [arrive(vote()), arrive(append([1])), arrive(heartbeat())];
     configure(null);
     const later = arrive(vote());
-    pass(1);
+    advanceTime(1);
     expect(delivered).toEqual([...sent, later]);
   });
 
   test("a frozen gate reports each remaining delay, which shrinks when cluster time is advanced", () => {
     freeze({ delayMs: 50 });
     arrive(vote());
-    pass(10_000);
+    advanceTime(10_000);
     gate.pass(20_000);
     expect(observed).toMatchObject([
       { kind: "message-arriving", dueAtUs: 0, leftUs: 50_000 },
@@ -313,7 +313,7 @@ describe("freeze", () => {
     expect(observed.at(-1)).toMatchObject({ id: { sequence }, dueAtUs: 0 });
     expect(observed.at(-1)).not.toHaveProperty("leftUs");
     configure(null);
-    pass(10_000);
+    advanceTime(10_000);
     expect(delivered).toEqual([second]);
     expect(gate.step({ source, incarnation, sequence }, "deliver")).toBe(true);
     expect(delivered).toEqual([second, first]);
@@ -333,7 +333,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([second, third]);
     expect(gate.heldCount).toBe(1);
     configure(null);
-    pass(1);
+    advanceTime(1);
     expect(delivered).toEqual([second, third, third]);
   });
 
@@ -352,7 +352,7 @@ test("repeating the same gate configuration has no effect", () => {
   const before = observed.length;
   configure({ delayMs: 50 });
   expect(observed).toHaveLength(before);
-  pass(50);
+  advanceTime(50);
   expect(delivered).toHaveLength(1);
 });
 
@@ -360,7 +360,7 @@ test("without an observer, the gate applies faults but emits no observations", (
   observing = false;
   configure({ delayMs: 5 });
   arrive(vote());
-  pass(5);
+  advanceTime(5);
   configure({ cut: true });
   arrive(vote());
   expect(delivered).toHaveLength(1);

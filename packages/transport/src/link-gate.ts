@@ -50,13 +50,13 @@ export interface GateOptions {
 }
 
 /** Receives the messages and observations that leave the gate. */
-export interface GateExit {
+export interface GateOutput {
   deliver(envelope: Envelope): void;
   /** Returns the current observer, or null if none is attached. */
   observer(): ((body: ObservationBody) => void) | null;
 }
 
-interface Held {
+interface HeldMessage {
   readonly envelope: Envelope;
   readonly kind: MessageKind;
   /**
@@ -75,9 +75,9 @@ export class LinkGate {
   readonly #options: GateOptions;
   readonly #clock: ClusterClock;
   /** The held messages, sorted by due time and then by arrival. */
-  #held: Held[] = [];
+  #held: HeldMessage[] = [];
   #faults = new Map<number, LinkFault>();
-  #exit: GateExit | null = null;
+  #output: GateOutput | null = null;
   #timer: NodeJS.Timeout | null = null;
   #timerDue = 0;
 
@@ -91,8 +91,8 @@ export class LinkGate {
   }
 
   /** Sets the destination of delivered messages. The transport calls this once. */
-  connect(exit: GateExit): void {
-    this.#exit = exit;
+  connect(output: GateOutput): void {
+    this.#output = output;
   }
 
   /** Replaces all settings, which also apply to messages in flight. This method is idempotent. */
@@ -100,9 +100,9 @@ export class LinkGate {
     if (!(Number.isFinite(speed) && speed > 0)) {
       throw new RangeError(`cannot set the speed: expected a number above 0, got ${speed}`);
     }
-    const here = links.filter(({ target }) => target === this.#options.nodeId);
-    this.#faults = new Map(here.map((link) => [link.source, link]));
-    this.#dropWhatIsCut();
+    const incoming = links.filter(({ target }) => target === this.#options.nodeId);
+    this.#faults = new Map(incoming.map((link) => [link.source, link]));
+    this.#dropCutMessages();
     if (this.#clock.set(speed, frozen)) {
       this.#disarm();
       for (const held of this.#held) this.#emitArriving(held);
@@ -118,8 +118,8 @@ export class LinkGate {
     if (fault.cut) this.#drop(envelope, "cut");
     else if (this.#happens(fault.dropRate)) this.#drop(envelope, "loss");
     else {
-      this.#pass(envelope, kind, fault);
-      if (this.#happens(fault.duplicateRate)) this.#pass(envelope, kind, fault);
+      this.#deliverOrHold(envelope, kind, fault);
+      if (this.#happens(fault.duplicateRate)) this.#deliverOrHold(envelope, kind, fault);
     }
   }
 
@@ -135,7 +135,7 @@ export class LinkGate {
     // Remove the message from its lane, so that later messages do not wait for it.
     else if (action === "hold") this.#hold({ ...held, lane: null, due: Infinity });
     else {
-      this.#exit?.deliver(held.envelope);
+      this.#output?.deliver(held.envelope);
       if (action === "duplicate") this.#hold(held);
     }
     this.#arm();
@@ -156,7 +156,7 @@ export class LinkGate {
 
   /** Advances cluster time while the gate is frozen, without delivering any message. */
   pass(us: number): void {
-    this.#clock.pass(us);
+    this.#clock.advance(us);
     for (const held of this.#held) this.#emitArriving(held);
   }
 
@@ -176,7 +176,7 @@ export class LinkGate {
   }
 
   /** Delivers the message immediately if it is due, and holds it otherwise. */
-  #pass(envelope: Envelope, kind: MessageKind, fault: LinkFault): void {
+  #deliverOrHold(envelope: Envelope, kind: MessageKind, fault: LinkFault): void {
     const lane = laneOf(envelope, kind, fault);
     const due = this.#dueUs(envelope, fault, lane);
     if (this.#clock.frozen || due > this.#clock.nowUs()) {
@@ -186,42 +186,43 @@ export class LinkGate {
     }
     // Deliver overdue messages first, because their timer may not have fired yet.
     this.#release();
-    this.#exit?.deliver(envelope);
+    this.#output?.deliver(envelope);
   }
 
   #dueUs(envelope: Envelope, fault: LinkFault, lane: string | null): number {
     const slowMotionMs = this.#clock.speed < 1 ? SLOW_MOTION_DELAY_MS : 0;
     const jitterMs = fault.jitterMs > 0 ? fault.jitterMs * this.#options.random() : 0;
     const delayUs = (fault.delayMs + jitterMs + slowMotionMs) * 1000;
-    const passedUs = this.#options.clocksDiffer ? 0 : this.#clock.sinceUs(envelope.sentAtUs);
-    const leftUs = Math.max(0, delayUs - passedUs);
+    const elapsedUs = this.#options.clocksDiffer ? 0 : this.#clock.sinceUs(envelope.sentAtUs);
+    const leftUs = Math.max(0, delayUs - elapsedUs);
     const due = this.#clock.nowUs() + leftUs;
     if (lane === null) return due;
     return Math.max(due, this.#held.findLast((held) => held.lane === lane)?.due ?? due);
   }
 
-  #hold(held: Held): void {
+  #hold(held: HeldMessage): void {
     // Search from the end, because a new message is nearly always due last.
     const before = this.#held.findLastIndex(({ due }) => due <= held.due);
     this.#held.splice(before + 1, 0, held);
     this.#emitArriving(held);
   }
 
-  #dropWhatIsCut(): void {
+  #dropCutMessages(): void {
     const held = this.#held;
-    const isCut = ({ envelope, kind }: Held): boolean => this.#faultOf(envelope.source, kind).cut;
+    const isCut = ({ envelope, kind }: HeldMessage): boolean =>
+      this.#faultOf(envelope.source, kind).cut;
     this.#held = held.filter((message) => !isCut(message));
     for (const { envelope } of held.filter(isCut)) this.#drop(envelope, "cut");
   }
 
   #drop(envelope: Envelope, reason: "cut" | "loss" | "stepped"): void {
-    const observe = this.#exit?.observer() ?? null;
+    const observe = this.#output?.observer() ?? null;
     if (observe === null) return;
     observe({ kind: "message-dropped", ...flightOf(envelope), reason });
   }
 
-  #emitArriving({ envelope, due }: Held): void {
-    const observe = this.#exit?.observer() ?? null;
+  #emitArriving({ envelope, due }: HeldMessage): void {
+    const observe = this.#output?.observer() ?? null;
     if (observe === null) return;
     const flight = flightOf(envelope);
     if (due === Infinity) observe({ kind: "message-arriving", ...flight, dueAtUs: 0 });
@@ -237,8 +238,8 @@ export class LinkGate {
   #release(): void {
     const by = this.#clock.nowUs() + SLACK_US * this.#clock.speed;
     while (!this.#clock.frozen && this.#held[0] !== undefined && this.#held[0].due <= by) {
-      const [{ envelope }] = this.#held.splice(0, 1) as [Held];
-      this.#exit?.deliver(envelope);
+      const [{ envelope }] = this.#held.splice(0, 1) as [HeldMessage];
+      this.#output?.deliver(envelope);
     }
   }
 

@@ -108,7 +108,7 @@ test("a commit notice is held until it is flushed, and is dropped if the stream 
   const notice = (leaderCommit: number) => envelope({ ...heartbeat(), leaderCommit } as Message);
   const [first = 0, second = 0] = send(notice(0), notice(1));
   expect(sink.written).toEqual([first]);
-  outbound.hurry();
+  outbound.flushCommitNotice();
   expect(sink.written).toEqual([first, second]);
   const last = notice(2);
   send(last);

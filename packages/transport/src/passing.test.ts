@@ -1,7 +1,7 @@
 /** Tests the forwarding of client requests between transports over real sockets. */
 import type { PassedAnswer, PassedRequest } from "@raftarium/protocol";
 import { expect, test, vi } from "vitest";
-import type { Answering, NewRequest, TransportOptions } from "./index.ts";
+import type { Answering, RequestToForward, TransportOptions } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { greet } from "./testing/raw.ts";
@@ -9,7 +9,7 @@ import { readFrame } from "./exchange.ts";
 import { encodeFrame } from "@raftarium/protocol";
 import { viewAsBuffer } from "@raftarium/grpc";
 
-const request = (text: string): NewRequest => ({
+const request = (text: string): RequestToForward => ({
   method: "/a.B/C",
   message: new TextEncoder().encode(text),
   patienceMs: 1000,
@@ -25,7 +25,7 @@ const echo = ({ id, message }: PassedRequest) => ({
 });
 
 /** Starts node 1 as a follower that is connected to node 2, and returns both. */
-async function startAsking(options: Partial<TransportOptions>): Promise<[Peer, Peer]> {
+async function startFollowerAndLeader(options: Partial<TransportOptions>): Promise<[Peer, Peer]> {
   const leader = await startPeer(2, options);
   const follower = await startPeer(1, { peers: new Map([[2, leader.address]]) });
   await expect.poll(() => follower.states.at(-1)).toBe("2 ready");
@@ -35,22 +35,25 @@ async function startAsking(options: Partial<TransportOptions>): Promise<[Peer, P
 test("forwarded requests arrive in order, and each response reaches its own callback", async () => {
   const arrived: [PassedRequest, Answering][] = [];
   const sent: string[] = [];
-  const [follower] = await startAsking({
-    onRequest: (source, ...asked) => {
+  const [follower] = await startFollowerAndLeader({
+    onRequest: (source, ...forwarded) => {
       expect(source).toBe(1);
-      arrived.unshift(asked);
+      arrived.unshift(forwarded);
     },
   });
-  const answers: (PassedAnswer | null)[] = [];
+  const responses: (PassedAnswer | null)[] = [];
   for (const text of ["one", "two"]) {
-    expect(follower.transport.ask(2, request(text), (answer) => answers.push(answer))).toBe(true);
+    expect(follower.transport.ask(2, request(text), (response) => responses.push(response))).toBe(
+      true,
+    );
   }
   await expect.poll(() => arrived).toHaveLength(2);
   expect(arrived[1]?.[0]).toMatchObject(request("one"));
   // Respond in reverse order.
-  for (const [asked, to] of arrived) to.add(echo(asked), () => sent.push(`${asked.id}`));
-  await expect.poll(() => answers).toHaveLength(2);
-  expect(answers.map((answer) => new TextDecoder().decode(answer?.message))).toEqual([
+  for (const [forwarded, responder] of arrived)
+    responder.add(echo(forwarded), () => sent.push(`${forwarded.id}`));
+  await expect.poll(() => responses).toHaveLength(2);
+  expect(responses.map((response) => new TextDecoder().decode(response?.message))).toEqual([
     "two",
     "one",
   ]);
@@ -59,7 +62,7 @@ test("forwarded requests arrive in order, and each response reaches its own call
 
 test("requests forwarded in one frame get their responses in one frame", async () => {
   const leader = await startPeer(1, {
-    onRequest: (_source, asked, answers) => answers.add(echo(asked)),
+    onRequest: (_source, forwarded, responses) => responses.add(echo(forwarded)),
   });
   const { call, frames } = greet(leader);
   const requests = ["a", "b", "c"].map((text, id) => ({ ...request(text), id: id + 1 }));
@@ -69,61 +72,61 @@ test("requests forwarded in one frame get their responses in one frame", async (
   await expect.poll(() => frames).toHaveLength(2);
   expect(frames).toMatchObject([
     { kind: "hello", hello: { takesRequests: true } },
-    { kind: "answers", answers: [{ id: 1 }, { id: 2 }, { id: 3 }] },
+    { kind: "answers", responses: [{ id: 1 }, { id: 2 }, { id: 3 }] },
   ]);
 });
 
 test("forwarding is declined for an older peer, an unknown peer or an oversized request", async () => {
-  const [follower] = await startAsking({});
-  const onAnswer = vi.fn();
-  expect(follower.transport.ask(2, request("one"), onAnswer)).toBe(false);
-  expect(follower.transport.ask(3, request("one"), onAnswer)).toBe(false);
-  const [other] = await startAsking({ onRequest: onAnswer });
+  const [follower] = await startFollowerAndLeader({});
+  const onResponse = vi.fn();
+  expect(follower.transport.ask(2, request("one"), onResponse)).toBe(false);
+  expect(follower.transport.ask(3, request("one"), onResponse)).toBe(false);
+  const [other] = await startFollowerAndLeader({ onRequest: onResponse });
   const large = { ...request(""), message: new Uint8Array(2 ** 20) };
-  expect(other.transport.ask(2, large, onAnswer)).toBe(false);
-  expect(onAnswer).not.toHaveBeenCalled();
+  expect(other.transport.ask(2, large, onResponse)).toBe(false);
+  expect(onResponse).not.toHaveBeenCalled();
 });
 
 test("a forwarded request has an unknown outcome if its stream breaks", async () => {
   const arrived: [PassedRequest, Answering][] = [];
-  const [follower, leader] = await startAsking({
-    onRequest: (_source, ...asked) => arrived.push(asked),
+  const [follower, leader] = await startFollowerAndLeader({
+    onRequest: (_source, ...forwarded) => arrived.push(forwarded),
   });
-  const answers: (PassedAnswer | null)[] = [];
-  follower.transport.ask(2, request("one"), (answer) => answers.push(answer));
+  const responses: (PassedAnswer | null)[] = [];
+  follower.transport.ask(2, request("one"), (response) => responses.push(response));
   await expect.poll(() => arrived).toHaveLength(1);
   leader.stop();
-  await expect.poll(() => answers).toEqual([null]);
-  const [asked, to] = arrived[0]!;
-  expect(to.over).toBe(true);
+  await expect.poll(() => responses).toEqual([null]);
+  const [forwarded, responder] = arrived[0]!;
+  expect(responder.over).toBe(true);
   // The `sent` callback must run even on a closed stream, so that callers can release the response.
   const sent = vi.fn();
-  to.add(echo(asked), sent);
+  responder.add(echo(forwarded), sent);
   expect(sent).toHaveBeenCalledOnce();
 });
 
 test("a node that shuts down first sends its queued responses", async () => {
-  const [follower, leader] = await startAsking({
-    onRequest: (_source, asked, answers) => {
-      answers.add(echo(asked));
+  const [follower, leader] = await startFollowerAndLeader({
+    onRequest: (_source, forwarded, responses) => {
+      responses.add(echo(forwarded));
       leader.transport.close();
     },
   });
-  const answers: (PassedAnswer | null)[] = [];
-  follower.transport.ask(2, request("one"), (answer) => answers.push(answer));
-  await expect.poll(() => answers).toMatchObject([{ code: 0 }]);
+  const responses: (PassedAnswer | null)[] = [];
+  follower.transport.ask(2, request("one"), (response) => responses.push(response));
+  await expect.poll(() => responses).toMatchObject([{ code: 0 }]);
 });
 
 test("a request forwarded to a node that is shutting down fails definitely, so it can be retried", async () => {
-  const answers: (PassedAnswer | null)[] = [];
-  const [follower, leader] = await startAsking({
-    onRequest: (_source, asked, to) => {
-      to.add(echo(asked));
-      follower.transport.ask(2, request("late"), (answer) => answers.push(answer));
+  const responses: (PassedAnswer | null)[] = [];
+  const [follower, leader] = await startFollowerAndLeader({
+    onRequest: (_source, forwarded, responder) => {
+      responder.add(echo(forwarded));
+      follower.transport.ask(2, request("late"), (response) => responses.push(response));
       leader.transport.close();
     },
   });
-  follower.transport.ask(2, request("one"), (answer) => answers.push(answer));
+  follower.transport.ask(2, request("one"), (response) => responses.push(response));
   const refused = { code: 14, headers: [{ name: "raftarium-outcome", value: "failed" }] };
-  await expect.poll(() => answers).toMatchObject([{ code: 0 }, refused]);
+  await expect.poll(() => responses).toMatchObject([{ code: 0 }, refused]);
 });

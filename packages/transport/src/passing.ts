@@ -16,16 +16,16 @@ const MESSAGE_BYTES_MAX = 64 * 1024;
  */
 const UNWRITTEN_BYTES_MAX = 1024 * 1024;
 
-export type NewRequest = Omit<PassedRequest, "id">;
+export type RequestToForward = Omit<PassedRequest, "id">;
 
 /** Receives the response, or null if the stream failed and the request's outcome is unknown. */
-export type OnAnswer = (answer: PassedAnswer | null) => void;
+export type OnResponse = (response: PassedAnswer | null) => void;
 
 /** The follower's side of forwarding on one stream. */
-export class RequestsOut {
+export class RequestForwarder {
   readonly #sink: Sink;
   #batch: PassedRequest[] = [];
-  readonly #waiting = new Map<number, OnAnswer>();
+  readonly #pending = new Map<number, OnResponse>();
   #nextId = 1;
   #unwrittenBytes = 0;
 
@@ -36,28 +36,28 @@ export class RequestsOut {
   /**
    * Queues a request for forwarding. Returns false if the request is not sent and never will be.
    */
-  ask(request: NewRequest, onAnswer: OnAnswer): boolean {
+  forward(request: RequestToForward, onResponse: OnResponse): boolean {
     const { length } = request.message;
     if (length > MESSAGE_BYTES_MAX || this.#unwrittenBytes > UNWRITTEN_BYTES_MAX) return false;
     const id = this.#nextId;
     this.#nextId += 1;
     this.#unwrittenBytes += length;
-    this.#waiting.set(id, onAnswer);
+    this.#pending.set(id, onResponse);
     const { method, message, patienceMs, headers } = request;
     this.#batch.push({ id, method, message, patienceMs, headers });
     // With other requests in flight, wait for the end of the turn to batch more. A lone request is
     // sent without that delay.
-    if (this.#waiting.size === 1) process.nextTick(this.#flush);
+    if (this.#pending.size === 1) process.nextTick(this.#flush);
     else if (this.#batch.length === 1) setImmediate(this.#flush);
     return true;
   }
 
   /** Passes each response to its request's callback. Responses to unknown requests are ignored. */
-  answered(answers: readonly PassedAnswer[]): void {
-    for (const answer of answers) {
-      const onAnswer = this.#waiting.get(answer.id);
-      this.#waiting.delete(answer.id);
-      onAnswer?.(answer);
+  handleResponses(responses: readonly PassedAnswer[]): void {
+    for (const response of responses) {
+      const onResponse = this.#pending.get(response.id);
+      this.#pending.delete(response.id);
+      onResponse?.(response);
     }
   }
 
@@ -66,13 +66,14 @@ export class RequestsOut {
    * definitely, and sent ones have an unknown outcome. If `restNotAccepted` is true, the peer has
    * responded to every request that it accepted, so the sent ones fail definitely too.
    */
-  lose(answered = false): void {
-    const lost = [...this.#waiting];
+  failAll(handleResponses = false): void {
+    const lost = [...this.#pending];
     const unsent = new Set(this.#batch.map(({ id }) => id));
-    this.#waiting.clear();
+    this.#pending.clear();
     this.#unwrittenBytes -= bytesOf(this.#batch);
     this.#batch = [];
-    for (const [id, onAnswer] of lost) onAnswer(answered || unsent.has(id) ? neverTaken(id) : null);
+    for (const [id, onResponse] of lost)
+      onResponse(handleResponses || unsent.has(id) ? notAcceptedResponse(id) : null);
   }
 
   readonly #flush = (): void => {
@@ -86,7 +87,7 @@ export class RequestsOut {
   };
 }
 
-function neverTaken(id: number): PassedAnswer {
+function notAcceptedResponse(id: number): PassedAnswer {
   const headers = [{ name: OUTCOME_HEADER, value: "failed" }];
   const details = "the node is shutting down and did not accept the request";
   return { id, code: Status.UNAVAILABLE, details, message: new Uint8Array(0), headers };
@@ -99,10 +100,10 @@ const bytesOf = (requests: readonly PassedRequest[]): number =>
  * Sends the response to a forwarded request. Call `add` once per request. `over` is true once the
  * stream is gone.
  */
-export type Answering = Pick<AnswersOut, "add" | "over">;
+export type Answering = Pick<ResponseBatcher, "add" | "over">;
 
 /** The leader's side of forwarding on one stream. */
-export class AnswersOut {
+export class ResponseBatcher {
   readonly #sink: Sink;
   #batch: PassedAnswer[] = [];
   #onSent: (() => void)[] = [];
@@ -140,25 +141,25 @@ export class AnswersOut {
   }
 
   /** Queues a response. `sent` is called once it has been written or can no longer be sent. */
-  add(answer: PassedAnswer, sent?: () => void): void {
+  add(response: PassedAnswer, sent?: () => void): void {
     this.#openCount -= 1;
     if (this.over) return sent?.();
     if (sent !== undefined) this.#onSent.push(sent);
-    this.#batch.push(answer);
+    this.#batch.push(response);
     if (this.#batch.length === 1) process.nextTick(flush, this);
   }
 
   /** Writes the queued responses as one frame. */
   flush(): void {
-    const answers = this.#batch;
-    if (answers.length === 0 || this.over) return;
+    const responses = this.#batch;
+    if (responses.length === 0 || this.over) return;
     this.#batch = [];
     const count = this.#onSent.length;
-    this.#sink.write(viewAsBuffer(encodeFrame({ kind: "answers", answers })), () => {
+    this.#sink.write(viewAsBuffer(encodeFrame({ kind: "answers", answers: responses })), () => {
       for (const sent of this.#onSent.splice(0, count)) sent();
     });
     if (this.#openCount === 0) this.#whenIdle?.();
   }
 }
 
-const flush = (answers: AnswersOut): void => answers.flush();
+const flush = (responses: ResponseBatcher): void => responses.flush();

@@ -38,7 +38,7 @@ export function createPeerSecurity(files: CertificateFiles, allowsPlain: boolean
  * Returns an error message if the stream was opened over TLS by a client instead of a peer, and
  * null otherwise.
  */
-export function refusalOfStranger({ session }: ServerHttp2Stream): string | null {
+export function checkCallerIsPeer({ session }: ServerHttp2Stream): string | null {
   // The listener has already decided whether to allow plaintext connections.
   if (session?.encrypted !== true || (session.socket as TLSSocket).servername === PEER_NAME)
     return null;

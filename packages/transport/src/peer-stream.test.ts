@@ -6,13 +6,13 @@ import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
 import { PeerStream } from "./peer-stream.ts";
-import { gatherUncaught } from "./testing/uncaught.ts";
+import { collectUncaught } from "./testing/uncaught.ts";
 
 /**
  * Starts a server that passes each stream to `handleStream` and collects the client's bytes in
  * `received`.
  */
-async function startServer(answer: (stream: ServerHttp2Stream) => void): Promise<{
+async function startServer(handleStream: (stream: ServerHttp2Stream) => void): Promise<{
   readonly address: string;
   readonly received: Buffer[];
   readonly server: Http2Server;
@@ -24,7 +24,7 @@ async function startServer(answer: (stream: ServerHttp2Stream) => void): Promise
   server.on("stream", (stream: ServerHttp2Stream) => {
     stream.on("error", () => undefined);
     stream.on("data", (bytes: Buffer) => received.push(bytes));
-    answer(stream);
+    handleStream(stream);
   });
   onTestFinished(() => {
     for (const session of sessions) session.destroy();
@@ -128,8 +128,8 @@ test.each<[string, (stream: ServerHttp2Stream) => void, [number, RegExp]]>([
     },
     [status.INTERNAL, new RegExp(`got ${FRAME_BYTES_MAX + 1} bytes`)],
   ],
-])("%s ends a PeerStream exactly once", async (_name, answer, [code, details]) => {
-  const { address } = await startServer(answer);
+])("%s ends a PeerStream exactly once", async (_name, handleStream, [code, details]) => {
+  const { address } = await startServer(handleStream);
   const { ends } = open(address);
   await expect.poll(() => ends).toHaveLength(1);
   expect(ends).toEqual([[code, expect.stringMatching(details)]]);
@@ -161,7 +161,7 @@ test("closing a PeerStream closes the server's stream and does not call onEnd", 
 });
 
 test("a PeerStream closed at any point emits no further events and no uncaught errors", async () => {
-  const uncaught = gatherUncaught();
+  const uncaught = collectUncaught();
   const { address } = await startServer((stream) => {
     stream.respond(OK);
     stream.write(framed("one"));

@@ -16,18 +16,18 @@ export interface PingableStream {
 }
 
 /** An upper bound on the size of a ping acknowledgement, including framing. */
-const ANSWER_BYTES_MAX = 32;
+const PING_ACK_BYTES_MAX = 32;
 /**
  * An idle stream is pinged again only after this many checks, because each ping wakes both
  * processes.
  */
-const REST_CHECKS = CHECKS_MIN - 1;
+const IDLE_CHECKS = CHECKS_MIN - 1;
 
 export class SilenceDetector {
   readonly #stream: PingableStream;
   #receivedBytes = 0;
   /** The number of checks to skip after a ping acknowledgement before data is expected again. */
-  #restChecks = 0;
+  #idleChecks = 0;
   /** The number of consecutive checks at which data was expected but none had arrived. */
   silentChecks = 0;
 
@@ -42,12 +42,12 @@ export class SilenceDetector {
     if (newBytes > 0) {
       this.silentChecks = 0;
       // A stream that carries traffic needs no pings, but is pinged as soon as the traffic stops.
-      this.#restChecks = newBytes <= ANSWER_BYTES_MAX ? REST_CHECKS : 0;
+      this.#idleChecks = newBytes <= PING_ACK_BYTES_MAX ? IDLE_CHECKS : 0;
       return;
     }
-    if (this.#restChecks === 0) this.silentChecks += 1;
-    else this.#restChecks -= 1;
-    if (this.#restChecks === 0) this.#stream.ping();
+    if (this.#idleChecks === 0) this.silentChecks += 1;
+    else this.#idleChecks -= 1;
+    if (this.#idleChecks === 0) this.#stream.ping();
   }
 }
 
@@ -57,7 +57,7 @@ const CHECKS_MAX = 16 * CHECKS_MIN;
  * Each successful check multiplies a raised limit by this factor, which halves it in about 20
  * seconds.
  */
-const FADING = 0.995;
+const DECAY_FACTOR = 0.995;
 
 /**
  * An adaptive limit on the number of silent checks before a stream counts as dead. On a slow link a
@@ -67,17 +67,17 @@ const FADING = 0.995;
 export class SilenceLimit {
   checks = CHECKS_MIN;
   /** True if no connection attempt has failed since the stream last received data. */
-  pathStood = true;
+  isPathUp = true;
 
-  heard(): void {
-    this.pathStood = true;
-    this.checks = Math.max(CHECKS_MIN, this.checks * FADING);
+  onActivity(): void {
+    this.isPathUp = true;
+    this.checks = Math.max(CHECKS_MIN, this.checks * DECAY_FACTOR);
   }
 
   /**
    * Raises the limit after a stream that was presumed dead responded after `silentChecks` checks.
    */
-  wasSlow(silentChecks: number): void {
+  onSlowResponse(silentChecks: number): void {
     this.checks = Math.min(Math.max(this.checks, 2 * silentChecks), CHECKS_MAX);
   }
 
@@ -85,8 +85,8 @@ export class SilenceLimit {
    * Resets the limit after a failed connection attempt, which shows that the link is down and not
    * merely slow.
    */
-  pathBroke(): void {
-    this.pathStood = false;
+  onConnectFailed(): void {
+    this.isPathUp = false;
     this.checks = CHECKS_MIN;
   }
 }

@@ -7,34 +7,34 @@ import { EXCHANGE_PATH, encodeHello } from "./exchange.ts";
 import { helloTo } from "./handshake.ts";
 import { PeerStream } from "./peer-stream.ts";
 import { envelope, snapshotChunk, vote, voteResponse } from "@raftarium/node/testing";
-import { startLine } from "./testing/line.ts";
-import type { Line } from "./testing/line.ts";
+import { startTcpProxy } from "./testing/line.ts";
+import type { TcpProxy } from "./testing/line.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { frameOf } from "./testing/raw.ts";
-import { gatherUncaught } from "./testing/uncaught.ts";
+import { collectUncaught } from "./testing/uncaught.ts";
 
 /** Starts node 1, which dials node 2 through a TCP proxy. Node 2 does not dial node 1. */
 async function startPair(
-  losesSilentRequests = false,
-): Promise<{ one: Peer; two: Peer; line: Line }> {
+  failsRequestsOnSilence = false,
+): Promise<{ one: Peer; two: Peer; proxy: TcpProxy }> {
   const two = await startPeer(2, {
-    onRequest: (_source, { id }, answers) =>
-      answers.add({ id, code: 0, details: "", message: new Uint8Array(0), headers: [] }),
+    onRequest: (_source, { id }, responses) =>
+      responses.add({ id, code: 0, details: "", message: new Uint8Array(0), headers: [] }),
   });
-  const line = await startLine(two.address);
+  const proxy = await startTcpProxy(two.address);
   const one = await startPeer(1, {
-    peers: new Map([[2, line.address]]),
+    peers: new Map([[2, proxy.address]]),
     timeouts: { silenceMs: 200, connectMs: 200 },
-    losesSilentRequests,
+    losesSilentRequests: failsRequestsOnSilence,
   });
   await expect.poll(() => one.states.at(-1)).toBe("2 ready");
-  return { one, two, line };
+  return { one, two, proxy };
 }
 
 test("a silent stream is replaced by a new one that carries both requests and replies", async () => {
-  const { one, two, line } = await startPair();
-  line.silence();
+  const { one, two, proxy } = await startPair();
+  proxy.silence();
   const lost = envelope(vote());
   one.transport.send(lost);
   await expect.poll(() => one.states).toEqual(["2 connecting", "2 ready", "2 backoff", "2 ready"]);
@@ -49,64 +49,64 @@ test("a silent stream is replaced by a new one that carries both requests and re
 });
 
 test("data on a replaced stream is still delivered if the stream was only slow", async () => {
-  const { one, two, line } = await startPair();
-  line.silence();
+  const { one, two, proxy } = await startPair();
+  proxy.silence();
   const chunk = envelope(snapshotChunk(0, 100_000));
   one.transport.send(chunk);
   await expect.poll(() => one.unreachable).toEqual([2]);
-  line.resume();
+  proxy.resume();
   await expect.poll(() => two.received).toEqual([chunk]);
 });
 
 test("a paused peer keeps its stream and loses no messages", async () => {
-  const { one, two, line } = await startPair();
-  const { made } = line;
-  line.pause();
+  const { one, two, proxy } = await startPair();
+  const { connectionCount: made } = proxy;
+  proxy.pause();
   const sent = envelope(vote());
   one.transport.send(sent);
   // Wait until the dialer suspects the stream and opens a second connection, which is also silent.
-  await expect.poll(() => line.made).toBeGreaterThan(made);
-  line.resume();
+  await expect.poll(() => proxy.connectionCount).toBeGreaterThan(made);
+  proxy.resume();
   await expect.poll(() => two.received).toEqual([sent]);
   const reply = envelope(voteResponse(), { source: 2, target: 1 });
-  const answer = () => {
+  const sendReply = () => {
     two.transport.send(reply);
     return one.received;
   };
-  await expect.poll(answer).toContainEqual(reply);
+  await expect.poll(sendReply).toContainEqual(reply);
 });
 
 test("requests forwarded to a silent peer either fail or keep waiting, as configured", async () => {
   const request = { method: "/a.B/C", message: new Uint8Array(1), patienceMs: 1, headers: [] };
-  for (const losesSilentRequests of [true, false]) {
-    const { one, line } = await startPair(losesSilentRequests);
-    const { made } = line;
-    line.pause();
-    const onAnswer = vi.fn();
-    expect(one.transport.ask(2, request, onAnswer)).toBe(true);
+  for (const failsRequestsOnSilence of [true, false]) {
+    const { one, proxy } = await startPair(failsRequestsOnSilence);
+    const { connectionCount: made } = proxy;
+    proxy.pause();
+    const onResponse = vi.fn();
+    expect(one.transport.ask(2, request, onResponse)).toBe(true);
     // A second connection shows that the silence limit has been reached.
-    await expect.poll(() => line.made).toBeGreaterThan(made);
-    if (losesSilentRequests) {
-      await expect.poll(() => onAnswer).toHaveBeenCalledExactlyOnceWith(null);
-      expect(one.transport.ask(2, request, onAnswer)).toBe(false);
+    await expect.poll(() => proxy.connectionCount).toBeGreaterThan(made);
+    if (failsRequestsOnSilence) {
+      await expect.poll(() => onResponse).toHaveBeenCalledExactlyOnceWith(null);
+      expect(one.transport.ask(2, request, onResponse)).toBe(false);
     }
-    line.resume();
-    if (losesSilentRequests) continue;
-    await expect.poll(() => onAnswer.mock.calls).toMatchObject([[{ code: 0 }]]);
+    proxy.resume();
+    if (failsRequestsOnSilence) continue;
+    await expect.poll(() => onResponse.mock.calls).toMatchObject([[{ code: 0 }]]);
   }
 });
 
 test("a connection reset at any point causes no uncaught error", async () => {
-  const uncaught = gatherUncaught();
+  const uncaught = collectUncaught();
   const two = await startPeer(2);
-  const line = await startLine(two.address);
+  const proxy = await startTcpProxy(two.address);
   const identity = { cluster: "test", nodeId: 1, incarnation: 1, instance: 1 };
-  let answers = 0;
+  let responses = 0;
   const ends: string[] = [];
   const streams: PeerStream[] = [];
   for (let round = 0; round < 80; round += 1) {
-    const stream = new PeerStream(line.address, EXCHANGE_PATH, {
-      onMessage: () => (answers += 1),
+    const stream = new PeerStream(proxy.address, EXCHANGE_PATH, {
+      onMessage: () => (responses += 1),
       onEnd: (_code, details) => ends.push(details),
     });
     stream.write(encodeHello(helloTo(2, identity)));
@@ -115,7 +115,7 @@ test("a connection reset at any point causes no uncaught error", async () => {
       two.transport.send(envelope(voteResponse(), { source: 2, target: 1 }));
       await new Promise((resolve) => setImmediate(resolve));
     }
-    line.reset();
+    proxy.reset();
     stream.ping();
     two.transport.send(envelope(voteResponse(), { source: 2, target: 1 }));
     // Close half of the streams immediately. The others see the reset first, if they were
@@ -127,5 +127,5 @@ test("a connection reset at any point causes no uncaught error", async () => {
   for (const stream of streams) stream.close();
   expect(uncaught).toEqual([]);
   expect(two.received.length).toBeGreaterThan(0);
-  expect(answers).toBeGreaterThan(0);
+  expect(responses).toBeGreaterThan(0);
 });

@@ -19,37 +19,37 @@ function hello(term: number, index: number, directoryId = 102): Hello {
 }
 
 test("a peer that starts with less than it acknowledged is rejected as a stale copy", () => {
-  const promises = new StaleDirectoryDetector();
-  expect(promises.refusalOf(hello(0, 0))).toBeNull();
-  promises.observe(from2(acknowledgement(7, 120)));
-  promises.observe(from2(acknowledgement(7, 80)));
-  expect(promises.refusalOf(hello(7, 120))).toBeNull();
-  expect(promises.refusalOf(hello(7, 119))).toContain("expected entry 120 of term 7");
-  expect(promises.refusalOf(hello(6, 500))).toContain("found entry 500 of term 6");
+  const detector = new StaleDirectoryDetector();
+  expect(detector.checkHello(hello(0, 0))).toBeNull();
+  detector.observe(from2(acknowledgement(7, 120)));
+  detector.observe(from2(acknowledgement(7, 80)));
+  expect(detector.checkHello(hello(7, 120))).toBeNull();
+  expect(detector.checkHello(hello(7, 119))).toContain("expected entry 120 of term 7");
+  expect(detector.checkHello(hello(6, 500))).toContain("found entry 500 of term 6");
   // A leader of a later term may have truncated uncommitted entries.
-  expect(promises.refusalOf(hello(8, 3))).toBeNull();
+  expect(detector.checkHello(hello(8, 3))).toBeNull();
 });
 
 test("a verified process may reconnect after acknowledging more than it started with", () => {
-  const promises = new StaleDirectoryDetector();
+  const detector = new StaleDirectoryDetector();
   const first = hello(0, 0);
-  expect(promises.refusalOf(first)).toBeNull();
-  promises.observe(from2(acknowledgement(7, 120)));
-  expect(promises.refusalOf(first)).toBeNull();
-  expect(promises.refusalOf(hello(0, 0))).toContain("older copy");
+  expect(detector.checkHello(first)).toBeNull();
+  detector.observe(from2(acknowledgement(7, 120)));
+  expect(detector.checkHello(first)).toBeNull();
+  expect(detector.checkHello(hello(0, 0))).toContain("older copy");
 });
 
 test("a vote response counts as an acknowledgement, but a vote request or pre-vote response does not", () => {
-  const promises = new StaleDirectoryDetector();
-  promises.observe(from2(vote(9)));
-  promises.observe(from2({ ...voteResponse(9), preVote: true } as Message));
-  expect(promises.refusalOf(hello(8, 0))).toBeNull();
-  promises.observe(from2(voteResponse(9)));
-  expect(promises.refusalOf(hello(8, 0))).toContain("older copy");
+  const detector = new StaleDirectoryDetector();
+  detector.observe(from2(vote(9)));
+  detector.observe(from2({ ...voteResponse(9), preVote: true } as Message));
+  expect(detector.checkHello(hello(8, 0))).toBeNull();
+  detector.observe(from2(voteResponse(9)));
+  expect(detector.checkHello(hello(8, 0))).toContain("older copy");
 });
 
 test("a peer with a different directory id is not checked against the old directory's acknowledgements", () => {
-  const promises = new StaleDirectoryDetector();
-  promises.observe(from2(acknowledgement(7, 120)));
-  expect(promises.refusalOf(hello(0, 0, 999))).toBeNull();
+  const detector = new StaleDirectoryDetector();
+  detector.observe(from2(acknowledgement(7, 120)));
+  expect(detector.checkHello(hello(0, 0, 999))).toBeNull();
 });

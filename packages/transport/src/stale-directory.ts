@@ -27,11 +27,12 @@ export class StaleDirectoryDetector {
    */
   observe({ source, message, sender }: Envelope): void {
     if (sender === undefined) return;
-    const isAnswer = message.type === "append-entries-response";
+    const isAppendResponse = message.type === "append-entries-response";
     // Ignore pre-vote responses, because a pre-vote is not persisted.
-    if (!isAnswer && !(message.type === "request-vote-response" && !message.preVote)) return;
+    if (!isAppendResponse && !(message.type === "request-vote-response" && !message.preVote))
+      return;
     const { term } = message;
-    const index = isAnswer ? message.matchIndex : 0;
+    const index = isAppendResponse ? message.matchIndex : 0;
     const { directoryId } = sender;
     const before = this.#acknowledged.get(source);
     if (before?.directoryId === directoryId) {
@@ -44,7 +45,7 @@ export class StaleDirectoryDetector {
    * Returns the reason for rejecting the peer if it started with less than it acknowledged, and
    * null otherwise.
    */
-  refusalOf(hello: Hello): string | null {
+  checkHello(hello: Hello): string | null {
     if (this.#verified.get(hello.source) === hello.instance) return null;
     const reason = this.#compare(hello);
     if (reason === null) this.#verified.set(hello.source, hello.instance);

@@ -60,11 +60,11 @@ describe("delivery", () => {
 
   test("a node that is not a configured peer still receives replies", async () => {
     const one = await startPeer(1);
-    const stranger = await startPeer(9, { peers: new Map([[1, one.address]]) });
-    send(stranger, vote(), { source: 9, target: 1 });
+    const nonMember = await startPeer(9, { peers: new Map([[1, one.address]]) });
+    send(nonMember, vote(), { source: 9, target: 1 });
     await expect.poll(() => one.received).toHaveLength(1);
     send(one, voteResponse(), { source: 1, target: 9 });
-    await expect.poll(() => stranger.received).toHaveLength(1);
+    await expect.poll(() => nonMember.received).toHaveLength(1);
   });
 
   test("a message to an unknown node is dropped, counted, and reported after send returns", async () => {
@@ -129,9 +129,9 @@ describe("handshake", () => {
     ["no node id", { source: 0 }, /expected id and incarnation of at least 1/],
   ])(
     "a hello with %s is rejected with FAILED_PRECONDITION and no message is delivered",
-    async (_name, wrong, reason) => {
+    async (_name, overrides, reason) => {
       const one = await startPeer(1);
-      const { call, error } = greet(one, wrong);
+      const { call, error } = greet(one, overrides);
       call.write(frameOf(envelope(vote(), { source: 7, target: 1 })));
       const { code, details } = await error;
       expect(code).toBe(status.FAILED_PRECONDITION);

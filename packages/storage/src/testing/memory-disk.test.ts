@@ -9,12 +9,12 @@ test("isDurable is true only when both the file's content and its name are synce
   const work = (): void => {
     for (let task = due.shift(); task !== undefined; task = due.shift()) task();
   };
-  const said: boolean[] = [];
+  const results: boolean[] = [];
   const ignore = (): void => undefined;
   function then(act: (file: DiskFile) => void): void {
     disk.open("a", "existing", (_error, file) => act(file!));
     work();
-    said.push(disk.isDurable("a"));
+    results.push(disk.isDurable("a"));
   }
   disk.open("a", "create", ignore);
   then((file) => file.write([Uint8Array.of(1)], 0, ignore));
@@ -22,5 +22,5 @@ test("isDurable is true only when both the file's content and its name are synce
   then(() => disk.syncDirectory(ignore));
   then((file) => file.write([Uint8Array.of(2)], 0, ignore));
   then((file) => file.sync(ignore));
-  expect(said).toEqual([false, false, true, false, true]);
+  expect(results).toEqual([false, false, true, false, true]);
 });

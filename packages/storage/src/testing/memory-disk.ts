@@ -1,7 +1,7 @@
 /** An in-memory implementation of the Disk port with crash and fault injection. */
 import type { Disk, DiskCallback, DiskEntry, DiskError, DiskFile } from "../disk.ts";
 import { MemoryFile, failure, type MemoryDiskOperation } from "./memory-file.ts";
-import { Inode, type Chance } from "./memory-inode.ts";
+import { Inode, type Rng } from "./memory-inode.ts";
 
 export interface MemoryDiskOptions {
   /**
@@ -37,7 +37,7 @@ export class MemoryDisk implements Disk {
   #durableNames = new Map<string, Inode>();
   #pendingNames: PendingName[] = [];
   /** Incremented by `kill` and `crash`, so that operations started earlier never complete. */
-  #life = 0;
+  #incarnation = 0;
   capacityBytes: number;
 
   constructor(options: MemoryDiskOptions) {
@@ -146,7 +146,7 @@ export class MemoryDisk implements Disk {
    */
   look(path: string): { readonly seen: Uint8Array; readonly durable: Uint8Array | null } {
     const inode = this.#inode(path);
-    const { seen, durable } = inode.look();
+    const { seen, durable } = inode.views();
     return { seen, durable: this.#durableNames.get(path) === inode ? durable : null };
   }
 
@@ -158,21 +158,21 @@ export class MemoryDisk implements Disk {
 
   /** Simulates killing the process: written data is kept, and pending callbacks never run. */
   kill(): void {
-    this.#life += 1;
+    this.#incarnation += 1;
   }
 
   /**
    * Simulates a power loss: pending callbacks never run, and `rng` decides whether each unsynced
    * sector, size change and directory entry is kept.
    */
-  crash(chance: Chance): void {
-    this.#life += 1;
+  crash(rng: Rng): void {
+    this.#incarnation += 1;
     const names = new Map(this.#durableNames);
     for (const change of this.#pendingNames) {
-      if (chance.integer(0, 1) === 1) applyName(names, change);
+      if (rng.integer(0, 1) === 1) applyName(names, change);
     }
     const inodes = new Set([...names.values(), ...this.#names.values()]);
-    for (const inode of inodes) inode.settle(chance);
+    for (const inode of inodes) inode.crash(rng);
     this.#names = names;
     this.#durableNames = new Map(names);
     this.#pendingNames = [];
@@ -212,9 +212,9 @@ export class MemoryDisk implements Disk {
     const copy = (inode: Inode): Inode => {
       const known = copies.get(inode);
       if (known !== undefined) return known;
-      const made = inode.clone();
-      copies.set(inode, made);
-      return made;
+      const cloned = inode.clone();
+      copies.set(inode, cloned);
+      return cloned;
     };
     const disk = new MemoryDisk(options);
     for (const [path, inode] of this.#names) disk.#names.set(path, copy(inode));
@@ -248,7 +248,7 @@ export class MemoryDisk implements Disk {
     return new MemoryFile(path, inode, {
       fault: (operation) => this.#fault(operation),
       later: (operation, complete) => this.#later(operation, complete),
-      hasRoom: (bytes) => this.#usedBytes() + bytes <= this.capacityBytes,
+      hasSpace: (bytes) => this.#usedBytes() + bytes <= this.capacityBytes,
     });
   }
 
@@ -264,9 +264,9 @@ export class MemoryDisk implements Disk {
   }
 
   #later(operation: MemoryDiskOperation, complete: () => void): void {
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     this.#options.schedule(operation, () => {
-      if (life === this.#life) complete();
+      if (incarnation === this.#incarnation) complete();
     });
   }
 }

@@ -26,7 +26,7 @@ export interface MemoryDiskOperation {
 export interface MemoryFileHost {
   fault(operation: MemoryDiskOperation): DiskError | null;
   later(operation: MemoryDiskOperation, complete: () => void): void;
-  hasRoom(bytes: number): boolean;
+  hasSpace(bytes: number): boolean;
 }
 
 export class MemoryFile implements DiskFile {
@@ -41,13 +41,13 @@ export class MemoryFile implements DiskFile {
   }
 
   /** Writes the buffers and syncs only those bytes, as a single scheduled operation. */
-  writeThrough(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void {
-    const written = this.#write(pieces, position, done);
+  writeThrough(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void {
+    const written = this.#write(buffers, position, done);
     if (written !== null) this.#flush([written], done);
   }
 
-  write(pieces: readonly Uint8Array[], position: number, done: DiskCallback): void {
-    const written = this.#write(pieces, position, done);
+  write(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void {
+    const written = this.#write(buffers, position, done);
     if (written === null) return;
     const operation = { kind: "write", path: this.#path, bytes: written.length } as const;
     this.#host.later(operation, () => done(null));
@@ -55,15 +55,15 @@ export class MemoryFile implements DiskFile {
 
   /** Applies a write to the visible content. On failure, returns null and schedules `failed`. */
   #write(
-    pieces: readonly Uint8Array[],
+    buffers: readonly Uint8Array[],
     position: number,
     failed: (error: DiskError) => void,
   ): PendingWrite | null {
     let length = 0;
-    for (const piece of pieces) length += piece.length;
+    for (const buffer of buffers) length += buffer.length;
     const operation = { kind: "write", path: this.#path, bytes: length } as const;
-    const error = this.#host.fault(operation) ?? this.#needRoom(position + length);
-    if (error === null) return this.#inode.write(pieces, position);
+    const error = this.#host.fault(operation) ?? this.#checkSpace(position + length);
+    if (error === null) return this.#inode.write(buffers, position);
     this.#host.later(operation, () => failed(error));
     return null;
   }
@@ -93,7 +93,7 @@ export class MemoryFile implements DiskFile {
   allocate(size: number, done: DiskCallback): void {
     const bytes = Math.max(0, size - this.#inode.size);
     const operation = { kind: "allocate", path: this.#path, bytes } as const;
-    const error = this.#host.fault(operation) ?? this.#needRoom(size);
+    const error = this.#host.fault(operation) ?? this.#checkSpace(size);
     if (error === null && bytes > 0) this.#inode.resize(size);
     this.#host.later(operation, () => done(error));
   }
@@ -109,9 +109,9 @@ export class MemoryFile implements DiskFile {
     this.#host.later({ kind: "close", path: this.#path, bytes: 0 }, () => done(null));
   }
 
-  #needRoom(end: number): DiskError | null {
+  #checkSpace(end: number): DiskError | null {
     const more = end - this.#inode.size;
-    return more > 0 && !this.#host.hasRoom(more) ? failure("ENOSPC", this.#path) : null;
+    return more > 0 && !this.#host.hasSpace(more) ? failure("ENOSPC", this.#path) : null;
   }
 }
 

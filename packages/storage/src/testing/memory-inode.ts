@@ -7,10 +7,10 @@ const SECTOR_BYTES = 512;
 /** Up to this size, copying in a loop is faster than creating the view that `set` needs. */
 const LOOP_BYTES_MAX = 128;
 /** The maximum amount of a preallocated file that gets memory up front on its first write. */
-const FIRST_BYTES_MAX = 4096;
+const INITIAL_BYTES_MAX = 4096;
 
 /** Returns a random integer from `min` to `max`, inclusive. */
-export interface Chance {
+export interface Rng {
   integer(min: number, max: number): number;
 }
 
@@ -33,10 +33,10 @@ interface Content {
   size: number;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 export class Inode {
-  readonly #seen: Content;
+  readonly #visible: Content;
   /** The content after a power loss in which no pending change survives. */
   readonly #durable: Content;
   #pending: PendingChange[] = [];
@@ -52,13 +52,13 @@ export class Inode {
    * Creates a file with durable content `bytes`, padded with zeros to `size`. Takes ownership of
    * `bytes`.
    */
-  constructor(bytes: Uint8Array = NOTHING, size: number = bytes.length) {
-    this.#seen = { bytes, size };
+  constructor(bytes: Uint8Array = EMPTY, size: number = bytes.length) {
+    this.#visible = { bytes, size };
     this.#durable = { bytes: bytes.slice(), size };
   }
 
   get size(): number {
-    return this.#seen.size;
+    return this.#visible.size;
   }
 
   get pending(): readonly PendingChange[] {
@@ -75,7 +75,7 @@ export class Inode {
    * size.
    */
   read(start = 0, end = this.size): Uint8Array {
-    return copyOf(this.#seen, start, Math.max(start, Math.min(end, this.size)));
+    return copyOf(this.#visible, start, Math.max(start, Math.min(end, this.size)));
   }
 
   /** Returns a copy of the content that is certain to survive a power loss. */
@@ -87,20 +87,20 @@ export class Inode {
    * Returns the visible and the durable content, usually without copying. The caller must not
    * retain the arrays.
    */
-  look(): { readonly seen: Uint8Array; readonly durable: Uint8Array } {
-    return { seen: viewOf(this.#seen), durable: viewOf(this.#durable) };
+  views(): { readonly seen: Uint8Array; readonly durable: Uint8Array } {
+    return { seen: viewOf(this.#visible), durable: viewOf(this.#durable) };
   }
 
-  write(pieces: readonly Uint8Array[], position: number): PendingWrite {
+  write(buffers: readonly Uint8Array[], position: number): PendingWrite {
     let end = position;
-    for (const piece of pieces) end += piece.length;
+    for (const buffer of buffers) end += buffer.length;
     this.#detach(position, end);
-    const seen = this.#seen;
-    reach(seen, end);
+    const visible = this.#visible;
+    grow(visible, end);
     let at = position;
-    for (const piece of pieces) {
-      seen.bytes.set(piece, at);
-      at += piece.length;
+    for (const buffer of buffers) {
+      visible.bytes.set(buffer, at);
+      at += buffer.length;
     }
     const length = end - position;
     const written: PendingWrite = { kind: "write", position, length, bytes: null };
@@ -111,7 +111,7 @@ export class Inode {
 
   resize(size: number): void {
     this.#detach(size, this.#pendingEnd);
-    resize(this.#seen, size);
+    resize(this.#visible, size);
     this.#pending.push({ kind: "size", size });
   }
 
@@ -138,12 +138,12 @@ export class Inode {
   /**
    * Simulates a power loss by deciding, sector by sector, which pending changes reached the disk.
    */
-  settle(chance: Chance): void {
+  crash(rng: Rng): void {
     for (const change of this.#pending) {
       const parts = change.kind === "size" ? [change] : sectorsOf(change);
-      for (const part of parts) if (chance.integer(0, 1) === 1) this.#applyDurably(part);
+      for (const part of parts) if (rng.integer(0, 1) === 1) this.#applyDurably(part);
     }
-    copyInto(this.#seen, this.#durable);
+    copyInto(this.#visible, this.#durable);
     this.#pending = [];
     this.#dropped = 0;
     this.#pendingEnd = 0;
@@ -151,9 +151,9 @@ export class Inode {
 
   /** Flips a bit in both the visible and the durable content. */
   flipBit(byte: number, mask: number): void {
-    for (const content of [this.#seen, this.#durable]) {
+    for (const content of [this.#visible, this.#durable]) {
       if (byte >= content.size) continue;
-      reach(content, byte + 1);
+      grow(content, byte + 1);
       content.bytes[byte] = content.bytes[byte]! ^ mask;
     }
   }
@@ -161,13 +161,13 @@ export class Inode {
   /** Returns a copy of the inode, including its pending changes. */
   clone(): Inode {
     this.#detach(0, this.#pendingEnd);
-    const made = new Inode();
-    copyInto(made.#seen, this.#seen);
-    copyInto(made.#durable, this.#durable);
-    made.#pending = [...this.#pending];
-    made.#pendingEnd = this.#pendingEnd;
-    made.#dropped = this.#dropped;
-    return made;
+    const copy = new Inode();
+    copyInto(copy.#visible, this.#visible);
+    copyInto(copy.#durable, this.#durable);
+    copy.#pending = [...this.#pending];
+    copy.#pendingEnd = this.#pendingEnd;
+    copy.#dropped = this.#dropped;
+    return copy;
   }
 
   /**
@@ -180,7 +180,7 @@ export class Inode {
       if (change.kind === "size" || change.bytes !== null) continue;
       const { position, length } = change;
       if (position >= end || position + length <= start) continue;
-      change.bytes = this.#seen.bytes.slice(position, position + length);
+      change.bytes = this.#visible.bytes.slice(position, position + length);
     }
   }
 
@@ -191,8 +191,8 @@ export class Inode {
       return;
     }
     const { position, length, bytes } = change;
-    reach(durable, position + length);
-    if (bytes === null) copyBytes(durable.bytes, position, this.#seen.bytes, position, length);
+    grow(durable, position + length);
+    if (bytes === null) copyBytes(durable.bytes, position, this.#visible.bytes, position, length);
     else durable.bytes.set(bytes, position);
   }
 }
@@ -210,11 +210,11 @@ function viewOf(content: Content): Uint8Array {
 }
 
 /** Grows the content, and its backing buffer, to at least `end` bytes. */
-function reach(content: Content, end: number): void {
+function grow(content: Content, end: number): void {
   const { bytes, size } = content;
   if (end > bytes.length) {
     // Allocate extra memory, because more writes are likely to follow.
-    const first = Math.min(size, FIRST_BYTES_MAX);
+    const first = Math.min(size, INITIAL_BYTES_MAX);
     content.bytes = new Uint8Array(Math.max(end, first, bytes.length * 2));
     content.bytes.set(bytes);
   }
@@ -251,8 +251,8 @@ function copyBytes(
 function sectorsOf(write: PendingWrite): PendingWrite[] {
   const sectors: PendingWrite[] = [];
   for (let at = 0; at < write.length;) {
-    const room = SECTOR_BYTES - ((write.position + at) % SECTOR_BYTES);
-    const length = Math.min(room, write.length - at);
+    const sectorRemaining = SECTOR_BYTES - ((write.position + at) % SECTOR_BYTES);
+    const length = Math.min(sectorRemaining, write.length - at);
     sectors.push(partOf(write, at, at + length));
     at += length;
   }

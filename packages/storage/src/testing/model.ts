@@ -5,7 +5,7 @@
 import type { Entry, HardState, RecoveredState } from "@raftarium/node";
 
 import type { OpenedStorage } from "../storage.ts";
-import { bytesOf, entry, hard, snapshotChunk, type Rig } from "./rig.ts";
+import { bytesOf, entry, hardStateOf, snapshotChunk, type Rig } from "./rig.ts";
 
 /** The hard state and log of a node, without its snapshots. */
 export interface State {
@@ -22,8 +22,8 @@ export interface Script {
    * The highest index of an acknowledged snapshot. `requestedSnapshots` maps each requested
    * snapshot's index to its term.
    */
-  snapshotDone: number;
-  readonly snapshotsAsked: Map<number, number>;
+  acknowledgedSnapshot: number;
+  readonly requestedSnapshots: Map<number, number>;
 }
 
 /** Returns an empty script that starts from the recovered state. */
@@ -32,8 +32,8 @@ export function beginScript(recovered: RecoveredState): Script {
   return {
     states: [{ hardState, log }],
     acknowledged: 0,
-    snapshotDone: found?.index ?? 0,
-    snapshotsAsked: new Map(found === null ? [] : [[found.index, found.term]]),
+    acknowledgedSnapshot: found?.index ?? 0,
+    requestedSnapshots: new Map(found === null ? [] : [[found.index, found.term]]),
   };
 }
 
@@ -60,24 +60,24 @@ export function snapshot(
   size = 700,
 ): Step {
   return (storage, script) => {
-    script.snapshotsAsked.set(index, term);
+    script.requestedSnapshots.set(index, term);
     const before = script.states.at(-1)!;
     let number = 0;
     if (origin === "received") {
-      const holds = before.log.some((one) => one.index === index && one.term === term);
-      script.states.push({ ...before, log: holds ? before.log : [] });
+      const matchesSnapshot = before.log.some((one) => one.index === index && one.term === term);
+      script.states.push({ ...before, log: matchesSnapshot ? before.log : [] });
       number = script.states.length - 1;
     }
     const data = bytesOf(size, index);
     const half = Math.floor(size / 2);
-    const chunk = (offset: number, end: number, done: boolean, answered: () => void): void =>
+    const chunk = (offset: number, end: number, done: boolean, onWritten: () => void): void =>
       storage.writeSnapshotChunk(
         snapshotChunk(index, term, { origin, offset, data: data.slice(offset, end), done }),
-        answered,
+        onWritten,
       );
     chunk(0, half, false, () => undefined);
     chunk(half, size, true, () => {
-      script.snapshotDone = Math.max(script.snapshotDone, index);
+      script.acknowledgedSnapshot = Math.max(script.acknowledgedSnapshot, index);
       if (origin === "received") script.acknowledged = number;
     });
   };
@@ -92,8 +92,8 @@ export const compact =
  * Opens storage on a crashed disk, checks the recovered state against the model, and returns the
  * storage.
  */
-export function check(image: Rig, script: Script, label: string): OpenedStorage {
-  const storage = openImage(image, label);
+export function checkRecovery(rig: Rig, script: Script, label: string): OpenedStorage {
+  const storage = openOrThrow(rig, label);
   const { recovered } = storage;
   const snapshotIndex = recovered.snapshot?.index ?? 0;
   const { commitIndex } = recovered.hardState;
@@ -102,12 +102,12 @@ export function check(image: Rig, script: Script, label: string): OpenedStorage 
       `${label}: commit index ${commitIndex} is outside the log that follows snapshot ${snapshotIndex}`,
     );
   }
-  if (snapshotIndex < script.snapshotDone) {
+  if (snapshotIndex < script.acknowledgedSnapshot) {
     throw new Error(
-      `${label}: snapshot ${script.snapshotDone} was acknowledged, but snapshot ${snapshotIndex} was recovered`,
+      `${label}: snapshot ${script.acknowledgedSnapshot} was acknowledged, but snapshot ${snapshotIndex} was recovered`,
     );
   }
-  const snapshotTerm = snapshotIndex === 0 ? 0 : script.snapshotsAsked.get(snapshotIndex);
+  const snapshotTerm = snapshotIndex === 0 ? 0 : script.requestedSnapshots.get(snapshotIndex);
   if (snapshotTerm === undefined) {
     throw new Error(`${label}: recovered snapshot ${snapshotIndex}, which was never written`);
   }
@@ -125,34 +125,34 @@ export function check(image: Rig, script: Script, label: string): OpenedStorage 
  * Checks that the recovered state survives another power loss, and that the log then accepts a new
  * entry.
  */
-export function checkAfterwards(image: Rig, label: string): void {
+export function checkRecoveryIsDurable(rig: Rig, label: string): void {
   // Stop as soon as opening completes, so that later operations cannot hide a missing fsync.
   const opened: OpenedStorage[] = [];
-  image.begin((_, storage) => opened.push(storage!));
-  while (opened.length === 0 && image.step());
+  rig.startOpen((_, storage) => opened.push(storage!));
+  while (opened.length === 0 && rig.step());
   const found = opened[0]!.recovered;
-  const second = image.copy();
+  const second = rig.copy();
   second.disk.crash({ integer: (min) => min });
-  const storage = openImage(second, `${label}, after a second power loss`);
-  demandEqual(storage.recovered, found, label);
+  const storage = openOrThrow(second, `${label}, after a second power loss`);
+  assertEqual(storage.recovered, found, label);
   const next = (found.entries.at(-1)?.index ?? found.snapshot?.index ?? 0) + 1;
-  second.persist(storage, { hardState: hard(99, 1), entries: [entry(next, 99)] });
-  const third = openImage(second.copy(), `${label}, after appending one more entry`).recovered;
+  second.persist(storage, { hardState: hardStateOf(99, 1), entries: [entry(next, 99)] });
+  const third = openOrThrow(second.copy(), `${label}, after appending one more entry`).recovered;
   const expected = {
     ...found,
-    hardState: hard(99, 1),
+    hardState: hardStateOf(99, 1),
     entries: [...found.entries, entry(next, 99)],
   };
-  demandEqual(third, expected, label);
+  assertEqual(third, expected, label);
 }
 
-function demandEqual(found: RecoveredState, expected: RecoveredState, label: string): void {
+function assertEqual(found: RecoveredState, expected: RecoveredState, label: string): void {
   const [left, right] = [describeRecovered(found), describeRecovered(expected)];
   if (left !== right) throw new Error(`${label}: found ${left}, expected ${right}`);
 }
 
-function openImage(image: Rig, label: string): OpenedStorage {
-  const result = image.tryOpen();
+function openOrThrow(rig: Rig, label: string): OpenedStorage {
+  const result = rig.tryOpen();
   if ("code" in result) throw new Error(`${label}: storage failed to open: ${result.message}`);
   return result;
 }
@@ -171,6 +171,6 @@ function describeState(state: State, snapshotIndex: number, snapshotTerm: number
   const after = state.log.filter((one) => one.index > snapshotIndex);
   const known = state.log.find((one) => one.index === snapshotIndex)?.term ?? snapshotTerm;
   // A log that conflicts with the snapshot, or is not contiguous with it, is discarded.
-  const holds = known === snapshotTerm && (after[0]?.index ?? 0) <= snapshotIndex + 1;
-  return JSON.stringify([term, votedFor, holds ? after.map(describeEntry) : []]);
+  const matchesSnapshot = known === snapshotTerm && (after[0]?.index ?? 0) <= snapshotIndex + 1;
+  return JSON.stringify([term, votedFor, matchesSnapshot ? after.map(describeEntry) : []]);
 }

@@ -14,7 +14,7 @@ const CLUSTER = "demo";
 const NODE_ID = 3;
 
 /** A seeded linear congruential generator. */
-export class Chances {
+export class SeededRng {
   #state: number;
 
   constructor(seed: number) {
@@ -81,7 +81,7 @@ export class Rig {
     for (const storage of this.#opened) storage.tick();
   }
 
-  begin(
+  startOpen(
     done: (error: StorageError | null, storage: OpenedStorage | null) => void,
     options: Partial<StorageOptions> = {},
   ): void {
@@ -105,7 +105,7 @@ export class Rig {
   /** Opens storage, runs until the disk is idle, and returns the storage or the error. */
   tryOpen(options: Partial<StorageOptions> = {}): StorageError | OpenedStorage {
     let result: StorageError | OpenedStorage | null = null;
-    this.begin((error, storage) => {
+    this.startOpen((error, storage) => {
       result = error ?? storage;
     }, options);
     this.run();
@@ -120,7 +120,7 @@ export class Rig {
   }
 
   /** Opens storage, expects that to fail, and returns the error. */
-  refusal(options: Partial<StorageOptions> = {}): StorageError {
+  openError(options: Partial<StorageOptions> = {}): StorageError {
     const result = this.tryOpen(options);
     if ("code" in result) return result;
     throw new Error("expected opening storage to fail, but it succeeded");
@@ -167,18 +167,18 @@ export class Rig {
    */
   readSnapshot(storage: OpenedStorage, index: number, bytesMax = 1000): Uint8Array | null {
     const all: number[] = [];
-    let going = true;
-    let there = true;
-    while (going) {
-      going = false;
+    let hasMore = true;
+    let exists = true;
+    while (hasMore) {
+      hasMore = false;
       storage.readSnapshotChunk(index, all.length, bytesMax, (data, last) => {
-        if (data === null) there = false;
+        if (data === null) exists = false;
         else for (const byte of data) all.push(byte);
-        going = data !== null && !last;
+        hasMore = data !== null && !last;
       });
       this.run();
     }
-    return there ? Uint8Array.from(all) : null;
+    return exists ? Uint8Array.from(all) : null;
   }
 }
 
@@ -190,7 +190,7 @@ export function entries(from: number, to: number, term: number, size = 20): Entr
   return Array.from({ length: to - from + 1 }, (_, at) => entry(from + at, term, size));
 }
 
-export function hard(term: number, votedFor: number | null, commitIndex = 0): HardState {
+export function hardStateOf(term: number, votedFor: number | null, commitIndex = 0): HardState {
   return { term, votedFor, commitIndex };
 }
 

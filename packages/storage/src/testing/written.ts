@@ -1,27 +1,27 @@
 /** Prepared data directories for tests. */
 import { segmentName } from "../names.ts";
-import { Rig, entry, hard } from "./rig.ts";
+import { Rig, entry, hardStateOf } from "./rig.ts";
 
-export const FIRST = segmentName(1);
+export const FIRST_SEGMENT = segmentName(1);
 
 /**
  * Returns a directory with five synced frames (the segment record, a vote and three entries) and a
  * marker.
  */
-export function written(): Rig {
+export function withThreeEntries(): Rig {
   const rig = new Rig();
   const storage = rig.open();
-  rig.persist(storage, { hardState: hard(5, 2) });
+  rig.persist(storage, { hardState: hardStateOf(5, 2) });
   for (let index = 1; index <= 3; index += 1) rig.persist(storage, { entries: [entry(index, 5)] });
   return rig;
 }
 
 /** Returns a directory with 60 entries in many segments, compacted up to a snapshot at index 20. */
-export function compacted(): Rig {
+export function withCompactedLog(): Rig {
   const rig = new Rig();
   const storage = rig.open();
   for (let index = 1; index <= 60; index += 1) {
-    rig.persist(storage, { hardState: hard(2, 1), entries: [entry(index, 2, 300)] });
+    rig.persist(storage, { hardState: hardStateOf(2, 1), entries: [entry(index, 2, 300)] });
   }
   rig.snapshot(storage, 20, 2, {});
   storage.compact(20);
@@ -29,7 +29,7 @@ export function compacted(): Rig {
   return rig;
 }
 
-export function segments(rig: Rig): string[] {
+export function segmentNames(rig: Rig): string[] {
   return rig.disk
     .files()
     .map((file) => file.path)

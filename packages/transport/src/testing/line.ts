@@ -4,11 +4,11 @@ import { connect, createServer } from "node:net";
 import type { Socket } from "node:net";
 import { onTestFinished } from "vitest";
 
-export interface Line {
+export interface TcpProxy {
   /** The address to dial instead of the target node's. */
   readonly address: string;
   /** The total number of connections accepted. */
-  readonly made: number;
+  readonly connectionCount: number;
   /** Stalls all existing connections. New connections work normally. */
   silence(): void;
   /**
@@ -22,13 +22,13 @@ export interface Line {
   reset(): void;
 }
 
-export async function startLine(to: string): Promise<Line> {
+export async function startTcpProxy(to: string): Promise<TcpProxy> {
   const sockets = new Set<Socket>();
   let paused = false;
-  let made = 0;
+  let connectionCount = 0;
   const toPort = Number(to.split(":").at(-1));
   const server = createServer((near) => {
-    made += 1;
+    connectionCount += 1;
     const far = connect(toPort, "127.0.0.1");
     for (const [from, into] of [
       [near, far],
@@ -54,8 +54,8 @@ export async function startLine(to: string): Promise<Line> {
   };
   return {
     address: `127.0.0.1:${port}`,
-    get made() {
-      return made;
+    get connectionCount() {
+      return connectionCount;
     },
     silence,
     pause() {
