@@ -12,10 +12,10 @@
  *         28      4  header checksum: CRC-32C of the preceding 28 bytes
  *         32      …  the body, zero-padded to a multiple of 8
  *
- * The watermark distinguishes a torn tail from corruption. Bytes below the watermark of any later frame
- * were durable, so acknowledged entries are lost if they are unreadable. Bytes that no watermark
- * covers are treated as an unacknowledged write. A frame without records is a *marker*: it
- * records the watermark while the WAL is idle, and the next frame overwrites it.
+ * The watermark distinguishes a torn tail from corruption. Bytes below the watermark of any later
+ * frame were durable, so acknowledged entries are lost if they are unreadable. Invalid bytes that
+ * no watermark covers are treated as an unacknowledged write. A frame without records is a
+ * *marker*: it records the watermark while the WAL is idle, and the next frame overwrites it.
  */
 import { crc32c, getU32, putU32 } from "@raftarium/bytes";
 
@@ -82,4 +82,36 @@ export function getFrameHeader(source: Uint8Array, at: number): FrameHeader | nu
     recordCount: getU32(source, at + 24),
     checksum,
   };
+}
+
+/** A byte range of a file, from `start` (inclusive) to `end` (exclusive). */
+export interface ByteRange {
+  readonly start: number;
+  readonly end: number;
+}
+
+/**
+ * Returns the byte ranges of a WAL segment that a later watermark proves durable. Recovery must
+ * detect a flipped bit in any of them. Used by tests that corrupt disks.
+ */
+export function provenRanges(segment: Uint8Array): readonly ByteRange[] {
+  const frames: ByteRange[] = [];
+  let watermark = 0;
+  for (let at = 0; ;) {
+    const header = getFrameHeader(segment, at);
+    if (header === null) break;
+    watermark = Math.max(watermark, header.watermark);
+    // Exclude the padding, which no checksum covers.
+    frames.push({ start: at, end: at + FRAME_HEADER_BYTES + header.bodyLength });
+    at += frameSize(header.bodyLength);
+  }
+  return frames.filter(({ end }) => end <= watermark);
+}
+
+/**
+ * Returns true if the segment has a valid first frame header, and false if it was only
+ * preallocated.
+ */
+export function isBegun(segment: Uint8Array): boolean {
+  return getFrameHeader(segment, 0) !== null;
 }
