@@ -14,7 +14,7 @@ const FOLDER = "node_modules/.cache/node";
 export const VERSION_TESTS = [
   "packages/grpc/src/",
   "packages/transport/src/peer-stream.test.ts",
-  "packages/transport/src/passing.test.ts",
+  "packages/transport/src/forwarding.test.ts",
   "packages/disk/src/disk.test.ts",
   "test/e2e/parity/leaving.test.ts",
 ] as const;

@@ -11,12 +11,12 @@ import {
   getU64,
   putU64,
 } from "@raftarium/bytes";
-import { FRAME_HEADER_BYTES, getFrameHeader } from "./frame.ts";
-import { FrameBuilder, decodeRecords } from "./records.ts";
-import type { LogRecord } from "./records.ts";
-import { scanSegment } from "./segment-scan.ts";
-import { decodeSnapshotHeader, encodeSnapshotHeader } from "./snapshot-format.ts";
-import { TermRanges } from "./term-ranges.ts";
+import { FRAME_HEADER_BYTES, getFrameHeader } from "./wal/frame.ts";
+import { FrameBuilder, decodeRecords } from "./wal/records.ts";
+import type { LogRecord } from "./wal/records.ts";
+import { scanSegment } from "./wal/segment-scan.ts";
+import { decodeSnapshotHeader, encodeSnapshotHeader } from "./snapshot/snapshot-format.ts";
+import { TermRanges } from "./wal/term-ranges.ts";
 
 const safe = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const hardState = fc.record({

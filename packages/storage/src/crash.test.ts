@@ -17,8 +17,8 @@ import {
   compact,
   persist,
   snapshot,
-} from "./testing/model.ts";
-import type { Script, Step } from "./testing/model.ts";
+} from "./testing/reference-model.ts";
+import type { Script, Step } from "./testing/reference-model.ts";
 import { SeededRng, Rig, entries, entry, hardStateOf } from "./testing/rig.ts";
 
 /**

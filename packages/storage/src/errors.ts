@@ -1,6 +1,6 @@
 /** The errors that storage reports, each with a message that tells the operator what to do. */
 import type { DiskError } from "./disk.ts";
-import { DURABLE_FILE } from "./names.ts";
+import { DURABLE_FILE } from "./file-names.ts";
 
 /** Classifies a storage error. The package's README lists the remedy for each code. */
 export type StorageErrorCode =

@@ -1,6 +1,6 @@
 /** Tests persistence, group commit, compaction and closing. */
 import { describe, expect, test } from "vitest";
-import { DURABLE_FILE, DURABLE_TEMPORARY, RESERVE_FILE, segmentName } from "./names.ts";
+import { DURABLE_FILE, DURABLE_TEMPORARY, RESERVE_FILE, segmentName } from "./file-names.ts";
 import { Rig, bytesOf, entries, entry, hardStateOf, metadata } from "./testing/rig.ts";
 
 /** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */

@@ -10,7 +10,7 @@ import { encodeHello, readFrame } from "./exchange.ts";
 import { append, envelope, heartbeat, snapshotChunk, voteResponse } from "@raftarium/node/testing";
 import { bind } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
-import { exchange, frameOf, greet, hello, send } from "./testing/raw.ts";
+import { exchange, frameOf, greet, hello, send } from "./testing/raw-client.ts";
 
 type ServerCall = ServerDuplexStream<Buffer, Buffer>;
 

@@ -4,7 +4,7 @@
 import type { Http2Stream } from "node:http2";
 import { PREFIX_BYTES } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
-import type { Sink } from "./outbound-stream.ts";
+import type { Sink } from "./outbound-backpressure.ts";
 
 /**
  * Messages up to this size are copied into one buffer with their prefix, which is cheaper than two

@@ -7,11 +7,11 @@ import { EXCHANGE_PATH, encodeHello } from "./exchange.ts";
 import { helloTo } from "./handshake.ts";
 import { PeerStream } from "./peer-stream.ts";
 import { envelope, snapshotChunk, vote, voteResponse } from "@raftarium/node/testing";
-import { startTcpProxy } from "./testing/line.ts";
-import type { TcpProxy } from "./testing/line.ts";
+import { startTcpProxy } from "./testing/tcp-proxy.ts";
+import type { TcpProxy } from "./testing/tcp-proxy.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
-import { frameOf } from "./testing/raw.ts";
+import { frameOf } from "./testing/raw-client.ts";
 import { collectUncaught } from "./testing/uncaught.ts";
 
 /** Starts node 1, which dials node 2 through a TCP proxy. Node 2 does not dial node 1. */

@@ -18,7 +18,7 @@ import {
 import { listen } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
-import { dialRaw, frameOf, greet, hello, send } from "./testing/raw.ts";
+import { dialRaw, frameOf, greet, hello, send } from "./testing/raw-client.ts";
 
 /** Returns a port on which nothing is listening. */
 async function freePort(): Promise<number> {

@@ -6,7 +6,7 @@ import { DARK, LIGHT, svgOf, type Palette } from "@raftarium/scene";
 import { FAMILIES, createStretch, diagramOf, drawDiagram } from "@raftarium/scene/time";
 import { expect, test } from "vitest";
 import type { Scene } from "../../support/fixtures/scene.ts";
-import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/stories.ts";
+import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/scenarios.ts";
 
 const SIZE = { width: 960, height: 240 };
 

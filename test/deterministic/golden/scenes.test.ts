@@ -13,7 +13,7 @@ import {
   programs,
   slowLink,
   splitVote,
-} from "../../support/fixtures/stories.ts";
+} from "../../support/fixtures/scenarios.ts";
 
 const SIZE = { width: 960, height: 560 };
 const MOTION = { expectedFlightUs: 240_000, marksMax: 240 };

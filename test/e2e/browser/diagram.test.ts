@@ -1,6 +1,6 @@
 /** The diagram of time on a recording, as a person uses it. */
 import { expect, test } from "vitest";
-import { crashedAndPaused } from "../../support/fixtures/stories.ts";
+import { crashedAndPaused } from "../../support/fixtures/scenarios.ts";
 import { barriersOn } from "./barriers.ts";
 import { buildPage, launch, openRecording } from "./recorded-page.ts";
 

@@ -2,7 +2,7 @@
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, describe, expect, test } from "vitest";
 import { barriersInThemes } from "./barriers.ts";
-import { busy, evening } from "../../support/fixtures/stories.ts";
+import { busy, evening } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import { choose, form, node, page, playground, result, useLivePage } from "./live-page.ts";
 import { buildPage, launch, openRecording, type BuiltPage } from "./recorded-page.ts";

@@ -17,7 +17,7 @@ import {
   programs,
   slowLink,
   splitVote,
-} from "../../support/fixtures/stories.ts";
+} from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import { buildPage, launch, openRecording, settled, type BuiltPage } from "./recorded-page.ts";
 

@@ -15,7 +15,7 @@ import {
   partition,
   slowLink,
   splitVote,
-} from "../../support/fixtures/stories.ts";
+} from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import { buildPage, launch, openRecording, settled } from "./recorded-page.ts";
 

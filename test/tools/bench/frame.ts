@@ -12,7 +12,7 @@ import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { busy } from "../../support/fixtures/stories.ts";
+import { busy } from "../../support/fixtures/scenarios.ts";
 import { buildPage, launch, openRecording } from "../../e2e/browser/recorded-page.ts";
 import { moveDiagram, openDiagram } from "./diagram.ts";
 import { CATEGORIES, framesOf, meanByActivity, rasterMs, type TraceEvent } from "./frame-trace.ts";

@@ -36,7 +36,7 @@ export const CORNERS: readonly Mutant[] = [
     packageName: "storage",
     patches: [
       {
-        file: "log-writer.ts",
+        file: "wal/wal-writer.ts",
         from: "(this.#durable > 0 ? 1 : 2)",
         to: "1",
       },
@@ -48,7 +48,7 @@ export const CORNERS: readonly Mutant[] = [
     packageName: "storage",
     patches: [
       {
-        file: "records.ts",
+        file: "wal/records.ts",
         from: "      watermark,\n      recordCount:",
         to: "      watermark: offset + end,\n      recordCount:",
       },

@@ -33,7 +33,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     packageName: "storage",
     patches: [
       {
-        file: "log-writer.ts",
+        file: "wal/wal-writer.ts",
         from: "if (this.#durable < position || !allocated) {",
         to:
           "if (!isFirst) this.#space.write(file, info.path, pieces, position, finish);\n" +
@@ -47,7 +47,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     packageName: "storage",
     patches: [
       {
-        file: "snapshot-writer.ts",
+        file: "snapshot/snapshot-writer.ts",
         from: "if (chunk.done || this.#unsyncedBytes >= BYTES_PER_SYNC) {",
         to: "if (this.#unsyncedBytes >= BYTES_PER_SYNC) {",
       },
@@ -59,7 +59,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     packageName: "storage",
     patches: [
       {
-        file: "snapshot-store.ts",
+        file: "snapshot/snapshot-store.ts",
         from: "yield* this.#space.rename(finished.path, path);",
         to:
           'yield* this.#space.do("rename", path, (done) =>\n' +

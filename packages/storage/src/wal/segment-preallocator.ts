@@ -1,10 +1,10 @@
 /** Preallocates the next WAL segment so that rotation does not wait for file creation. */
 import type { LogIndex } from "@raftarium/node";
 
-import type { DiskCallback, DiskFile } from "./disk.ts";
-import { segmentName } from "./names.ts";
-import type { StorageIo } from "./space.ts";
-import { run, wait, type Coroutine } from "./steps.ts";
+import type { DiskCallback, DiskFile } from "../disk.ts";
+import { segmentName } from "../file-names.ts";
+import type { StorageIo } from "../storage-io.ts";
+import { run, wait, type Coroutine } from "../coroutine.ts";
 
 /** Describes a WAL segment file. */
 export interface SegmentInfo {

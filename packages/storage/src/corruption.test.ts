@@ -3,15 +3,15 @@
  * prevents opening.
  */
 import { describe, expect, test } from "vitest";
-import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./frame.ts";
-import { DURABLE_FILE, segmentName, snapshotName } from "./names.ts";
+import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./wal/frame.ts";
+import { DURABLE_FILE, segmentName, snapshotName } from "./file-names.ts";
 import { Rig, bytesOf, entries, entry, hardStateOf } from "./testing/rig.ts";
 import {
   FIRST_SEGMENT,
   withThreeEntries,
   withCompactedLog,
   segmentNames,
-} from "./testing/written.ts";
+} from "./testing/directories.ts";
 
 /** Returns the offset of each frame in a segment. The last frame is the marker. */
 function frameOffsets(bytes: Uint8Array): number[] {

@@ -2,9 +2,13 @@
  * Tests that disk space is kept free for the next snapshot and is released by abandoned snapshots.
  */
 import { describe, expect, test } from "vitest";
-import { LOCAL_SNAPSHOT_TEMPORARY, RECEIVED_SNAPSHOT_TEMPORARY, snapshotName } from "./names.ts";
-import type { OpenedStorage } from "./storage.ts";
-import { Rig, entries, entry, snapshotChunk } from "./testing/rig.ts";
+import {
+  LOCAL_SNAPSHOT_TEMPORARY,
+  RECEIVED_SNAPSHOT_TEMPORARY,
+  snapshotName,
+} from "../file-names.ts";
+import type { OpenedStorage } from "../storage.ts";
+import { Rig, entries, entry, snapshotChunk } from "../testing/rig.ts";
 
 const KIB = 1024;
 

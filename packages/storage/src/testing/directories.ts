@@ -1,5 +1,5 @@
 /** Prepared data directories for tests. */
-import { segmentName } from "../names.ts";
+import { segmentName } from "../file-names.ts";
 import { Rig, entry, hardStateOf } from "./rig.ts";
 
 export const FIRST_SEGMENT = segmentName(1);

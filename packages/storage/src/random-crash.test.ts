@@ -6,8 +6,14 @@
 import { expect, test } from "vitest";
 
 import { SeededRng, Rig, entry, hardStateOf } from "./testing/rig.ts";
-import { beginScript, checkRecovery, compact, persist, snapshot } from "./testing/model.ts";
-import type { Script, Step } from "./testing/model.ts";
+import {
+  beginScript,
+  checkRecovery,
+  compact,
+  persist,
+  snapshot,
+} from "./testing/reference-model.ts";
+import type { Script, Step } from "./testing/reference-model.ts";
 
 const REGRESSION_SEEDS: readonly number[] = [];
 const SEEDS = 150;

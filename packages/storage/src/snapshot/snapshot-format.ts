@@ -14,7 +14,7 @@
 import { ByteReader, ByteWriter, crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 import type { Configuration, Identities, NodeId, SnapshotMetadata } from "@raftarium/node";
 
-import { FORMAT_VERSION } from "./records.ts";
+import { FORMAT_VERSION } from "../wal/records.ts";
 
 /** The ASCII bytes "RfSn" (header) and "RfSe" (footer) as little-endian integers. */
 const HEADER_MAGIC = 0x6e53_6652;

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import type { Answering, RequestToForward, TransportOptions } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
-import { greet } from "./testing/raw.ts";
+import { greet } from "./testing/raw-client.ts";
 import { readFrame } from "./exchange.ts";
 import { encodeFrame } from "@raftarium/protocol";
 import { viewAsBuffer } from "@raftarium/grpc";

@@ -6,11 +6,11 @@
  */
 import { crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 
-import type { DiskCallback, DiskFile } from "./disk.ts";
-import { corruptDurable } from "./errors.ts";
-import { DURABLE_FILE, DURABLE_TEMPORARY } from "./names.ts";
-import type { StorageIo } from "./space.ts";
-import { closeAll, run, wait, type Coroutine } from "./steps.ts";
+import type { DiskCallback, DiskFile } from "../disk.ts";
+import { corruptDurable } from "../errors.ts";
+import { DURABLE_FILE, DURABLE_TEMPORARY } from "../file-names.ts";
+import type { StorageIo } from "../storage-io.ts";
+import { closeAll, run, wait, type Coroutine } from "../coroutine.ts";
 
 /** A position up to which the WAL is known to be durable. */
 export interface DurablePosition {

@@ -2,7 +2,7 @@
 import type { SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
-import type { StorageIo } from "./space.ts";
+import type { StorageIo } from "../storage-io.ts";
 
 /** After a write, free space is checked again within this many ticks. */
 const TICKS_PER_CHECK = 50;

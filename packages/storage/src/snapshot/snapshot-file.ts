@@ -1,9 +1,9 @@
 /** Opens, verifies and reads completed snapshot files. */
 import type { SnapshotMetadata } from "@raftarium/node";
 
-import type { DiskFile } from "./disk.ts";
-import { corruptSnapshot, foreignData, unknownFormat, type StorageError } from "./errors.ts";
-import { FORMAT_VERSION } from "./records.ts";
+import type { DiskFile } from "../disk.ts";
+import { corruptSnapshot, foreignData, unknownFormat, type StorageError } from "../errors.ts";
+import { FORMAT_VERSION } from "../wal/records.ts";
 import {
   BLOCK_DATA_BYTES,
   BLOCK_PREFIX_BYTES,
@@ -18,8 +18,8 @@ import {
   isBlockValid,
 } from "./snapshot-format.ts";
 import type { StorageOwner } from "./snapshot-format.ts";
-import type { StorageIo } from "./space.ts";
-import { wait, type Coroutine } from "./steps.ts";
+import type { StorageIo } from "../storage-io.ts";
+import { wait, type Coroutine } from "../coroutine.ts";
 
 /** The number of blocks verified per read during opening (1 MiB). */
 const BLOCKS_PER_READ = 16;

@@ -1,7 +1,7 @@
 /** Tests storage on a failing disk and on a full disk, and the crash model of MemoryDisk. */
 import { describe, expect, test } from "vitest";
 
-import { RESERVE_FILE, segmentName, snapshotName } from "./names.ts";
+import { RESERVE_FILE, segmentName, snapshotName } from "./file-names.ts";
 import { MemoryDisk } from "./testing/memory-disk.ts";
 import type { StorageError } from "./errors.ts";
 import { Rig, entries, entry, hardStateOf, snapshotChunk } from "./testing/rig.ts";

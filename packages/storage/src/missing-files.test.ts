@@ -1,13 +1,18 @@
 /** Tests opening a data directory with missing files, or with files of another node or cluster. */
 import { describe, expect, test } from "vitest";
-import { DURABLE_FILE, LOCAL_SNAPSHOT_TEMPORARY, RESERVE_FILE, snapshotName } from "./names.ts";
+import {
+  DURABLE_FILE,
+  LOCAL_SNAPSHOT_TEMPORARY,
+  RESERVE_FILE,
+  snapshotName,
+} from "./file-names.ts";
 import { Rig, bytesOf, entries } from "./testing/rig.ts";
 import {
   FIRST_SEGMENT,
   withThreeEntries,
   withCompactedLog,
   segmentNames,
-} from "./testing/written.ts";
+} from "./testing/directories.ts";
 
 describe("missing files", () => {
   test("storage fails to open if any started WAL segment is missing", () => {

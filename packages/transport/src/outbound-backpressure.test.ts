@@ -2,8 +2,8 @@
 import type { Envelope, Message } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
 import { readFrame } from "./exchange.ts";
-import type { Sink } from "./outbound-stream.ts";
-import { OutboundStream } from "./outbound-stream.ts";
+import type { Sink } from "./outbound-backpressure.ts";
+import { OutboundStream } from "./outbound-backpressure.ts";
 import { append, envelope, heartbeat, snapshotChunk, vote } from "@raftarium/node/testing";
 
 /** A sink that lets the test control when it is full and when each write completes. */
