@@ -3,6 +3,7 @@
  * `begin` calls back. If it never does, as after a fatal storage error, the coroutine never
  * resumes.
  */
+
 export type Coroutine<Result = void> = Generator<AsyncOperation, Result, unknown>;
 
 type AsyncOperation = (next: (value: unknown) => void) => void;

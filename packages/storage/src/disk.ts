@@ -5,6 +5,7 @@
  * Paths are relative to the data directory and use `/`. Callbacks run asynchronously. A file's
  * content is durable only after `sync`, and its name only after `syncDirectory`.
  */
+
 export interface DiskError {
   /** An errno code such as `ENOSPC`, `EIO` or `ENOENT`. */
   readonly code: string;

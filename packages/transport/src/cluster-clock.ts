@@ -1,3 +1,5 @@
+/** Cluster time, as the link gate sees it. */
+
 /** A clock for cluster time, which runs at `speed` times wall-clock time and stops while frozen. */
 export class ClusterClock {
   readonly #nowUs: () => number;

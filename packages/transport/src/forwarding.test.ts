@@ -72,7 +72,7 @@ test("requests forwarded in one frame get their responses in one frame", async (
   await expect.poll(() => frames).toHaveLength(2);
   expect(frames).toMatchObject([
     { kind: "hello", hello: { takesRequests: true } },
-    { kind: "answers", responses: [{ id: 1 }, { id: 2 }, { id: 3 }] },
+    { kind: "answers", answers: [{ id: 1 }, { id: 2 }, { id: 3 }] },
   ]);
 });
 

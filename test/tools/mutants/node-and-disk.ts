@@ -36,7 +36,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
         file: "wal/wal-writer.ts",
         from: "if (this.#durable < position || !allocated) {",
         to:
-          "if (!isFirst) this.#space.write(file, info.path, pieces, position, finish);\n" +
+          "if (!isFirst) this.#io.write(file, info.path, buffers, position, finish);\n" +
           "    else if (this.#durable < position || !allocated) {",
       },
     ],
@@ -60,10 +60,10 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     patches: [
       {
         file: "snapshot/snapshot-store.ts",
-        from: "yield* this.#space.rename(finished.path, path);",
+        from: "yield* this.#io.rename(finished.path, path);",
         to:
-          'yield* this.#space.do("rename", path, (done) =>\n' +
-          "        this.#space.disk.rename(finished.path, path, done),\n" +
+          'yield* this.#io.do("rename", path, (done) =>\n' +
+          "        this.#io.disk.rename(finished.path, path, done),\n" +
           "      );",
       },
     ],
@@ -75,7 +75,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     patches: [
       {
         file: "open.ts",
-        from: 'yield* space.do("sync", info.path, (done) => file.sync(done));',
+        from: 'yield* io.do("sync", info.path, (done) => file.sync(done));',
         to: "",
       },
     ],
@@ -123,7 +123,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     patches: [
       {
         file: "open.ts",
-        from: '  yield* space.do("write", info.path, (done) => file.write([scan.unproven], from, done));\n',
+        from: '  yield* io.do("write", info.path, (done) => file.write([scan.unproven], from, done));\n',
         to: "  void from;\n",
       },
     ],
