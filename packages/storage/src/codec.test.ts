@@ -190,7 +190,7 @@ describe("term ranges", () => {
         let base = 0;
         let terms: (number | null)[] = [0];
         let term = 1;
-        for (const { back: decoded, newTerm, reset } of steps) {
+        for (const { back, newTerm, reset } of steps) {
           if (newTerm) term += 1;
           if (reset === 0) {
             base = base + terms.length + 2;
@@ -198,7 +198,7 @@ describe("term ranges", () => {
             ranges.reset(base, term);
             continue;
           }
-          const index = Math.max(1, base + terms.length - decoded);
+          const index = Math.max(1, base + terms.length - back);
           if (index <= base) {
             base = index - 1;
             terms = [null];
