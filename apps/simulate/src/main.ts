@@ -1,4 +1,4 @@
-/** `pnpm simulate`: see `options.ts` for what it takes. */
+/** Entry point of `pnpm simulate`. The flags are defined in `options.ts`. */
 import { keepCompiled } from "@raftarium/system";
 
 keepCompiled();

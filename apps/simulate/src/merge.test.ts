@@ -1,3 +1,4 @@
+/** Tests merging the results of shards with `--merge`. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +8,11 @@ import { main } from "./program.ts";
 import { addTo, emptySummary, jsonOf } from "./report.ts";
 import type { SeedResult } from "./run-seed.ts";
 
-const BROKEN = { invariant: "election safety", explanation: "two lead", nodeIds: [1, 2] } as const;
+const BROKEN = {
+  invariant: "election safety",
+  explanation: "two leaders",
+  nodeIds: [1, 2],
+} as const;
 
 let directory: string;
 let printed: string;
@@ -32,7 +37,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** As if `simulate --json` with these options had printed it, where the seeds `broken` fail. */
+/** Returns the output of `simulate --json` for `args`, assuming that the seeds in `broken` fail. */
 function resultOf(args: string, broken: readonly number[] = []): string {
   const options = readOptions(args.split(" "));
   const summary = { ...emptySummary(), wallSeconds: 1, processorSeconds: 2 };
@@ -60,7 +65,7 @@ function resultOf(args: string, broken: readonly number[] = []): string {
   return JSON.stringify(jsonOf(options, summary, failures, { shrunk: null, story: null }));
 }
 
-/** `--whole`: nothing of what these results report is run again. */
+/** Runs `--merge` on the given file contents. `--whole` prevents failing seeds from being rerun. */
 function merge(texts: readonly string[], ...options: string[]): Promise<number> {
   const paths = texts.map((text, index) => {
     const path = join(directory, `${index}.json`);
@@ -72,7 +77,7 @@ function merge(texts: readonly string[], ...options: string[]): Promise<number> 
 
 const PARTS = ["--seeds 10 --shard 1/3", "--seeds 10 --shard 2/3", "--seeds 10 --shard 3/3"];
 
-test("the parts of a run are reported as that run would be, in whatever order they come", async () => {
+test("--merge reports shards like a single run, regardless of their order", async () => {
   const broken = [3, 9];
   const parts = PARTS.map((args) => resultOf(args, broken));
   expect(await merge(parts.toReversed(), "--json")).toBe(1);
@@ -84,33 +89,33 @@ test("the parts of a run are reported as that run would be, in whatever order th
     processorSeconds: 6,
   });
   printed = "";
-  // A log of several machines, with what they said meanwhile.
+  // The combined log of several hosts also contains progress lines.
   expect(await merge([`4 of 10 seeds, 0 failed\n${parts.join("\n")}`])).toBe(1);
-  expect(printed).toMatch(/^seed 3 breaks election safety at 4\.000003 s: two lead\n/);
+  expect(printed).toMatch(/^seed 3 violates election safety at 4\.000003 s: two leaders\n/);
   expect(printed).toContain("\nseeds 1 to 10: 10 run, 2 failed: 3, 9\n");
   expect(complaints).toBe("");
 });
 
-test("the exit code is 0 only if all parts are there and nothing was broken in any", async () => {
+test("--merge exits with 0 only if every shard is present and none reports a violation", async () => {
   const [first = "", second = "", third = ""] = PARTS.map((args) => resultOf(args));
   expect(await merge([first, second, third])).toBe(0);
   expect(complaints).toBe("");
   expect(await merge([second, ""])).toBe(66);
-  expect(complaints).toContain("missing of 3 parts: 1, 3\n");
+  expect(complaints).toContain("missing parts (of 3): 1, 3\n");
   expect(complaints).toContain("--seed 1 --seeds 10 --seconds 20 --shard 1/3 --json\n");
   expect(await merge([first, resultOf(PARTS[1]!, [5])])).toBe(1);
-  // Somebody pressed Ctrl-C there.
+  // The second shard was interrupted before it finished its seeds.
   complaints = "";
   expect(await merge([first, second.replace('"seeds":3', '"seeds":2'), third])).toBe(66);
-  expect(complaints).toContain("missing of 3 parts: 2\n");
+  expect(complaints).toContain("missing parts (of 3): 2\n");
 });
 
-test("a part that is there twice counts once, and not if its results differ", async () => {
+test("--merge counts a duplicate shard once, and rejects duplicates whose results differ", async () => {
   const parts = PARTS.map((args) => resultOf(args));
   expect(await merge([...parts, parts[1]!])).toBe(0);
   expect(printed).toContain("seeds 1 to 10: 10 run, 0 failed");
   const [second, copy] = [join(directory, "1.json"), join(directory, "3.json")];
-  expect(complaints).toBe(`part 2 is there twice, and counted once: ${second} and ${copy}\n`);
+  expect(complaints).toBe(`part 2 appears twice and is counted once: ${second} and ${copy}\n`);
   complaints = "";
   expect(await merge([...parts, resultOf(PARTS[1]!, [5])])).toBe(64);
   expect(complaints).toContain(`cannot merge ${second} and ${copy}: expected one result of part 2`);
@@ -119,17 +124,17 @@ test("a part that is there twice counts once, and not if its results differ", as
 test.each([
   [[PARTS[0], "--seeds 11 --shard 2/3"], "1.json: expected a part of the run"],
   [[PARTS[0], "--seeds 10 --shard 2/3 --seconds 5"], "1.json: expected a part of the run"],
-])("%j are refused in words", async (runs, words) => {
+])("--merge rejects the shards %j, which belong to different runs", async (runs, words) => {
   expect(await merge(runs.map((args) => resultOf(args!)))).toBe(64);
   expect(complaints).toContain(words);
   expect(printed).toBe("");
 });
 
 test.each([
-  ['{"seeds":3}', 'expected lines as --json prints them, found {"seeds":3}'],
-  ["{", "expected lines as --json prints them, found {"],
+  ['{"seeds":3}', 'expected lines in the format of --json, found {"seeds":3}'],
+  ["{", "expected lines in the format of --json, found {"],
   ["no result", "found no result"],
-])("a file with %j is refused in words", async (text, words) => {
+])("--merge rejects a file that contains %j with an error message", async (text, words) => {
   expect(await merge([text])).toBe(64);
   expect(complaints).toContain(words);
 });

@@ -1,20 +1,21 @@
+/** Tests the command-line parsing of `pnpm simulate`. */
 import { expect, test } from "vitest";
 import { nodeCountOf, readOptions } from "./options.ts";
 
-test("without options a hundred seeds of twenty seconds; with a seed just that one", () => {
+test("the default is 100 seeds of 20 seconds, and --seed alone selects a single seed", () => {
   expect(readOptions([])).toMatchObject({ firstSeed: 1, seedCount: 100, seconds: 20 });
   expect(readOptions(["--seed", "42"])).toMatchObject({ firstSeed: 42, seedCount: 1 });
   expect(readOptions(["--seed", "42", "--seeds", "7"])).toMatchObject({ seedCount: 7 });
 });
 
-test("a life is saved only where a file is named for it", () => {
+test("a run is recorded only if --recording names a file", () => {
   expect(readOptions([]).recording).toBeNull();
-  expect(readOptions(["--seed", "1", "--recording", "life.jsonl.gz"]).recording).toBe(
-    "life.jsonl.gz",
+  expect(readOptions(["--seed", "1", "--recording", "run.jsonl.gz"]).recording).toBe(
+    "run.jsonl.gz",
   );
 });
 
-test("a seed may be negative, however it is written", () => {
+test("--seed accepts a negative number with or without an equals sign", () => {
   expect(readOptions(["--seed", "-5"]).firstSeed).toBe(-5);
   expect(readOptions(["--seed=-5"]).firstSeed).toBe(-5);
   expect(nodeCountOf(null, -5)).toBe(nodeCountOf(null, 5));
@@ -26,7 +27,7 @@ test.each([
   ["--seed -5 --seeds 1003", 100],
   [`--seed ${Number.MAX_SAFE_INTEGER - 999} --seeds 1000`, 7],
 ])(
-  "the parts of %s are all its seeds, each once, and about as many in each of %i",
+  "sharding %s into %i parts covers every seed once, in parts of nearly equal size",
   (run, parts) => {
     const all = readOptions(run.split(" "));
     const works = Array.from({ length: parts }, (_, index) =>
@@ -52,10 +53,13 @@ test.each([
   [["--shard", "0/3"], "cannot read --shard: expected a part like 3/100, from 1/100 up, got 0/3"],
   [["--shard", "4/3"], "cannot read --shard"],
   [["--shard", "3"], "cannot read --shard"],
-  [["--seeds", "2", "--shard", "1/3"], "cannot make 3 parts: expected as many --seeds, got 2"],
+  [
+    ["--seeds", "2", "--shard", "1/3"],
+    "cannot make 3 parts: expected at least as many --seeds, got 2",
+  ],
   [["part.json"], "part.json"],
   [["--merge"], "expected files after --merge, got none"],
   [["--merge", "part.json", "--seeds", "3"], "cannot use --seeds with --merge"],
-])("%j is refused in words", (args, words) => {
+])("readOptions rejects %j with an error message", (args, words) => {
   expect(() => readOptions(args)).toThrow(words);
 });

@@ -1,4 +1,4 @@
-/** What `pnpm simulate` prints. */
+/** Formats the text and JSON output of `pnpm simulate`. */
 import { explain, listFaults, shrink } from "@raftarium/simulator";
 import type { Shrunk, SimulationOptions } from "@raftarium/simulator";
 import { nodeCountOf } from "./options.ts";
@@ -8,7 +8,7 @@ import type { Run } from "./shard.ts";
 
 const FAILURES_REPORTED_MAX = 5;
 
-/** What is printed of a seed that failed. */
+/** The fields of a failing seed's result that are reported. */
 export type Failure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "traceHash"> & {
   readonly violation: Pick<
     NonNullable<SeedResult["violation"]>,
@@ -16,7 +16,7 @@ export type Failure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "t
   > | null;
 };
 
-/** Of all seeds so far. */
+/** Totals across all seeds that have finished. */
 export type Summary = ReturnType<typeof emptySummary>;
 
 export function emptySummary() {
@@ -25,14 +25,14 @@ export function emptySummary() {
     failed: 0,
     simulatedSeconds: 0,
     wallSeconds: 0,
-    /** Of all cores together, the compiler's and the collector's threads included. */
+    /** CPU time across all cores, including V8's compiler and garbage collector threads. */
     processorSeconds: 0,
     events: 0,
     messages: 0,
     operations: 0,
     acknowledged: 0,
     committed: 0,
-    /** Histories for which the search for a linearization was given up. */
+    /** Number of histories for which the linearizability search exceeded its budget. */
     linearizabilityUnknown: 0,
     faults: {} as Record<string, number>,
   };
@@ -53,7 +53,7 @@ export function addTo(summary: Summary, result: SeedResult): void {
   }
 }
 
-/** One line, for somebody who waits. */
+/** Formats a one-line progress report with an estimate of the remaining time. */
 export function progressText(
   { seedCount }: Options,
   { seeds, failed, simulatedSeconds }: Summary,
@@ -63,11 +63,13 @@ export function progressText(
   const leftSeconds = ((seedCount - seeds) / seeds) * (elapsedMs / 1000);
   return (
     `${seeds} of ${seedCount} seeds, ${failed} failed, ${rate.toFixed(0)} simulated seconds ` +
-    `a second, about ${leftSeconds.toFixed(0)} s to go`
+    `per second, about ${leftSeconds.toFixed(0)} s remaining`
   );
 }
 
-/** null: so many have been printed that nobody would read it. */
+/**
+ * Formats a failure. Returns null if the seed passed or the limit on reported failures is exceeded.
+ */
 export function failureText(
   options: Options,
   result: Failure,
@@ -76,18 +78,18 @@ export function failureText(
   const { violation, seed, simulatedUs } = result;
   if (violation === null || reportedCount > FAILURES_REPORTED_MAX) return null;
   return (
-    `seed ${seed} breaks ${violation.invariant} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
+    `seed ${seed} violates ${violation.invariant} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
     `${violation.explanation}\n  replay: ${replayCommand(options, result)}` +
-    `\n  see it: ${pageOf(options, result)}`
+    `\n  web UI: ${pageOf(options, result)}`
   );
 }
 
-/** Does the same again, wherever it is typed. */
+/** Returns the command that reproduces the failure on any host. */
 export function replayCommand({ seconds }: Options, { seed, nodeCount }: Failure): string {
   return `pnpm simulate --seed ${seed} --nodes ${nodeCount} --seconds ${seconds} --explain`;
 }
 
-/** Opens the page at the moment when the promise broke. */
+/** Returns a link that opens the web UI at the time of the violation. */
 export function pageOf(options: Options, { seed, nodeCount }: Failure): string {
   const address = new URL(options.page);
   address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
@@ -111,10 +113,10 @@ export function summaryText(
     `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
       `${failures.length} failed${listSeeds(failures)}`,
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
-      `(${rate.toFixed(0)} a second; ${rateOfCore.toFixed(0)} for each second of a core)`,
+      `(${rate.toFixed(0)} per second; ${rateOfCore.toFixed(0)} per CPU second)`,
     `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
     `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}` +
-      (undecided === 0 ? "" : `; histories too hard to judge in time: ${undecided}`),
+      (undecided === 0 ? "" : `; inconclusive linearizability checks: ${undecided}`),
     ...(seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : []),
     "  faults",
     ...faults,
@@ -129,23 +131,23 @@ function listSeeds(failures: readonly Failure[]): string {
   return `: ${seeds.join(", ")}${more === 0 ? "" : ` and ${more} more`}`;
 }
 
-/** Each part that gave no result, or not that of all its seeds, and what makes up for it. */
+/** Lists the missing or incomplete shards, with the command that reruns the first of them. */
 export function missingText(run: Run, missing: readonly number[]): string {
   const { firstSeed, seedCount, nodeCount, seconds, partCount } = run;
   const nodes = nodeCount === null ? "" : ` --nodes ${nodeCount}`;
   return (
-    `missing of ${partCount} parts: ${missing.join(", ")}\n  run each of them, like this one: ` +
+    `missing parts (of ${partCount}): ${missing.join(", ")}\n  run each of them, for example: ` +
     `pnpm simulate --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
     `--shard ${missing[0]}/${partCount} --json`
   );
 }
 
-/** Of the first failure, or of the last seed. */
+/** Details of the first failing seed, or of the last seed if none failed. */
 export interface FailureReport {
-  /** That life, made small if it could be. */
+  /** Options that reproduce the run, after shrinking if the run was shrunk. */
   readonly run: SimulationOptions;
   readonly shrunk: Shrunk | null;
-  /** null: nobody asked for it. */
+  /** The event trace, or null without `--explain`. */
   readonly story: string | null;
 }
 
@@ -163,14 +165,14 @@ export function reportFailure(options: Options, failure: Failure | null): Failur
       ? null
       : shrink(run, ({ runCount, faults }) => {
           if (!isTerminal) return;
-          process.stderr.write(`\rmaking seed ${seed} smaller: run ${runCount}, ${faults} faults `);
+          process.stderr.write(`\rshrinking seed ${seed}: run ${runCount}, ${faults} faults `);
         });
   if (shrunk !== null && isTerminal) process.stderr.write("\r\u001B[K");
   const smallest = shrunk?.options ?? run;
   return { run: smallest, shrunk, story: options.explain ? explain(smallest) : null };
 }
 
-/** The faults themselves are in the story, if there is one. */
+/** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
 export function shrunkText(shrunk: Shrunk, hasStory: boolean): string {
   const { options, faultsBefore, needless, isSmallest, runCount } = shrunk;
   const { seed, schedule = [] } = options;
@@ -178,11 +180,11 @@ export function shrunkText(shrunk: Shrunk, hasStory: boolean): string {
   const needed =
     left === 0
       ? `none of its ${faultsBefore} faults is needed`
-      : `it needs ${left} of its ${faultsBefore} faults` +
-        (isSmallest ? ", and none of these can be left out" : " or fewer");
+      : `the failure needs ${left} of its ${faultsBefore} faults` +
+        (isSmallest ? ", and none of them can be removed" : " or fewer");
   return [
-    `seed ${seed} made smaller in ${runCount} runs: ${needed}`,
-    ...(needless.length === 0 ? [] : [`  it fails without ${needless.join(", ")}, too`]),
+    `seed ${seed} shrunk in ${runCount} runs: ${needed}`,
+    ...(needless.length === 0 ? [] : [`  it also fails without: ${needless.join(", ")}`]),
     ...(hasStory ? [] : ["", listFaults(schedule)]),
     "",
   ].join("\n");

@@ -1,17 +1,17 @@
-/** `--shard`: one run of the simulator as parts that know nothing of each other. */
+/** Implements `--shard`, which splits a range of seeds into independent parts. */
 
-/** What all parts of a run are given alike, and which of them this is, from 1. */
+/** The settings that all shards have in common, and the 1-based number of this shard. */
 export interface Run {
   readonly firstSeed: number;
   readonly seedCount: number;
-  /** null: by seed. */
+  /** Cluster size, or null to derive it from each seed. */
   readonly nodeCount: number | null;
   readonly seconds: number;
   readonly part: number;
   readonly partCount: number;
 }
 
-/** The seeds of that part follow one another. The first parts may have one more than the others. */
+/** Returns the contiguous seed range of a shard. Earlier shards get one extra seed if needed. */
 export function seedsOf({ firstSeed, seedCount, part, partCount }: Run) {
   const size = Math.floor(seedCount / partCount);
   const larger = seedCount % partCount;

@@ -1,4 +1,4 @@
-/** One thread of several: runs one seed after the other, until none is left. */
+/** Worker thread that claims and runs seeds until none remain. */
 import { parentPort, workerData } from "node:worker_threads";
 import { keepCompiled } from "@raftarium/system";
 import type { Shared } from "./runner.ts";

@@ -1,4 +1,4 @@
-/** Lease reads and sessions: kept where they may be demanded, and missed where they are broken. */
+/** Tests that lease reads and sessions pass simulation when correct and are caught when broken. */
 import type { withSessions } from "@raftarium/node";
 import { describe, expect, test } from "vitest";
 import { createChance } from "./base/rng.ts";
@@ -37,7 +37,10 @@ function faults(...kinds: readonly FaultKind[]): readonly FaultPlan[] {
   return kinds.map((kind) => ({ kind, intervalUs: 600 * MS, durationUs: 500 * MS }));
 }
 
-/** Every copy of a command is carried out. `0 1` opens; 26 bytes stand before a numbered one. */
+/**
+ * A broken session layer that applies every duplicate. The prefix `0 1` opens a session, and a
+ * command with a sequence number has a 26-byte header.
+ */
 const forgetful: typeof withSessions = (machine) => ({
   apply(command, index) {
     if (command[0] !== 0) return machine.apply(command, index);
@@ -55,17 +58,17 @@ const forgetful: typeof withSessions = (machine) => ({
 describe("lease reads", { timeout: 120_000 }, () => {
   const world = { ...BUSY, leaseReads: true, sessions: false };
 
-  test("are stale where clocks jump, and the second oracle says so", () => {
+  test("the reference model detects stale lease reads when clocks jump", () => {
     const jumping = { ...world, faults: faults("clock jump", "isolate leader") };
     const found = hunt(60, jumping);
-    expect(found).toMatch(/^client answers: .* was already answered before it began$/);
+    expect(found).toMatch(/^client answers: .* was already acknowledged before the request began$/);
   });
 
-  test("are right where clocks are", () => {
+  test("lease reads cause no violation when clocks are accurate", () => {
     expect(hunt(4, { ...world, faults: faults("crash leader", "isolate leader") })).toBe("");
   });
 
-  test("are drawn only where no clock is at fault", () => {
+  test("the swarm enables lease reads only in runs without clock faults or pauses", () => {
     const seeds = Array.from({ length: 60 }, (_, at) => at);
     const swarms = seeds.map((seed) => drawSwarm(createChance(seed), 5));
     const leased = swarms.filter(({ leaseReads }) => leaseReads);
@@ -78,15 +81,15 @@ describe("lease reads", { timeout: 120_000 }, () => {
   });
 });
 
-describe("a write that is sent again under its number", { timeout: 120_000 }, () => {
+describe("session deduplication", { timeout: 120_000 }, () => {
   const leaders = faults("crash leader", "isolate leader");
   const world = { ...BUSY, leaseReads: false, sessions: true, faults: leaders };
 
-  test("counts once", () => {
+  test("a write retried with the same sequence number is applied once", () => {
     expect(hunt(6, world)).toBe("");
   });
 
-  test("counts twice without a table of sessions, and the second oracle says so", () => {
+  test("the reference model detects a write applied twice when deduplication is broken", () => {
     expect(hunt(20, world, { withSessions: forgetful })).toMatch(/^client answers: /);
   });
 });

@@ -1,4 +1,4 @@
-/** `pnpm simulate` as a person meets it when a seed fails: a core with a classic bug is found out. */
+/** Tests the output of `pnpm simulate` when a known bug is injected into the Raft core. */
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { PROMISES } from "@raftarium/checker";
@@ -14,43 +14,43 @@ interface Ended {
   readonly output: string;
 }
 
-/** @param bug how the name of a mutant begins; "": the production code. */
+/** Runs the command. `bug` is a prefix of a mutant's name, or "" for the unmodified code. */
 function run(bug: string, args: string): Ended {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [...(bug === "" ? [] : ["--import", SABOTAGE]), PROGRAM, ...args.split(" ")],
     { encoding: "utf8", env: { ...process.env, RAFTARIUM_BUG: bug } },
   );
-  // How far it is says nothing here, and comes or not as the machine has time.
+  // Remove progress lines, which appear or not depending on the host's speed.
   const said = stderr.replaceAll(/^\d+ of \d+ seeds, .+\n?/gm, "");
   return { exitCode: status, output: stdout + said };
 }
 
-/** A line of what is done to the cluster: when, and what. */
+/** Matches a line of the fault list, capturing its time and description. */
 const FAULT = /(\d+\.\d{6}) {2}(.+?)(?:, until \d+\.\d{6})?$/;
 
-/** The groups of the only or first match; there must be one. */
+/** Returns the capture groups of the first match. Throws if there is no match. */
 function found(text: string, pattern: RegExp): readonly string[] {
   const match = pattern.exec(text);
   if (match === null) throw new Error(`expected ${String(pattern)} in\n${text}`);
   return match.slice(1);
 }
 
-/** The end of a story says the promise, in its own words, and the same as the line on top. */
+/** Asserts that a trace ends with the given invariant, its definition and the explanation. */
 function expectBroken(story: string, invariant: string, explanation: string): void {
-  const [atSeconds = ""] = found(story, /^BROKEN at (\d+\.\d{6}) s: /m);
+  const [atSeconds = ""] = found(story, /^VIOLATION at (\d+\.\d{6}) s: /m);
   const sentence = `${explanation.charAt(0).toUpperCase()}${explanation.slice(1)}`;
-  expect(story.slice(story.indexOf("BROKEN")).trimEnd().split("\n")).toEqual([
-    `BROKEN at ${atSeconds} s: ${invariant}.`,
-    `The promise:   ${PROMISES[invariant as Invariant]}`,
+  expect(story.slice(story.indexOf("VIOLATION")).trimEnd().split("\n")).toEqual([
+    `VIOLATION at ${atSeconds} s: ${invariant}.`,
+    `Invariant:     ${PROMISES[invariant as Invariant]}`,
     expect.stringMatching(/^What happened: /),
   ]);
   expect(story).toContain(`What happened: ${sentence}`);
-  // It happened before everybody's eyes.
-  expect(story).toContain(`${atSeconds}  WORLD   ${invariant}: ${explanation}`);
+  // The violation also appears as an event in the trace.
+  expect(story).toContain(`${atSeconds}  SIM     ${invariant}: ${explanation}`);
 }
 
-describe("a core that votes without looking at the candidate's log", () => {
+describe("a core that grants votes without checking the candidate's log", () => {
   const BUG = "votes are given without looking";
   let ended: Ended;
   let seed: string;
@@ -58,15 +58,15 @@ describe("a core that votes without looking at the candidate's log", () => {
 
   beforeAll(() => {
     ended = run(BUG, `--seeds ${SEEDS} --nodes 3 --seconds 4 --jobs 2 --explain`);
-    const failed = [...ended.output.matchAll(/^seed (\d+) breaks /gm)].map(([, each]) => each!);
+    const failed = [...ended.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
     seed = failed.toSorted((left, right) => Number(left) - Number(right))[0] ?? "none";
     replay = `--seed ${seed} --nodes 3 --seconds 4 --explain`;
   }, 60_000);
 
-  test("fails: each seed with its promise, the moment, and what replays it", () => {
+  test("simulate exits with 1 and reports each failing seed with its invariant, time and replay command", () => {
     expect(ended.exitCode).toBe(1);
     const printed = ended.output.match(
-      /^seed \d+ breaks .+ at \d+\.\d{6} s: .+\n {2}replay: .+$/gm,
+      /^seed \d+ violates .+ at \d+\.\d{6} s: .+\n {2}replay: .+$/gm,
     );
     expect(ended.output).toContain(`  replay: pnpm simulate ${replay}\n`);
     const [run_, failed, seeds = ""] = found(
@@ -78,25 +78,27 @@ describe("a core that votes without looking at the candidate's log", () => {
     expect(seeds.split(", ")).toContain(seed);
   });
 
-  test("prints the first one, made small: only what it needs, who did what, and who stood where", () => {
+  test("--explain prints the shrunk first failure with its faults, events and final node states", () => {
     const [left = "", before] = found(
       ended.output,
       new RegExp(
-        `^seed ${seed} made smaller in \\d+ runs: it needs (\\d+) of its (\\d+) faults`,
+        `^seed ${seed} shrunk in \\d+ runs: the failure needs (\\d+) of its (\\d+) faults`,
         "m",
       ),
     );
     expect(Number(left)).toBeLessThan(Number(before));
-    const story = ended.output.slice(ended.output.indexOf(`\nSeed ${seed}, 4 s, with nothing`));
-    const [invariant = "", explanation = ""] = found(story, /WORLD {3}(.+?): (.+)\n\nnode 1: /);
+    const story = ended.output.slice(
+      ended.output.indexOf(`\nSeed ${seed}, 4 s, with a fixed fault schedule`),
+    );
+    const [invariant = "", explanation = ""] = found(story, /SIM {5}(.+?): (.+)\n\nnode 1: /);
     expectBroken(story, invariant, explanation);
-    const [list = ""] = found(story, /\nWhat is done to the cluster:\n([^]+?)\n\n/);
+    const [list = ""] = found(story, /\nInjected faults:\n([^]+?)\n\n/);
     const faults = list.split("\n").map((line) => found(line, FAULT));
     expect(faults).toHaveLength(Number(left));
-    const [begins = ""] = found(story, /^ +(\d+\.\d{6}) {2}(?:WORLD|node \d) /m);
+    const [begins = ""] = found(story, /^ +(\d+\.\d{6}) {2}(?:SIM|node \d) /m);
     const later = faults.filter(([moment]) => Number(moment) >= Number(begins));
     expect(later.length).toBeGreaterThan(0);
-    for (const [moment, what] of later) expect(story).toContain(`${moment}  WORLD   ${what}\n`);
+    for (const [moment, what] of later) expect(story).toContain(`${moment}  SIM     ${what}\n`);
     expect(story).toMatch(/———— node \d leads term \d+ ————/);
     expect(story).toMatch(/ {2}node \d {2}voted for node \d in term \d+\n/);
     for (const nodeId of [1, 2, 3]) {
@@ -106,21 +108,21 @@ describe("a core that votes without looking at the candidate's log", () => {
     }
   });
 
-  test("fails again when it is replayed; --whole leaves it as it is", () => {
+  test("the replay command reproduces the failure, and --whole skips shrinking", () => {
     const [line = "", invariant = "", explanation = ""] = found(
       ended.output,
-      new RegExp(`^(seed ${seed} breaks (.+?) at .+? s: (.+))$`, "m"),
+      new RegExp(`^(seed ${seed} violates (.+?) at .+? s: (.+))$`, "m"),
     );
     const whole = run(BUG, `${replay} --whole`);
     expect(whole.exitCode).toBe(1);
     expect(whole.output).toContain(`${line}\n`);
-    expect(whole.output).not.toContain("made smaller");
+    expect(whole.output).not.toContain("shrunk in");
     expect(whole.output).toContain(`\nSeed ${seed}, 4 s\n`);
-    expect(whole.output).toContain("What may be done to the cluster: ");
+    expect(whole.output).toContain("Enabled faults: ");
     expectBroken(whole.output.slice(whole.output.indexOf("\nSeed ")), invariant, explanation);
   });
 
-  test("says the same as JSON", () => {
+  test("--json reports the same failure, faults and trace as the text output", () => {
     const json = run(BUG, `${replay} --json`);
     expect(json.exitCode).toBe(1);
     const printed = JSON.parse(json.output) as {
@@ -135,23 +137,23 @@ describe("a core that votes without looking at the candidate's log", () => {
       nodeCount: 3,
       replay: `pnpm simulate ${replay}`,
     });
-    const [left = ""] = found(ended.output, /it needs (\d+) of its/);
+    const [left = ""] = found(ended.output, /the failure needs (\d+) of its/);
     expect(printed.smallest.faults).toHaveLength(Number(left));
     expect(ended.output).toContain(printed.story.join("\n"));
   });
 
-  test("without a story the list of what it needs is printed", () => {
+  test("without --explain, simulate lists the faults that remain after shrinking", () => {
     const { output } = run(BUG, replay.replace(" --explain", ""));
-    expect(output).toMatch(/made smaller in .*\n(.*\n)?\nWhat is done to the cluster:\n {2,}\d/);
-    expect(output).not.toContain("The promise:");
+    expect(output).toMatch(/shrunk in .*\n(.*\n)?\nInjected faults:\n {2,}\d/);
+    expect(output).not.toContain("Invariant:");
   });
 });
 
-test("the production code breaks nothing, and that is printed, too", () => {
+test("simulate exits with 0 and reports no violation for the unmodified code", () => {
   const { exitCode, output } = run("", "--seed 5 --nodes 3 --seconds 4 --explain");
   expect(exitCode).toBe(0);
   expect(output).toContain("seeds 5 to 5: 1 run, 0 failed\n");
   expect(output).toMatch(/^ {2}trace [0-9a-f]{16}$/m);
-  expect(output).toMatch(/\nNo promise was broken in \d+\.\d{6} s of simulated time\.\n/);
-  expect(output).not.toContain("BROKEN");
+  expect(output).toMatch(/\nNo invariant was violated in \d+\.\d{6} s of simulated time\.\n/);
+  expect(output).not.toContain("VIOLATION");
 });

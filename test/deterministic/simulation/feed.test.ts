@@ -1,4 +1,4 @@
-/** What the page says of a run is true at the moment that it names, and stays as it was said. */
+/** Tests that each line of the web UI's event feed is true at its timestamp and never changes. */
 import { createFold, type ClusterView } from "@raftarium/observer";
 import { createFeed, type FeedLine } from "@raftarium/words";
 import { simulate } from "@raftarium/simulator";
@@ -8,13 +8,13 @@ function textOf({ words }: FeedLine): string {
   return words.map(({ text }) => text).join("");
 }
 
-/** What a line claims of one node, and whether it is so. */
+/** Returns true if the claim that a feed line makes about one node holds. */
 type Check = (view: ClusterView, nodeId: number, found: readonly number[]) => boolean;
 
 const nodeOf = (view: ClusterView, nodeId: number) =>
   view.nodes.find((node) => node.nodeId === nodeId)!;
 
-/** The term of a node's entry at an index; undefined: it is not in view. */
+/** Returns the term of a node's entry at an index, or undefined if the view lacks that entry. */
 const termAt = (view: ClusterView, nodeId: number, index: number) =>
   nodeOf(view, nodeId).entries.find((entry) => entry.index === index)?.term;
 
@@ -50,7 +50,7 @@ function problemsOf(view: ClusterView, line: FeedLine): string[] {
     const found = claim.exec(text)?.slice(1).map(Number);
     if (found === undefined) continue;
     for (const nodeId of line.nodeIds) {
-      if (!isSo(view, nodeId, found)) problems.push(`${text}: not so of node ${nodeId}`);
+      if (!isSo(view, nodeId, found)) problems.push(`${text}: not true for node ${nodeId}`);
     }
     const terms = new Set(line.nodeIds.map((nodeId) => termAt(view, nodeId, found[0]!)));
     terms.delete(undefined);
@@ -64,7 +64,9 @@ function problemsOf(view: ClusterView, line: FeedLine): string[] {
   return problems;
 }
 
-/** The last entry that a line names, with its words for it; null: it names none. */
+/**
+ * Returns the text and term of the last entry that a line mentions, or null if it mentions none.
+ */
 function entryOf(view: ClusterView, line: FeedLine): { words: string; term: number } | null {
   const [words, index] = / stored index(?:es \d+ to)? (\d+).*$/.exec(textOf(line)) ?? [];
   if (words === undefined) return null;
@@ -72,7 +74,7 @@ function entryOf(view: ClusterView, line: FeedLine): { words: string; term: numb
   return term === undefined ? null : { words, term };
 }
 
-/** All that was wrong at some moment of a run, and how many lines were looked at. */
+/** Runs a seed, and returns the problems in its feed and the number of lines checked. */
 function watch(seed: number): { readonly problems: readonly string[]; readonly count: number } {
   const feed = createFeed();
   const folding = createFold();
@@ -80,7 +82,7 @@ function watch(seed: number): { readonly problems: readonly string[]; readonly c
   const termOf = new Map<string, number>();
   const problems: string[] = [];
   let nowUs = 0;
-  /** All of one moment has been said. */
+  /** Checks the feed after all observations with the same timestamp have been processed. */
   const look = (): void => {
     for (const line of feed.lines()) {
       const moment = `${line.id} at ${line.atUs}`;
@@ -92,7 +94,7 @@ function watch(seed: number): { readonly problems: readonly string[]; readonly c
         problems.push(...problemsOf(folding.snapshot(), line));
         const entry = entryOf(folding.snapshot(), line);
         if (entry !== null && (termOf.get(entry.words) ?? entry.term) !== entry.term)
-          problems.push(`${textOf(line)}: so was another entry called`);
+          problems.push(`${textOf(line)}: the same text described a different entry earlier`);
         if (entry !== null) termOf.set(entry.words, entry.term);
       }
       described.set(moment, textOf(line));
@@ -113,10 +115,10 @@ function watch(seed: number): { readonly problems: readonly string[]; readonly c
   return { problems, count: described.size };
 }
 
-/** In 20 a node votes, and has another term when the next one votes for the same. */
+/** In seed 20, a node has moved to another term by the time a second node casts the same vote. */
 const SEEDS = [1, 2, 3, 4, 5, 6, 20];
 
-test("each line is true at its own time, and never says anything else", () => {
+test("each feed line is true at its timestamp and does not change afterwards", () => {
   const counts: number[] = [];
   for (const seed of SEEDS) {
     const { problems, count } = watch(seed);

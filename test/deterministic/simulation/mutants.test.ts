@@ -1,6 +1,6 @@
 /**
- * The simulation is worth what it catches: the classic bugs, each put into a copy of the real
- * source, in a world in which it shows soon.
+ * Mutation tests for the simulator. Each known bug is patched into a copy of the real source, and
+ * must be detected with a preset that exposes it quickly.
  */
 import { simulate } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
@@ -12,12 +12,12 @@ import { readOptions } from "../../tools/mutants/options.ts";
 import { nodeCountOf } from "../../tools/mutants/worlds.ts";
 
 const SEEDS_MAX = 1000;
-/** `pnpm mutants --no-bug` has more. */
+/** Number of seeds per preset for the false-positive check. `pnpm mutants --no-bug` runs more. */
 const CLEAN_SEEDS = 3;
 
 /**
- * Of bugs that the first seeds don't show: one that does, and is tried first. Lives change with the
- * code; where it shows nothing any more, another one will.
+ * Seeds to try first for bugs that the lowest seeds miss. Runs change with the code, so if a listed
+ * seed stops exposing its bug, the test falls back to a search.
  */
 const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
   ["though it acknowledges no more", 136],
@@ -47,7 +47,7 @@ const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
   ["counts itself until that is committed", 11],
 ];
 
-describe("a bug in the production code is caught", () => {
+describe("the simulator detects an injected bug", () => {
   for (const mutant of MUTANTS) {
     const { bug, world } = mutant;
     if (world === null) continue;
@@ -68,41 +68,45 @@ describe("a bug in the production code is caught", () => {
   }
 });
 
-test("without a bug nothing is accused in any of these worlds", { timeout: 300_000 }, () => {
+test("the unmodified code causes no violation in any mutant preset", { timeout: 300_000 }, () => {
   const used = new Set(MUTANTS.flatMap(({ world }) => (world === null ? [] : [world])));
   const all = NAMED_WORLDS.map(([, world]) => world);
   expect(all).toEqual(expect.arrayContaining([...used]));
   for (const world of all) expect(firstAccusation(world, CLEAN_SEEDS)).toBeNull();
 });
 
-test("each oracle is asked as if it were the only one", { timeout: 60_000 }, async () => {
+test("each checker is evaluated independently of the others", { timeout: 60_000 }, async () => {
   const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a reply sets matchIndex"))!;
   const world = mutant.world!;
   using loaded = await loadMutant(mutant);
   const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: 60_000, anyMsMax: 60_000 };
   const { first } = askOracles(world, loaded.sabotage, limits);
   expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
-  // A run that ends at the first broken promise does not come to what the second oracle sees.
+  // A run that stops at the first violation ends before the reference model detects the bug.
   const { seed } = first.get("second oracle")!;
   const options = { seed, nodeCount: nodeCountOf(seed, world), seconds: 6, overrides: world };
   const stopped = simulate({ ...options, sabotage: loaded.sabotage });
   expect(stopped.violations.map(({ invariant }) => oracleOf(invariant))).toEqual(["invariants"]);
 });
 
-test("who goes on to the end runs the same where nothing is broken", { timeout: 60_000 }, () => {
-  const options = { seed: 1, nodeCount: 5, seconds: 6 };
-  const { traceHash, violations } = simulate({ ...options, toTheEnd: true });
-  expect(violations).toEqual([]);
-  expect(traceHash).toBe(simulate(options).traceHash);
-});
+test(
+  "toTheEnd does not change the trace hash of a run without violations",
+  { timeout: 60_000 },
+  () => {
+    const options = { seed: 1, nodeCount: 5, seconds: 6 };
+    const { traceHash, violations } = simulate({ ...options, toTheEnd: true });
+    expect(violations).toEqual([]);
+    expect(traceHash).toBe(simulate(options).traceHash);
+  },
+);
 
-test("the patches of bugs without a world fit the source, too", async () => {
+test("the patches of mutants without a preset also apply to the source", async () => {
   const worldless = MUTANTS.filter(({ world }) => world === null);
   expect(worldless.length).toBeGreaterThan(0);
   for (const mutant of worldless) (await loadMutant(mutant))[Symbol.dispose]();
 });
 
-test("a patch that does not fit any more says so", async () => {
+test("loading a mutant fails with a clear error if its patch no longer applies", async () => {
   const [first] = MUTANTS;
   const patches = [{ file: "replication.ts", from: "no such line", to: "" }];
   await expect(loadMutant({ ...first!, patches })).rejects.toThrow(
@@ -110,7 +114,7 @@ test("a patch that does not fit any more says so", async () => {
   );
 });
 
-test("options choose among the bugs", () => {
+test("--first, --count and --only select a subset of the mutants", () => {
   expect(readOptions([]).chosen).toEqual(MUTANTS);
   expect(readOptions(["--first", "2", "--count", "3"]).chosen).toEqual(MUTANTS.slice(1, 4));
   expect(readOptions(["--only", "counting replicas"]).chosen).toEqual(MUTANTS.slice(0, 1));
@@ -120,6 +124,6 @@ test.each([
   [["--only", "moon"], 'expected part of a sentence of docs/proof/mutants.md, got "moon"'],
   [["--first", "1000"], `cannot begin with bug 1000: expected 1 to ${MUTANTS.length}`],
   [["--count", "0"], 'cannot read --count: expected a whole number from 1, got "0"'],
-])("%o is refused in words", (args, words) => {
+])("the mutants command rejects %o with an error message", (args, words) => {
   expect(() => readOptions(args)).toThrow(words);
 });

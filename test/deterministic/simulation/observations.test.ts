@@ -1,4 +1,4 @@
-/** The invariants can be checked from outside, over nothing but what the nodes report. */
+/** Tests that invariants can be checked externally, using only the nodes' observations. */
 import { createObservationChecker } from "@raftarium/checker";
 import { simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
@@ -7,7 +7,10 @@ import { loadMutant } from "../../tools/mutants/load.ts";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
 import { nodeCountOf } from "../../tools/mutants/worlds.ts";
 
-/** What an observer of the whole run says; the run itself ends at its own first violation. */
+/**
+ * Runs a seed and returns the violations that the observation checker finds. The run stops at the
+ * simulator's own first violation.
+ */
 function watch(seed: number, sabotage: Sabotage = {}): readonly string[] {
   const checker = createObservationChecker();
   simulate({
@@ -20,16 +23,24 @@ function watch(seed: number, sabotage: Sabotage = {}): readonly string[] {
   return checker.violations.map(({ invariant, explanation }) => `${invariant}: ${explanation}`);
 }
 
-test("a good cluster is never accused", { timeout: 120_000 }, () => {
-  for (let seed = 1; seed <= 25; seed += 1) expect(watch(seed)).toEqual([]);
-});
+test(
+  "the observation checker reports no violation for a correct cluster",
+  { timeout: 120_000 },
+  () => {
+    for (let seed = 1; seed <= 25; seed += 1) expect(watch(seed)).toEqual([]);
+  },
+);
 
-test("a cluster that votes blindly is found out", { timeout: 120_000 }, async () => {
-  const blind = MUTANTS.find(({ bug }) => bug.startsWith("votes are given without looking"))!;
-  using loaded = await loadMutant(blind);
-  const found: string[] = [];
-  for (let seed = 1; seed <= 60 && found.length === 0; seed += 1) {
-    found.push(...watch(seed, loaded.sabotage));
-  }
-  expect(found.join()).toMatch(/leader completeness|state-machine safety|log matching/);
-});
+test(
+  "the observation checker detects a core that grants votes without checking logs",
+  { timeout: 120_000 },
+  async () => {
+    const blind = MUTANTS.find(({ bug }) => bug.startsWith("votes are given without looking"))!;
+    using loaded = await loadMutant(blind);
+    const found: string[] = [];
+    for (let seed = 1; seed <= 60 && found.length === 0; seed += 1) {
+      found.push(...watch(seed, loaded.sabotage));
+    }
+    expect(found.join()).toMatch(/leader completeness|state-machine safety|log matching/);
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * Loaded before a command (`node --import`), it gives it one of the classic bugs: what it loads of
- * the sources is patched on the way, and nothing is written. RAFTARIUM_BUG: how its name begins.
+ * A preload module (`node --import`) that injects a mutant by patching sources in memory as they
+ * load. RAFTARIUM_BUG selects the mutant by a prefix of its name.
  */
 import { registerHooks } from "node:module";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
@@ -8,7 +8,7 @@ import { MUTANTS } from "../../tools/mutants/mutants.ts";
 const wanted = process.env["RAFTARIUM_BUG"] ?? "";
 const mutant = MUTANTS.find(({ bug }) => wanted !== "" && bug.startsWith(wanted));
 if (mutant === undefined)
-  throw new Error(`expected the beginning of a bug's name, got "${wanted}"`);
+  throw new Error(`expected RAFTARIUM_BUG to be a prefix of a mutant's name, got "${wanted}"`);
 const { packageName, patches } = mutant;
 
 registerHooks({
@@ -19,7 +19,8 @@ registerHooks({
     const parts = Buffer.from(loaded.source as Uint8Array)
       .toString()
       .split(patch.from);
-    if (parts.length !== 2) throw new Error(`"${wanted}" does not fit ${url} any more`);
+    if (parts.length !== 2)
+      throw new Error(`the patch for "${wanted}" no longer applies to ${url}`);
     return { ...loaded, source: parts.join(patch.to) };
   },
 });

@@ -1,3 +1,4 @@
+/** Runs the production code in the simulator, with random seeds and regression seeds. */
 import { readFileSync } from "node:fs";
 import { checkLinearizable } from "@raftarium/linearizability";
 import { explain, FAULT_KINDS, simulate } from "@raftarium/simulator";
@@ -7,7 +8,7 @@ import { LATE_ENDS } from "../../tools/mutants/worlds.ts";
 
 const SECONDS = 20;
 
-/** Fails with the story of the seed, so that the report alone is enough to begin with. */
+/** Throws if the run has a violation. The error includes the replay command and the event trace. */
 function expectGood(result: SimulationResult, nodeCount: number, seconds: number): void {
   if (result.violation === null) return;
   const { seed } = result;
@@ -18,8 +19,8 @@ function expectGood(result: SimulationResult, nodeCount: number, seconds: number
   );
 }
 
-describe("the production code in a virtual world", () => {
-  test("keeps every promise in a hundred lives of twenty seconds", { timeout: 300_000 }, () => {
+describe("deterministic simulation", () => {
+  test("100 simulated runs of 20 seconds violate no invariant", { timeout: 300_000 }, () => {
     const kinds = new Set<string>();
     let committed = 0;
     for (let seed = 1; seed <= 100; seed += 1) {
@@ -30,13 +31,13 @@ describe("the production code in a virtual world", () => {
       committed += result.committedCount;
       if (seed % 5 === 0) expect(checkLinearizable(result.history).verdict).toBe("ok");
     }
-    // It is no proof if nothing happened.
+    // Guard against a vacuous pass: every fault kind must occur, and entries must be committed.
     expect([...kinds]).toEqual(expect.arrayContaining([...FAULT_KINDS]));
     expect([...kinds]).toContain("refused: too much is uncommitted");
     expect(committed).toBeGreaterThan(4000);
   });
 
-  test("gives one seed one life: the trace is the same, watched or not", () => {
+  test("a seed produces the same trace hash with or without an observer", () => {
     for (const seed of [3, 2 ** 40, -5]) {
       const options = { seed, nodeCount: 5, seconds: 5 };
       const first = simulate(options);
@@ -56,7 +57,7 @@ describe("the production code in a virtual world", () => {
   });
 });
 
-test("who wants a lock on slow disks waits until the queue is done, and nobody is accused", () => {
+test("lock contention on slow disks extends the liveness bound without causing a violation", () => {
   const overrides = {
     ...LATE_ENDS,
     lockUserCount: 8,
@@ -72,7 +73,7 @@ test("who wants a lock on slow disks waits until the queue is done, and nobody i
   expect(kinds).toContain("clients waited for a queue");
 });
 
-describe("seeds that once failed", () => {
+describe("regression seeds", () => {
   const lines = readFileSync(new URL("seeds.txt", import.meta.url), "utf8").split("\n");
   for (const line of lines) {
     const [, seed, nodes, seconds, reason] = /^(-?\d+) (\d+) (\d+) (.+)$/.exec(line) ?? [];

@@ -1,4 +1,4 @@
-/** The virtual clients' actions as commands of the key-value machine, and its results as answers. */
+/** Converts client actions to key-value commands, and responses to comparable results. */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
 import { encodeCommand, encodePut } from "@raftarium/kv";
 import type {
@@ -12,29 +12,33 @@ import type {
 import { isWideWrite, type Answer } from "../checks/model.ts";
 import { asciiOf, bytesOfAscii } from "./text.ts";
 
-/** Of the keys that clients write, the last ones; `~` comes after all that may follow it. */
+/**
+ * Prefix of all workload keys. It sorts after the keys of other clients, and `~` sorts after every
+ * suffix.
+ */
 export const KEY_PREFIX = "k";
 
-/** The keys that an action only reads; null: it writes. */
+/** Returns the keys that a read-only action reads, or null if the action writes. */
 export function keysRead(action: Action): readonly string[] | null {
   if (action.kind === "get") return [action.key];
   if (action.kind !== "txn" || action.compare.length + action.writes.length > 0) return null;
   return action.reads.map(({ key }) => key);
 }
 
-/** A delete of all keys that clients write. */
+/** Encodes a command that deletes all workload keys. */
 export function wideDelete(requestId: number): Uint8Array {
   const [key, rangeEnd] = [bytesOfAscii(KEY_PREFIX), bytesOfAscii(`${KEY_PREFIX}~${requestId}`)];
   return encodeCommand({ kind: "delete-range", key, rangeEnd });
 }
 
 /**
- * The bytes of an action; one that only reads has none. Unique for each request, so that a command in the log
- * shows whose it is. `again`: it has been asked before, by a request whose bytes it must not share.
+ * Encodes an action as a command, or returns null for a read. The bytes are unique per request, so
+ * a log entry identifies its request.
+ * @param again true if the action is a retry, whose bytes must differ from the earlier request's.
  */
 export function commandOf(action: Action, requestId: number, again: boolean): Uint8Array | null {
   if (keysRead(action) !== null) return null;
-  // Always true, because no client writes such a key.
+  // This comparison makes the bytes unique. It always holds because no client writes such a key.
   const mark = again ? [compareOf({ key: `request ${requestId}`, value: null })] : [];
   switch (action.kind) {
     case "get":
@@ -48,7 +52,7 @@ export function commandOf(action: Action, requestId: number, again: boolean): Ui
         failure: [],
       });
     case "delete":
-      // A range that holds this one key and no other that anybody writes.
+      // The range end makes the bytes unique. The range contains no other workload key.
       return encodeCommand({
         kind: "delete-range",
         key: bytesOfAscii(action.key),
@@ -126,7 +130,7 @@ function valueOf(response: RangeResponse): Value {
   return found === undefined ? null : asciiOf(found.value);
 }
 
-/** The action, completed with what the answer says. */
+/** Returns the action with its result fields filled in from the response. */
 export function answered(action: Action, answer: Answer): Action {
   switch (action.kind) {
     case "get":

@@ -1,10 +1,10 @@
-/** The faults that are injected, in words. */
+/** Formats injected faults for reports. */
 import type { LinkView } from "@raftarium/faults";
 import { inTodaysWords } from "../fuzz/deprecated.ts";
 import type { ScheduledFault } from "../fuzz/deprecated.ts";
 import { isEndLost } from "../environment/disk-rot.ts";
 
-/** In a few words: `isolate leader: cut 1→2 2→1`. */
+/** Returns a one-line description of a fault, such as `isolate leader: cut 1→2 2→1`. */
 export function describeFault(injected: ScheduledFault): string {
   const { fault, deed } = inTodaysWords(injected);
   switch (deed.kind) {
@@ -12,42 +12,42 @@ export function describeFault(injected: ScheduledFault): string {
       return `${fault}: ${deed.victims.map(({ nodeId }) => nodeId).join(", ")}`;
     case "links": {
       const [{ cut, delayMs } = { cut: true, delayMs: 0 }] = deed.links;
-      return `${fault}: ${cut ? "cut " : ""}${named(deed.links)}${cut ? "" : `, ${delayMs} ms more`}`;
+      return `${fault}: ${cut ? "cut " : ""}${named(deed.links)}${cut ? "" : `, ${delayMs} ms extra delay`}`;
     }
     case "disk": {
       const { delayMs, full, roomBytes = 0 } = deed.disk;
-      if (full) return `${fault} of ${deed.nodeId}: room for ${roomBytes} bytes`;
-      if (delayMs > 0) return `${fault} of ${deed.nodeId}: ${delayMs} ms more`;
+      if (full) return `${fault} of ${deed.nodeId}: ${roomBytes} bytes free`;
+      if (delayMs > 0) return `${fault} of ${deed.nodeId}: ${delayMs} ms extra delay`;
       return `${fault}: ${deed.nodeId}`;
     }
     case "clock":
       return `${fault} of ${deed.nodeId}: ${deed.clock.rate}`;
     case "clock jump":
       return deed.ticks < 0
-        ? `${fault} of ${deed.nodeId}: it stands still for ${-deed.ticks} ticks`
+        ? `${fault} of ${deed.nodeId}: skips ${-deed.ticks} ticks`
         : `${fault} of ${deed.nodeId}: ${deed.ticks} ticks at once`;
     case "bit rot": {
       const what = isEndLost(deed.bit)
-        ? `the log of ${deed.nodeId} loses its end`
-        : `a durable bit of ${deed.nodeId} turns`;
-      return `${fault}: ${what}; ${deed.newId} is to replace it`;
+        ? `the WAL of ${deed.nodeId} is truncated`
+        : `a durable bit of ${deed.nodeId} flips`;
+      return `${fault}: ${what}; ${deed.newId} will replace it`;
     }
     case "swapped directories":
-      return `${fault}: of ${deed.nodeIds.join(" and ")}; ${deed.newIds.join(" and ")} are to replace them`;
+      return `${fault}: ${deed.nodeIds.join(" and ")}; ${deed.newIds.join(" and ")} will replace them`;
     case "copy":
       return `${fault}: of ${deed.nodeId}, ${deed.laterUs / 1000} ms old`;
     case "move":
       return `${fault}: ${deed.nodeIds.join(", ")}; files: ${deed.corrected}`;
     case "lost directory":
-      return `${fault}: ${deed.nodeId} starts without; ${deed.newId} is to replace it`;
+      return `${fault}: ${deed.nodeId} restarts without its data; ${deed.newId} will replace it`;
     case "snapshot interrupted":
-      return `${fault}: ${deed.nodeId} is to crash in step ${deed.step} of a snapshot`;
+      return `${fault}: ${deed.nodeId} will crash in step ${deed.step} of a snapshot`;
     case "segment interrupted":
-      return `${fault}: ${deed.nodeId} is to crash in step ${deed.step} of the log's segments`;
+      return `${fault}: ${deed.nodeId} will crash in step ${deed.step} of WAL segment rotation`;
     case "members": {
       const joining = deed.joining.map((nodeId) => `+${nodeId}`);
       const leaving = deed.leaving.map((nodeId) => `-${nodeId}`);
-      return `${fault}: ${[...joining, ...leaving].join(" ")}${deed.atOnce ? ", at once" : ""}`;
+      return `${fault}: ${[...joining, ...leaving].join(" ")}${deed.atOnce ? ", by joint consensus" : ""}`;
     }
     case "transfer-leadership":
       return `${fault} to ${deed.nodeId}`;
@@ -60,7 +60,7 @@ export function describeFault(injected: ScheduledFault): string {
   }
 }
 
-/** `1→2 2→1` */
+/** Formats directed links, for example as `1→2 2→1`. */
 export function named(links: readonly LinkView[]): string {
   return links.map(({ source, target }) => `${source}→${target}`).join(" ");
 }

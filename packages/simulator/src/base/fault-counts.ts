@@ -1,4 +1,4 @@
-/** How often each kind of fault was injected, for the summary. */
+/** Counts injected faults and other notable events by kind, for the summary. */
 export class FaultCounts {
   readonly #counts = new Map<string, number>();
 
@@ -6,7 +6,7 @@ export class FaultCounts {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1);
   }
 
-  /** Sorted by kind. */
+  /** Returns the counts, sorted by kind. */
   entries(): readonly (readonly [kind: string, count: number])[] {
     return [...this.#counts].toSorted(([left], [right]) => (left < right ? -1 : 1));
   }

@@ -1,56 +1,62 @@
 /**
- * The faults that are injected, as data: recorded, replayed, and shrunk. What can be done to real nodes,
- * too, has the words of packages/faults.
+ * Represents injected faults as plain data, so they can be recorded, replayed and shrunk. Faults
+ * that also apply to real nodes use the types of packages/faults.
  */
 import type { DiskFault, LinkView } from "@raftarium/observer";
 import type { TrapPlace } from "../environment/disk-trap.ts";
 import type { FaultKind } from "./swarm-settings.ts";
 
-/** A virtual disk can have more faults than a real one. */
+/** Extends `DiskFault` with faults that only a virtual disk supports. */
 export interface VirtualDiskFault extends DiskFault {
-  /** It accepts operations, and completes none. */
+  /** If true, the disk accepts operations but completes none. */
   readonly hangs?: boolean;
-  /** Of a full one: there is room for so much more. */
+  /** Free space that remains when a `full` fault begins. */
   readonly roomBytes?: number;
 }
 
-/** One thing that the simulator does to the cluster. */
+/** One action that the nemesis performs on the cluster. */
 export type FaultAction = Readonly<
   | { kind: "clock"; nodeId: number; clock: { readonly rate: number } }
   | { kind: "pause" | "campaign"; nodeId: number }
-  /** Leadership is handed to this node. */
+  /** Transfers leadership to the given node. */
   | { kind: "transfer-leadership"; nodeId: number }
   | { kind: "links"; links: readonly LinkView[] }
   | { kind: "disk"; nodeId: number; disk: VirtualDiskFault }
-  /** They crash, and each starts again so long after the fault ends. */
+  /** Crashes the victims. Each restarts `restartUs` after the fault ends. */
   | { kind: "crash"; victims: readonly Readonly<{ nodeId: number; restartUs: number }>[] }
-  /** This many ticks at once; below 0: the clock stands still for as many. */
+  /** Delivers `ticks` ticks at once. A negative value skips that many ticks instead. */
   | { kind: "clock jump"; nodeId: number; ticks: number }
   /**
-   * A durable bit flips, `place` (0 to 1) of the way through the durable data. A new member takes the
-   * node's place.
+   * Flips a bit at the relative position `place` (0 to 1) in the durable data. A new member then
+   * replaces the node.
    */
   | { kind: "bit rot"; nodeId: number; place: number; bit: number; newId: number }
-  /** The node starts again with an empty directory, under its old id. */
+  /** Restarts the node with its old ID and an empty data directory. */
   | { kind: "lost directory"; nodeId: number; newId: number }
-  /** Each of two nodes starts again with the directory of the other. */
+  /** Restarts two nodes, each with the other's data directory. */
   | { kind: "swapped directories"; nodeIds: Pair; newIds: Pair }
-  /** The node that is to join has founded a cluster of its own. */
+  /** Tries to add a node that has already bootstrapped a cluster of its own. */
   | { kind: "second founder"; nodeId: number }
-  /** A crash amid a step of a snapshot, or of the log's segments, after `step` others. */
+  /** Crashes the node during a snapshot or WAL segment operation, after skipping `step` of them. */
   | { kind: `${TrapPlace} interrupted`; nodeId: number; step: number; restartUs: number }
-  /** New members get an empty disk and an id that was never used. `atOnce`: by joint consensus. */
+  /** Changes the membership. New members get an empty disk and an unused ID. */
   | ({ kind: "members" } & Wish)
-  /** A copy of the node's directory, made now, is started so much later at another address. */
+  /**
+   * Copies the node's data directory now, and starts the copy at another address after `laterUs`.
+   */
   | { kind: "copy"; nodeId: number; laterUs: number }
   /**
-   * These nodes start again at other addresses. `corrected`: in the end all files say so; until then
-   * `own`: each has only its own address there; `theirs`: they have all; `all`: everybody has.
+   * Restarts the nodes at new addresses. `corrected` selects which configuration files are updated
+   * immediately; the rest are updated when the fault ends.
+   * - `own`: each moved node knows only its own new address.
+   * - `theirs`: the moved nodes know all new addresses.
+   * - `all`: every node knows all new addresses.
    */
   | { kind: "move"; nodeIds: readonly number[]; corrected: "own" | "theirs" | "all" }
   /**
-   * Leadership is handed to this node over slow links, so that it hears of it when its leader may have
-   * given it up. From then on the leader hears others late, too, and so of its successor.
+   * Transfers leadership over a slow link, so the target may receive the request after the leader
+   * has aborted the transfer. Messages to the leader are then delayed too, so it learns of its
+   * successor late.
    */
   | {
       kind: "late handover";
@@ -62,23 +68,24 @@ export type FaultAction = Readonly<
 
 type Pair = readonly [number, number];
 
-/** How the members are to change. */
+/** A requested membership change. */
 export interface Wish {
-  /** Ids that nobody had; their processes are started with empty disks. */
+  /** Unused IDs of the nodes to add. Their processes start with empty disks. */
   readonly joining: readonly number[];
   readonly leaving: readonly number[];
   /**
-   * True: by one joint change. False: one after the other: add a learner, promote it, then remove.
+   * If true, uses one joint consensus change. Otherwise adds a learner, promotes it, and then
+   * removes the old member.
    */
   readonly atOnce: boolean;
 }
 
 export interface InjectedFault {
-  /** Why it was chosen. */
+  /** The kind of fault for which the action was chosen. */
   readonly fault: FaultKind;
   readonly atUs: number;
-  /** When it ends. */
+  /** Virtual time at which the fault ends. */
   readonly untilUs: number;
-  /** What is done. Released programs read it by this name. */
+  /** The fault action. The field keeps this name because it is public API. */
   readonly deed: FaultAction;
 }

@@ -1,6 +1,7 @@
+/** Reports invariant violations that concern a single node. */
 import type { InvariantChecker, Violation } from "@raftarium/checker";
 
-/** Says of one node what it has done wrong: it `goes by commit index 3, and was at 4`. */
+/** Reports a violation. The text is prefixed with "node N", so it should begin with a verb. */
 export type NodeReport = (invariant: Violation["invariant"], what: string) => void;
 
 export function reportOf(checker: InvariantChecker, nodeId: number): NodeReport {

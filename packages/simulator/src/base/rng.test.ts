@@ -1,7 +1,8 @@
+/** Tests the determinism and distributions of the seeded RNG. */
 import { expect, test } from "vitest";
 import { createChance } from "./rng.ts";
 
-test("equal seeds give equal numbers, neighbouring seeds others", () => {
+test("the RNG produces equal sequences for equal seeds and different ones for adjacent seeds", () => {
   const drawn = (seed: number): number[] => {
     const chance = createChance(seed);
     return Array.from({ length: 20 }, () => chance.integer(0, 1_000_000));
@@ -13,14 +14,14 @@ test("equal seeds give equal numbers, neighbouring seeds others", () => {
   expect(drawn(1)).not.toEqual(drawn(2 ** 32 + 1));
 });
 
-test("whole numbers fill their range evenly, both ends included", () => {
+test("integer() is uniform over its range, including both bounds", () => {
   const chance = createChance(3);
   const counts = [0, 0, 0, 0, 0];
   for (let draw = 0; draw < 10_000; draw += 1) counts[chance.integer(0, 4)]! += 1;
   for (const count of counts) expect(Math.abs(count - 2000)).toBeLessThan(200);
 });
 
-test("a tail is mostly short, has the mean asked for, and an end", () => {
+test("tail() is mostly below the mean, averages near the mean, and is capped at 20 times the mean", () => {
   const chance = createChance(5);
   const drawn = Array.from({ length: 20_000 }, () => chance.tail(1000));
   const mean = drawn.reduce((sum, value) => sum + value, 0) / drawn.length;
@@ -30,7 +31,7 @@ test("a tail is mostly short, has the mean asked for, and an end", () => {
   expect(Math.max(...drawn)).toBe(20_000);
 });
 
-test("forks are independent of what their parent draws afterwards", () => {
+test("a forked RNG is determined by its parent's seed and its label", () => {
   const parent = createChance(9);
   const fork = parent.fork(1);
   const first = fork.integer(0, 1_000_000);

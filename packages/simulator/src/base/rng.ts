@@ -1,28 +1,29 @@
+/** The simulator's seeded random number generator (RNG). */
 import { sfc32 } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 
 /**
- * A seeded source of chance. Only integer arithmetic and exactly rounded operations, so that a
- * seed gives the same run on every machine and engine.
+ * A seeded RNG. It uses only integer arithmetic and exactly rounded operations, so a seed produces
+ * the same run on every host and JavaScript engine.
  */
 export interface Chance extends Random {
-  /** From 0 up to, not including, 1; a multiple of 2^-32. */
+  /** Returns a multiple of 2^-32 in the range [0, 1). */
   fraction(): number;
-  /** True with the given probability (0 to 1). */
+  /** Returns true with the given probability (0 to 1). */
   happens(probability: number): boolean;
   pick<Item>(items: readonly Item[]): Item;
-  /** A copy in random order. */
+  /** Returns a copy of `items` in random order. */
   shuffled<Item>(items: readonly Item[]): Item[];
   /**
-   * A duration with a long tail (Pareto, shape 2): mostly near 0, on average `mean`, at most
-   * 20 times as much.
+   * Samples a long-tailed duration (Pareto, shape 2). Most values are near 0, the average is about
+   * `mean`, and the maximum is 20 times `mean`.
    */
   tail(mean: number): number;
-  /** An independent source; `label` tells apart several that stem from one seed. */
+  /** Derives an independent RNG. `label` distinguishes RNGs that derive from the same seed. */
   fork(label: number): Chance;
 }
 
-/** `seed`: any safe integer. */
+/** Creates an RNG. The seed may be any safe integer. */
 export function createChance(seed: number, label = 0): Chance {
   const low = (seed % 0x1_0000_0000) | 0;
   const high = Math.floor(seed / 0x1_0000_0000) | 0;
@@ -59,7 +60,7 @@ export function createChance(seed: number, label = 0): Chance {
   return chance;
 }
 
-/** Spreads every bit over all 32 (the finaliser of MurmurHash3). */
+/** Mixes each input bit into all 32 output bits, using the MurmurHash3 finalizer. */
 function mix(value: number): number {
   let hash = value | 0;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

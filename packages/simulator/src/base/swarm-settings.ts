@@ -1,4 +1,4 @@
-/** The parameters of one run. */
+/** Defines the fault kinds and the parameters of one simulation run. */
 
 export const FAULT_KINDS = [
   "crash",
@@ -35,14 +35,16 @@ export const FAULT_KINDS = [
   "move",
 ] as const;
 
-/** "late handover": only where leases run, for without them it is like a transfer. */
+/**
+ * A kind of fault. "late handover" is used only with lease reads; otherwise it equals "transfer".
+ */
 export type FaultKind = (typeof FAULT_KINDS)[number] | "late handover";
 
 export interface FaultPlan {
   readonly kind: FaultKind;
-  /** Mean time between two faults of this kind. */
+  /** Mean interval between two faults of this kind. */
   readonly intervalUs: number;
-  /** Mean time that one lasts. */
+  /** Mean duration of one fault. */
   readonly durationUs: number;
 }
 
@@ -52,91 +54,95 @@ export interface NetworkSettings {
   readonly jitterUs: number;
   readonly dropRate: number;
   readonly duplicateRate: number;
-  /** False: each link keeps its order, as a stream does. */
+  /** If false, each link delivers messages in order, like a TCP stream. */
   readonly reorder: boolean;
-  /** True: a cut stops what is on its way, too. False: what was sent before it still arrives. */
+  /** If true, cutting a link also drops its in-flight messages. Otherwise they still arrive. */
   readonly cutsStopFlying: boolean;
 }
 
-/** What all nodes are started with, their disks included. */
+/** Settings that apply to every node and its disk. */
 export interface NodeSettings {
   readonly tickUs: number;
   readonly electionTicksMin: number;
   readonly electionTicksMax: number;
   readonly heartbeatTicks: number;
-  /** Leadership is handed to a voter of a higher priority. */
+  /** If true, nodes have different priorities and transfer leadership to higher-priority voters. */
   readonly priorities: boolean;
-  /** Nodes ask for pre-votes before they campaign. */
+  /** If true, nodes run a pre-vote round before they campaign. */
   readonly preVote: boolean;
-  /** Leaders answer reads by their lease; only right where clocks tick at nearly the same rate. */
+  /**
+   * If true, leaders serve lease reads. This is safe only if clocks run at nearly the same rate.
+   */
   readonly leaseReads: boolean;
   readonly entriesPerAppendMax: number;
   readonly bytesPerAppendMax: number;
   readonly inflightAppendsMax: number;
-  /** Beyond it a leader refuses proposals until some are committed. */
+  /** Limit on uncommitted bytes, above which a leader rejects proposals. */
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
   readonly trailingEntries: number;
   readonly snapshotEntries: number;
-  /** Revisions that the key-value machine keeps; it asks to compact what is older. */
+  /** Number of revisions that the key-value store keeps before it requests a compaction. */
   readonly historyRevisionsMax: number;
-  /** After how many entries it is asked whether it wants to compact. */
+  /** Number of applied entries between checks of whether the state machine needs compaction. */
   readonly maintenanceEntries: number;
-  /** Sessions that the cluster keeps; beyond this, the one that was unused for longest is dropped. */
+  /** Maximum number of sessions. Above it, the least recently used session is evicted. */
   readonly sessionsMax: number;
   readonly answersPerSessionMax: number;
-  /** More than any answer takes that a session remembers. */
+  /** Upper bound on the size of a response that a session caches. */
   readonly answerBytesMax: number;
   readonly syncUsMin: number;
-  /** Mean of the long-tailed part of a sync. */
+  /** Mean of the long-tailed part of the fsync latency. */
   readonly syncJitterUs: number;
-  /** The most that reading a piece of a snapshot takes: a machine that restores slowly. */
+  /** Maximum latency of reading a snapshot chunk. A large value simulates slow restores. */
   readonly snapshotReadUsMax: number;
-  /** Bytes of a snapshot that are written at a time. */
+  /** Size of the chunks in which a snapshot is written. */
   readonly snapshotPieceBytes: number;
   /**
-   * Mean time that writing a piece takes while the page cache is full; commands are applied
-   * meanwhile.
+   * Mean latency of writing a snapshot chunk when the page cache is full. The node keeps applying
+   * commands during the write.
    */
   readonly snapshotWriteUs: number;
   readonly segmentBytes: number;
-  /** For so long a request that found no leader waits before it looks again. */
+  /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
-  /** Of 10 ms each, for a request for all keys; 0: it takes no time. */
+  /** Number of 10 ms steps that a request for all keys takes. With 0, it completes instantly. */
   readonly wideSteps: number;
 }
 
 export interface Swarm extends NodeSettings {
   readonly nodeCount: number;
   readonly network: NetworkSettings;
-  /** A stream takes no more while its reader has so many messages to take ... */
+  /** Number of unread messages at which a stream applies backpressure. */
   readonly unreadMax: number;
-  /** ... and of those that wait for it, at most so many are kept. */
+  /** Maximum number of messages queued for a stream that is under backpressure. */
   readonly queuedMax: number;
   readonly faults: readonly FaultPlan[];
-  /** How many changes of the members may wait at once, each made without knowing of the others. */
+  /** Maximum number of concurrent, uncoordinated membership change requests. */
   readonly operators: number;
   readonly clientCount: number;
   readonly keyCount: number;
-  /** Mean pause of a client between two operations of a burst. */
+  /** Mean think time of a client between two operations in a burst. */
   readonly thinkUs: number;
-  /** Operations of a client in a row, and its mean rest afterwards. */
+  /** Number of operations per burst. `restUs` is the mean pause between bursts. */
   readonly burstOperations: number;
   readonly restUs: number;
-  /** The share of requests with unknown outcome that are sent again. */
+  /** Fraction of requests with an unknown outcome that clients retry. */
   readonly retryRate: number;
   readonly requestTimeoutUs: number;
   readonly valueBytesMax: number;
-  /** Of the operations, so many are deletes, whatever the others are. */
+  /** Fraction of operations that are forced to be deletes, in addition to the normal mix. */
   readonly deleteShare: number;
-  /** Clients number their writes, and may send one again under its number: it must count once. */
+  /**
+   * If true, clients give writes sequence numbers, and a retried write must be applied only once.
+   */
   readonly sessions: boolean;
-  /** How many answers a client may have received without confirming them. */
+  /** Number of responses that a client may receive before it acknowledges them to its session. */
   readonly answersUnconfirmed: number;
-  /** Mean pause of a client that reads at old revisions; 0: there is none. */
+  /** Mean pause of the client that reads historical revisions. With 0, that client is disabled. */
   readonly pastReadUs: number;
-  /** Clients that watch keys. */
+  /** Number of clients that watch keys. */
   readonly watcherCount: number;
-  /** Clients that hold a lease each, and want the same lock. */
+  /** Number of clients that each hold a lease and contend for the same lock. */
   readonly lockUserCount: number;
 }

@@ -1,4 +1,6 @@
-/** Keys and values of the virtual clients are plain ASCII: one character, one byte. */
+/** Text helpers for ASCII conversion and canonical JSON. */
+
+/** Encodes an ASCII string. Simulated clients use only ASCII keys and values. */
 export function bytesOfAscii(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let index = 0; index < text.length; index += 1) bytes[index] = text.charCodeAt(index);
@@ -11,7 +13,7 @@ export function asciiOf(bytes: Uint8Array): string {
   return text;
 }
 
-/** The same text for the same value, in whatever order its fields were written. */
+/** Serializes a value as JSON with sorted keys, so equal values produce equal text. */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) => {
     if (typeof part !== "object" || part === null || Array.isArray(part)) return part;

@@ -1,8 +1,9 @@
+/** Tests the ordering of tasks on the virtual timeline. */
 import { expect, test } from "vitest";
 import { createChance } from "./rng.ts";
 import { Timeline } from "./timeline.ts";
 
-test("tasks run by time, and at equal times in the order of scheduling", () => {
+test("the timeline runs tasks by due time and breaks ties by scheduling order", () => {
   const timeline = new Timeline();
   const ran: string[] = [];
   timeline.after(20, () => ran.push("20 first"));
@@ -10,15 +11,15 @@ test("tasks run by time, and at equal times in the order of scheduling", () => {
     ran.push("10");
     timeline.after(10, () => ran.push("20 third"));
     timeline.soon(() => ran.push("10 soon"));
-    timeline.after(0, () => ran.push("10 sooner is later"));
+    timeline.after(0, () => ran.push("10 zero delay"));
   });
   timeline.after(20, () => ran.push("20 second"));
   while (timeline.step(100));
-  expect(ran).toEqual(["10", "10 soon", "10 sooner is later", "20 first", "20 second", "20 third"]);
+  expect(ran).toEqual(["10", "10 soon", "10 zero delay", "20 first", "20 second", "20 third"]);
   expect(timeline.nowUs()).toBe(100);
 });
 
-test("what is due later than asked for stays, and time stops where it was asked to", () => {
+test("step() advances the clock to its limit without running tasks that are due later", () => {
   const timeline = new Timeline();
   let ran = false;
   timeline.after(50, () => {
@@ -30,7 +31,7 @@ test("what is due later than asked for stays, and time stops where it was asked 
   expect([ran, timeline.nowUs()]).toEqual([true, 50]);
 });
 
-test("the order is that of a stable sort by time, for thousands of tasks", () => {
+test("the timeline orders thousands of tasks like a stable sort by due time", () => {
   const chance = createChance(7);
   const timeline = new Timeline();
   const expected: { time: number; name: number }[] = [];

@@ -1,19 +1,20 @@
 /**
- * Virtual time: tasks ordered by (time, sequence of scheduling). A heap on three arrays, and a
- * queue of its own for what is due now, because many tasks are.
+ * The virtual clock and event queue. Tasks run in order of due time, then in scheduling order.
+ * Future tasks are in a heap stored in three arrays. Tasks that are due immediately are common, so
+ * they have a separate FIFO queue.
  */
 export type Task = () => void;
 
 const FIRST_TASKS = 256;
-/** In the place of a task that was taken, so that nothing keeps it in memory. */
+/** Placeholder for a dequeued task, which lets the task be garbage collected. */
 const DONE: Task = () => undefined;
 
 /**
- * A class, as is all that every event goes through: of an object literal with a getter the engine
- * would make another shape for each seed, and look up its members by name at every event.
+ * A discrete-event scheduler. Like other hot-path objects it is a class: an object literal with a
+ * getter would get a new hidden class for each seed, which makes V8 look up its members by name.
  */
 export class Timeline {
-  /** Tasks run so far. */
+  /** Number of tasks run so far. */
   stepCount = 0;
   #nowUs = 0;
   #sequence = 0;
@@ -23,29 +24,34 @@ export class Timeline {
   #sequences = new Float64Array(FIRST_TASKS);
   readonly #tasks: Task[] = [];
 
-  /** Tasks due now, of which `#dueHead` were taken. Those in the heap with the same time come first. */
+  /**
+   * Queue of tasks that are due now, starting at `#dueHead`. Heap tasks with the same time run
+   * first.
+   */
   readonly #due: Task[] = [];
   #dueHead = 0;
   #dueEnd = 0;
 
-  /** Virtual microseconds since the start. */
+  /** Returns the virtual time since the start, in microseconds. */
   nowUs(): number {
     return this.#nowUs;
   }
 
-  /** Runs `task` after everything that is due by then and was scheduled before. */
+  /** Schedules `task` after a delay. Tasks with the same due time run in scheduling order. */
   after(delayUs: number, task: Task): void {
     if (delayUs <= 0) this.soon(task);
     else this.#push(this.#nowUs + delayUs, task);
   }
 
-  /** Runs `task` now, after everything that is already due. */
+  /** Schedules `task` at the current time, after all tasks that are already due. */
   soon(task: Task): void {
     this.#due[this.#dueEnd] = task;
     this.#dueEnd += 1;
   }
 
-  /** Runs the next task. False: nothing is left before `untilUs`, which is the time now. */
+  /**
+   * Runs the next task. If none is due by `untilUs`, advances the clock to it and returns false.
+   */
   step(untilUs: number): boolean {
     const isEmpty = this.#count === 0;
     const nextUs = this.#times[0]!;
@@ -68,7 +74,7 @@ export class Timeline {
     const task = this.#due[this.#dueHead]!;
     this.#due[this.#dueHead] = DONE;
     this.#dueHead += 1;
-    // Begins anew in the same memory: to shorten an array costs more than a task.
+    // Reuse the array, because truncating it costs more than running a task.
     if (this.#dueHead === this.#dueEnd) this.#dueHead = this.#dueEnd = 0;
     return task;
   }
@@ -81,7 +87,7 @@ export class Timeline {
     const times = this.#times;
     while (hole > 0) {
       const parent = (hole - 1) >> 2;
-      // The new one has the highest sequence: it rises only past later times.
+      // The new task has the highest sequence number, so it moves up only past later times.
       if (times[parent]! <= timeUs) break;
       this.#move(parent, hole);
       hole = parent;
@@ -102,7 +108,7 @@ export class Timeline {
     if (count === 0) return top;
     let hole = 0;
     for (;;) {
-      // Four children each: half as deep as with two.
+      // The heap is 4-ary, which makes it half as deep as a binary heap.
       const first = hole * 4 + 1;
       if (first >= count) break;
       const end = first + 4 < count ? first + 4 : count;

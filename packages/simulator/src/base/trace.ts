@@ -1,6 +1,8 @@
+/** Hashes the events of a run to verify determinism, and fingerprints byte strings. */
+
 /**
- * A running hash of everything that happened in a run: two runs of one seed must agree on it. Two
- * 32-bit lanes; not cryptographic, it only has to notice differences.
+ * A running hash of the events of a run. Two runs of the same seed must produce the same hash. It
+ * has two 32-bit lanes and is not cryptographic, because it only needs to detect differences.
  */
 export class Trace {
   #left = 0x811c9dc5 | 0;
@@ -13,7 +15,7 @@ export class Trace {
     this.#add(c);
   }
 
-  /** Of large numbers only the low 32 bits, which is what `| 0` leaves. */
+  /** Mixes the low 32 bits of `value` into both lanes. */
   #add(value: number): void {
     const left = Math.imul(this.#left ^ (value | 0), 0x01000193);
     this.#left = left ^ (left >>> 15);
@@ -21,13 +23,13 @@ export class Trace {
     this.#right = (right << 13) | (right >>> 19);
   }
 
-  /** 16 hexadecimal digits. */
+  /** Returns the hash as 16 hexadecimal digits. */
   digest(): string {
     return hex(this.#left) + hex(this.#right);
   }
 }
 
-/** A number from bytes: equal for equal bytes, hardly ever otherwise. */
+/** Returns a non-cryptographic 53-bit hash of `data`. */
 export function fingerprintOf(data: Uint8Array): number {
   let low = 0x811c9dc5 | 0;
   let high = data.length | 0;
@@ -35,7 +37,7 @@ export function fingerprintOf(data: Uint8Array): number {
     low = Math.imul(low ^ data[index]!, 0x01000193);
     high = (Math.imul(high, 31) + data[index]!) | 0;
   }
-  // 53 bits: safe as an integer.
+  // Keep 53 bits, so that the result is a safe integer.
   return (low >>> 0) + (high & 0x1f_ffff) * 0x1_0000_0000;
 }
 

@@ -1,25 +1,23 @@
 /**
- * Checks that all state machines answer the command at an index alike. So a machine with a
- * different state is found at the first command that shows it, and not only when the states are
- * compared at the end.
+ * Checks that all state machines return the same result for the command at each index. This detects
+ * divergence at the first command that exposes it, before the final state comparison.
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import type { KvResult } from "@raftarium/kv";
 import { isSessionNotice } from "@raftarium/node";
 import type { SessionNotice } from "@raftarium/node";
 
-/** Hears what the state machines of all nodes do. */
+/** Receives the results and states of every node's state machine. */
 export interface MachineWatch {
   answered(nodeId: number, index: number, result: KvResult | SessionNotice): void;
   /**
-   * The machine has applied everything up to `index`. null: states are not compared, because that
-   * takes long.
+   * Called with the state after applying `index`. Null disables the comparison, which is expensive.
    */
   readonly stands: ((nodeId: number, index: number, snapshot: Iterable<Uint8Array>) => void) | null;
 }
 
 export function createAgreement(checker: InvariantChecker): MachineWatch {
-  /** What was answered first at each index, and by whom. */
+  /** The first result reported for each index, and the node that reported it. */
   const first: (Answer | undefined)[] = [];
   return {
     stands: null,
@@ -31,15 +29,17 @@ export function createAgreement(checker: InvariantChecker): MachineWatch {
       checker.report({
         invariant: "state-machine safety",
         explanation:
-          `node ${nodeId} answers the command at index ${index} with "${textOf(answer)}", ` +
-          `but node ${other.nodeId} with "${textOf(other)}": their states differ`,
+          `node ${nodeId} returns "${textOf(answer)}" for the command at index ${index}, ` +
+          `but node ${other.nodeId} returns "${textOf(other)}": their states differ`,
         nodeIds: [nodeId, other.nodeId],
       });
     },
   };
 }
 
-/** Numbers and words that are there already: to put them together at each command takes long. */
+/**
+ * A comparable summary of a result. It holds raw fields because formatting every result is slow.
+ */
 interface Answer {
   readonly nodeId: number;
   readonly what: string;
@@ -57,8 +57,8 @@ function answerOf(nodeId: number, result: KvResult | SessionNotice): Answer {
   return { nodeId, what: kind, revision, isUndone };
 }
 
-/** `txn at revision 7, not done`. */
+/** Formats a result, for example as `txn at revision 7, comparison failed`. */
 function textOf({ what, revision, isUndone }: Answer): string {
   if (revision === null) return what;
-  return `${what} at revision ${revision}${isUndone ? ", not done" : ""}`;
+  return `${what} at revision ${revision}${isUndone ? ", comparison failed" : ""}`;
 }

@@ -1,4 +1,4 @@
-/** Different states are named: in what, and since when. */
+/** Tests that diverging states are reported with the difference and the index where it began. */
 import { createInvariantChecker } from "@raftarium/checker";
 import { createKv, decodeResult, encodeCommand, encodePut, encodeResult } from "@raftarium/kv";
 import type { KvMachine } from "@raftarium/kv";
@@ -25,26 +25,29 @@ test.each([
   [
     [openSession(), openSession(), inSession(1, 1)],
     [openSession(), openSession(), inSession(2, 1)],
-    "of the sessions, who was silent for longest first, no. 1 is session 2 with no answers, and " +
-      "none up to 0, and not session 1 with no answers, and none up to 0",
+    "session 1 in LRU order is ID 2 (cached responses: none, discarded through: 0) " +
+      "instead of ID 1 (cached responses: none, discarded through: 0)",
   ],
-  [[put("k", "v")], [], "the revision is 2, and not 1"],
+  [[put("k", "v")], [], "the revision is 2 instead of 1"],
   [
     [put("k", "v")],
     [put("k", "w")],
-    "revision 2 has k=v (version 1, of 2 to 2), and not k=w (version 1, of 2 to 2)",
+    "revision 2 has k=v (version 1, created 2, modified 2) instead of k=w (version 1, created 2, modified 2)",
   ],
-])("what differs in two states: %#", (left, right, difference) => {
-  expect(differenceOf(snapshotAfter(...left), snapshotAfter(...right))).toBe(difference);
-});
+])(
+  "diffSnapshots describes the first difference between two states (case %#)",
+  (left, right, difference) => {
+    expect(differenceOf(snapshotAfter(...left), snapshotAfter(...right))).toBe(difference);
+  },
+);
 
-test("bytes that are no snapshot differ, too", () => {
+test("diffSnapshots falls back to a byte offset for unparsable snapshots", () => {
   expect(differenceOf(Uint8Array.of(1, 2), Uint8Array.of(1, 3))).toBe(
-    "the snapshots differ from byte 1 on",
+    "the snapshots first differ at byte 1",
   );
 });
 
-test("two machines that answer one command differently are named at once", () => {
+test("the agreement check reports two state machines that return different results for a command", () => {
   const checker = createInvariantChecker({ voters: [1, 2], durability: false });
   const agreement = createAgreement(checker);
   agreement.answered(1, 7, { session: "opened", id: 7 });
@@ -53,12 +56,12 @@ test("two machines that answer one command differently are named at once", () =>
   agreement.answered(2, 8, { ok: true, response: { kind: "put", revision: 3, prevKv: null } });
   agreement.answered(1, 8, { session: "expired" });
   expect(checker.violations[0]?.explanation).toBe(
-    'node 1 answers the command at index 8 with "session expired", ' +
-      'but node 2 with "put at revision 3": their states differ',
+    'node 1 returns "session expired" for the command at index 8, ' +
+      'but node 2 returns "put at revision 3": their states differ',
   );
 });
 
-/** Whoever starts from a snapshot forgets what is older than it. No answer shows that. */
+/** A broken store that compacts its history on restore, which no command result reveals. */
 function forgetful(...options: Parameters<typeof createKv>): KvMachine {
   const kv = createKv(...options);
   const restore = kv.restore.bind(kv);
@@ -75,17 +78,21 @@ function forgetful(...options: Parameters<typeof createKv>): KvMachine {
   return kv;
 }
 
-test("a run that ends with different states says since when", { timeout: 60_000 }, () => {
-  const snapshots = { snapshotEntries: 8, trailingEntries: 0, historyRevisionsMax: 400 };
-  const crashes = { kind: "crash", intervalUs: 900_000, durationUs: 50_000 } as const;
-  const overrides = { ...snapshots, clientCount: 2, restUs: 200_000, faults: [crashes] };
-  let explanation = "";
-  for (let seed = 1; seed <= 30 && explanation === ""; seed += 1) {
-    const options = { seed, nodeCount: 3, seconds: 6, overrides };
-    const { violation } = simulate({ ...options, sabotage: { createKv: forgetful } });
-    explanation = violation?.explanation ?? "";
-  }
-  expect(explanation).toMatch(
-    /has another state than node \d since index \d+, [\d.]+ s: what is older than revision \d+ is forgotten/,
-  );
-});
+test(
+  "a run that ends with different states reports where they diverged",
+  { timeout: 60_000 },
+  () => {
+    const snapshots = { snapshotEntries: 8, trailingEntries: 0, historyRevisionsMax: 400 };
+    const crashes = { kind: "crash", intervalUs: 900_000, durationUs: 50_000 } as const;
+    const overrides = { ...snapshots, clientCount: 2, restUs: 200_000, faults: [crashes] };
+    let explanation = "";
+    for (let seed = 1; seed <= 30 && explanation === ""; seed += 1) {
+      const options = { seed, nodeCount: 3, seconds: 6, overrides };
+      const { violation } = simulate({ ...options, sabotage: { createKv: forgetful } });
+      explanation = violation?.explanation ?? "";
+    }
+    expect(explanation).toMatch(
+      /diverges from node \d at index \d+, [\d.]+ s: the compacted revision is \d+ instead of/,
+    );
+  },
+);

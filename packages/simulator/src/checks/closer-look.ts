@@ -1,7 +1,6 @@
 /**
- * Finds out when, and in what, the states of two nodes began to differ. A run is the same each
- * time, so one that ended with different states is run again, and this time every state on the way
- * is compared.
+ * Finds where the states of two nodes first diverged. Runs are deterministic, so a run that ends
+ * with different states is repeated with a state comparison after every applied command.
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import { createAgreement } from "./agreement.ts";
@@ -13,7 +12,7 @@ interface State {
   readonly bytes: Uint8Array;
 }
 
-/** Reports the first difference, so that the run ends there. */
+/** Creates an observer that reports the first difference between states, which ends the run. */
 export function createCloserLook(checker: InvariantChecker, nowUs: () => number): MachineWatch {
   const first: (State | undefined)[] = [];
   let isFound = false;
@@ -26,7 +25,7 @@ export function createCloserLook(checker: InvariantChecker, nowUs: () => number)
       if (difference === null) return;
       isFound = true;
       const explanation =
-        `node ${nodeId} has another state than node ${other.nodeId} since index ${index}, ` +
+        `node ${nodeId} diverges from node ${other.nodeId} at index ${index}, ` +
         `${(nowUs() / 1_000_000).toFixed(6)} s: ${difference}`;
       const nodeIds = [nodeId, other.nodeId];
       checker.report({ invariant: "convergence", explanation, nodeIds });

@@ -1,8 +1,9 @@
+/** Tests the reference model of MVCC compaction. */
 import { expect, test } from "vitest";
 import { compactionOf, Compactions } from "./compactions.ts";
 import { fingerprintOf } from "../base/trace.ts";
 
-test("a compaction counts from its index on, unless the machine must refuse it", () => {
+test("a compaction takes effect at its index unless its revision is compacted or in the future", () => {
   const compactions = new Compactions();
   const take = (index: number, revision: number, newest: number): void =>
     compactions.take(index, fingerprintOf(compactionOf(revision)), newest);

@@ -1,6 +1,4 @@
-/**
- * A model of which revisions the key-value machines have compacted, derived from the committed log.
- */
+/** A reference model of MVCC compaction, derived from the committed log. */
 import { encodeCommand } from "@raftarium/kv";
 import { loggedCommand } from "@raftarium/node";
 import { fingerprintOf } from "../base/trace.ts";
@@ -10,12 +8,14 @@ export function compactionOf(revision: number): Uint8Array {
 }
 
 export class Compactions {
-  /** Every compaction that could have been requested so far, by its fingerprint. */
+  /** Maps the fingerprint of every possible compaction command so far to its revision. */
   readonly #revisions = new Map<number, number>();
   #known = 0;
   readonly #done = [{ index: 0, revision: -1 }];
 
-  /** The next committed command that is not a client's own; `newest`: the revision by then. */
+  /**
+   * Applies a committed command that is not part of the workload. `newest` is the current revision.
+   */
   take(index: number, fingerprint: number, newest: number): void {
     for (; this.#known < newest; this.#known += 1) {
       this.#revisions.set(fingerprintOf(compactionOf(this.#known + 1)), this.#known + 1);
@@ -24,7 +24,7 @@ export class Compactions {
     if (revision > this.#done.at(-1)!.revision) this.#done.push({ index, revision });
   }
 
-  /** The oldest revision that can be read once everything up to `index` is carried out. */
+  /** Returns the oldest readable revision after the log is applied through `index`. */
   oldestAt(index: number): number {
     return this.#done.findLast((one) => one.index <= index)!.revision;
   }

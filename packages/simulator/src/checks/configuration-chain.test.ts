@@ -1,3 +1,4 @@
+/** Tests the invariants on the sequence of cluster configurations. */
 import { createInvariantChecker } from "@raftarium/checker";
 import type { Configuration } from "@raftarium/raft";
 import { expect, test } from "vitest";
@@ -7,7 +8,7 @@ function configuration(voters: number[], votersOutgoing: number[] = []): Configu
   return { voters, votersOutgoing, learners: [], addresses: {} };
 }
 
-/** Commits these, one after the other, in term 1; what the chain says to it. */
+/** Commits the configurations in order in term 1, and returns the reported violations. */
 function complaintsAbout(...configurations: readonly Configuration[]): readonly string[] {
   const voters = [1, 2, 3];
   const checker = createInvariantChecker({ voters, durability: false });
@@ -22,29 +23,29 @@ function complaintsAbout(...configurations: readonly Configuration[]): readonly 
   return checker.violations.map(({ explanation }) => explanation.replace(/^.*: /, ""));
 }
 
-test("one voter at a time, or by way of a joint configuration", () => {
+test("the configuration chain accepts single-voter changes and joint consensus", () => {
   const joint = configuration([4, 5, 6], [1, 2, 3]);
   expect(complaintsAbout(configuration([1, 2, 3, 4]), configuration([1, 2, 4]))).toEqual([]);
   expect(complaintsAbout(joint, configuration([4, 5, 6]))).toEqual([]);
 });
 
-test("nothing else", () => {
+test("the configuration chain reports multi-voter changes and invalid joint transitions", () => {
   expect(complaintsAbout(configuration([1, 2, 3, 4, 5]))).toEqual([
     "more than one voter changes at once",
   ]);
   expect(complaintsAbout(configuration([4, 5], [1, 2]))).toEqual([
-    "the old half is not the old one",
+    "the outgoing voters differ from the previous voters",
   ]);
   const joint = configuration([4, 5, 6], [1, 2, 3]);
   expect(complaintsAbout(joint, configuration([1, 2, 3]))).toEqual([
-    "a joint one must become its new half",
+    "a joint configuration must be followed by its incoming voters",
   ]);
   expect(complaintsAbout(joint, configuration([4, 5, 7], [4, 5, 6]))).toEqual([
-    "a joint configuration follows another",
+    "a joint configuration follows another joint configuration",
   ]);
 });
 
-test("no leader begins a change before the last one is committed", () => {
+test("a leader that starts a change before the previous one is committed is reported", () => {
   const checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   const chain = new ConfigurationChain(configuration([1, 2, 3]), checker);
   chain.begun(1, 7, 5, 5);
@@ -53,7 +54,7 @@ test("no leader begins a change before the last one is committed", () => {
   expect(checker.violations[0]?.invariant).toBe("configuration chain");
 });
 
-test("a node goes by the last configuration of its log, and of none that was replaced", () => {
+test("a node that uses a configuration truncated from its log is reported", () => {
   const checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   const chain = new ConfigurationChain(configuration([1, 2, 3]), checker);
   const logged = new LoggedConfigurations();
@@ -69,8 +70,7 @@ test("a node goes by the last configuration of its log, and of none that was rep
   expect(checker.violations).toMatchObject([
     {
       invariant: "configuration chain",
-      explanation:
-        "node 1 goes by the configuration of index 6, but the last one of its log is at 4",
+      explanation: "node 1 uses the configuration of index 6, but the last one in its log is at 4",
     },
   ]);
   logged.installed(9);
@@ -78,7 +78,7 @@ test("a node goes by the last configuration of its log, and of none that was rep
   expect(logged.lastIndex).toBe(9);
 });
 
-test("after a restart, what the log had counts, and before it what the snapshot had", () => {
+test("after a restart, the log's last configuration applies, or the snapshot's once it is truncated", () => {
   const logged = new LoggedConfigurations();
   const data = new Uint8Array(0);
   const entries = [

@@ -1,21 +1,22 @@
 /**
- * Configurations follow one another in one agreed order (paper, section 6; thesis 4.1): each
- * committed one differs from the one before by a single voter, or joins two, or leaves a joint one;
- * and no leader begins a change before the last one is committed.
+ * Checks that committed configurations form a single valid sequence (paper, section 6; thesis,
+ * section 4.1). Each one changes at most one voter, enters joint consensus or leaves it. No leader
+ * may start a change before the previous one is committed.
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import type { Configuration, LogIndex, RecoveredState } from "@raftarium/raft";
 import { reportOf } from "../base/node-report.ts";
 
 export interface ConfigurationAt {
-  /** The index of its entry; 0: the configuration of the first start. */
+  /** Index of the configuration's log entry, or 0 for the initial configuration. */
   readonly index: number;
   readonly configuration: Configuration;
 }
 
 /**
- * Where one node's log has configurations; first that of its snapshot, or of the first start. The
- * last one is in force, committed or not, and goes with its entry (paper, section 6).
+ * Tracks the indexes of the configurations in one node's log, starting with the snapshot's or the
+ * initial one. The last one is in effect, even if uncommitted, until its entry is truncated (paper,
+ * section 6).
  */
 export class LoggedConfigurations {
   #all: LogIndex[] = [0];
@@ -29,7 +30,7 @@ export class LoggedConfigurations {
     for (const { kind, index } of entries) if (kind === "configuration") this.#all.push(index);
   }
 
-  /** From `fromIndex` on the log has other entries, or more. */
+  /** Discards the configurations at or after `fromIndex`, where the log is being overwritten. */
   cutFrom(fromIndex: LogIndex): void {
     while (this.#all.length > 1 && this.lastIndex >= fromIndex) this.#all.pop();
   }
@@ -38,7 +39,7 @@ export class LoggedConfigurations {
     this.#all.push(index);
   }
 
-  /** A snapshot took the place of the log, whose last configuration is the one of `index`. */
+  /** Records that a snapshot with the configuration at `index` replaced the log. */
   installed(index: LogIndex): void {
     this.#all = [index];
   }
@@ -51,26 +52,26 @@ interface Pending extends ConfigurationAt {
 export class ConfigurationChain {
   readonly #checker: InvariantChecker;
   #pending: Pending[] = [];
-  /** Ids that have left, and all addresses that were ever used. */
+  /** IDs of removed members. */
   readonly #gone = new Set<number>();
   readonly #addresses = new Map<number, string>();
-  /** Committed, in order. */
+  /** Committed configurations in log order. */
   readonly #all: ConfigurationAt[];
 
-  /** @param index where the first one was committed; 0: before all entries. */
+  /** @param index the index at which `initial` was committed, or 0 for a new cluster. */
   constructor(initial: Configuration, checker: InvariantChecker, index = 0) {
     this.#checker = checker;
     this.#all = [{ index, configuration: initial }];
     this.#note(initial, initial);
   }
 
-  /** The latest that is known to be committed. */
+  /** The latest configuration known to be committed. */
   get committed(): ConfigurationAt {
     return this.#all[this.#all.length - 1]!;
   }
 
   /**
-   * The latest configuration that was committed at `index`; null: that much is not known to be
+   * Returns the configuration in effect at `index`, or null if `index` is not known to be
    * committed.
    */
   committedAt(index: LogIndex): ConfigurationAt | null {
@@ -78,7 +79,7 @@ export class ConfigurationChain {
     return this.#all.findLast((one) => one.index <= index) ?? null;
   }
 
-  /** A node put the entry of a configuration into its log. */
+  /** Records that a node appended a configuration entry to its log. */
   appended(index: LogIndex, term: number, configuration: Configuration): void {
     if (index <= this.committed.index) return;
     if (this.#pending.some((one) => one.index === index && one.term === term)) return;
@@ -86,34 +87,34 @@ export class ConfigurationChain {
     this.#pending.sort((left, right) => left.index - right.index);
   }
 
-  /** A leader began a change; its configuration until then was the one at `previousIndex`. */
+  /** Checks that a leader starts a change only after the one at `previousIndex` is committed. */
   begun(nodeId: number, index: LogIndex, previousIndex: LogIndex, commitIndex: LogIndex): void {
     if (previousIndex <= commitIndex) return;
     reportOf(this.#checker, nodeId)(
       "configuration chain",
-      `begins a change at index ${index}, but has committed only up to ` +
-        `${commitIndex}, and the change before it is at ${previousIndex}`,
+      `starts a membership change at index ${index}, but has committed only up to ` +
+        `${commitIndex}, and the previous change is at ${previousIndex}`,
     );
   }
 
-  /** The configuration that a node uses (or `starts with`), and the last one in its log. */
-  inForce(nodeId: number, index: LogIndex, lastIndex: LogIndex, does = "goes by"): void {
+  /** Checks that the configuration a node uses (`index`) is the last one in its log. */
+  inForce(nodeId: number, index: LogIndex, lastIndex: LogIndex, does = "uses"): void {
     if (index === lastIndex) return;
     reportOf(this.#checker, nodeId)(
       "configuration chain",
       `${does} the configuration of index ${index}, ` +
-        `but the last one of its log is at ${lastIndex}`,
+        `but the last one in its log is at ${lastIndex}`,
     );
   }
 
-  /** A committed configuration left this node out after one that had it. */
+  /** Returns true if a committed configuration removed the node. */
   hasLeft(nodeId: number): boolean {
     return this.#gone.has(nodeId);
   }
 
   /**
-   * It is no member, and never will be: it has left, or was added by a leader whose successors added somebody
-   * with a later id instead. An id is used once.
+   * Returns true if the node can never be a member again. Either it was removed, or its addition
+   * never committed and a node with a higher ID was added instead. IDs are never reused.
    */
   isOut(nodeId: number): boolean {
     const { configuration } = this.committed;
@@ -121,7 +122,7 @@ export class ConfigurationChain {
     return this.hasLeft(nodeId) || (isLate && !membersOf(configuration).includes(nodeId));
   }
 
-  /** Lets the chain follow the commit index. */
+  /** Checks the configurations that were committed since the last call. */
   advance(): void {
     while (this.#pending.length > 0 && this.#pending[0]!.index <= this.#checker.commitIndex) {
       const next = this.#pending.shift()!;
@@ -132,14 +133,14 @@ export class ConfigurationChain {
   #take(next: Pending): void {
     const { configuration, index } = next;
     const before = this.committed.configuration;
-    const what = `the configuration ${textOf(configuration)} is committed at index ${index}`;
+    const what = `the configuration (${textOf(configuration)}) is committed at index ${index}`;
     const reason = whyNot(before, configuration);
     if (reason !== null) {
-      this.#fail(`${what} after ${textOf(before)}: ${reason}`, configuration.voters);
+      this.#fail(`${what} after (${textOf(before)}): ${reason}`, configuration.voters);
     }
     const reused = this.#reusedId(configuration);
     if (reused !== undefined) {
-      this.#fail(`${what}: the id ${reused} was another node's, or is of one that has left`, [
+      this.#fail(`${what}: member ${reused} reuses a removed ID or another node's address`, [
         reused,
       ]);
     }
@@ -147,7 +148,10 @@ export class ConfigurationChain {
     this.#all.push(next);
   }
 
-  /** An id is used once, for one node: nobody knows what became of the disk of one that left. */
+  /**
+   * Finds a member that reuses a removed ID or another node's address. Reuse is unsafe because the
+   * old node's disk may still exist.
+   */
   #reusedId(configuration: Configuration): number | undefined {
     const { addresses: now } = configuration;
     const isOthers = (nodeId: number, address: string): boolean =>
@@ -174,22 +178,27 @@ function membersOf({ voters, votersOutgoing, learners }: Configuration): readonl
   return [...voters, ...votersOutgoing, ...learners];
 }
 
-/** null: one may follow the other. */
+/** Returns the reason why `after` may not follow `before`, or null if the transition is valid. */
 function whyNot(before: Configuration, after: Configuration): string | null {
   if (before.votersOutgoing.length > 0) {
-    if (after.votersOutgoing.length > 0) return "a joint configuration follows another";
-    return sameIds(after.voters, before.voters) ? null : "a joint one must become its new half";
+    if (after.votersOutgoing.length > 0)
+      return "a joint configuration follows another joint configuration";
+    return sameIds(after.voters, before.voters)
+      ? null
+      : "a joint configuration must be followed by its incoming voters";
   }
   if (after.votersOutgoing.length > 0) {
-    // A member that has moved doesn't count for the change that says so.
+    // A member that changed its address is omitted from the outgoing voters of that change.
     const isMove = sameIds(after.voters, before.voters);
     const mover = before.voters.find((nodeId) => !after.votersOutgoing.includes(nodeId));
     if (isMove && mover !== undefined) {
       const hasMoved = before.addresses[mover] !== after.addresses[mover];
       const isAlone = after.votersOutgoing.length === before.voters.length - 1;
-      return hasMoved && isAlone ? null : "the old half lacks somebody who has not moved";
+      return hasMoved && isAlone ? null : "the outgoing voters omit a member that has not moved";
     }
-    return sameIds(after.votersOutgoing, before.voters) ? null : "the old half is not the old one";
+    return sameIds(after.votersOutgoing, before.voters)
+      ? null
+      : "the outgoing voters differ from the previous voters";
   }
   const added = after.voters.filter((nodeId) => !before.voters.includes(nodeId));
   const removed = before.voters.filter((nodeId) => !after.voters.includes(nodeId));
@@ -201,8 +210,9 @@ function sameIds(left: readonly number[], right: readonly number[]): boolean {
 }
 
 export function textOf({ voters, votersOutgoing, learners }: Configuration): string {
-  const outgoing = votersOutgoing.length === 0 ? "" : ` and of ${votersOutgoing.join(" ")}`;
+  const outgoing =
+    votersOutgoing.length === 0 ? "" : `, outgoing voters ${votersOutgoing.join(" ")}`;
   const learning = learners.length === 0 ? "" : `, learners ${learners.join(" ")}`;
-  const voting = voters.length === 0 ? "nobody" : voters.join(" ");
-  return `of ${voting}${outgoing}${learning}`;
+  const voting = voters.length === 0 ? "none" : voters.join(" ");
+  return `voters ${voting}${outgoing}${learning}`;
 }

@@ -1,3 +1,4 @@
+/** Tests the WAL durability invariants. */
 import { createInvariantChecker } from "@raftarium/checker";
 import { openStorage } from "@raftarium/storage";
 import { MemoryDisk } from "@raftarium/storage/testing";
@@ -6,10 +7,10 @@ import { expect, test } from "vitest";
 import { createDiskRules } from "./disk-rules.ts";
 import { reportOf } from "../base/node-report.ts";
 
-/** A directory with a few terms in its log, and what the rules say to what is done to it. */
+/** Creates a data directory with a short WAL, and a helper that runs a check on it. */
 function begin(): {
   disk: MemoryDisk;
-  /** Does all that is asked of it. */
+  /** Completes all pending disk operations. */
   work: () => void;
   complaints: (look: "removing" | "losingPower") => string[];
 } {
@@ -42,20 +43,20 @@ function begin(): {
   };
 }
 
-test("the last segment with a beginning that is on disk must stay", () => {
+test("removing the last WAL segment that has a durable header is reported", () => {
   const { disk, complaints } = begin();
   expect(complaints("removing")).toEqual([
-    "node 1 removes log-0000000001 while no other segment has a beginning that is surely on disk " +
-      "(log-0000000002): without power it would have no log",
+    "node 1 removes log-0000000001 while no other segment has a durable header " +
+      "(log-0000000002): a power loss would leave it without a WAL",
   ]);
   disk.place("log-0000000002", disk.content("log-0000000001"));
   expect(complaints("removing")).toEqual([]);
-  // One that was only made ahead of time may go.
+  // A segment that is only preallocated may be removed.
   disk.place("log-0000000001", new Uint8Array(4096));
   expect(complaints("removing")).toEqual([]);
 });
 
-test("what a frame calls durable was synced", () => {
+test("a WAL frame that marks unsynced bytes as durable is reported", () => {
   const { disk, work, complaints } = begin();
   expect(complaints("losingPower")).toEqual([]);
   const bytes = disk.content("log-0000000001");
@@ -63,7 +64,7 @@ test("what a frame calls durable was synced", () => {
   disk.open("log-0000000001", "create", (_error, file) => file?.write([bytes], 0, () => undefined));
   work();
   expect(complaints("losingPower")).toEqual([
-    "node 1 has a frame in log-0000000001 that says that bytes 0 to 111 are on disk, " +
-      "but no sync has covered byte 0",
+    "node 1 has a frame in log-0000000001 that marks bytes 0 to 111 as durable, " +
+      "but no fsync has covered byte 0",
   ]);
 });

@@ -1,6 +1,6 @@
 /**
- * Checks what storage relies on at the moment when it could go wrong. If a node can't start any
- * more, it is too late to find out why.
+ * Checks the WAL's durability invariants at the time they could be violated. Waiting for a failed
+ * restart would hide the cause.
  */
 import { isBegun, provenRanges } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
@@ -17,18 +17,18 @@ export function createDiskRules(
   }
 
   return {
-    /** The file is about to be removed. */
+    /** Checks, before a segment is removed, that another segment has a durable header. */
     removing(path: string): void {
       if (!path.startsWith("log-") || !isBegun(disk.look(path).seen)) return;
       const others = segments().filter((other) => other !== path);
       if (others.some((other) => isBegun(disk.look(other).durable ?? NOTHING))) return;
       report(
         "recovery",
-        `removes ${path} while no other segment has a beginning that is surely on disk ` +
-          `(${others.join(", ") || "there is none"}): without power it would have no log`,
+        `removes ${path} while no other segment has a durable header ` +
+          `(${others.join(", ") || "there is none"}): a power loss would leave it without a WAL`,
       );
     },
-    /** Power is about to be lost. */
+    /** Checks, before a power loss, that all bytes that the WAL marks as durable were fsynced. */
     losingPower(): void {
       for (const path of segments()) {
         if (disk.isDurable(path)) continue;
@@ -38,8 +38,8 @@ export function createDiskRules(
           if (at === end) continue;
           report(
             "recovery",
-            `has a frame in ${path} that says that bytes ${start} to ${end} are on disk, ` +
-              `but no sync has covered byte ${at}`,
+            `has a frame in ${path} that marks bytes ${start} to ${end} as durable, ` +
+              `but no fsync has covered byte ${at}`,
           );
           return;
         }
@@ -50,7 +50,7 @@ export function createDiskRules(
 
 const NOTHING = new Uint8Array(0);
 
-/** `end`: there is none. */
+/** Returns the offset of the first differing byte in [start, end), or `end` if there is none. */
 function firstDifference(left: Uint8Array, right: Uint8Array, start: number, end: number): number {
   let at = start;
   while (at < end && left[at] === right[at]) at += 1;

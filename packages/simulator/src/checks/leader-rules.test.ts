@@ -1,3 +1,4 @@
+/** Tests the performance invariants of a leader. */
 import { createInvariantChecker } from "@raftarium/checker";
 import type { Effect, Input, Raft } from "@raftarium/raft";
 import { appendResponse } from "@raftarium/raft/testing";
@@ -6,7 +7,7 @@ import { LeaderRules } from "./leader-rules.ts";
 import { reportOf } from "../base/node-report.ts";
 
 const ELECTION_TICKS_MAX = 10;
-/** As much of a leader's core as the rules look at. */
+/** A stub with the parts of a leader's status that the checks read. */
 const core = { term: 1, transferTargetId: 2, progress: [{ nodeId: 2, recentlyActive: true }] };
 let rules: LeaderRules;
 let checker: ReturnType<typeof createInvariantChecker>;
@@ -51,7 +52,7 @@ function wait(ticks: number): void {
   for (let count = 0; count < ticks; count += 1) rules.tick();
 }
 
-test("proposals are refused only for who acknowledges what it lacks", () => {
+test("a leader that rejects proposals for a transfer to a stalled follower is reported", () => {
   stepped(TICK, [appended(1)]);
   stepped(acknowledged(1), []);
   wait(100);
@@ -62,12 +63,12 @@ test("proposals are refused only for who acknowledges what it lacks", () => {
   wait(1);
   stepped(TICK, [refused]);
   expect(explanations()).toEqual([
-    "no time lost: node 1 refuses proposals to hand over to 2, which has acknowledged nothing " +
+    "no time lost: node 1 rejects proposals to transfer leadership to 2, which has acknowledged nothing " +
       "beyond index 1 for 30 ticks",
   ]);
 });
 
-test("or for whom somebody asked to lead", () => {
+test("a leader may reject proposals during an explicitly requested transfer to a stalled follower", () => {
   stepped(TICK, [appended(1)]);
   stepped(acknowledged(0), []);
   wait(100);
@@ -76,7 +77,7 @@ test("or for whom somebody asked to lead", () => {
   expect(explanations()).toEqual([]);
 });
 
-/** Node 2 is sent a snapshot, and the next one after so many others of the leader's own. */
+/** Sends node 2 a snapshot, saves `savedCount` more on the leader, and then sends the latest. */
 function sentAgain(savedCount: number): void {
   const read = (snapshotIndex: number): Extract<Effect, { kind: "read-snapshot-chunk" }> => ({
     kind: "read-snapshot-chunk",
@@ -95,15 +96,15 @@ function sentAgain(savedCount: number): void {
   stepped(TICK, [read(10 + savedCount)]);
 }
 
-test("who has a snapshot does not need the next one, too", () => {
+test("a leader that sends a responsive follower two snapshots in a row is reported", () => {
   sentAgain(1);
   expect(explanations()).toEqual([
-    "no time lost: node 1 sends 2 the snapshot of 11, though it has the one of 10, and " +
-      "answered all the while: the entries between them are gone too soon",
+    "no time lost: node 1 sends 2 the snapshot at index 11, although it installed the one at 10 and " +
+      "stayed responsive: the entries between them were compacted too early",
   ]);
 });
 
-test("unless it was silent, or took very long, or the disk is full", () => {
+test("a second snapshot is allowed if the follower was slow or inactive, or the leader's disk is full", () => {
   sentAgain(2);
   core.progress[0]!.recentlyActive = false;
   sentAgain(1);

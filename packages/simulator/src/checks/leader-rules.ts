@@ -1,11 +1,12 @@
 /**
- * What a leader owes to those who wait: it refuses no proposals for the sake of a node that does not
- * get on, and who is sent a snapshot needs no other at once. Breaking it costs only time.
+ * Checks two performance invariants of a leader. It must not keep rejecting proposals for a
+ * transfer to a stalled follower, and a follower that installed a snapshot must not need another
+ * one immediately. Violations cause delays but do not affect safety.
  */
 import type { Effect, Input, LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
 import type { NodeReport } from "../base/node-report.ts";
 
-/** In longest election timeouts: so long who lacks entries may acknowledge nothing. */
+/** Time after which a lagging follower counts as stalled, in maximum election timeouts. */
 const PATIENCE = 3;
 
 type LeaderEffect = Extract<
@@ -15,9 +16,9 @@ type LeaderEffect = Extract<
 
 interface Peer {
   matchIndex: LogIndex;
-  /** Since when it lacks entries and has acknowledged nothing new; null: it lacks none. */
+  /** Tick since which the follower has lagged without progress, or null if it is up to date. */
   stuckSinceTick: number | null;
-  /** The snapshot that it was sent last in this term. */
+  /** The last snapshot sent to the follower in this term. */
   snapshot: { readonly index: LogIndex; isDone: boolean; savedSince: number; wasSilent: boolean };
 }
 
@@ -30,7 +31,7 @@ export class LeaderRules {
   #lastIndex: LogIndex = 0;
   readonly #peers = new Map<NodeId, Peer>();
   #diskFull = false;
-  /** Somebody asked for this transfer: then it is theirs to wait. */
+  /** Target of the last explicitly requested transfer, which is exempt from the stall check. */
   #askedFor: NodeId | null = null;
 
   constructor(raft: Raft, report: NodeReport, electionTicksMax: number) {
@@ -43,7 +44,7 @@ export class LeaderRules {
     this.#now += 1;
   }
 
-  /** After a step: what went in. */
+  /** Records the input of a step, after the core has processed it. */
   took(input: Input): void {
     switch (input.kind) {
       case "message":
@@ -55,14 +56,14 @@ export class LeaderRules {
         this.#diskFull = input.full;
         return;
       case "snapshot-saved":
-        // For want of space nothing is kept for others.
+        // A leader that is short of disk space does not retain entries for followers.
         this.#saved(input.short === true || this.#diskFull);
         return;
       default:
     }
   }
 
-  /** Then each effect that came of it, if it is of one of these kinds. */
+  /** Records an effect of the step. Call it after `onInput`. */
   gave(effect: LeaderEffect): void {
     switch (effect.kind) {
       case "persist":
@@ -117,12 +118,15 @@ export class LeaderRules {
     const { stuckSinceTick, matchIndex } = this.#peer(target, term);
     if (stuckSinceTick === null || this.#now - stuckSinceTick < this.#patienceTicks) return;
     this.#fail(
-      `refuses proposals to hand over to ${target}, which has acknowledged nothing ` +
+      `rejects proposals to transfer leadership to ${target}, which has acknowledged nothing ` +
         `beyond index ${matchIndex} for ${this.#now - stuckSinceTick} ticks`,
     );
   }
 
-  /** A snapshot of its own: what is before it may go, but not what somebody is waiting for. */
+  /**
+   * Records a local snapshot. The leader may then compact its log, except for entries that an
+   * active follower still needs.
+   */
   #saved(short: boolean): void {
     for (const { nodeId, recentlyActive } of this.#raft.status().progress) {
       const snapshot = this.#peers.get(nodeId)?.snapshot;
@@ -139,8 +143,8 @@ export class LeaderRules {
     peer.snapshot = { index, isDone: false, savedSince: 0, wasSilent: false };
     if (!snapshot.isDone || snapshot.wasSilent || snapshot.savedSince > 1) return;
     this.#fail(
-      `sends ${to} the snapshot of ${index}, though it has the one of ${snapshot.index}, and ` +
-        `answered all the while: the entries between them are gone too soon`,
+      `sends ${to} the snapshot at index ${index}, although it installed the one at ${snapshot.index} and ` +
+        `stayed responsive: the entries between them were compacted too early`,
     );
   }
 }

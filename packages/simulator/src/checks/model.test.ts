@@ -1,3 +1,4 @@
+/** Tests the reference model against the real key-value state machine. */
 import { createKv } from "@raftarium/kv";
 import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
@@ -6,7 +7,7 @@ import { answerOf, commandOf } from "../base/commands.ts";
 import { Model } from "./model.ts";
 import { drawAction } from "../clients/workload.ts";
 
-test("the model and the real machine give the same answers to the same commands", () => {
+test("the reference model and the real state machine return the same results for random commands", () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const chance = createChance(seed);
     const kv = createKv();
@@ -29,7 +30,7 @@ test("the model and the real machine give the same answers to the same commands"
   }
 });
 
-test("the past can be asked", () => {
+test("the reference model returns the value and revision at any earlier index", () => {
   const model = new Model();
   model.apply({ kind: "put", key: "a", value: "1" });
   model.apply(null);

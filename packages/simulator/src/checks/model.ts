@@ -1,14 +1,14 @@
 /**
- * A second oracle: a tiny key-value model of its own, run over the committed log. Every answer
- * that a client got is compared with the model's, and with real time: what was answered before an
- * operation began must be in the log before it. Together with the invariants this is
- * linearizability, decided in constant time an operation because the order of the log is known.
+ * The reference model: a minimal, independent key-value store that applies the committed log. Each
+ * client response is compared with the model's result and checked against real-time order. Together
+ * with the Raft invariants, this verifies linearizability in constant time per operation, because
+ * the log order is known.
  */
 import type { Command } from "@raftarium/kv";
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
 import { asciiOf } from "../base/text.ts";
 
-/** The machine's answer to a command or a question, reduced to what can be compared. */
+/** The comparable fields of the result of a command or query. */
 export interface Answer {
   readonly revision: number;
   readonly succeeded: boolean;
@@ -19,7 +19,7 @@ export type Write = KeyValue;
 
 interface Leased {
   readonly lease: bigint;
-  /** Revisions. */
+  /** The key's create revision. `mod` is the revision of its last modification. */
   readonly create: number;
   readonly mod: number;
 }
@@ -35,13 +35,13 @@ export class Model {
   readonly #revisions: number[] = [1];
   readonly #histories = new Map<string, Version[]>();
   #revision = 1;
-  /** What each revision wrote. */
+  /** The writes of each revision, indexed by revision. */
   readonly #writes: (readonly Write[])[] = [[], []];
-  /** What belongs to a lease. */
+  /** The keys that are attached to a lease. */
   readonly #leased = new Map<string, Leased>();
   readonly #leases = new Set<bigint>();
 
-  /** Carries out the next committed entry; null: a no-op, or no command of a client. */
+  /** Applies the next committed entry. `action` is null if the entry is not a workload command. */
   apply(action: Action | null): Answer | null {
     this.appliedIndex += 1;
     const answer = action === null ? null : this.#carryOut(action);
@@ -50,7 +50,9 @@ export class Model {
     return answer;
   }
 
-  /** The same of a command of those who hold leases. Nobody asks for its answer. */
+  /**
+   * Applies the next committed entry if it is a lease or lock command. Its result is not checked.
+   */
   applyLeased(command: Command): void {
     this.appliedIndex += 1;
     this.#answers.push(null);
@@ -80,7 +82,10 @@ export class Model {
     this.#leased.set(name, { lease, create, mod: this.#revision });
   }
 
-  /** Of somebody in line: one change at most, by when a key was written. */
+  /**
+   * Applies a lock queue transaction, which compares one key's revision and makes at most one
+   * change.
+   */
   #carryOutLine({ compare, success, failure }: Extract<Command, { kind: "txn" }>): void {
     const [wanted] = compare;
     if (wanted?.target !== "create" && wanted?.target !== "mod") return;
@@ -89,19 +94,19 @@ export class Model {
     if (change !== undefined && change.kind !== "range") this.#carryOutLeased(change);
   }
 
-  /** What a revision wrote, in order. */
+  /** Returns the writes of a revision, in order. */
   writtenAt(revision: number): readonly Write[] {
     return this.#writes[revision] ?? [];
   }
 
-  /** What the command at `index` answered; null for what is no client's command. */
+  /** Returns the result of the command at `index`, or null if it is not a workload command. */
   answerAt(index: number): Answer | null {
     return this.#answers[index] ?? null;
   }
 
-  /** The value of `key` once everything up to `index` is carried out. */
+  /** Returns the value of `key` after the log is applied through `index`. */
   valueAt(key: string, index: number): Value {
-    // Most reads are of recent revisions: searches from the end.
+    // Search from the end, because most reads are of recent revisions.
     return this.#histories.get(key)?.findLast((version) => version.index <= index)?.value ?? null;
   }
 
@@ -109,12 +114,12 @@ export class Model {
     return this.#revisions[index] ?? 0;
   }
 
-  /** The last index at which the store had this revision; if there is none, an earlier one. */
+  /** Returns the last log index at which the store's revision was at most `revision`. */
   indexOf(revision: number): number {
     return this.#revisions.findLastIndex((one) => one <= revision);
   }
 
-  /** All keys and values, sorted by key. */
+  /** Formats the revision and all key-value pairs, sorted by key. */
   stateText(): string {
     const keys = [...this.#histories.keys()].filter((key) => this.#current(key) !== null);
     const rows = keys.toSorted().map((key) => `${key}=${this.#current(key)}`);
@@ -162,7 +167,7 @@ export class Model {
     }
   }
 
-  /** All of it in one revision; to delete what is not there changes nothing. */
+  /** Applies the writes as one revision. Deleting a missing key changes nothing. */
   #changed(writes: readonly KeyValue[]): Answer {
     const done: KeyValue[] = [];
     for (const change of writes) {
@@ -184,7 +189,7 @@ export class Model {
   }
 }
 
-/** Deletes all keys that clients write, and then puts one of them if it has a value. */
+/** Returns true if the transaction deletes all workload keys and then puts at most one. */
 export function isWideWrite({ compare, reads }: Extract<Action, { kind: "txn" }>): boolean {
   return compare.length + reads.length === 0;
 }

@@ -1,6 +1,6 @@
 /**
- * Compares every answer with the committed log, as soon as it comes: the second oracle beside the
- * search for a linearization.
+ * Checks each client response against the reference model as soon as it arrives. This check is
+ * independent of the linearizability search.
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import type { Action } from "@raftarium/linearizability";
@@ -18,26 +18,33 @@ import { fingerprintOf } from "../base/trace.ts";
 
 const OPENING = fingerprintOf(openSession());
 
-/** What a client has asked for, and what the committed log has made of it. */
+/** A client request and its outcome in the committed log. */
 export interface Proposed {
   readonly requestId: number;
   readonly action: Action;
-  /** All that was answered before it began is in the log up to here. */
+  /** The highest log index that any response had reflected when the request began. */
   readonly floor: number;
-  /** Where it has one, it may be in the log often, and counts once (thesis, 6.3). */
+  /**
+   * The session ID and sequence number, if any. Such a command may be committed several times but
+   * is applied once (thesis, section 6.3).
+   */
   readonly position: SessionPosition | null;
-  /** Where it took effect; 0: nowhere yet. */
+  /** Index at which the request took effect, or 0 if it has not. */
   committedIndex: number;
-  /** What the sessions say to it at each of its places in the log, where it has a position. */
+  /**
+   * For a request in a session, the session model's verdict at each index where it was committed.
+   */
   readonly verdicts: Map<number, Verdict>;
-  /** A client was answered that it has no effect, and never will. */
+  /** True if the client was told that the request definitely failed. */
   failed: boolean;
 }
 
-/** What a client or a node writes for those who hold leases. It may be in the log often. */
+/**
+ * A lease or lock command that a client or node may propose. It may be committed more than once.
+ */
 interface Expected {
   readonly command: Command;
-  /** Hears each time the term of the entry. */
+  /** Called with the entry's term each time the command is committed. */
   readonly committed: ((term: number) => void) | undefined;
 }
 
@@ -48,7 +55,7 @@ export class Oracle {
   readonly #expected = new Map<number, Expected>();
   readonly #sessions: SessionModel;
   readonly #compactions = new Compactions();
-  /** Everything answered so far must come before an operation that begins now. */
+  /** The highest index reflected in any response. New operations must be ordered after it. */
   #floor = 0;
 
   constructor(checker: InvariantChecker, limits: SessionModelLimits) {
@@ -60,7 +67,7 @@ export class Oracle {
     this.#checker.report({ invariant: "client answers", explanation, nodeIds: [] });
   }
 
-  /** Lets the model follow the commit index. */
+  /** Applies newly committed entries to the reference model. */
   advance(): void {
     while (this.#model.appliedIndex < this.#checker.commitIndex) {
       const index = this.#model.appliedIndex + 1;
@@ -91,7 +98,9 @@ export class Oracle {
     }
   }
 
-  /** Whether the command takes effect at `index`. */
+  /**
+   * Returns true if the session model applies the command at `index` instead of deduplicating it.
+   */
   #isNew({ position, verdicts }: Proposed, index: number): boolean {
     const verdict = this.#sessions.take(position!);
     verdicts.set(index, verdict);
@@ -100,12 +109,14 @@ export class Oracle {
 
   #failedInVain({ requestId, committedIndex }: Proposed): void {
     this.#fail(
-      `request ${requestId} was answered with a definite failure, ` +
+      `request ${requestId} was reported as definitely failed, ` +
         `but is committed at index ${committedIndex}`,
     );
   }
 
-  /** A client is about to send this command; `fingerprint` recognises it in the log. */
+  /**
+   * Registers a request before a client sends it. `fingerprint` identifies its command in the log.
+   */
   proposed(
     fingerprint: number,
     requestId: number,
@@ -118,23 +129,25 @@ export class Oracle {
     return proposed;
   }
 
-  /** Somebody who holds a lease, or a node for them, may write this from now on. */
+  /** Registers a lease or lock command that may appear in the log from now on. */
   expect(command: Command, committed?: (term: number) => void): void {
     this.#expected.set(fingerprintOf(encodeCommand(command)), { command, committed });
   }
 
-  /** The sessions refused the command at `index`, and said why. */
+  /**
+   * Checks that the session layer's reason for rejecting the command at `index` matches the model.
+   */
   refused({ requestId, verdicts }: Proposed, index: number, notice: string): void {
     this.advance();
     const verdict = verdicts.get(index);
     if (verdict === notice) return;
     this.#fail(
-      `request ${requestId} was refused by the sessions at index ${index}: ${notice}; ` +
-        `but by the committed log it is ${verdict ?? "not there"}`,
+      `request ${requestId} was rejected by the session layer at index ${index}: ${notice}; ` +
+        `but according to the committed log it is ${verdict ?? "absent"}`,
     );
   }
 
-  /** A definite failure: the command must never be committed. */
+  /** Records a definite failure. The command must never be committed. */
   failed(proposed: Proposed): void {
     if (keysRead(proposed.action) !== null) return;
     proposed.failed = true;
@@ -142,7 +155,7 @@ export class Oracle {
     if (proposed.committedIndex !== 0) this.#failedInVain(proposed);
   }
 
-  /** The client was answered this, as of `index`. */
+  /** Checks a successful response that reflects the log through `index`. */
   answered(proposed: Proposed, index: number, answer: Answer): void {
     this.advance();
     const keys = keysRead(proposed.action);
@@ -155,14 +168,14 @@ export class Oracle {
     const isCopy = committedIndex > 0 && verdicts.get(index) === "answered";
     if (committedIndex !== index && !isCopy) {
       this.#fail(
-        `request ${requestId} was answered that it took effect at index ${index}, but it is ` +
+        `request ${requestId} was acknowledged at index ${index}, but it is ` +
           (committedIndex === 0 ? "not committed" : `committed at index ${committedIndex}`),
       );
       return;
     }
     const expected = this.#model.answerAt(committedIndex);
     if (expected !== null) this.#compare(requestId, index, answer, expected);
-    // The write itself is later than all that was answered before it began.
+    // A write must come strictly after everything that was acknowledged before it began.
     this.#checkFloor(requestId, committedIndex, floor + 1);
     this.#floor = Math.max(this.#floor, index);
   }
@@ -194,22 +207,22 @@ export class Oracle {
       answer.values.every((value, at) => value === expected.values[at]);
     if (same) return;
     this.#fail(
-      `request ${requestId} was answered ${describe(answer)} as of index ${index}, ` +
-        `but the committed log says ${describe(expected)}`,
+      `request ${requestId} returned ${describe(answer)} as of index ${index}, ` +
+        `but the reference model returns ${describe(expected)}`,
     );
   }
 
   #checkFloor(requestId: number, index: number, callFloor: number): void {
     if (index < callFloor) {
       this.#fail(
-        `request ${requestId} was answered as of index ${index}, ` +
-          `but index ${callFloor} was already answered before it began`,
+        `request ${requestId} completed as of index ${index}, ` +
+          `but index ${callFloor} was already acknowledged before the request began`,
       );
     }
     this.#floor = Math.max(this.#floor, index);
   }
 
-  /** A node that has carried out everything up to `index` said this of a key at a revision. */
+  /** Checks a historical read from a node that has applied the log through `index`. */
   answeredPast(nodeId: number, index: number, key: string, revision: number, said: string): void {
     this.advance();
     const expected =
@@ -220,22 +233,22 @@ export class Oracle {
           : (this.#model.valueAt(key, this.#model.indexOf(revision)) ?? "nothing");
     if (said === expected) return;
     this.#fail(
-      `node ${nodeId} says as of index ${index} that ${key} was ${said} at revision ${revision}, ` +
-        `but the committed log says ${expected}`,
+      `node ${nodeId} at index ${index} returns ${said} for ${key} at revision ${revision}, ` +
+        `but the reference model returns ${expected}`,
     );
   }
 
-  /** In the order in which it was written. */
+  /** Returns the writes of a revision, in order. */
   writtenAt(revision: number): readonly Write[] {
     return this.#model.writtenAt(revision);
   }
 
-  /** The newest. */
+  /** Returns the reference model's current revision. */
   revision(): number {
     return this.#model.revisionAt(this.#model.appliedIndex);
   }
 
-  /** The model's state as text, in the form of `stateTextOf`. */
+  /** Formats the reference model's state in the same format as `formatState`. */
   stateText(): string {
     return this.#model.stateText();
   }
@@ -243,5 +256,5 @@ export class Oracle {
 
 function describe({ revision, succeeded, values }: Answer): string {
   const list = values.map((value) => value ?? "nothing").join(", ");
-  return `${succeeded ? "yes" : "no"} at revision ${revision}${list === "" ? "" : `: ${list}`}`;
+  return `${succeeded ? "success" : "failure"} at revision ${revision}${list === "" ? "" : `: ${list}`}`;
 }

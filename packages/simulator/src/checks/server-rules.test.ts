@@ -1,3 +1,4 @@
+/** Tests the checks for the rules of Figure 2. */
 import { createInvariantChecker } from "@raftarium/checker";
 import type { Message, Raft, Role } from "@raftarium/raft";
 import { append as appendAfter, appendResponse, requestVote } from "@raftarium/raft/testing";
@@ -5,7 +6,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { reportOf } from "../base/node-report.ts";
 import { createServerRules } from "./server-rules.ts";
 
-/** As much of a core as the rules look at. */
+/** A stub with the parts of the core's status that the checks read. */
 const core = { term: 3, role: "follower" as Role };
 let rules: ReturnType<typeof createServerRules>;
 let checker: ReturnType<typeof createInvariantChecker>;
@@ -19,7 +20,7 @@ beforeEach(() => {
   );
 });
 
-/** A step: the message that went in, null if none did, and those that came of it. */
+/** Simulates a step with an optional incoming message and the resulting outgoing messages. */
 function stepped(heard: Message | null, sent: readonly Message[] = []): void {
   if (heard !== null) rules.heard(2, heard);
   for (const message of sent) rules.sent(2, message);
@@ -35,38 +36,38 @@ function explanations(): readonly string[] {
   return checker.violations.map(({ invariant, explanation }) => `${invariant}: ${explanation}`);
 }
 
-describe("a later term is entered", () => {
-  test("in a response: a leader that goes on in its own is reported", () => {
+describe("adopting a higher term", () => {
+  test("a leader that keeps its term after a response with a higher term is reported", () => {
     core.role = "leader";
     stepped(answer(5, false, 0));
     expect(explanations()).toEqual([
-      "rules of Figure 2: node 1 heard of term 5 in an append-entries-response from 2, " +
-        "and is in term 3",
+      "rules of Figure 2: node 1 received term 5 in an append-entries-response from 2, " +
+        "but is still in term 3",
     ]);
   });
 
-  test("who is in that term after the step has entered it", () => {
+  test("a node that adopts the higher term during the step is not reported", () => {
     core.term = 5;
     stepped(answer(5, false, 0));
     expect(explanations()).toEqual([]);
   });
 
-  test("not for a vote: whoever hears a leader hears no candidate", () => {
+  test("a node may ignore the higher term of a vote request", () => {
     stepped(requestVote(9, [0, 0]));
     expect(explanations()).toEqual([]);
   });
 });
 
-describe("who hears the leader of its term follows it", () => {
-  test("a candidate does not", () => {
+describe("following the current leader", () => {
+  test("a node that stays a candidate after AppendEntries from the current leader is reported", () => {
     core.role = "candidate";
     stepped(append(3));
     expect(explanations()).toEqual([
-      "rules of Figure 2: node 1 heard the leader of term 3, 2, and is a candidate",
+      "rules of Figure 2: node 1 received AppendEntries from node 2, the leader of term 3, but is still a candidate",
     ]);
   });
 
-  test("once: later it may stand for election in the same term's wake", () => {
+  test("a node that followed the leader may later become a pre-candidate in the same term", () => {
     stepped(append(3));
     core.role = "pre-candidate";
     stepped(null);
@@ -75,26 +76,26 @@ describe("who hears the leader of its term follows it", () => {
   });
 });
 
-describe("matchIndex never falls", () => {
+describe("monotonic matchIndex", () => {
   beforeEach(() => {
     core.role = "leader";
     stepped(answer(3, true, 7));
   });
 
-  test("nothing is sent that the peer has acknowledged", () => {
+  test("a leader that resends acknowledged entries is reported", () => {
     stepped(null, [append(3, 6)]);
     expect(explanations()).toEqual([
-      "rules of Figure 2: node 1 sends 2 what follows index 6, " +
+      "rules of Figure 2: node 1 sends 2 the entries after index 6, " +
         "though 2 has acknowledged everything up to 7",
     ]);
   });
 
-  test("an answer that was overtaken changes nothing", () => {
+  test("a stale AppendEntries response with a lower match index causes no violation", () => {
     stepped(answer(3, true, 5), [append(3, 7)]);
     expect(explanations()).toEqual([]);
   });
 
-  test("in another term it begins anew", () => {
+  test("a leader may resend acknowledged entries in a new term", () => {
     core.term = 4;
     stepped(null, [append(4, 2)]);
     expect(explanations()).toEqual([]);

@@ -1,31 +1,34 @@
 /**
- * Rules of Figure 2 that safety does not rest on: who breaks them loses time, and keeps all
- * promises. No log shows that, so each step is looked at.
+ * Checks the rules of Figure 2 that affect progress but not safety. Violations leave no evidence in
+ * the log, so every step of the core is inspected.
  */
 import type { LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
 import type { NodeReport } from "../base/node-report.ts";
 
 export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, report: NodeReport) {
-  /** The latest term that others were in, and this node then, too. */
+  /** The latest term seen in a message that this node has also reached. */
   let termEntered: Term = 0;
-  /** Its leader was heard, and followed. */
+  /** The latest term in which this node received a message from the leader and followed it. */
   let termFollowed: Term = 0;
-  /** What each peer has acknowledged to this node in the latest term in which any did. */
+  /** The match index that each peer has acknowledged in `termAcknowledged`. */
   const acknowledged = new Map<NodeId, LogIndex>();
   let termAcknowledged: Term = 0;
   let highestCommit: LogIndex = 0;
   const fail = (what: string): void => report("rules of Figure 2", what);
 
-  /** After each step. The commit index in a core's effects never falls; this is the one that it goes by. */
+  /**
+   * Checks after each step that the core's internal commit index has not decreased. The core's
+   * effects would not reveal a decrease.
+   */
   function stepped(): void {
     const { commitIndex } = raft.basicStatus();
     if (commitIndex < highestCommit) {
-      report("monotonic", `goes by commit index ${commitIndex}, and was at ${highestCommit}`);
+      report("monotonic", `lowered its commit index to ${commitIndex} from ${highestCommit}`);
     }
     highestCommit = commitIndex;
   }
 
-  /** A message was what went into the step. */
+  /** Checks a step whose input was a message. */
   function heard(from: NodeId, message: Message): void {
     switch (message.type) {
       case "append-entries":
@@ -37,28 +40,30 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
         if (message.success) noteMatch(from, message.term, message.matchIndex);
         return;
       default:
-      // Nobody is yet in the term that a pre-vote is about, and who hears a leader hears no
-      // candidate.
+      // Other messages are exempt: a pre-vote carries a term that has not started, and a node with
+      // an active leader ignores vote requests.
     }
   }
 
-  /** Rules for all servers: a later term, in a request or a response, is entered. */
+  /** Checks the rule for all servers: adopt a higher term seen in any request or response. */
   function demandTerm(from: NodeId, { type, term }: Message): void {
     if (term <= termEntered) return;
     const found = raft.basicStatus().term;
     if (found >= term) termEntered = term;
-    // A node that knows it is no member takes no part in anything.
+    // A node that knows it is excluded from the cluster ignores all messages.
     else if (raft.status().exclusion === undefined)
-      fail(`heard of term ${term} in an ${type} from ${from}, and is in term ${found}`);
+      fail(`received term ${term} in an ${type} from ${from}, but is still in term ${found}`);
   }
 
-  /** Rules for candidates: who hears the leader of its term follows it. */
+  /** Checks the rule for candidates: become a follower on AppendEntries from the current leader. */
   function demandFollower(from: NodeId, leaderTerm: Term): void {
     const { role, term } = raft.basicStatus();
     if (term !== leaderTerm) return;
     termFollowed = term;
     if (role === "follower" || role === "learner") return;
-    fail(`heard the leader of term ${term}, ${from}, and is a ${role}`);
+    fail(
+      `received AppendEntries from node ${from}, the leader of term ${term}, but is still a ${role}`,
+    );
   }
 
   function noteMatch(from: NodeId, term: Term, matchIndex: LogIndex): void {
@@ -72,18 +77,21 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
     }
   }
 
-  /** A message came of the step. State on leaders: matchIndex never falls. */
+  /** Checks an outgoing message against the rule that a leader's matchIndex never decreases. */
   function sent(to: NodeId, message: Message): void {
     if (message.type !== "append-entries" || message.term !== termAcknowledged) return;
     const known = acknowledged.get(to) ?? 0;
     if (message.prevLogIndex === 0 || message.prevLogIndex >= known) return;
     fail(
-      `sends ${to} what follows index ${message.prevLogIndex}, ` +
+      `sends ${to} the entries after index ${message.prevLogIndex}, ` +
         `though ${to} has acknowledged everything up to ${known}`,
     );
   }
 
-  /** It spoke from elsewhere: if it has moved, it may have forgotten what it acknowledged. */
+  /**
+   * Resets the match index of a peer that sent from an unexpected address. If the peer has moved,
+   * it may have lost entries that it acknowledged.
+   */
   function ignored(from: NodeId): void {
     acknowledged.delete(from);
   }

@@ -1,3 +1,4 @@
+/** Tests the reference model of sessions against the real session layer. */
 import { loggedCommand, openSession, withSessions } from "@raftarium/node";
 import type { StateMachine } from "@raftarium/node";
 import * as fc from "fast-check";
@@ -6,7 +7,7 @@ import { SessionModel } from "./session-model.ts";
 
 const SAME = { encode: (result: Uint8Array) => result, decode: (bytes: Uint8Array) => bytes };
 
-/** Says whether it carried a command out. */
+/** Returns a function that applies a command to the real session layer and returns its verdict. */
 function machineWith(limits: { sessionsMax: number; answersPerSessionMax: number }) {
   let carriedOut = false;
   const inner = {
@@ -25,7 +26,7 @@ function machineWith(limits: { sessionsMax: number; answersPerSessionMax: number
   };
 }
 
-test("the model and the machine say the same of every log", () => {
+test("the session model and the real session layer agree on every random log", () => {
   const step = fc.oneof(
     { weight: 1, arbitrary: fc.constant(null) },
     {

@@ -1,40 +1,45 @@
 /**
- * A model of the sessions (thesis, section 6.3), run over the committed log: what becomes of each
- * numbered command, and which sessions are dropped. It is a second opinion, so it shares no code
- * with what it judges.
+ * A reference model of client sessions (thesis, section 6.3). It applies the committed log to
+ * predict deduplication and session eviction, and shares no code with the implementation.
  */
 import type { SessionPosition } from "@raftarium/node";
 import type { NodeSettings } from "../base/swarm-settings.ts";
 
 export type SessionModelLimits = Pick<NodeSettings, "sessionsMax" | "answersPerSessionMax">;
 
-/** `new`: it is carried out. `answered`: it was before, and the answer is still known. */
+/**
+ * The outcome of a command in a session:
+ * - `new`: the command is applied.
+ * - `answered`: the command is a duplicate whose response is cached.
+ * - `forgotten`: the response for this sequence number was discarded.
+ * - `expired`: the session does not exist.
+ */
 export type Verdict = "new" | "answered" | "forgotten" | "expired";
 
 interface Session {
   readonly id: number;
-  /** Commands up to here are not answered any more. */
+  /** Responses up to this sequence number have been discarded. */
   through: number;
-  /** Numbers whose answers are known. */
+  /** Sequence numbers whose responses are cached. */
   answered: readonly number[];
 }
 
 export class SessionModel {
   readonly #limits: SessionModelLimits;
-  /** The session that was used last comes last. */
+  /** Sessions in LRU order, with the most recently used last. */
   #sessions: readonly Session[] = [];
 
   constructor(limits: SessionModelLimits) {
     this.#limits = limits;
   }
 
-  /** The entry at `index` opens a session, and that is its id. */
+  /** Opens a session whose ID is the log index of its opening entry. */
   open(index: number): void {
     const opened = { id: index, through: 0, answered: [] };
     this.#sessions = [...this.#sessions, opened].slice(-this.#limits.sessionsMax);
   }
 
-  /** A numbered command is committed. */
+  /** Applies a committed command that belongs to a session. */
   take({ session: id, sequence, answeredThrough }: SessionPosition): Verdict {
     const session = this.#sessions.find((one) => one.id === id);
     if (session === undefined) return "expired";

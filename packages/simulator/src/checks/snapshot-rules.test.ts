@@ -1,3 +1,4 @@
+/** Tests the invariants on snapshot metadata. */
 import { createInvariantChecker } from "@raftarium/checker";
 import type { Configuration, SnapshotMetadata } from "@raftarium/raft";
 import { expect, test } from "vitest";
@@ -9,7 +10,10 @@ const three: Configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: 
 const four: Configuration = { ...three, learners: [4], addresses: { 4: "node-4" } };
 const nobody: Configuration = { ...three, voters: [] };
 
-/** Index 1 to 4 are committed in term 2, and node 4 learns from index 3 on. */
+/**
+ * Checks a snapshot against a log with indexes 1 to 4 committed in term 2, where index 3 adds node
+ * 4 as a learner. Returns the first violation.
+ */
 function complaintAbout(snapshot: Partial<SnapshotMetadata>): string | null {
   const checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   const chain = new ConfigurationChain(three, checker);
@@ -22,23 +26,23 @@ function complaintAbout(snapshot: Partial<SnapshotMetadata>): string | null {
   return checker.violations[0]?.explanation ?? null;
 }
 
-test("a snapshot has the term and the configuration that are committed at its index", () => {
+test("a snapshot whose term or configuration differs from the committed one is reported", () => {
   expect(complaintAbout({})).toBeNull();
   expect(complaintAbout({ configuration: structuredClone(four) })).toBeNull();
   expect(complaintAbout({ index: 2, configuration: three, configurationIndex: 0 })).toBeNull();
   expect(complaintAbout({ term: 1 })).toBe(
-    "node 1 writes a snapshot of index 4 that says term 1, but term 2 is committed there",
+    "node 1 writes a snapshot of index 4 with term 1, but term 2 is committed there",
   );
   expect(complaintAbout({ configuration: three, configurationIndex: 0 })).toBe(
-    "node 1 writes a snapshot of index 4 with the configuration of index 0 (of 1 2 3), " +
-      "but from index 3 on it is another (of 1 2 3, learners 4)",
+    "node 1 writes a snapshot of index 4 with the configuration of index 0 (voters 1 2 3), " +
+      "but the one committed at index 3 is in effect (voters 1 2 3, learners 4)",
   );
   expect(complaintAbout({ configuration: { ...four, addresses: {} } })).toContain("index 3");
-  expect(complaintAbout({ index: 2 })).toContain("but from index 0 on it is another");
+  expect(complaintAbout({ index: 2 })).toContain("but the one committed at index 0 is in effect");
 });
 
-test("who never heard of anybody may say so, until the log names them", () => {
+test("a snapshot may have an empty configuration only before the first configuration entry", () => {
   const unknown = { configuration: nobody, configurationIndex: 0 };
   expect(complaintAbout({ ...unknown, index: 2 })).toBeNull();
-  expect(complaintAbout(unknown)).toContain("with the configuration of index 0 (of nobody)");
+  expect(complaintAbout(unknown)).toContain("with the configuration of index 0 (voters none)");
 });

@@ -1,6 +1,6 @@
 /**
- * Checks that a snapshot's term and configuration are those committed at its index, whenever a node
- * writes it, sends it, or starts from it.
+ * Checks that a snapshot's term and configuration match those committed at its index, whenever a
+ * node writes, sends or starts from the snapshot.
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeConfiguration } from "@raftarium/raft";
@@ -14,10 +14,13 @@ export function createSnapshotRules(
   checker: InvariantChecker,
   report: NodeReport,
 ) {
-  /** A snapshot goes by in many chunks, each with the same facts. */
+  /**
+   * The last snapshot checked. All chunks of a snapshot share their metadata, so one check
+   * suffices.
+   */
   let last: SnapshotMetadata | null = null;
 
-  /** The node `does` something with a snapshot: "writes", "sends 3"… */
+  /** Checks a snapshot. `verb` describes the node's operation for the report, such as "writes". */
   function seen(snapshot: SnapshotMetadata, does: string): void {
     if (snapshot === last) return;
     last = snapshot;
@@ -25,12 +28,12 @@ export function createSnapshotRules(
     const it = `${does} a snapshot of index ${index}`;
     const committedTerm = checker.committedTerm(index);
     if (committedTerm !== 0 && committedTerm !== term) {
-      const what = `${it} that says term ${term}, but term ${committedTerm} is committed there`;
+      const what = `${it} with term ${term}, but term ${committedTerm} is committed there`;
       report("state-machine safety", what);
     }
     chain.advance();
     const committed = chain.committedAt(index);
-    // A node that waits to be added knows no members before its log names them.
+    // A joining node has an empty configuration until its log contains one.
     const isEmpty = configurationIndex === 0 && configuration.voters.length === 0;
     if (committed === null || (isEmpty && committed.index === 0)) return;
     const isSame = isSameConfiguration(configuration, committed.configuration);
@@ -38,14 +41,14 @@ export function createSnapshotRules(
     report(
       "configuration chain",
       `${it} with the configuration of index ${configurationIndex} (${textOf(configuration)}), ` +
-        `but from index ${committed.index} on it is another (${textOf(committed.configuration)})`,
+        `but the one committed at index ${committed.index} is in effect (${textOf(committed.configuration)})`,
     );
   }
 
   return seen;
 }
 
-/** Equal configurations give equal bytes. */
+/** Compares configurations by their encoding, which is canonical. */
 function isSameConfiguration(left: Configuration, right: Configuration): boolean {
   return left === right || String(encodeConfiguration(left)) === String(encodeConfiguration(right));
 }

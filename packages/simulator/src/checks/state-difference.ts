@@ -1,24 +1,24 @@
-/** What is different in two snapshots of the state machine, in words. */
+/** Describes how two state machine snapshots differ. */
 import { createKv, textOf } from "@raftarium/kv";
 import type { KvMachine } from "@raftarium/kv";
 
 const HEADER_BYTES = 8;
 const NO_ANSWER = 0xffff_ffff;
 
-/** null: nothing is. */
+/** Describes the first difference between two snapshots, or returns null if they are identical. */
 export function differenceOf(left: Uint8Array, right: Uint8Array): string | null {
   const at = left.findIndex((byte, place) => byte !== right[place]);
   if (at === -1 && left.length === right.length) return null;
   try {
     return differenceOfSessions(left, right) ?? differenceOfKeys(left, right) ?? bytesFrom(at);
   } catch {
-    // A snapshot that a broken machine wrote may not be readable.
+    // A snapshot written by a broken state machine may be unparsable.
     return bytesFrom(at);
   }
 }
 
 function bytesFrom(at: number): string {
-  return at === -1 ? "one snapshot is longer" : `the snapshots differ from byte ${at} on`;
+  return at === -1 ? "one snapshot is longer" : `the snapshots first differ at byte ${at}`;
 }
 
 function sessionsEnd(snapshot: Uint8Array): number {
@@ -31,12 +31,14 @@ function differenceOfSessions(left: Uint8Array, right: Uint8Array): string | nul
   if (at === -1 && here.length === there.length) return null;
   const place = at === -1 ? here.length : at;
   return (
-    `of the sessions, who was silent for longest first, no. ${place + 1} is ` +
-    `${here[place] ?? "missing"}, and not ${there[place] ?? "missing"}`
+    `session ${place + 1} in LRU order is ` +
+    `${here[place] ?? "missing"} instead of ${there[place] ?? "missing"}`
   );
 }
 
-/** `session 7 with the answers to 3 4, and none up to 2`. */
+/**
+ * Formats each session in a snapshot, as in `ID 7 (cached responses: 3 4, discarded through: 2)`.
+ */
 function sessionsOf(snapshot: Uint8Array): string[] {
   const view = new DataView(snapshot.buffer, snapshot.byteOffset, sessionsEnd(snapshot));
   let at = HEADER_BYTES;
@@ -51,8 +53,8 @@ function sessionsOf(snapshot: Uint8Array): string[] {
       const length = view.getUint32(at + 8);
       at += 12 + (length === NO_ANSWER ? 0 : length);
     }
-    const known = answers.length === 0 ? "no answers" : `the answers to ${answers.join(" ")}`;
-    return `session ${view.getFloat64(id)} with ${known}, and none up to ${view.getFloat64(through)}`;
+    const known = answers.length === 0 ? "none" : answers.join(" ");
+    return `ID ${view.getFloat64(id)} (cached responses: ${known}, discarded through: ${view.getFloat64(through)})`;
   });
 }
 
@@ -60,17 +62,17 @@ function differenceOfKeys(left: Uint8Array, right: Uint8Array): string | null {
   const [here, there] = [keysOf(left), keysOf(right)];
   const [now, other] = [here.stats(), there.stats()];
   if (now.revision !== other.revision) {
-    return `the revision is ${now.revision}, and not ${other.revision}`;
+    return `the revision is ${now.revision} instead of ${other.revision}`;
   }
   if (now.compactedRevision !== other.compactedRevision) {
-    return `what is older than revision ${now.compactedRevision} is forgotten, and not ${other.compactedRevision}`;
+    return `the compacted revision is ${now.compactedRevision} instead of ${other.compactedRevision}`;
   }
   if (now.versionCount !== other.versionCount) {
-    return `there are ${now.versionCount} versions of keys, and not ${other.versionCount}`;
+    return `there are ${now.versionCount} key versions instead of ${other.versionCount}`;
   }
   for (let { revision } = now; revision >= Math.max(1, now.compactedRevision); revision -= 1) {
     const [mine, others] = [rowsAt(here, revision), rowsAt(there, revision)];
-    if (mine !== others) return `revision ${revision} has ${mine}, and not ${others}`;
+    if (mine !== others) return `revision ${revision} has ${mine} instead of ${others}`;
   }
   return null;
 }
@@ -89,7 +91,7 @@ function rowsAt(kv: KvMachine, revision: number): string {
   if (!said.ok) return said.message;
   const rows = said.response.kvs.map(
     ({ key, value, version, createRevision, modRevision }) =>
-      `${textOf(key)}=${textOf(value)} (version ${version}, of ${createRevision} to ${modRevision})`,
+      `${textOf(key)}=${textOf(value)} (version ${version}, created ${createRevision}, modified ${modRevision})`,
   );
   return rows.join(", ") || "nothing";
 }

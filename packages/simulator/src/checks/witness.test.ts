@@ -1,3 +1,4 @@
+/** Tests the witness check for linearizability. */
 import type { Action, Operation, Outcome } from "@raftarium/linearizability";
 import { checkLinearizable } from "@raftarium/linearizability";
 import * as fc from "fast-check";
@@ -16,7 +17,7 @@ function placed(
 const put = (value: string): Action => ({ kind: "put", key: "x", value });
 const get = (value: string | null): Action => ({ kind: "get", key: "x", value });
 
-test("an order that explains what was seen, in time", () => {
+test("isWitness accepts an order that explains all results and respects real time", () => {
   expect(
     isWitness([
       placed(2, put("b"), [5, 9]),
@@ -27,13 +28,13 @@ test("an order that explains what was seen, in time", () => {
   ).toBe(true);
 });
 
-test("no order: a value of another time, or a moment that was over", () => {
+test("isWitness rejects an order that yields a wrong value or violates real time", () => {
   expect(isWitness([placed(1, put("a"), [1, 4]), placed(1.5, get("b"), [2, 6])])).toBe(false);
-  // The read ended before the write that it comes after was called.
+  // The read returned before the write that precedes it in the order was invoked.
   expect(isWitness([placed(1, put("a"), [5, 6]), placed(1.5, get("a"), [2, 4])])).toBe(false);
 });
 
-test("who was answered must have happened, and who failed must not", () => {
+test("isWitness requires successful operations to take effect and failed ones not to", () => {
   expect(isWitness([placed(null, put("a"), [1, 4])])).toBe(false);
   expect(isWitness([placed(1, put("a"), [1, 4], "fail")])).toBe(false);
   expect(isWitness([placed(null, put("a"), [1, 4], "fail")])).toBe(true);
@@ -78,19 +79,23 @@ const operation = fc
     outcome,
   }));
 
-test("what it proves the search finds, too", { timeout: 30_000 }, () => {
-  let proven = 0;
-  fc.assert(
-    fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (drawn) => {
-      const order = drawn.map(([each, at]): Placed => {
-        const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);
-        return { operation: each, place: happens ? at : null };
-      });
-      if (!isWitness(order)) return;
-      proven += 1;
-      expect(checkLinearizable(order.map((each) => each.operation)).verdict).toBe("ok");
-    }),
-    { numRuns: 20_000 },
-  );
-  expect(proven).toBeGreaterThan(1000);
-});
+test(
+  "the linearizability search accepts every history that isWitness accepts",
+  { timeout: 30_000 },
+  () => {
+    let proven = 0;
+    fc.assert(
+      fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (drawn) => {
+        const order = drawn.map(([each, at]): Placed => {
+          const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);
+          return { operation: each, place: happens ? at : null };
+        });
+        if (!isWitness(order)) return;
+        proven += 1;
+        expect(checkLinearizable(order.map((each) => each.operation)).verdict).toBe("ok");
+      }),
+      { numRuns: 20_000 },
+    );
+    expect(proven).toBeGreaterThan(1000);
+  },
+);

@@ -1,25 +1,25 @@
 /**
- * A quick proof of linearizability: an order is given, and only its consistency with the history is
- * checked (Herlihy and Wing 1990, section 2). The log gives an order for nearly every run; if that
- * one fails, there may still be another.
+ * Verifies linearizability quickly by checking that a given order, the witness, is consistent with
+ * the history (Herlihy and Wing 1990, section 2). The log order is a witness for nearly every run.
+ * If it is not, another valid order may still exist.
  */
 import type { Operation } from "@raftarium/linearizability";
 import { answered } from "../base/commands.ts";
 import { Model } from "./model.ts";
 
 /**
- * The place in the order at which an operation took effect; null: none. Reads come after the write
- * at the same place.
+ * An operation and its position in the proposed order, or null if it never took effect. A read is
+ * positioned after the last write that it observed.
  */
 export interface Placed {
   readonly operation: Operation;
   readonly place: number | null;
 }
 
-/** Whether the operations, in the order of their places, explain all answers. */
+/** Returns true if the proposed order respects real time and explains every response. */
 export function isWitness(placed: readonly Placed[]): boolean {
   const happened = placed.filter(({ place }) => place !== null);
-  // Every answered operation has a place, and no failed one has.
+  // Every successful operation must have a position, and no failed operation may have one.
   const isComplete = placed.every(
     ({ operation: { outcome }, place }) =>
       outcome === "unknown" || (outcome === "ok") === (place !== null),
@@ -35,7 +35,7 @@ export function isWitness(placed: readonly Placed[]): boolean {
     now = Math.max(now, call);
     if (operation.return !== null && operation.return < now) return false;
     const answer = model.apply(action)!;
-    // What the client was never answered is not compared.
+    // Only successful operations have a result to compare.
     const isSame = JSON.stringify(answered(action, answer)) === JSON.stringify(action);
     if (outcome === "ok" && !isSame) return false;
   }

@@ -1,6 +1,6 @@
 /**
- * Virtual clients at work: each does one thing at a time, by calls as real clients make them. What each
- * asked and was answered is the history.
+ * Runs the key-value workload. Each simulated client issues one request at a time, using the real
+ * client's retry logic. Their requests and responses form the history.
  */
 import type { KvResponse } from "@raftarium/kv";
 import { describeAction } from "@raftarium/linearizability";
@@ -18,20 +18,23 @@ import { drawAction } from "./workload.ts";
 import type { LastSeen } from "./workload.ts";
 import type { Placed } from "../checks/witness.ts";
 
-/** Somebody at work, and what they wait for. */
+/** The state of one simulated client. */
 interface Worker {
-  /** Changes after every unknown outcome: the old one may still take effect. */
+  /**
+   * Client ID in the history. It changes after an unknown outcome, since that request may still
+   * apply.
+   */
   identity: number;
-  /** The node that answered last. */
+  /** The node to try first, normally the one that responded last. */
   preferredId: number;
   readonly lastSeen: LastSeen;
-  /** Operations until it rests. */
+  /** Number of operations left in the current burst. */
   burstLeft: number;
-  /** How many requests in a row failed. */
+  /** Number of consecutive failed requests. */
   failureCount: number;
-  /** Null: it has none (yet). */
+  /** The client's session, or null if none is open. */
   session: { readonly id: number; sequence: number } | null;
-  /** Under way now; null: nothing is. */
+  /** The request in flight, or null if the client is idle. */
   request: Request | null;
 }
 
@@ -41,24 +44,24 @@ interface Request {
   readonly callUs: number;
 }
 
-/** `index` null: no good answer. */
+/** Called when a request completes. `index` is null unless the request succeeded. */
 type Settled = (outcome: Outcome, index: number | null) => void;
 
 const NOTE_ANSWER = 16;
-/** Of the clients that do not know what became of a request, so many begin another session. */
+/** Probability that a client opens a new session after a request with an unknown outcome. */
 const NEW_SESSION_SHARE = 0.3;
 const RETRY_MS = 200;
-/** What may safely be sent again is, for so many times as long as anything else. */
+/** Timeout of a request that is safe to retry, as a multiple of the normal request timeout. */
 const PATIENCE_TO_REPEAT = 20;
-/** Before a client tries anything else after it got no good answer; twice as long each time. */
+/** Initial backoff after a failed request. It doubles with each consecutive failure. */
 const BACK_OFF_US = 50_000;
 const BACK_OFF_DOUBLINGS_MAX = 4;
 const PROBE_PAUSE_US = 50_000;
-/** For so many longest election timeouts a probe waits at one node, before it tries the next. */
+/** Time that a probe waits at one node before trying the next, in maximum election timeouts. */
 const PROBE_ELECTIONS = 5;
 const REST_US = 100_000;
 
-/** A read at an index saw that entry and not the next, so its place is between the two. */
+/** A read at index i is ordered between entries i and i + 1. */
 const AFTER_ITS_ENTRY = 0.5;
 
 export class Clients {
@@ -84,9 +87,9 @@ export class Clients {
     for (let count = 0; count < swarm.clientCount; count += 1) this.#goOn(this.#createWorker(), 0);
   }
 
-  /** What each asked and was answered, and where in the log it took effect. */
+  /** Returns the history, with each operation's position in the log order. */
   placed(): readonly Placed[] {
-    // Nobody knows yet what becomes of what is under way.
+    // Requests that are still in flight have an unknown outcome.
     const underWay = this.#workers.flatMap(({ request }) => {
       if (request === null) return [];
       const operation = operationOf(request, request.proposed.action, "unknown", null);
@@ -98,23 +101,24 @@ export class Clients {
     });
   }
 
-  /** From now on nobody begins anything new. */
+  /** Permanently stops the clients from starting new requests. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** The same for a while, so that what is queued gets done; probes go on. */
+  /** Pauses or resumes the workload so that queued requests can drain. Probes are not paused. */
   rest(resting: boolean): void {
     this.#resting = resting;
   }
 
   /**
-   * Puts a fresh value through one node after the other until it is acknowledged; `valueBytes` long,
-   * or as short as it can be.
+   * Writes a new value, trying the given nodes in turn until one acknowledges it. The value is
+   * padded to `valueBytes`.
    */
   probe(nodeIds: readonly number[], acknowledged: (index: number) => void, valueBytes = 0): void {
     const { swarm, timeline } = this.#run;
-    // A leader that has just left the cluster may never hear what became of its last entries.
+    // Limit each attempt: a leader that was just removed may never learn the outcome of its
+    // entries.
     const turnUs = PROBE_ELECTIONS * swarm.electionTicksMax * swarm.tickUs;
     const timeoutMs = Math.min(swarm.requestTimeoutUs, turnUs) / 1000;
     const worker = this.#createWorker();
@@ -183,7 +187,9 @@ export class Clients {
     });
   }
 
-  /** Asks, and perhaps asks the same anew as long as nobody knows what became of it. */
+  /**
+   * Sends an action. Without a session, it may be resent as a new request after an unknown outcome.
+   */
   #attempt(worker: Worker, action: Action, again: boolean): void {
     const { swarm, counts } = this.#run;
     const isRead = keysRead(action) !== null;
@@ -200,7 +206,10 @@ export class Clients {
     });
   }
 
-  /** Who answered last is asked first, then the others in turn. */
+  /**
+   * Returns the default call options, which try the preferred node first and then the others in
+   * turn.
+   */
   #usual(worker: Worker, kind: Call["kind"]): Omit<Call, "asked"> {
     const { fleet, swarm } = this.#run;
     const nodeIds = fleet.all.map(({ nodeId }) => nodeId);
@@ -268,7 +277,7 @@ export class Clients {
       oracle.answered(proposed, reply.index, answer);
       worker.preferredId = nodeId!;
     } else if (reply.notice !== undefined) {
-      // The session had to make room for others: the client begins another one.
+      // The session layer rejected the command, for example after an eviction. Open a new session.
       const { session } = reply.notice;
       counts.add(`session ${session}`);
       oracle.refused(proposed, reply.notice.index, session);

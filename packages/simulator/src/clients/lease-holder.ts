@@ -1,4 +1,4 @@
-/** A client with a lease that it renews in time, and the lock that it takes with it. */
+/** A simulated client that keeps a lease alive and uses it to acquire a lock. */
 import { encodeCommand, type Command } from "@raftarium/kv";
 import type { Asked, Reply } from "../environment/requests.ts";
 import type { Fleet } from "../environment/fleet.ts";
@@ -11,16 +11,16 @@ export interface HolderPorts {
   readonly fleet: Fleet;
   readonly client: VirtualClient;
   readonly linkUs: () => number;
-  /** Whom each attempt of a call asks. */
+  /** Returns the node to contact in the given attempt. */
   readonly nodeOf: (attempt: number) => number | null;
-  /** For people. Left out: it has none. */
+  /** Optional client name, shown in the web UI. */
   readonly name?: string;
 }
 
 export interface HolderListener {
-  /** It is about to ask for the lease's whole time. Returns what to call if it got it. */
+  /** Called before a grant or renewal is sent. Returns a callback to invoke if it succeeds. */
   renewing(): () => void;
-  /** It was answered that the lease is gone, or heard nothing in time. */
+  /** Called when a renewal fails after the lease's local expiry time has passed. */
   lost(): void;
 }
 
@@ -33,15 +33,15 @@ export class LeaseHolder {
   readonly #ports: HolderPorts;
   readonly #ttlUs: number;
   readonly #listener: HolderListener;
-  /** By its own clock it has the lease up to then, as far as it knows. */
+  /** The time until which the client believes that its lease is valid. */
   aliveUntilUs = 0;
-  /** It has the lease, and renews it. */
+  /** True while the client holds and renews the lease. */
   isHolding = false;
   isSleeping = false;
-  /** Ends its waiting for a lock. */
+  /** Cancels the pending lock request, if there is one. */
   #leaveLine: (() => void) | null = null;
 
-  /** @param ttl seconds */
+  /** @param ttl the lease's time to live in seconds. */
   constructor(ports: HolderPorts, id: bigint, ttl: number, listener: HolderListener) {
     this.#ports = ports;
     this.id = id;
@@ -49,7 +49,7 @@ export class LeaseHolder {
     this.#listener = listener;
   }
 
-  /** Asks for the lease. `granted` hears whether it has it. */
+  /** Requests the lease and calls `granted` with the outcome. */
   grant(granted: (isGranted: boolean) => void): void {
     const ttl = this.#ttlUs / 1_000_000;
     this.#ask(this.#write({ kind: "lease-grant", id: this.id, ttl }), (isRenewed) => {
@@ -59,7 +59,9 @@ export class LeaseHolder {
     });
   }
 
-  /** The last request for the lease that had an answer was sent then: by that it counts its time. */
+  /**
+   * Sends a grant or renewal. On success, the TTL is counted from the time the request was sent.
+   */
   #ask(asked: Call["asked"], heard: (isRenewed: boolean) => void): void {
     const sentUs = this.#ports.timeline.nowUs();
     const renewed = this.#listener.renewing();
@@ -81,7 +83,9 @@ export class LeaseHolder {
     });
   }
 
-  /** `alive` is called if it still has the lease afterwards, as far as it knows. */
+  /**
+   * Renews the lease, and calls `alive` if the client still believes afterwards that it holds it.
+   */
   renew(alive: () => void): void {
     this.#ask({ ...NOTHING, renews: this.id }, (isRenewed) => {
       if (!this.isHolding) return;
@@ -91,7 +95,7 @@ export class LeaseHolder {
     });
   }
 
-  /** A write that may safely be sent twice. */
+  /** Sends a write that is safe to retry. */
   put(command: Command, heard: (reply: Reply) => void): void {
     this.call(this.#write(command), this.#ttlUs / 1000, heard);
   }
@@ -110,7 +114,10 @@ export class LeaseHolder {
     );
   }
 
-  /** Waits in line at a node. `heard` gets null if that is gone: ask another, and keep the place. */
+  /**
+   * Waits for a lock at one node. The callback receives null if the connection fails. The client
+   * can then retry at another node and keeps its position in the wait queue.
+   */
   lock(nodeId: number, name: Uint8Array, heard: (answer: LockAnswer | null) => void): void {
     const { timeline, fleet, linkUs, name: client } = this.#ports;
     let isOver = false;
@@ -142,7 +149,7 @@ export class LeaseHolder {
     this.#leaveLine = null;
   }
 
-  /** It renews no more, and says so to nobody. */
+  /** Stops renewing the lease and waiting for the lock, without revoking the lease. */
   vanish(): void {
     this.isHolding = false;
     this.leaveLine();

@@ -1,7 +1,7 @@
 /**
- * Whether leases live for as long as they should, and nobody has a lock that is another's. Time is what nodes
- * count: the clock of one may be wrong, and a holder who heeds its lease gives up when the fastest of them could
- * have ended it.
+ * Checks that no lease expires early and that locks are mutually exclusive. Time is measured in
+ * each node's ticks, because clocks may be faulty. A holder is assumed to give up its lock once the
+ * fastest node could have expired its lease.
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
@@ -11,16 +11,16 @@ import { fingerprintOf } from "../base/trace.ts";
 
 type Revocation = Parameters<ServiceWatch["revokes"]>[1] & { readonly atTicks: number };
 
-/** What all nodes had counted at some moment. */
+/** The tick count of every node at one point in time. */
 type Moment = ReadonlyMap<TickCount, number>;
 
 interface Judged {
   readonly ttlTicks: number;
-  /** When its holder last asked for what it then got: the whole time. */
+  /** The time at which the holder sent its last successful grant or renewal. */
   sent: Moment;
-  /** Proposed by nodes that found it to be over. */
+  /** Revocations proposed by nodes that considered the lease expired. */
   readonly revocations: Revocation[];
-  /** Its holder has it ended. */
+  /** True if the holder revoked the lease itself. */
   isGivenUp: boolean;
   endedBy: Revocation | null;
 }
@@ -31,7 +31,7 @@ export class LeaseJudge {
   readonly #tickUs: number;
   readonly #leases = new Map<bigint, Judged>();
   readonly #byRevocation = new Map<number, bigint>();
-  /** Who has each lock, as far as they know: by its name, a lease. */
+  /** Maps each lock name to the lease of the client that believes it holds the lock. */
   readonly #locks = new Map<string, bigint>();
 
   constructor(checker: InvariantChecker, fleet: () => Fleet, tickUs: number) {
@@ -44,7 +44,7 @@ export class LeaseJudge {
     return new Map(this.#fleet().all.map(({ ticks }) => [ticks, ticks.count]));
   }
 
-  /** Somebody is about to ask for it. */
+  /** Starts tracking a lease before its grant is requested. */
   begin(id: bigint, ttl: number): void {
     const ttlTicks = Math.floor((ttl * 1_000_000) / this.#tickUs);
     const nothing = { revocations: [], isGivenUp: false, endedBy: null };
@@ -52,7 +52,7 @@ export class LeaseJudge {
     this.#byRevocation.set(fingerprintOf(encodeCommand({ kind: "lease-revoke", id })), id);
   }
 
-  /** Its holder was answered that it has its whole time, and had asked for it at `sent`. */
+  /** Records a successful grant or renewal that was sent at `sent`. */
   renewed(id: bigint, sent: Moment): void {
     const lease = this.#leases.get(id)!;
     lease.sent = sent;
@@ -68,7 +68,7 @@ export class LeaseJudge {
     lease?.revocations.push({ ...by, atTicks: by.ticks.count });
   }
 
-  /** Its end is committed: an entry of `term`. */
+  /** Records that the lease's revocation was committed in an entry of `term`. */
   ended(id: bigint, term: number): void {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.endedBy !== null) return;
@@ -83,12 +83,12 @@ export class LeaseJudge {
     if (Math.min(sinceRenewed, ledTicks) >= ttlTicks) return;
     this.#report(
       "whole leases",
-      `lease ${id.toString(16)} of ${ttlTicks} ticks was ended by a node that had counted ` +
-        `${sinceRenewed} since its holder asked for the whole time, and had led for ${ledTicks}`,
+      `lease ${id.toString(16)} with a TTL of ${ttlTicks} ticks was revoked by a node that had counted ` +
+        `${sinceRenewed} ticks since the last renewal and had been leader for ${ledTicks}`,
     );
   }
 
-  /** No node can have ended it yet, as far as its holder knows. */
+  /** Returns true if the holder can be sure that no node has expired the lease yet. */
   isHeld(id: bigint): boolean {
     const { ttlTicks, sent, isGivenUp } = this.#leases.get(id)!;
     const { all } = this.#fleet();
@@ -100,10 +100,10 @@ export class LeaseJudge {
     this.#locks.set(name, id);
     if (other === undefined || other === id || !this.isHeld(other)) return;
     const who = `leases ${other.toString(16)} and ${id.toString(16)}`;
-    this.#report("locks exclude", `${who} both have the lock ${name}, and both are still alive`);
+    this.#report("locks exclude", `${who} both hold the lock ${name}, and neither has expired`);
   }
 
-  /** Its holder is about to let go of it. */
+  /** Records that the holder is about to release the lock. */
   unlock(name: string, id: bigint): void {
     if (this.#locks.get(name) === id) this.#locks.delete(name);
   }

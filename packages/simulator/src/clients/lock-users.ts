@@ -1,4 +1,6 @@
-/** Clients that take turns with a lock, each by a lease that it renews, or forgets to. */
+/**
+ * The lock workload: clients contend for one lock, and some of them renew their leases too late.
+ */
 import type { Command } from "@raftarium/kv";
 import { Retries } from "@raftarium/node";
 import type { Run } from "./run.ts";
@@ -9,16 +11,18 @@ import type { HolderPorts } from "./lease-holder.ts";
 import type { LeaseJudge } from "./lease-judge.ts";
 
 const LOCK = "claim/turn";
-/** Ids have 63 bits, of which a number has 53. */
+/** Lease IDs have 63 bits. Starting above 2^53 exposes any lossy conversion to a number. */
 const FIRST_ID = (1n << 62n) + 1n;
 const TTL_MIN = 2;
 const TTL_MAX = 3;
 const REST_US = 300_000;
 const WORK_US = 500_000;
-/** A node that lets somebody wait for long may be cut off: so soon, on average, they ask another. */
+/**
+ * Minimum wait for a lock before a client tries another node, since its node may be partitioned.
+ */
 const LINE_US_MIN = 200_000;
 const LINE_US = 1_000_000;
-/** So many forget their lease, and remember it when it is nearly over, or is. */
+/** Fraction of clients that stop renewing their lease until about the time it expires. */
 const FORGETFUL_SHARE = 0.4;
 const HURRIED_RENEWALS = 8;
 const HURRY_US = 20_000;
@@ -51,7 +55,7 @@ export class LockUsers {
     this.#isOver = true;
   }
 
-  /** Nobody begins anything new for a while, so that what is queued gets done. */
+  /** Pauses or resumes the workload so that queued requests can drain. */
   rest(resting: boolean): void {
     this.#isResting = resting;
   }
@@ -92,7 +96,7 @@ export class LockUsers {
     });
   }
 
-  /** A key that ends with the lease, beside the lock's. */
+  /** Writes a second key that is attached to the lease, in addition to the lock key. */
   #put(holder: LeaseHolder, key: string): void {
     const value = bytesOfAscii("here");
     const put: Command = { kind: "put", key: bytesOfAscii(key), value, lease: holder.id };
@@ -137,7 +141,7 @@ export class LockUsers {
     });
   }
 
-  /** It remembers its lease when that is nearly over, or is, and asks in a hurry. */
+  /** Suspends renewals until about the time the lease expires, and then sends a burst of them. */
   #forget(holder: LeaseHolder): void {
     const { chance, timeline } = this.#run;
     holder.isSleeping = true;
@@ -150,7 +154,9 @@ export class LockUsers {
     });
   }
 
-  /** Some have their lease ended, and some just go. */
+  /**
+   * Ends a client's cycle. Half of the clients revoke their lease, and the others let it expire.
+   */
   #end(holder: LeaseHolder): void {
     const { chance } = this.#run;
     if (chance.happens(0.5)) {

@@ -1,6 +1,6 @@
 /**
- * Plays the cluster's operator: adds and removes members through whichever node leads, and asks
- * again until it is done. Several wishes take turns.
+ * A simulated operator that adds and removes members through the current leader, retrying until
+ * each change completes. Concurrent requests are processed round-robin.
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import type { Wish } from "../base/faults.ts";
@@ -11,19 +11,21 @@ import type { Run } from "./run.ts";
 interface Task {
   readonly wish: Wish;
   /**
-   * The whole list of members, as computed when the change was first asked for. It is asked for
-   * until it is carried out or refused for good, whatever others change meanwhile.
+   * The full member list, computed on the first attempt. It is retried unchanged until it is
+   * applied or permanently rejected, even if other changes make it stale.
    */
   held: ConfigurationChange | null;
 }
 
-/** What faults are chosen for: the nodes, and whoever changes the members. */
+/** The targets of fault injection: the processes and the operator. */
 export type FaultTargets = Pick<Run, "fleet"> & { readonly operator: Operator };
 
 export type Operator = ReturnType<typeof createOperator>;
 
 const ASK_EVERY_US = 100_000;
-/** A removed node runs on for a while, because it may not know of its removal yet. */
+/**
+ * Delay before a removed node is shut down. Until then it runs, possibly unaware of its removal.
+ */
 const RETIRE_AFTER_US = 300_000;
 
 export function createOperator(run: Omit<Run, "chance">) {
@@ -38,7 +40,7 @@ export function createOperator(run: Omit<Run, "chance">) {
     timeline.after(ASK_EVERY_US, work);
   }
 
-  /** True: nothing is left to be done. */
+  /** Attempts the next step of a task. Returns true if the task is finished or impossible. */
   function attempt(task: Task): boolean {
     const leader = leaderOf(fleet);
     if (leader === null || !task.wish.joining.every(isReady)) return false;
@@ -55,7 +57,9 @@ export function createOperator(run: Omit<Run, "chance">) {
     return false;
   }
 
-  /** The node must have founded its own cluster first; before that it could join like any other. */
+  /**
+   * Returns false for a second founder that has not bootstrapped yet, which would join normally.
+   */
   function isReady(nodeId: number): boolean {
     const joiner = fleet.find(nodeId);
     return joiner === undefined || !joiner.stranger || joiner.appliedIndex() > 0;
@@ -65,7 +69,7 @@ export function createOperator(run: Omit<Run, "chance">) {
     if (answer !== "not now") task.held = null;
     if (answer !== "done") return;
     counts.add(`membership: ${change.kind}`);
-    log?.(`the cluster has carried out: ${textOf(change)}`);
+    log?.(`membership change applied: ${textOf(change)}`);
   }
 
   function retireLeavers({ leaving }: Wish): void {
@@ -76,7 +80,7 @@ export function createOperator(run: Omit<Run, "chance">) {
     }
   }
 
-  /** null: nothing is left to be changed. */
+  /** Returns the next configuration change for a request, or null if the request is complete. */
   function nextChange(
     { joining, leaving, atOnce }: Wish,
     { voters, learners, addresses }: Configuration,
@@ -88,10 +92,10 @@ export function createOperator(run: Omit<Run, "chance">) {
       ...joining.filter((nodeId) => !voters.includes(nodeId)),
     ];
     if (joiner === undefined && leaver === undefined) return null;
-    // A change that leaves no running majority could never be committed.
+    // A change that leaves no usable majority could never be committed.
     const alive = next.filter((nodeId) => fleet.isUsable(nodeId)).length;
     if (alive * 2 <= next.length) return "impossible";
-    // An id that was removed again through another wish's list can't be used any more.
+    // An ID cannot be reused after a concurrent request has removed it.
     if (joining.some((nodeId) => isGone(nodeId, voters, learners, addresses))) return "impossible";
     if (atOnce) {
       const all = { ...addresses };
@@ -104,7 +108,7 @@ export function createOperator(run: Omit<Run, "chance">) {
   }
 
   return {
-    /** No more wishes are accepted now: enough are waiting. */
+    /** True if the maximum number of concurrent requests is pending. */
     get busy(): boolean {
       return wishes.length >= swarm.operators;
     },
@@ -113,13 +117,13 @@ export function createOperator(run: Omit<Run, "chance">) {
       wishes.push({ wish, held: null });
       if (wishes.length === 1) timeline.after(1, work);
     },
-    /** Cancels the joining of a node. */
+    /** Replaces the pending request to add a node with a request to remove it. */
     dismiss(nodeId: number): void {
       const at = wishes.findIndex(({ wish }) => wish.joining.includes(nodeId));
       const wish = { joining: [], leaving: [nodeId], atOnce: false };
       if (at >= 0) wishes[at] = { wish, held: null };
     },
-    /** From now on nothing is asked any more. */
+    /** Permanently stops the operator. */
     stop(): void {
       stopped = true;
     },
@@ -141,12 +145,12 @@ function textOf(change: ConfigurationChange): string {
     case "add-learner":
       return `node ${change.nodeId} joins as a learner`;
     case "promote":
-      return `node ${change.nodeId} is to vote`;
+      return `node ${change.nodeId} is promoted to voter`;
     case "remove":
-      return `node ${change.nodeId} leaves`;
+      return `node ${change.nodeId} is removed`;
     case "move":
-      return `node ${change.nodeId} is at ${change.address} from now on`;
+      return `node ${change.nodeId} moves to ${change.address}`;
     case "replace":
-      return `from now on nodes ${change.voters.join(", ")} vote`;
+      return `the voters are now ${change.voters.join(", ")}`;
   }
 }

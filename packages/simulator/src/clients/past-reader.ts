@@ -1,14 +1,16 @@
-/** A client that reads old revisions, from any node, and now and then compacts older ones. */
+/**
+ * A simulated client that reads historical revisions from any node and occasionally compacts them.
+ */
 import { compactionOf } from "../checks/compactions.ts";
 import type { Run } from "./run.ts";
 
 const COMPACTION_SHARE = 0.1;
-/** Of the compactions, so many leave nothing but what is there now: not even what was deleted last. */
+/** Fraction of compactions at the current revision, which also discard the latest tombstones. */
 const WHOLE_COMPACTION_SHARE = 0.5;
-/** Mostly it asks for recent revisions: older ones may be compacted. */
+/** Maximum ages of the revision to read. Most are small, since old revisions may be compacted. */
 const REVISIONS_BACK = [1, 3, 10, 50];
 
-/** Gives what ends it. */
+/** Starts the client and returns a function that stops it. */
 export function startPastReader(run: Run): () => void {
   const { timeline, chance, counts, oracle, fleet, swarm } = run;
   let stopped = swarm.pastReadUs === 0;

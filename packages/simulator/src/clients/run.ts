@@ -1,4 +1,4 @@
-/** Who takes part in a run: for those who ask something of it, or do something to it. */
+/** Defines the context of a simulation run that workloads and the nemesis use. */
 import type { Chance } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { Network } from "../environment/network.ts";
@@ -8,11 +8,11 @@ import type { World } from "../base/environment.ts";
 
 export interface Run extends World {
   readonly swarm: Swarm;
-  /** Each part has its own. */
+  /** The component's RNG. Components get separate forks so that they do not affect each other. */
   readonly chance: Chance;
   readonly oracle: Oracle;
   readonly network: Network;
   readonly fleet: Fleet;
-  /** Says to a person what was done; null: nobody listens, so nothing is put into words. */
+  /** Logs an event for the trace. It is null without a listener, so callers can skip formatting. */
   readonly log: ((text: string) => void) | null;
 }

@@ -1,4 +1,4 @@
-/** A client of the cluster: it asks a node, waits, and asks again by the rules of the real one. */
+/** A simulated client that sends requests to nodes and retries with the real client's logic. */
 import type { CallKind, Retries } from "@raftarium/node";
 import type { Chance } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
@@ -8,12 +8,12 @@ import type { Timeline } from "../base/timeline.ts";
 export interface ClientPorts {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
-  /** How long a request takes to the node, and the answer back. */
+  /** Returns the one-way latency between the client and a node. */
   readonly linkUs: () => number;
   readonly Retries: typeof Retries;
 }
 
-/** On one machine. */
+/** Returns a latency sampler for a client that runs on the same host as the nodes. */
 export function linkTimes(chance: Chance): () => number {
   return () => 20 + chance.tail(300);
 }
@@ -21,18 +21,18 @@ export function linkTimes(chance: Chance): () => number {
 export interface Call {
   readonly kind: CallKind;
   readonly asked: Omit<Asked, "patienceMs">;
-  /** Whom each attempt, from 1 up, asks; null: there is nobody. */
+  /** Returns the node for the given 1-based attempt, or null if no node is available. */
   readonly nodeOf: (attempt: number) => number | null;
-  /** How many nodes take turns. */
+  /** Number of nodes that the attempts rotate through. */
   readonly nodeCount: number;
   readonly timeoutMs: number;
-  /** A node that has not answered for so long is left for the next one, if that may do no harm. */
+  /** Timeout of one attempt, after which the client tries the next node if a retry is safe. */
   readonly attemptMs: number;
   readonly retryMs: number;
   readonly attemptsMax: number;
 }
 
-/** Whom the last attempt asked, and how many there were. */
+/** The node of a call's last attempt, and the number of attempts. */
 export interface Ended {
   readonly nodeId: number | null;
   readonly attempts: number;
@@ -48,7 +48,10 @@ export class VirtualClient {
     this.#ports = ports;
   }
 
-  /** `heard` gets what is known in the end: unknown, if any of the attempts may have done it. */
+  /**
+   * Performs a call with retries. If it does not succeed and any attempt may have taken effect, the
+   * outcome is unknown.
+   */
   call(call: Call, heard: (reply: Reply, ended: Ended) => void): void {
     const { timeline } = this.#ports;
     const nowMs = (): number => timeline.nowUs() / 1000;
@@ -63,7 +66,7 @@ export class VirtualClient {
       const patienceMs = Math.min(deadlineMs - nowMs(), retries.patienceMs);
       this.#ask(nodeId, { ...call.asked, patienceMs }, (reply, isConnected) => {
         if (reply.outcome === "ok") return heard(reply, { nodeId, attempts });
-        // A read changes nothing: without an answer it has failed, and that is all.
+        // A read has no side effects, so a read without a response has simply failed.
         const outcome = kind === "read" ? "failed" : reply.outcome;
         if (reply.isFinal === true) return heard({ ...reply, outcome }, { nodeId, attempts });
         const failed = { outcome, isConnected, isRemoved: reply.isRemoved === true };
@@ -76,7 +79,7 @@ export class VirtualClient {
     attempt();
   }
 
-  /** One attempt at one node. */
+  /** Sends one attempt to one node. */
   #ask(
     nodeId: number | null,
     asked: Asked,

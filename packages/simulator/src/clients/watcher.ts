@@ -15,13 +15,15 @@ import type { Timeline } from "../base/timeline.ts";
 export interface WatcherPorts {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
-  /** How long each answer takes to the client. They keep their order. */
+  /** Returns the latency of a response to the client. Responses stay in order. */
   readonly linkUs: () => number;
-  /** For so long it reads an answer, and only then the next. */
+  /** Returns the time that the client takes to read one response before it reads the next. */
   readonly readUs: () => number;
-  /** As its node counts them: while many are unread, it is sent nothing more. */
+  /**
+   * Size of each event for flow control. The node stops sending while too many bytes are unread.
+   */
   readonly eventBytes: number;
-  /** For people. Left out: it has none. */
+  /** Optional client name, shown in the web UI. */
   readonly name?: string;
 }
 
@@ -31,7 +33,9 @@ export interface WatcherListener {
   /** Called for a progress response or a cancellation. */
   noticed(notice: WatchNotice): void;
   heard(events: readonly KvEvent[]): void;
-  /** Its node is gone, or sends it elsewhere: `connect` it to another one. */
+  /**
+   * Called when the node fails or closes the stream. The caller should `connect` to another node.
+   */
   lost(): void;
 }
 
@@ -54,7 +58,7 @@ class Gathered implements WatchEvents {
 
 interface Connection {
   isOver: boolean;
-  /** When the last answer so far is read. */
+  /** The time at which the client will have read all responses sent so far. */
   readUs: number;
   stream: WatchStream<Gathered> | null;
   hangUp: () => void;
@@ -63,7 +67,7 @@ interface Connection {
 export class Watcher {
   /** The start revision of the next connection, or 0 to start after the node's current revision. */
   next = 0;
-  /** Whom it asked last. */
+  /** The node of the most recent connection, or 0 before the first one. */
   nodeId = 0;
   readonly #ports: WatcherPorts;
   readonly #wanted: WatchCreation;
@@ -76,7 +80,7 @@ export class Watcher {
     this.#listener = listener;
   }
 
-  /** It leaves the node at which it is, if any. */
+  /** Connects to a node, closing the current connection first. */
   connect(nodeId: number): void {
     this.leave();
     const { timeline, fleet, linkUs, name } = this.#ports;
@@ -103,7 +107,7 @@ export class Watcher {
     });
   }
 
-  /** Its stream answers once it has heard of everything. */
+  /** Requests a progress notification, which the node sends once the stream has caught up. */
   askProgress(): void {
     const { stream = null } = this.#connection ?? {};
     if (stream !== null) this.#inside(() => stream.requestProgress());
@@ -161,7 +165,7 @@ export class Watcher {
     };
   }
 
-  /** Its node hears that it has read an answer. */
+  /** Tells the node that the client has read a response, which releases backpressure. */
   #taken(connection: Connection, taken: () => void): void {
     if (connection.isOver) return;
     this.#inside(() => {

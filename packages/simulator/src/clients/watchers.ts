@@ -1,4 +1,6 @@
-/** Clients that watch keys for a whole run, at one node after the other. What they hear is judged. */
+/**
+ * The watch workload: clients watch keys for a whole run, move between nodes and check every event.
+ */
 import { WatchJudge } from "@raftarium/checker";
 import type { Written } from "@raftarium/checker";
 import type { WatchCreation, WatchNotice } from "@raftarium/kv";
@@ -9,15 +11,15 @@ import { asciiOf, bytesOfAscii } from "../base/text.ts";
 import { linkTimes } from "./virtual-client.ts";
 import { Watcher } from "./watcher.ts";
 
-/** It goes to another node so often, though nothing is wrong with its own. */
+/** Mean interval at which a client switches nodes even though its connection is healthy. */
 const MOVE_US = 3_000_000;
-/** Before it asks the next node. */
+/** Delay before a client reconnects after losing its stream. */
 const AGAIN_US = 100_000;
-/** Some begin so many revisions back. */
+/** Possible distances of a watch's start revision behind the current revision. */
 const REVISIONS_BACK = [0, 1, 5, 30];
 const SLOW_READ_US = 500_000;
 const EVENT_BYTES = [100, 50_000];
-/** How often those are asked who have not heard of everything. */
+/** Interval between progress requests for watches that have not caught up. */
 const PROGRESS_US = 200_000;
 
 const ALL = Uint8Array.of(0);
@@ -97,7 +99,9 @@ export class Watchers {
     return one;
   }
 
-  /** All keys, those of ordinary clients, or one; now and then puts alone, or deletes. */
+  /**
+   * Samples a watch on all keys, the workload's keys or one key, sometimes with an event filter.
+   */
   #drawWanted(): { wanted: WatchCreation; wants: (written: Written) => boolean } {
     const { chance } = this.#run;
     const prefix = bytesOfAscii(KEY_PREFIX);
@@ -142,7 +146,7 @@ export class Watchers {
     });
   }
 
-  /** True once all have heard of everything that was written, at one of these nodes. */
+  /** Returns true once every watch has caught up. Moves lagging watches to one of `nodeIds`. */
   haveHeardAll(nodeIds: readonly number[]): boolean {
     this.#isOver = true;
     const { timeline, oracle, chance } = this.#run;
@@ -151,7 +155,7 @@ export class Watchers {
       const { watcher, isConnected, askedUs } = one;
       if (timeline.nowUs() - askedUs < PROGRESS_US) continue;
       one.askedUs = timeline.nowUs();
-      // A new stream has nothing that is still to be read.
+      // Reconnecting also discards a slow reader's backlog of unread responses.
       if (!isConnected || askedUs === 0 || !nodeIds.includes(watcher.nodeId))
         this.#connect(one, chance.pick(nodeIds));
       else watcher.askProgress();

@@ -1,4 +1,7 @@
-/** What the virtual clients ask: few keys, unique values, so that every read names its write. */
+/**
+ * Generates the key-value workload. It uses few keys and unique values, so that each read
+ * identifies the write that it observed.
+ */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
 import type { Chance } from "../base/rng.ts";
 import { KEY_PREFIX } from "../base/commands.ts";
@@ -6,14 +9,14 @@ import { KEY_PREFIX } from "../base/commands.ts";
 export interface Workload {
   readonly keyCount: number;
   readonly valueBytesMax: number;
-  /** Of the operations, so many are deletes, whatever the others are. */
+  /** Fraction of operations that are forced to be deletes, in addition to the normal mix. */
   readonly deleteShare: number;
 }
 
-/** What a client last saw of each key: what it expects when it compares. */
+/** The last value that a client saw for each key, used as the expected value in comparisons. */
 export type LastSeen = Map<string, Value>;
 
-/** The next operation of a client; the parts that only the answer has are null or empty. */
+/** Samples a client's next operation. Its result fields are null or empty. */
 export function drawAction(
   chance: Chance,
   workload: Workload,
@@ -35,7 +38,7 @@ export function drawAction(
   return drawTxn(chance, workload, key, value, lastSeen);
 }
 
-/** Reads all keys, or deletes them, and perhaps puts one anew. */
+/** Samples a transaction that reads all keys, or deletes all keys and optionally puts one. */
 function drawWide(chance: Chance, { keyCount }: Workload, anew: KeyValue | null): Action {
   const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
   const isRead = chance.happens(0.7);

@@ -1,19 +1,19 @@
 /**
- * What reaches a process while it is paused, or computes: it hears and says nothing, then finds all of it
- * at once, in order. Each start of a process has its own.
+ * Queues the events that reach a process while it is paused or busy, and runs them in order
+ * afterwards. Each incarnation of a process has its own backlog.
  */
 import type { Timeline } from "../base/timeline.ts";
 
-/** As apps/node's tick source. */
+/** Maximum number of missed ticks that are delivered late, as in the real server's tick source. */
 const TICKS_MADE_UP_MAX = 3;
 
 export class Backlog {
   readonly #timeline: Timeline;
-  /** Runs a task in the process. */
+  /** Runs a task inside the process. */
   readonly #run: (task: () => void) => void;
   #tasks: (() => void)[] = [];
   #busyUntilUs = 0;
-  /** Ticks wait: at most as many as a real process makes up for. */
+  /** Number of queued ticks. */
   #ticks = 0;
   isPaused = false;
 
@@ -22,7 +22,7 @@ export class Backlog {
     this.#run = run;
   }
 
-  /** The process takes nothing now. */
+  /** True while the process is paused or busy and cannot handle events. */
   get isClosed(): boolean {
     return this.isPaused || this.#busyUntilUs > this.#timeline.nowUs();
   }
@@ -40,7 +40,7 @@ export class Backlog {
     });
   }
 
-  /** The process computes for so long. Gives for how long nothing else has its turn by now. */
+  /** Blocks the process for `us` more microseconds. Returns the total remaining blocked time. */
   occupy(us: number): number {
     const nowUs = this.#timeline.nowUs();
     this.#busyUntilUs = this.clockUs + us;
@@ -49,17 +49,17 @@ export class Backlog {
     return stretchUs;
   }
 
-  /** What the clock says once it has done what it is at. */
+  /** The time at which the process finishes its current computation. */
   get clockUs(): number {
     return Math.max(this.#busyUntilUs, this.#timeline.nowUs());
   }
 
-  /** Until it is busy again, or paused. */
+  /** Runs queued tasks until none remain or the process is blocked again. */
   workOff(): void {
     while (this.#tasks.length > 0 && !this.isClosed) this.#run(this.#tasks.shift()!);
   }
 
-  /** The process has ended. */
+  /** Discards the queued tasks when the process exits. */
   drop(): void {
     this.#tasks = [];
   }

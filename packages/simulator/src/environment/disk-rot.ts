@@ -1,17 +1,16 @@
-/** Damage to durable data, which must be noticed at the next start. */
+/** Corrupts durable data (bit rot), which storage must detect at the next start. */
 import { provenRanges } from "@raftarium/storage";
 import type { ByteRange } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
 
 /**
- * Of the eight possible bits, the last two stand for worse damage: the log's newest file loses its
- * end.
+ * Returns true for bit numbers 6 and 7, which truncate the WAL segment instead of flipping a bit.
  */
 export const isEndLost = (bit: number): boolean => bit >= 6;
 
 /**
- * Damages a disk that no process uses, `place` (0 to 1) of the way through what is proven durable.
- * False: there is nothing yet.
+ * Corrupts an idle disk at a relative position (0 to 1) in the data that is proven durable. Returns
+ * false if there is no such data yet.
  */
 export function decay(disk: MemoryDisk, place: number, bit: number): boolean {
   const { path, ranges } = rotPlaces(disk);
@@ -29,8 +28,8 @@ export function decay(disk: MemoryDisk, place: number, bit: number): boolean {
 }
 
 /**
- * Either the whole file is lost, or the cut is within a frame: a cut where a frame ends would look
- * like a torn tail that was removed.
+ * Truncates a segment to zero length or in the middle of a frame. A cut at a frame boundary would
+ * be indistinguishable from a torn tail that recovery has removed.
  */
 function cut(disk: MemoryDisk, path: string, at: number): void {
   const content = disk.content(path);
@@ -39,8 +38,8 @@ function cut(disk: MemoryDisk, path: string, at: number): void {
 }
 
 /**
- * Where damage must be noticed: in the newest segment of which something is proven durable or, if
- * there is none, in the newest snapshot. Older files may be no longer needed.
+ * Returns the byte ranges in which corruption must be detected: those of the newest segment with
+ * data proven durable, or else the newest snapshot. Recovery may not need older files.
  */
 function rotPlaces(disk: MemoryDisk): { path: string; ranges: readonly ByteRange[] } {
   const files = disk.files().toReversed();

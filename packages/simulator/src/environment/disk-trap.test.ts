@@ -1,9 +1,10 @@
+/** Tests the disk operations at which a disk trap fires. */
 import type { MemoryDiskOperation } from "@raftarium/storage/testing";
 import { expect, test } from "vitest";
 import { DiskTrap } from "./disk-trap.ts";
 import type { TrapPlace } from "./disk-trap.ts";
 
-/** What was under way when the trap sprang; null: it did not. */
+/** Returns the step at which the trap fired, or null if it did not fire. */
 function caught(place: TrapPlace, count: number, operations: readonly string[]): string | null {
   const trap = new DiskTrap();
   let found: string | null = null;
@@ -19,7 +20,7 @@ function caught(place: TrapPlace, count: number, operations: readonly string[]):
 
 const SEGMENT = ["open log-2", "allocate log-2", "sync log-2", "write log-2", "sync log-2"];
 
-test("segments: how they are made, begun and removed, and not what is written in between", () => {
+test("a segment trap fires on segment creation and removal, but not on appends", () => {
   const life = [
     ...SEGMENT,
     "write log-2",
@@ -35,7 +36,7 @@ test("segments: how they are made, begun and removed, and not what is written in
   ]);
 });
 
-test("snapshots: up to the sync that keeps their name", () => {
+test("a snapshot trap fires on each step up to the directory fsync after the rename", () => {
   const life = ["sync-directory", "write snapshot-local.tmp", "rename snapshot-local.tmp"];
   const all = [...life, "sync-directory", "sync-directory", "write log-1"];
   const steps = all.map((_, count) => caught("snapshot", count, all));
@@ -46,7 +47,7 @@ test("snapshots: up to the sync that keeps their name", () => {
   ]);
 });
 
-test("springs once, and not when it was taken away", () => {
+test("a trap fires only once, and not after it is disarmed", () => {
   const trap = new DiskTrap();
   let count = 0;
   const sprung = (): void => void (count += 1);

@@ -1,30 +1,32 @@
 /**
- * Lets a process crash in the midst of a certain step: of a snapshot that is made, received or read,
- * or of the log's segments, which are made ahead of time, begun, left and removed.
+ * Crashes a process at a chosen disk operation: while it writes, receives or reads a snapshot, or
+ * while it preallocates, starts, closes or removes a WAL segment.
  */
 import type { MemoryDiskOperation } from "@raftarium/storage/testing";
 
 export type TrapPlace = "snapshot" | "segment";
 
-/** Called with the operation that was interrupted, in a few words. */
+/** Called with a short description of the interrupted operation. */
 export type Sprung = (operation: string) => void;
 
-/** A segment's bytes are synced when it is made, and again when it is begun. After that it's in use. */
+/**
+ * A new segment is fsynced after preallocation and after its header. Later fsyncs are for appends.
+ */
 const SYNCS_OF_A_BEGINNING = 2;
 
 export class DiskTrap {
   readonly #watchers = { snapshot: watchSnapshots(), segment: watchSegments() };
   readonly #armed = new Map<TrapPlace, { count: number; sprung: Sprung }>();
 
-  /** Sets the trap for the step after `count` others; `sprung` null: removes it. */
+  /** Arms the trap to fire after skipping `count` steps. A null callback disarms it. */
   set(place: TrapPlace, count: number, sprung: Sprung | null): void {
     if (sprung === null) this.#armed.delete(place);
     else this.#armed.set(place, { count, sprung });
   }
 
   /**
-   * To be called for every operation. Not null: the process must crash now, and this is called with
-   * the operation.
+   * Inspects a disk operation. If the trap fires, returns the function that crashes the process.
+   * Must be called for every operation.
    */
   watch(operation: MemoryDiskOperation): (() => void) | null {
     if (this.#armed.size === 0) return null;
@@ -42,11 +44,13 @@ export class DiskTrap {
   }
 }
 
-/** Names the step that an operation is; null: it is none. */
+/**
+ * Returns the name of the step that an operation performs, or null if it is not a relevant step.
+ */
 type Watcher = (operation: MemoryDiskOperation) => string | null;
 
 function watchSnapshots(): Watcher {
-  /** The directory is to be synced because a snapshot got its name. */
+  /** True after a snapshot was renamed, so the next directory fsync belongs to that snapshot. */
   let isNamed = false;
   return ({ kind, path }) => {
     const isOfSnapshot = path.startsWith("snapshot-");
@@ -62,7 +66,7 @@ function watchSnapshots(): Watcher {
 }
 
 function watchSegments(): Watcher {
-  /** How often the newest segments were synced since the trap was set. */
+  /** Number of fsyncs of each new segment since the trap was armed. */
   const syncs = new Map<string, number>();
   return ({ kind, path }) => {
     if (!path.startsWith("log-") || kind === "read") return null;

@@ -1,11 +1,11 @@
-/** What a node keeps beside its log of its file: which of the addresses there are news. */
+/** Tracks, across restarts, which addresses in a node's configuration file override its log. */
 import { newsOf } from "@raftarium/raft";
 import type { Addresses, RaftStatus, RecoveredState } from "@raftarium/raft";
 
 export class FileNews {
-  /** As it was read last. */
+  /** The addresses in the configuration file when it was last read. */
   #file: Addresses = {};
-  /** Members of whom the log has said the same since. */
+  /** Members whose address in the file has since been confirmed by the log. */
   #settled: readonly number[] = [];
 
   read(file: Addresses, recovered: RecoveredState): Addresses {
@@ -16,7 +16,7 @@ export class FileNews {
     return namedAddresses;
   }
 
-  /** The process ends: so much its log had by then. */
+  /** Records, when the process exits, which addresses the log has confirmed. */
   left({ namedAddresses = {} }: Pick<RaftStatus, "namedAddresses">): void {
     const ids = Object.keys(this.#file).map(Number);
     this.#settled = ids.filter((id) => namedAddresses[id] !== this.#file[id]);

@@ -1,7 +1,4 @@
-/**
- * What a virtual node does for programs that watch keys, hold leases, and wait in line for a lock: what a real
- * one does, with its decisions (packages/kv).
- */
+/** Serves watches, leases and locks on a virtual node, using the real logic from packages/kv. */
 import {
   encodeCommand,
   Standing,
@@ -28,21 +25,23 @@ import { clientOf } from "./requests.ts";
 import type { Asked, Refusal, Reply, ServedNode } from "./requests.ts";
 import type { Timeline } from "../base/timeline.ts";
 
-/** How often a node looks whether it still knows what is going on. */
+/** Interval at which a node checks whether it has been without a leader for too long. */
 const LOOK_MS = 500;
-/** Whoever waits for a lock asks again for a leader, if there is none. */
+/** Delay before a failed read of a lock's wait queue is retried. */
 const AGAIN_US = 100_000;
 
-/** Ticks that a process has counted, over all its starts. */
+/** Number of ticks that a process has counted across all its incarnations. */
 export interface TickCount {
   count: number;
 }
 
-/** Hears what nodes write on their own account, before they propose it. */
+/** Receives the commands that nodes generate themselves, before they are proposed. */
 export interface ServiceWatch {
-  /** For somebody in line. */
+  /** Called for a transaction on a lock's wait queue. */
   writes(txn: LineTxn): void;
-  /** The end of a lease. `ledTicks`: for so many ticks this node leads in `term`. */
+  /**
+   * Called for a lease revocation. `ledTicks` is how long the node has been the leader of `term`.
+   */
   revokes(command: Uint8Array, by: { term: number; ledTicks: number; ticks: TickCount }): void;
 }
 
@@ -55,7 +54,7 @@ export interface KvServicePorts {
   readonly ticks: TickCount;
   readonly requestMs: number;
   readonly observing: boolean;
-  /** null: nobody. */
+  /** Receives the commands that this node generates, or null if they are not checked. */
   readonly watch: ServiceWatch | null;
   readonly Lessor: typeof Lessor;
   readonly WatchStream: typeof WatchStream;
@@ -64,13 +63,13 @@ export interface KvServicePorts {
 
 export type LockAnswer = ({ readonly outcome: "ok" } & LinePlace) | Refusal;
 
-/** The client that waits. */
+/** A client that is waiting for a lock. */
 interface Waiting {
   isOver: boolean;
-  /** Ends its waiting for a change. */
+  /** Interrupts the client's wait for a change in the queue. */
   wake: () => void;
   readonly heard: (answer: LockAnswer) => void;
-  /** Its name, if it has one. */
+  /** The client's name, if it has one. */
   readonly client: string | undefined;
 }
 
@@ -88,7 +87,7 @@ export class KvServices {
   readonly #ports: KvServicePorts;
   readonly lessor: Lessor;
   #watches: Watches | null = null;
-  /** What ends each. */
+  /** Maps each open watch stream to the function that terminates it. */
   readonly #streams = new Map<WatchStream, () => void>();
   readonly #standing: Standing;
   readonly #leaderless = new Leaderless();
@@ -108,7 +107,7 @@ export class KvServices {
       streams: { [Symbol.iterator]: () => this.#streams.keys() },
       node,
       observing: () => ports.observing,
-      // All is sent from the beginning.
+      // The simulator's observer is attached from the start, so views are never resent.
       viewsSent: () => 0,
     });
     this.#leaseNode = {
@@ -122,7 +121,7 @@ export class KvServices {
     };
   }
 
-  /** After each tick of the node. */
+  /** Advances the services. Must be called after each tick of the node. */
   tick(): void {
     this.#ticks += 1;
     this.#ports.ticks.count += 1;
@@ -150,14 +149,14 @@ export class KvServices {
     if (isTooLong) for (const end of this.#streams.values()) end();
   }
 
-  /** Gives a lease its whole time, as far as this node leads. Seconds; 0: there is no such lease. */
+  /** Renews a lease on the leader. Returns its TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint, client: string | undefined): number {
     this.#keepTime();
     if (client !== undefined) this.lessor.heldBy(id, clientOf(client));
     return this.lessor.renew(id);
   }
 
-  /** `end` is called if the client had better go elsewhere. */
+  /** Opens a watch stream. `end` is called if the client should reconnect to another node. */
   watch<Events extends WatchEvents>(
     sender: WatchSender<Events>,
     end: () => void,
@@ -187,7 +186,10 @@ export class KvServices {
     return watches;
   }
 
-  /** Waits in line for a lock. Returns what ends that, for a client that has gone. */
+  /**
+   * Joins a lock's wait queue. Returns a function that cancels the wait when the client
+   * disconnects.
+   */
   lock(
     name: Uint8Array,
     lease: bigint,
@@ -233,7 +235,8 @@ export class KvServices {
       this.#ask(asked, waiting.client, (reply) => {
         if (reply.outcome === "ok") return goOn(reply.response as KvResponse);
         const { timeline, enter } = this.#ports;
-        // Nothing changes by a read, and the client may have waited for long.
+        // Retry reads: they have no side effects, and the client may already have waited a long
+        // time.
         if (asked.kind === "range") {
           return timeline.after(AGAIN_US, () => enter(() => waiting.isOver || ask(asked)));
         }

@@ -1,3 +1,4 @@
+/** Tests ordering, faults and backpressure in the virtual network. */
 import { CUT } from "@raftarium/faults";
 import type { Envelope } from "@raftarium/node";
 import { expect, test } from "vitest";
@@ -23,7 +24,7 @@ function createWorld(rules: NetworkRules) {
   const timeline = new Timeline();
   const counts = new FaultCounts();
   const arrived: number[] = [];
-  /** What processes have not read yet. */
+  /** Callbacks of the messages that the receiver has not read yet. */
   const unread: (() => void)[] = [];
   let reads = true;
   const network = new Network(rules, {
@@ -55,7 +56,7 @@ function createWorld(rules: NetworkRules) {
   const run = (untilUs: number): void => {
     while (timeline.step(untilUs));
   };
-  /** The process reads on, or it doesn't. */
+  /** Pauses or resumes reading by the receiver. */
   const setReading = (isReading: boolean): void => {
     reads = isReading;
     for (const taken of unread.splice(0)) taken();
@@ -65,7 +66,7 @@ function createWorld(rules: NetworkRules) {
 
 const SEQUENCES = Array.from({ length: 200 }, (_, at) => at + 1);
 
-test("a link keeps its order unless it is told to reorder", () => {
+test("a link delivers messages in order unless reordering is enabled", () => {
   const calm = createWorld(CALM);
   for (const sequence of SEQUENCES) calm.send(sequence);
   calm.run(1_000_000);
@@ -77,7 +78,7 @@ test("a link keeps its order unless it is told to reorder", () => {
   expect(wild.arrived.toSorted((left, right) => left - right)).toEqual(SEQUENCES);
 });
 
-test("a cut stops one direction, and what flies when it begins", () => {
+test("a cut blocks one direction and drops the messages in flight", () => {
   const { network, send, run, arrived } = createWorld(CALM);
   send(1);
   network.addFaults([CUT_LINK]);
@@ -91,7 +92,7 @@ test("a cut stops one direction, and what flies when it begins", () => {
   expect(arrived).toEqual([3, 4]);
 });
 
-test("a cut may spare what flies when it begins", () => {
+test("a cut lets in-flight messages arrive if cutsStopFlying is false", () => {
   const { network, send, run, arrived } = createWorld({ ...CALM, cutsStopFlying: false });
   send(1);
   network.addFaults([CUT_LINK]);
@@ -100,7 +101,7 @@ test("a cut may spare what flies when it begins", () => {
   expect(arrived).toEqual([1]);
 });
 
-test("overlapping cuts need a mending each; healing mends all and keeps quiet", () => {
+test("overlapping cuts must each be ended, while heal() removes all faults and loss", () => {
   const { network, send, run, arrived } = createWorld({ ...CALM, dropRate: 1 });
   const other = { ...CUT_LINK };
   network.addFaults([CUT_LINK]);
@@ -114,7 +115,7 @@ test("overlapping cuts need a mending each; healing mends all and keeps quiet", 
   expect(arrived).toEqual([2]);
 });
 
-test("loss and duplication happen as often as asked, and are counted", () => {
+test("messages are dropped and duplicated at the configured rates, and counted", () => {
   const { send, run, arrived, counts } = createWorld({
     ...CALM,
     dropRate: 0.25,
@@ -129,13 +130,13 @@ test("loss and duplication happen as often as asked, and are counted", () => {
   expect(arrived.length).toBe(new Set(arrived).size + kinds["message duplicated"]!);
 });
 
-test("who does not read fills the stream; the next one is written to again", () => {
+test("a stalled reader causes backpressure, and a reconnection starts an empty stream", () => {
   const { network, send, run, arrived, setReading } = createWorld({ ...CALM, unreadMax: 2 });
   setReading(false);
   for (const sequence of [1, 2, 3]) send(sequence);
   run(1_000_000);
   expect(arrived).toEqual([1, 2]);
-  // It ends, and another process takes its place: what waited for the stream is lost with it.
+  // The receiver restarts, and the messages queued for the old stream are lost.
   network.reconnect(1, 2);
   for (const sequence of [4, 5, 6]) send(sequence);
   run(2_000_000);

@@ -1,6 +1,7 @@
 /**
- * Which process a message reaches: a request whoever listens where its sender looks for the member, an
- * answer whoever asked. That matters only once a node has moved, or there is a copy of one.
+ * Routes messages by address once a node has moved or been copied. A request goes to the process at
+ * the address that the sender has for the target. A response goes to the process that sent the
+ * request.
  */
 import type { Envelope } from "@raftarium/node";
 import { isReply } from "@raftarium/observer";
@@ -12,10 +13,10 @@ interface Way {
 }
 
 export class Places {
-  /** Processes that run with a copy of a member's data directory. */
+  /** Processes that run on a copy of a member's data directory. */
   readonly copies: VirtualProcess[] = [];
   readonly #ways = new WeakMap<Envelope, Way>();
-  /** Who asked each process last, by the id that it said it had. */
+  /** For each process, the last process that sent it a request under each node ID. */
   readonly #askers = new WeakMap<VirtualProcess, Map<number, VirtualProcess>>();
   readonly #find: (nodeId: number) => VirtualProcess | undefined;
   #count = 0;
@@ -24,7 +25,7 @@ export class Places {
     this.#find = find;
   }
 
-  /** An address that nobody had. From now on addresses matter. */
+  /** Allocates an unused address. The first call enables routing by address. */
   next(nodeId: number): string {
     this.#count += 1;
     return `node-${nodeId}.${this.#count}`;
@@ -37,14 +38,14 @@ export class Places {
     this.#ways.set(envelope, { from, to: asker ?? this.#at(target, from) });
   }
 
-  /** undefined: nobody is there. */
+  /** Returns the process that receives a message, or undefined if none listens at its address. */
   reachedBy(envelope: Envelope): VirtualProcess | undefined {
     const way = this.#ways.get(envelope);
     if (way === undefined) return this.#find(envelope.target);
     const { from, to } = way;
     if (to === undefined || isReply(envelope.message)) return to;
-    // A leader would take the copy of a member that is silent for the member, which has moved: so it may,
-    // but then the copy is no stranger to the cluster any more.
+    // A leader may legitimately accept the copy of a silent member as that member at a new address.
+    // The simulator treats copies as non-members, so their requests never reach a leader.
     if (this.copies.includes(from) && to.isLeader()) return undefined;
     const askers = this.#askers.get(to) ?? new Map<number, VirtualProcess>();
     this.#askers.set(to, askers.set(envelope.source, from));

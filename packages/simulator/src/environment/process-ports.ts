@@ -1,4 +1,4 @@
-/** What a virtual process is made with. */
+/** Defines the dependencies and options of a virtual process. */
 import type { Envelope, RaftNodeOptions, SessionLimits } from "@raftarium/node";
 import type { Chance } from "../base/rng.ts";
 import type { ServingPorts } from "./serving.ts";
@@ -10,7 +10,7 @@ export interface ProcessPorts extends World {
   readonly makeDisk: () => VirtualDisk;
   readonly send: (envelope: Envelope) => void;
   readonly passOn: ServingPorts["passOn"];
-  /** Something in the code under test threw. */
+  /** Called when the code under test throws. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -20,9 +20,11 @@ export type ProcessOptions = Omit<RaftNodeOptions, "incarnation"> & {
   readonly retryUs: number;
   readonly wideSteps: number;
   readonly sessionLimits: SessionLimits;
-  /** It founded a cluster of its own: see `VirtualProcess`. */
+  /**
+   * True if the process is not the member that its ID refers to. See `VirtualProcess.isImpostor`.
+   */
   readonly stranger: boolean;
   readonly address: string;
-  /** It sends others its address. */
+  /** If true, the node advertises its address to its peers. */
   readonly checksAddresses: boolean;
 };

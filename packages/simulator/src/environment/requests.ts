@@ -1,32 +1,32 @@
-/** What clients and other nodes ask of a virtual node, and what they hear. */
+/** Defines the requests that a virtual node receives and the replies that it sends. */
 import type { KvMachine, KvResponse, KvResult, RangeRequest } from "@raftarium/kv";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import type { ClientView } from "@raftarium/observer";
 
-/** Who asks, for people. */
+/** Returns the client identity that observers display. */
 export function clientOf(name: string | undefined): ClientView {
   return { address: name ?? "", agent: name ?? "" };
 }
 
-/** What a client asks one node. */
+/** A client request to one node. */
 export interface Asked {
-  /** null: a read. */
+  /** The encoded write, or null for a read or a lease renewal. */
   readonly command: Uint8Array | null;
-  /** Of a read. */
+  /** The key range of a read, otherwise null. */
   readonly range: RangeRequest | null;
-  /** In place of both: a lease that is to live for its whole time again. */
+  /** The ID of the lease to renew. If set, `command` and `range` are null. */
   readonly renews?: bigint;
-  /** Who asks, if they have a name. */
+  /** The client's name, if it has one. */
   readonly client?: string | undefined;
-  /** The node answers a read from what it has, however old. */
+  /** If true, the node serves the read from its local state, which may be stale. */
   readonly serializable: boolean;
-  /** The client's name for it; null: it has none. */
+  /** The ID that the client assigned to the request, if any. */
   readonly requestId: string | null;
-  /** How long the client waits. */
+  /** The client's timeout for this request. */
   readonly patienceMs: number;
 }
 
-/** A lease lives for so many seconds from now; 0: it is gone. */
+/** Response to a lease renewal. `ttl` is in seconds, and is 0 if the lease no longer exists. */
 export interface Renewed {
   readonly kind: "renewed";
   readonly revision: number;
@@ -35,7 +35,9 @@ export interface Renewed {
 
 export type Answer = KvResponse | Renewed;
 
-/** `response` null: the sessions' answer; `index` is the session that was opened. */
+/**
+ * A node's reply. `response` is null for a session command; `index` is then the new session's ID.
+ */
 export type Reply =
   | { readonly outcome: "ok"; readonly index: number; readonly response: Answer | null }
   | Refusal;
@@ -43,19 +45,19 @@ export type Reply =
 export interface Refusal {
   readonly outcome: "failed" | "unknown";
   readonly message: string;
-  /** The node that passed it on may look for another leader. */
+  /** True if the forwarding node may retry the request with another leader. */
   readonly isPassing: boolean;
-  /** The store or the sessions said so: to ask again is of no use. */
+  /** True if the store or the session layer rejected the request, so retrying is pointless. */
   readonly isFinal?: boolean;
-  /** The node is no member any more. */
+  /** True if the node is no longer a member. */
   readonly isRemoved?: boolean;
-  /** Why the sessions refused it, and where in the log. Left out: they did not. */
+  /** The reason and log index of a rejection by the session layer, if there was one. */
   readonly notice?: { readonly index: number; readonly session: SessionNotice["session"] };
 }
 
 export interface ServedNode {
   readonly node: NodeApi<KvResult | SessionNotice>;
   readonly kv: KvMachine;
-  /** Where its state stands. */
+  /** The state machine, with the index of the last command that it applied. */
   readonly machine: StateMachine<KvResult | SessionNotice> & { readonly appliedIndex: number };
 }

@@ -1,6 +1,6 @@
 /**
- * What a virtual node does with clients' requests: what a real one does, with its decisions
- * (packages/node, `requests/`). They come from clients, or from a node that passes them on.
+ * Handles direct and forwarded client requests on a virtual node, using the real request logic from
+ * packages/node.
  */
 import { describeRequest, REFUSALS as TEXT, ADVICE } from "@raftarium/kv";
 import type { KvResult, RangeRequest } from "@raftarium/kv";
@@ -64,21 +64,21 @@ export interface ServingPorts extends Pick<
 > {
   readonly timeline: Timeline;
   readonly counts: FaultCounts;
-  /** Every way into the process. */
+  /** Guards every call into the process. */
   readonly enter: (task: () => void) => void;
   readonly observing: boolean;
   /**
-   * To the leader; `heard` gets null if the connection broke with the request on it. False: it was not
-   * sent.
+   * Forwards a request to the leader. The callback receives null if the connection breaks. Returns
+   * false if the request could not be sent.
    */
   readonly passOn: (
     leaderId: number,
     asked: Asked,
     heard: (reply: Reply | null) => void,
   ) => boolean;
-  /** Before it looks for a leader again. */
+  /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
-  /** Of a read of all keys. */
+  /** Number of steps that a read of all keys takes. */
   readonly wideSteps: number;
   readonly occupy: (us: number) => void;
   readonly clockUs: () => number;
@@ -102,7 +102,7 @@ export class Serving extends OpenRequests<Refusal> {
   readonly #attempts: Attempts<SentWrite, Refusal>;
   readonly #longReads: LongReads;
   readonly services: KvServices;
-  /** When requests are looked through next for those whose time is up. */
+  /** Time of the next sweep for expired requests. */
   #sweepMs = Infinity;
 
   constructor(
@@ -161,7 +161,7 @@ export class Serving extends OpenRequests<Refusal> {
     return { outcome, detail: message };
   }
 
-  /** `forwardedBy` null: by a client. */
+  /** Handles a request. `forwardedBy` is the forwarding node, or null for a direct request. */
   ask(asked: Asked, forwardedBy: number | null, heard: (reply: Reply) => void): void {
     const { requestId: name, patienceMs, command, range, renews } = asked;
     const request = new Request(this, { forwardedBy, name, patienceMs, hasPatience: true }, heard);
@@ -197,11 +197,14 @@ export class Serving extends OpenRequests<Refusal> {
     else this.#attempts.read(request, read);
   }
 
-  /** In steps where it takes long. */
+  /**
+   * Executes a read, incrementally if it covers a key range and such reads are configured to be
+   * slow.
+   */
   #look(range: RangeRequest, readIndex: number): Found | Steps<Found> {
     const { kv, machine } = this.#served;
     const { wideSteps, occupy } = this.#ports;
-    // The machine stands at its last command, and no-ops up to the read index change nothing.
+    // The state machine's index counts only commands. No-ops up to the read index change no state.
     const look = (): Found => ({
       index: Math.max(readIndex, machine.appliedIndex),
       result: kv.range(range),
@@ -209,7 +212,9 @@ export class Serving extends OpenRequests<Refusal> {
     return wideSteps > 0 && isWide(range) ? inSteps(wideSteps, occupy, look) : look();
   }
 
-  /** There is one timer, for whoever is due first. */
+  /**
+   * Schedules a sweep at `dueMs` unless an earlier one is pending. All requests share one timer.
+   */
   #sweepAt(dueMs: number): void {
     if (dueMs >= this.#sweepMs) return;
     this.#sweepMs = dueMs;
@@ -290,17 +295,19 @@ class Request extends OpenRequest<Refusal> {
     return this.finished;
   }
 
-  /** Each is a client of its own. */
+  /**
+   * Identifies the client by the request's start time, so that requests count as separate clients.
+   */
   get client(): string {
     return String(this.startedMs);
   }
 
-  /** Answers leave at once. */
+  /** Runs `go` immediately, because simulated responses have no backpressure. */
   whenRoom(go: () => void): void {
     go();
   }
 
-  /** By which the leader is to know it. */
+  /** The request ID that is forwarded to the leader. */
   get name(): string | null {
     return this.observedId;
   }

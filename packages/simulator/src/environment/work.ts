@@ -1,22 +1,22 @@
 /**
- * What requests for all keys cost a node. A store of millions is too large to simulate; the time that it
- * takes is not.
+ * Simulates the CPU time of requests that cover all keys. A store with millions of keys is too
+ * large to simulate, but the time to scan it is not.
  */
 import type { KvMachine, RangeRequest } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
 import { wideDelete } from "../base/commands.ts";
 
-/** Of one step; a real one takes a tenth of it. */
+/** CPU time of one simulated step, about ten times that of a real step. */
 const STEP_US = 10_000;
 
-/** Computes for so long: meanwhile the process hears and says nothing. */
+/** Blocks the process for `us` microseconds, during which it handles no events. */
 type Occupy = (us: number) => void;
 
 export function isWide({ rangeEnd = new Uint8Array(0) }: RangeRequest): boolean {
   return rangeEnd.length > 0;
 }
 
-/** The answer is about the state at the first step. */
+/** Computes a result in the first step, and then consumes `count` steps of CPU time. */
 export function* inSteps<Result>(count: number, occupy: Occupy, look: () => Result): Steps<Result> {
   const result = look();
   for (let step = 1; step < count; step += 1) {
@@ -27,7 +27,7 @@ export function* inSteps<Result>(count: number, occupy: Occupy, look: () => Resu
   return result;
 }
 
-/** The same machine, which takes so many steps to delete all keys. */
+/** Wraps a store so that deleting all keys takes `count` steps. */
 export function laborious(kv: KvMachine, count: number, occupy: Occupy): KvMachine {
   const [kind, length] = wideDelete(0);
   const isLong = (command: Uint8Array): boolean => command[0] === kind && command[1] === length;

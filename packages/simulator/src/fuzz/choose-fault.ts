@@ -1,4 +1,4 @@
-/** Chooses what exactly a fault of some kind does, given how the world is now. */
+/** Chooses the concrete action and targets for a fault, based on the cluster's current state. */
 import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { FaultTargets } from "../clients/operator.ts";
 import type { Chance } from "../base/rng.ts";
@@ -11,7 +11,7 @@ const RESTART_US_MAX = 20_000;
 
 type Pair = readonly [source: number, target: number];
 
-/** null: there is nobody to do it to. */
+/** Returns an action for the given kind of fault, or null if there is no suitable target. */
 export function chooseAction(
   kind: FaultKind,
   targets: FaultTargets,
@@ -113,12 +113,12 @@ export function chooseAction(
   }
 }
 
-/** What is done to a single node, but for which. */
+/** A single-node action without its `nodeId`. */
 type OnOne<Action = FaultAction> = Action extends { readonly nodeId: number }
   ? Omit<Action, "nodeId">
   : never;
 
-/** `nodeId` null: there is nobody to do it to. */
+/** Applies an action to a node. Returns null if `nodeId` is null. */
 function onOne(what: OnOne, nodeId: number | null): FaultAction | null {
   return nodeId === null ? null : { nodeId, ...what };
 }
@@ -165,7 +165,7 @@ function ends([source, target]: Pair) {
   return { source, target };
 }
 
-/** Two sides that can't hear each other, now and then only in one direction. */
+/** Splits the nodes into two sides. A quarter of the partitions block only one direction. */
 function partition(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
   if (nodeIds.length < 2) return [];
   const shuffled = chance.shuffled(nodeIds);
@@ -188,7 +188,10 @@ function linksTo(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
   );
 }
 
-/** Every node hears a majority, and no two the same one (of five; three stay whole). */
+/**
+ * Connects each node only to its two neighbors. With five nodes, each reaches a different majority;
+ * with three, no link is cut.
+ */
 function ring(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
   const order = chance.shuffled(nodeIds);
   const count = order.length;
@@ -200,7 +203,9 @@ function ring(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
   );
 }
 
-/** Two halves that only one node in the middle connects. */
+/**
+ * Splits the nodes into two halves that only the middle node connects, if the node count is odd.
+ */
 function bridge(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
   const order = chance.shuffled(nodeIds);
   const half = Math.floor(order.length / 2);

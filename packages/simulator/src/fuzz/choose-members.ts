@@ -1,4 +1,4 @@
-/** Chooses who joins, who leaves, and whose disk rots, so that the cluster can go on. */
+/** Chooses membership and data loss faults that the cluster can survive. */
 import type { Chance } from "../base/rng.ts";
 import type { FaultTargets } from "../clients/operator.ts";
 import type { FaultAction } from "../base/faults.ts";
@@ -9,11 +9,14 @@ type MembersKind = Extract<
   "bit rot" | "lost directory" | "second founder" | "add member" | "remove member" | "swap members"
 >;
 
-/** Smaller clusters are not made smaller still. */
+/** Clusters of this size or smaller are not shrunk by removing a member. */
 const VOTERS_MIN = 3;
 const VOTERS_MAX = 9;
 
-/** null: not now. Only one change at a time, because a lost disk already counts as a fault. */
+/**
+ * Chooses a membership or data loss fault that the cluster can survive. Returns null while a change
+ * is in progress or a voter is unusable, because a lost disk already counts as a failure.
+ */
 export function chooseMembers(
   kind: MembersKind,
   targets: FaultTargets,
@@ -38,11 +41,11 @@ export function chooseMembers(
     }
     case "lost directory": {
       if (voters.length < VOTERS_MIN || nextId === null) return null;
-      // Only if the others know the directories can they recognise a lost one.
+      // Peers can detect a lost directory only if they know its ID.
       const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
       if (!isGuarded) return null;
       const [one = 0, other = 0] = chance.shuffled(voters);
-      // Fewer than a majority at once.
+      // Only a minority may lose their data at the same time.
       if (voters.length < 5 || !chance.happens(0.3)) return { kind, nodeId: one, newId: nextId };
       const newIds = [nextId, nextId + 1] as const;
       return { kind: "swapped directories", nodeIds: [one, other], newIds };
@@ -67,7 +70,10 @@ export function chooseMembers(
   }
 }
 
-/** null: not now. The nodes must know each other's directories, or a copy would be a new member. */
+/**
+ * Chooses a copy or move fault. Returns null until the voters know each other's directory IDs,
+ * because a copy would otherwise look like a new member.
+ */
 export function chooseMove(
   kind: "copy" | "move",
   { fleet }: FaultTargets,

@@ -1,14 +1,14 @@
-/** Names and words of earlier releases, kept for the programs that use them. */
+/** Keeps the type names and fault formats of earlier releases working. */
 import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { LinkFault, LinkView } from "@raftarium/observer";
 import type { FaultAction, InjectedFault, VirtualDiskFault } from "../base/faults.ts";
 
-/** @deprecated The name is now `FaultAction`. */
+/** @deprecated Use `FaultAction` instead. */
 export type Deed = FaultAction;
 
 type Pairs = readonly (readonly [source: number, target: number])[];
 
-/** As schedules had them before packages/faults' words were taken. */
+/** The action format that schedules used before the types of packages/faults were adopted. */
 type EarlierAction = Readonly<
   | { kind: "cut"; links: Pairs }
   | { kind: "slow links"; links: Pairs; delayUs: number }
@@ -19,12 +19,12 @@ type EarlierAction = Readonly<
   | { kind: "transfer"; nodeId: number; target: number }
 >;
 
-/** A fault in words of today, or of then. */
+/** A fault whose action is in the current or the legacy format. */
 export type ScheduledFault = Omit<InjectedFault, "deed"> & {
   readonly deed: FaultAction | EarlierAction;
 };
 
-/** How much longer a sync took on a disk that was so many times as slow, about. */
+/** Approximate extra fsync latency per unit of the legacy slowdown factor. */
 const SLOWNESS_MS = 1;
 
 export function inTodaysWords(fault: ScheduledFault): InjectedFault {

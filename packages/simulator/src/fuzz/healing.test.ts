@@ -1,3 +1,4 @@
+/** Tests the conditions under which a healed majority must make progress. */
 import type { Configuration } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { canElect } from "./healing.ts";
@@ -20,43 +21,43 @@ function node(
   return { id, lastTerm, lastIndex, configuration };
 }
 
-test("a majority with the newest log among it can elect, whatever a learner has", () => {
+test("a majority of voters can elect a leader regardless of a learner's log", () => {
   expect(canElect([node(1, 3, 9, OLD), node(2, 3, 9, OLD)])).toBe(true);
   expect(canElect([node(1, 3, 9, OLD), node(2, 2, 12, OLD)])).toBe(true);
-  // Nobody asks the learner, so it may be ahead of all.
+  // The learner does not vote, so its log may be ahead of all others.
   expect(canElect([node(1, 3, 9, OLD), node(2, 3, 8, OLD), node(4, 4, 9, OLD)])).toBe(true);
 });
 
-test("no majority, or none but learners: nobody can be elected", () => {
+test("a minority or a set of learners cannot elect a leader", () => {
   expect(canElect([])).toBe(false);
   expect(canElect([node(1, 3, 9, OLD)])).toBe(false);
   expect(canElect([node(4, 3, 9, OLD), node(5, 3, 9, OLD)])).toBe(false);
 });
 
-test("a joint configuration needs both halves", () => {
+test("an election in a joint configuration needs a majority of both voter sets", () => {
   const joint = of([1, 4, 5], [], [1, 2, 3]);
   expect(canElect([node(1, 3, 9, joint), node(4, 3, 9, joint)])).toBe(false);
   expect(canElect([node(1, 3, 9, joint), node(4, 3, 9, joint), node(2, 3, 9, joint)])).toBe(true);
 });
 
-test("who is to vote, does not know it, and has the newest log, blocks those who know", () => {
-  // 1 needs three of four votes; 4 has a newer log, of a leader that did not know of the change.
+test("a learner with the newest log that is unaware of its promotion can block an election", () => {
+  // Node 1 needs three of four votes. Node 4 has a newer log from a leader that lacked the change.
   const [one, two, learner] = [node(1, 3, 10, NEW), node(2, 3, 9, OLD), node(4, 4, 10, OLD)];
   expect(canElect([one, two, learner])).toBe(false);
-  // It could campaign itself if it knew, and so could 3, whose log is as new.
+  // Node 4 could win if it knew of its promotion. So could node 3, whose log is equally new.
   expect(canElect([one, two, { ...learner, configuration: NEW }])).toBe(true);
   expect(canElect([one, two, learner, node(3, 4, 10, OLD)])).toBe(true);
 });
 
-test("who has more to commit than it can in time is not accused as long as it commits", () => {
+test("an overloaded cluster causes no liveness violation as long as it keeps committing", () => {
   const MS = 1000;
-  // One entry for each append, two of them on their way, and each sync takes so long.
+  // Limit throughput with one entry per append, two appends in flight and slow fsyncs.
   const overrides = {
     entriesPerAppendMax: 1,
     inflightAppendsMax: 2,
     syncUsMin: 20 * MS,
     syncJitterUs: 20 * MS,
-    // Asks, hears nothing in time, and asks again.
+    // The clients time out and retry, which adds to the backlog.
     clientCount: 6,
     thinkUs: 5 * MS,
     restUs: 0,

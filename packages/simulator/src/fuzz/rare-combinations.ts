@@ -1,26 +1,27 @@
-/**
- * Worlds in which things meet that chance seldom brings together: leases with transfers, restarts and
- * campaigns; restarts from snapshots with sessions that make room for others.
- */
+/** Presets for combinations that random sampling rarely produces. */
 import type { Chance } from "../base/rng.ts";
 import type { FaultKind, FaultPlan, Swarm } from "../base/swarm-settings.ts";
 
 const MS = 1000;
 
-/** Messages overtake each other; each arrives, and once. */
+/** Network settings that reorder messages without dropping or duplicating them. */
 export const UNORDERED = { dropRate: 0, duplicateRate: 0, reorder: true };
 
-/** Of the worlds that have no short terms; half of it each. */
+/** Fraction of the runs without short terms that use one of the rare combinations. */
 export const RARE_COMBINATION_SHARE = 0.06;
 
-export function withRareCombinations(swarm: Swarm, chance: Chance): Swarm {
+/** Applies a random preset for a combination of faults that sampling rarely produces. */ export function withRareCombinations(
+  swarm: Swarm,
+  chance: Chance,
+): Swarm {
   const kind = chance.pick([withLeases, withRestarts, withLateHandovers]);
   return kind(swarm, chance);
 }
 
 /**
- * A handover comes about after its leader has given it up. Clients never rest: only what is read and
- * written in the moment after that shows whether the leader still trusts its lease.
+ * Preset in which a leadership transfer completes after the leader has aborted it. Clients never
+ * pause, because only requests right after the transfer reveal whether the old leader still trusts
+ * its lease.
  */
 function withLateHandovers(swarm: Swarm): Swarm {
   return {
@@ -46,8 +47,8 @@ function withLateHandovers(swarm: Swarm): Swarm {
 }
 
 /**
- * Leaders with lease reads transfer leadership and hear late of their successors, while voters
- * restart within a heartbeat and campaign out of turn, mostly without pre-votes.
+ * Preset in which leaders serve lease reads, transfer leadership and learn of their successors
+ * late. Voters restart within a heartbeat and campaign early, mostly without pre-vote.
  */
 function withLeases(swarm: Swarm, chance: Chance): Swarm {
   return {
@@ -64,7 +65,7 @@ function withLeases(swarm: Swarm, chance: Chance): Swarm {
     faults: [
       { kind: "leader hears late", intervalUs: 300 * MS, durationUs: 400 * MS },
       { kind: "campaign", intervalUs: 150 * MS, durationUs: 5 * MS },
-      // After a transfer a leader has no lease for the rest of its term.
+      // After a transfer, a leader has no lease for the rest of its term.
       ...(chance.happens(0.5)
         ? some(chance, 300, 5, "transfer", "isolate leader")
         : some(chance, 300, 5, "crash", "crash followers")),
@@ -78,10 +79,7 @@ function withLeases(swarm: Swarm, chance: Chance): Swarm {
   };
 }
 
-/**
- * Nodes that restart begin from a snapshot, and there are many snapshots in which something may be
- * wrong.
- */
+/** Preset with frequent snapshots, restarts from them, and session evictions. */
 function withRestarts(swarm: Swarm, chance: Chance): Swarm {
   return {
     ...swarm,
@@ -94,7 +92,7 @@ function withRestarts(swarm: Swarm, chance: Chance): Swarm {
     sessionsMax: chance.integer(2, 4),
     snapshotPieceBytes: 16,
     snapshotWriteUs: chance.pick([0, 20 * MS]),
-    // Mostly the last change is a delete, and of that nothing is left once it is compacted.
+    // With many deletes, the last change is often a tombstone, which compaction removes entirely.
     deleteShare: chance.pick([0, 0.5]),
     pastReadUs: chance.pick([0, 20 * MS]),
     faults: [
@@ -110,7 +108,7 @@ function withRestarts(swarm: Swarm, chance: Chance): Swarm {
   };
 }
 
-/** Uses each kind in most of these runs. */
+/** Samples a fault plan for each kind, including each with a probability of 0.8. */
 function some(
   chance: Chance,
   intervalMs: number,

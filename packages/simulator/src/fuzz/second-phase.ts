@@ -1,6 +1,6 @@
 /**
- * The second phase of a run: a random majority is healed, and only that, and what Raft promises to a
- * majority is demanded of it.
+ * The liveness phase of a run. It heals only a random majority, and checks that this majority makes
+ * progress and converges.
  */
 import { CUT, NO_DISK_FAULT } from "@raftarium/faults";
 import { isMember } from "@raftarium/raft";
@@ -15,37 +15,37 @@ import type { RunningNode } from "../environment/running-node.ts";
 import { asciiOf } from "../base/text.ts";
 import { fingerprintOf } from "../base/trace.ts";
 
-/** A healed majority must commit within so many longest election timeouts, if Raft lets it. */
+/** Time within which a healed majority must commit, in maximum election timeouts. */
 export const PROGRESS_BOUND_ELECTIONS = 20;
 /**
- * Without pre-votes it may take longer: who has yet to hear that it was left behind by a change of the
- * members raises its term as often as those who could win (thesis, 4.2.3 and 9.6).
+ * Multiplier on the progress bound without pre-vote. A node that is unaware of its removal can
+ * disrupt elections by raising its term (thesis, sections 4.2.3 and 9.6).
  */
 const PATIENCE_WITHOUT_PRE_VOTES = 5;
 /**
- * After so many nobody asks for anything more meanwhile: it may have been more than these disks and
- * windows can do.
+ * Number of election timeouts after which the workload pauses, in case it overloads slow disks or
+ * small replication windows.
  */
 const REST_AFTER_ELECTIONS = 5;
-/** So often the bound is granted anew to those who commit, but have too much to commit. */
+/** Maximum number of deadline extensions for a cluster that is committing a backlog. */
 const QUEUE_BOUNDS_MAX = 5;
 const POLL_US = 10_000;
-/** Of the runs in which that is fair, so many fill the leader's disk. */
+/** Fraction of eligible runs in which the leader's disk fills up. */
 const FULL_DISK_SHARE = 0.4;
-/** Writes that fill a segment of the log, and as many at most until a full disk is noticed. */
+/** Number of probe writes that fill one WAL segment. */
 const WRITES_PER_SEGMENT = 4;
 const WRITES_MAX = 4 * WRITES_PER_SEGMENT;
 
 export interface SecondPhasePorts extends Run {
   readonly clients: Clients;
   readonly lockUsers: LockUsers;
-  /** Runs to that time. False: a promise was broken on the way, and the run is over. */
+  /** Runs the simulation until `untilUs`. Returns false if an invariant violation ended the run. */
   readonly runUntil: (untilUs: number) => boolean;
 }
 
 export class SecondPhase {
   readonly #ports: SecondPhasePorts;
-  /** Nobody before `heal`. */
+  /** The healed processes. The list is empty until `heal` is called. */
   healed: readonly VirtualProcess[] = [];
 
   constructor(ports: SecondPhasePorts) {
@@ -53,8 +53,8 @@ export class SecondPhase {
   }
 
   /**
-   * Mends a random majority; what is wrong with the others, and between, stays wrong. False: too many
-   * disks are lost for good.
+   * Heals a random majority and leaves the other nodes faulty. Returns false if too many disks are
+   * permanently lost.
    */
   heal(): boolean {
     const { fleet, chain, chance, network, log } = this.#ports;
@@ -72,7 +72,7 @@ export class SecondPhase {
     }
     this.healed = core;
     network.heal(coreIds);
-    log?.(`healed: nodes ${coreIds.join(", ")}, and only these`);
+    log?.(`healed only nodes ${coreIds.join(", ")}`);
     for (const { nodeId, retired } of fleet.all) {
       if (!retired && !coreIds.includes(nodeId)) this.#shutOut(nodeId, coreIds);
     }
@@ -80,17 +80,22 @@ export class SecondPhase {
   }
 
   /**
-   * Outside of the core: heard by it, or hearing it, or neither; never a whole link. Who is heard but
-   * hears nobody asks for votes forever, and without pre-votes gets them (thesis, 9.6): then there
-   * is none such.
+   * Cuts one or both directions between an unhealed node and the healed majority. A send-only node
+   * campaigns forever, which disrupts a cluster without pre-vote (thesis, section 9.6), so that
+   * case requires pre-vote.
    */
   #shutOut(outsider: number, coreIds: readonly number[]): void {
     const { swarm, chance, network, fleet, log } = this.#ports;
     const speaks = chance.happens(0.3) && swarm.preVote;
-    // Asks more often than the others wait: if that put their elections off, there would be none.
+    // Make the node campaign faster than the others time out. If its requests reset their election
+    // timers, no election would ever start.
     if (speaks && !swarm.leaseReads) fleet.find(outsider)?.setClockRate(2);
     const hears = !speaks && chance.happens(0.5);
-    const what = speaks ? "is heard but hears nothing" : hears ? "only hears" : "is cut off";
+    const what = speaks
+      ? "can send but not receive"
+      : hears
+        ? "can receive but not send"
+        : "is isolated";
     log?.(`node ${outsider} ${what}`);
     for (const nodeId of coreIds) {
       if (!speaks) network.addFaults([{ ...CUT, source: outsider, target: nodeId }]);
@@ -99,25 +104,25 @@ export class SecondPhase {
   }
 
   /**
-   * The healed nodes must acknowledge a fresh write. Then the leader's disk fills up, if the others are
-   * a majority: writes go on, before it is noticed and after; and there is room again. False: it was
-   * not so, or another promise was broken meanwhile.
+   * Checks that the healed nodes acknowledge a new write. In some runs where the followers form a
+   * majority, it then fills the leader's disk and checks that writes continue before and after the
+   * leader notices. Returns false if there is no progress or another invariant is violated.
    */
   demandProgress(): boolean {
     const { chain, chance, counts, log, swarm } = this.#ports;
     const core = this.healed;
-    if (!this.#demandWrite("a fresh write acknowledged")) return false;
+    if (!this.#demandWrite("a new write to be acknowledged")) return false;
     const full = core.find((process) => process.isLeader());
     const others = core.filter((process) => process !== full);
     const hasRoom = areMajority(others, requiredOf(core, chain.committed));
     if (!chance.happens(FULL_DISK_SHARE) || full === undefined || !hasRoom) return true;
-    log?.(`the disk of node ${full.nodeId}, which leads, is full`);
+    log?.(`the disk of the leader, node ${full.nodeId}, is full`);
     full.disk.setFault({ ...NO_DISK_FAULT, full: true });
     this.#rest(true);
     let noticed = false;
     for (let writes = 0; writes < WRITES_MAX && !noticed; writes += 1) {
       noticed = full.isDiskFull();
-      const what = `a write acknowledged though the disk of node ${full.nodeId} is full`;
+      const what = `a write to be acknowledged although the disk of node ${full.nodeId} is full`;
       const valueBytes = Math.ceil(swarm.segmentBytes / WRITES_PER_SEGMENT);
       if (!this.#demandWrite(what, valueBytes)) return false;
     }
@@ -138,7 +143,7 @@ export class SecondPhase {
     return this.#demand("progress", what, () => acknowledged);
   }
 
-  /** To be demanded when nobody asks for anything more. */
+  /** Checks that the healed members reach the same state. The workloads must be stopped first. */
   demandConvergence(): void {
     const { clients, checker, chain } = this.#ports;
     const members = (): readonly VirtualProcess[] => membersAmong(this.healed, chain.committed);
@@ -151,14 +156,14 @@ export class SecondPhase {
     if (this.#demand("convergence", what, isMet)) this.#demandSameState(members());
   }
 
-  /** Whoever watches keys must hear of all that was written. */
+  /** Checks that every watch catches up with the last revision. */
   demandEvents(watchers: Watchers): void {
     const members = membersAmong(this.healed, this.#ports.chain.committed);
-    const what = "every watch to have heard of all that was written";
+    const what = "every watch to catch up";
     this.#demand("progress", what, () => watchers.haveHeardAll(idsOf(members)));
   }
 
-  /** Somebody who was removed comes back, and must get to know it: from then on it takes no part. */
+  /** Restarts a removed node and checks that it learns of its removal. */
   demandFarewell(): void {
     const { chain, counts, fleet, network, log } = this.#ports;
     const members = membersAmong(this.healed, chain.committed);
@@ -168,17 +173,17 @@ export class SecondPhase {
     );
     if (returning === undefined) return;
     const { nodeId } = returning;
-    log?.(`node ${nodeId}, which was removed, comes back`);
+    log?.(`removed node ${nodeId} restarts`);
     network.heal(idsOf([...members, returning]));
     returning.comeBack();
-    // Only who names one of their directories can prove that it was a member beside them.
+    // The node can prove its former membership only if it knows a current member's directory ID.
     const isKnown = ({ configuration }: RaftStatus): boolean =>
       !isMember(configuration, nodeId) ||
       members.every(
         (member) =>
           configuration.identities?.directories[member.nodeId] !== member.disk.directoryId,
       );
-    const what = `node ${nodeId} to know that it was removed`;
+    const what = `node ${nodeId} to learn that it was removed`;
     let reported = false;
     this.#demand("progress", what, () => {
       const status = returning.running?.node.status();
@@ -199,9 +204,9 @@ export class SecondPhase {
       if (found === expected && snapshot === first) continue;
       const explanation =
         found === expected
-          ? `node ${process.nodeId} makes a snapshot of ${snapshot}, ` +
-            `but node ${core[0]?.nodeId} one of ${first}`
-          : `node ${process.nodeId} has ${found}, but the committed log makes ${expected}`;
+          ? `node ${process.nodeId} produces a snapshot of ${snapshot}, ` +
+            `but node ${core[0]?.nodeId} produces one of ${first}`
+          : `node ${process.nodeId} has ${found}, but the reference model has ${expected}`;
       checker.report({ invariant: "convergence", explanation, nodeIds: [process.nodeId] });
       return;
     }
@@ -249,13 +254,16 @@ function idsOf(processes: readonly VirtualProcess[]): readonly number[] {
   return processes.map(({ nodeId }) => nodeId);
 }
 
-/** All of them run, and Raft lets none be elected: that breaks no promise. */
+/**
+ * Returns true if all processes run but Raft's rules let none win an election, which is no
+ * violation.
+ */
 function isStuckByRaft(core: readonly VirtualProcess[]): boolean {
   const statuses = core.flatMap((process) => process.running?.node.status() ?? []);
   return statuses.length === core.length && !canElect(statuses);
 }
 
-/** The whole state in a line; null: it could not be read, or the node does not run. */
+/** Formats the store's contents on one line. Returns null if the node is down or the read fails. */
 function stateTextOf(running: RunningNode | null): string | null {
   const all = new Uint8Array(1);
   const said = running?.kv.range({ kind: "range", key: all, rangeEnd: all });
@@ -265,7 +273,7 @@ function stateTextOf(running: RunningNode | null): string | null {
   return `revision ${revision}: ${rows.join(", ")}`;
 }
 
-/** Of the state machine's snapshot, which must be the same bytes on every node. */
+/** Returns the size and hash of the state machine's snapshot, which must be equal on every node. */
 function snapshotFingerprintOf(running: RunningNode | null | undefined): string {
   let total = 0;
   let hash = 0;
@@ -276,7 +284,7 @@ function snapshotFingerprintOf(running: RunningNode | null | undefined): string 
   return `${total} bytes, ${(hash >>> 0).toString(16)}`;
 }
 
-/** In a few words, for people. */
+/** Summarizes a node's status for a violation report. */
 function describe({ nodeId, health, running }: VirtualProcess): string {
   if (running === null) return `node ${nodeId} ${health}`;
   const status = running.node.status();

@@ -1,7 +1,7 @@
 /**
- * The parameters of one run, drawn from its seed. Each seed turns each kind of fault on or off and
- * sets its strength (swarm testing: Groce et al., ISSTA 2012): runs that differ in kind find more
- * than runs that are all equally mixed.
+ * Samples the parameters of a run from its seed. Each seed enables a random subset of fault kinds
+ * and sets their intensity. Such varied runs find more bugs than runs that all use the same mix
+ * (swarm testing: Groce et al., ISSTA 2012).
  */
 import type { FaultKind, FaultPlan, NetworkSettings, Swarm } from "../base/swarm-settings.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
@@ -21,7 +21,7 @@ const STORM_KINDS: readonly FaultKind[] = [
 
 const MOVE_KINDS: readonly FaultKind[] = ["copy", "move"];
 
-/** Faults that break leases: they make a clock differ from the others. */
+/** Faults that make lease reads unsafe, because they skew one node's clock. */
 const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
   "pause",
   "pause leader",
@@ -29,7 +29,7 @@ const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
   "clock jump",
 ]);
 
-/** Faults that end one process. */
+/** Faults that crash exactly one process. */
 const ENDS_ONE: ReadonlySet<FaultKind> = new Set([
   "crash",
   "crash leader",
@@ -41,11 +41,11 @@ const ENDS_ONE: ReadonlySet<FaultKind> = new Set([
 const MS = 1000;
 
 /**
- * The most operations of all clients together, on average. Bursts may be denser; but what a few
- * seeds without pauses find in their time, many others find sooner.
+ * Cap on the average operation rate of all clients together; bursts may exceed it. Many light runs
+ * find bugs sooner than a few heavy ones.
  */
 const OPERATIONS_PER_SECOND_MAX = 6;
-/** The same for processes that end: each reads its whole log again, and applies it anew. */
+/** Cap on the average crash rate, because each restart rereads and reapplies the node's log. */
 const CRASHES_PER_SECOND_MAX = 2;
 
 export function drawSwarm(chance: Chance, nodeCount: number): Swarm {
@@ -55,7 +55,7 @@ export function drawSwarm(chance: Chance, nodeCount: number): Swarm {
   return withFewerCrashes({ ...swarm, faults, ...drawPrograms(chance) });
 }
 
-/** Programs that live on keys: they watch them, or take turns with a lock. */
+/** Samples the number of watch clients and lock clients. */
 function drawPrograms(chance: Chance): Pick<Swarm, "watcherCount" | "lockUserCount"> {
   const areThere = chance.happens(0.2);
   return {
@@ -64,7 +64,7 @@ function drawPrograms(chance: Chance): Pick<Swarm, "watcherCount" | "lockUserCou
   };
 }
 
-/** Addresses change, and copies are started beside their originals. */
+/** Samples plans for faults that change node addresses or start copies of nodes. */
 function drawMoves(chance: Chance): readonly FaultPlan[] {
   if (!chance.happens(0.15)) return [];
   const durationUs = chance.integer(200, 2000) * MS;
@@ -80,10 +80,10 @@ function draw(chance: Chance, nodeCount: number): Swarm {
   const tickUs = chance.pick([20, 50, 50, 50, 100, 100]) * MS;
   const electionTicksMin = Math.ceil((300 * MS) / tickUs);
   const valueBytesMax = chance.pick([8, 8, 8, 8, 8, 8, 8, 80, 80, 1000]);
-  // A growing state with a snapshot every few entries would take quadratic time.
+  // Snapshotting a growing state every few entries would take quadratic time.
   const snapshotEntries = chance.pick([valueBytesMax > 80 ? 40 : 8, 40, 200, 100_000]);
   const historyRevisionsMax = chance.pick([1, 4, 40, 40, snapshotEntries < 200 ? 400 : 10_000]);
-  // A snapshot must get through in time: a round trip for each chunk.
+  // Each chunk costs a round trip, so only small snapshots may use small chunks.
   const isSmall = valueBytesMax <= 8 && historyRevisionsMax <= 40;
   const clientCount = chance.integer(1, 6);
   const thinkUs = chance.pick([5, 40, 150]) * MS;
@@ -124,11 +124,11 @@ function draw(chance: Chance, nodeCount: number): Swarm {
     uncommittedBytesMax: chance.pick([200, 2000, 1 << 22, 1 << 22]),
     watcherCount: 0,
     lockUserCount: 0,
-    // Mostly frequent enough for a short run to see it, at all stages of everything else.
+    // These intervals are short enough for compaction to overlap with other events in a short run.
     maintenanceEntries: chance.pick([8, 50, 200]),
     preVote: chance.happens(0.9),
   };
-  // A snapshot in many pieces would not get through in time.
+  // Slow reads need large chunks, or a snapshot transfer would exceed the liveness bound.
   const readsSlowly = chance.happens(0.2) && swarm.snapshotChunkBytes >= 16 * 1024;
   const snapshotReadUsMax = readsSlowly ? 500 * MS : 0;
   const faults = swarm.leaseReads ? swarm.faults.filter(keepsLeases) : swarm.faults;
@@ -143,14 +143,14 @@ function draw(chance: Chance, nodeCount: number): Swarm {
   return chance.happens(0.7) ? withTimesOfEtcd(drawn) : drawn;
 }
 
-/** Clients rest so long between two bursts that there are not too many operations. */
+/** Lengthens the pause between bursts to keep the rate within `OPERATIONS_PER_SECOND_MAX`. */
 function withLongRests(swarm: Swarm): Swarm {
   const { clientCount, burstOperations, thinkUs, restUs } = swarm;
   const leastCycleUs = (clientCount * burstOperations * 1000 * MS) / OPERATIONS_PER_SECOND_MAX;
   return { ...swarm, restUs: Math.max(restUs, leastCycleUs - burstOperations * thinkUs) };
 }
 
-/** All faults that end processes come so much more rarely that there are not too many. */
+/** Lengthens the intervals of crash faults to keep the rate within `CRASHES_PER_SECOND_MAX`. */
 function withFewerCrashes(swarm: Swarm): Swarm {
   let perSecond = 0;
   for (const { kind, intervalUs } of swarm.faults) {
@@ -164,7 +164,7 @@ function withFewerCrashes(swarm: Swarm): Swarm {
   return { ...swarm, faults };
 }
 
-/** How many processes such a fault ends. */
+/** Returns the number of processes that one fault of this kind crashes. */
 function endedBy(kind: FaultKind, nodeCount: number): number {
   if (kind === "crash all") return nodeCount;
   if (kind === "crash followers") return nodeCount - 1;
@@ -172,8 +172,8 @@ function endedBy(kind: FaultKind, nodeCount: number): number {
 }
 
 /**
- * etcd's defaults: a heartbeat every 100 ms, elections after a second. Faults and requests come
- * slower in proportion.
+ * Applies etcd's default timing: 100 ms heartbeats and an election timeout of 1 to 2 s. Faults and
+ * requests slow down in proportion.
  */
 function withTimesOfEtcd(swarm: Swarm): Swarm {
   const electionTicksMin = 10;
@@ -197,8 +197,8 @@ function withTimesOfEtcd(swarm: Swarm): Swarm {
 }
 
 /**
- * A former leader hears late of its successor, and of earlier answers to its own requests: they
- * must not confirm reads that came since (thesis, 6.4).
+ * Preset in which a deposed leader learns of its successor late and receives stale responses. Those
+ * responses must not confirm newer reads (thesis, section 6.4).
  */
 function withLateAnswers(swarm: Swarm, chance: Chance): Swarm {
   const lateUs = chance.integer(400, 1000) * MS;
@@ -219,8 +219,9 @@ function withLateAnswers(swarm: Swarm, chance: Chance): Swarm {
 }
 
 /**
- * No leader leads for longer than a few round trips, and each entry travels alone: whatever may be
- * left half replicated is, by one leader after the other (Figure 8 of the paper needs four).
+ * Preset in which each leader lasts only a few round trips and sends one entry per message.
+ * Successive leaders leave entries partially replicated, as in Figure 8 of the paper, which needs
+ * four of them.
  */
 function withShortTerms(swarm: Swarm, chance: Chance): Swarm {
   const kinds = ["isolate leader", "campaign"] as const;
@@ -241,16 +242,17 @@ function withShortTerms(swarm: Swarm, chance: Chance): Swarm {
 }
 
 /**
- * Replaces drawn settings by the given ones, and removes what would be unfair in combination with
- * them.
+ * Applies overrides to the sampled settings, and disables sampled features that would cause false
+ * violations in combination with them.
  */
 export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const changed = { ...swarm, ...overrides };
   const leaseReads =
     overrides.leaseReads ?? (changed.leaseReads && changed.faults.every(keepsLeases));
-  // With sessions a retried write counts once. To combine them with a given retry rate, give both.
+  // Sessions deduplicate retries, so overriding `retryRate` disables them unless `sessions` is also
+  // given.
   const sessions = overrides.sessions ?? (overrides.retryRate === undefined && changed.sessions);
-  // A snapshot in small pieces takes a read for each: with slow ones it would never get through.
+  // Each snapshot chunk needs a read, so small chunks with slow reads would never finish in time.
   const snapshotReadUsMax =
     overrides.snapshotReadUsMax ??
     (overrides.snapshotChunkBytes === undefined ? changed.snapshotReadUsMax : 0);
@@ -258,7 +260,7 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   return { ...changed, leaseReads, sessions, snapshotReadUsMax, answerBytesMax };
 }
 
-/** It has two values at most, and little else. */
+/** Returns an upper bound on the size of a response, which has at most two values and a header. */
 function answerBytesMaxOf(valueBytesMax: number): number {
   return 128 + 2 * valueBytesMax;
 }
@@ -270,7 +272,7 @@ function keepsLeases({ kind }: FaultPlan): boolean {
 function drawNetwork(chance: Chance, calm: boolean): NetworkSettings {
   return {
     delayUsMin: chance.integer(50, chance.pick([500, 5 * MS])),
-    // Up to where messages outlive elections.
+    // With the largest jitter, some messages are delayed for longer than an election.
     jitterUs: chance.pick([0, 200, 2 * MS, 10 * MS, 60 * MS]),
     dropRate: calm ? 0 : chance.pick([0, 0, 0.001, 0.02, 0.1, 0.3]),
     duplicateRate: calm ? 0 : chance.pick([0, 0, 0.01, 0.1, 0.5]),
@@ -279,7 +281,10 @@ function drawNetwork(chance: Chance, calm: boolean): NetworkSettings {
   };
 }
 
-/** Now and then a storm around the leaders: elections on top of elections, and late messages. */
+/**
+ * Samples the fault plans. One run in five is a storm of leader faults, with overlapping elections
+ * and late messages.
+ */
 function drawFaults(chance: Chance): readonly FaultPlan[] {
   if (!chance.happens(0.2)) {
     const usual = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
@@ -300,8 +305,8 @@ function drawFault(chance: Chance, kind: FaultKind): FaultPlan[] {
 }
 
 /**
- * Limits that production never comes near in a short run. When they are small, old data is always
- * being dropped for new.
+ * Samples limits that a short run would never reach with production values. Small limits force
+ * constant eviction.
  */
 function drawLimits(chance: Chance) {
   const isSlow = chance.happens(0.3);
@@ -314,7 +319,7 @@ function drawLimits(chance: Chance) {
     snapshotWriteUs: isSlow ? chance.pick([2 * MS, 20 * MS]) : 0,
     unreadMax: chance.pick([8, 100, 10_000]),
     queuedMax: chance.pick([8, 4096]),
-    // Half an election or so: to look more often would be most of what happens.
+    // About half an election timeout. With faster retries, they would dominate the run's events.
     retryUs: 300 * MS,
     wideSteps: chance.pick([0, 0, 3, 10]),
   };

@@ -1,3 +1,4 @@
+/** Tests the actions and the determinism of an interactive simulated cluster. */
 import { CUT, DEFAULT_TIMING, NO_DISK_FAULT } from "@raftarium/faults";
 import type { ClusterAction } from "@raftarium/faults";
 import { leaderOf } from "@raftarium/observer";
@@ -10,7 +11,7 @@ import { GET, PUT, Watched } from "../testing/watched.ts";
 const SECOND = 1_000_000;
 const DONE = { ok: true, message: "" };
 
-test("it elects a leader, and answers clients whomever they ask", () => {
+test("a simulated cluster elects a leader and serves requests sent to any node", () => {
   const world = new Watched().run(2);
   expect(world.leaderId).toBeGreaterThan(0);
   const follower = (world.leaderId % 5) + 1;
@@ -24,7 +25,7 @@ test("it elects a leader, and answers clients whomever they ask", () => {
   expect(world.view.lostCount).toBe(0);
 });
 
-test("a killed leader is replaced, and comes back with its log", () => {
+test("a crashed leader is replaced, and recovers its log after a restart", () => {
   const world = new Watched().run(2);
   const first = world.leaderId;
   world.ask(PUT);
@@ -39,7 +40,7 @@ test("a killed leader is replaced, and comes back with its log", () => {
   expect(back).toMatchObject({ health: "running", incarnation: 2, rows: [{ key: "fruit" }] });
 });
 
-test("a write to a minority stays unknown, and a session settles it", () => {
+test("a write to an isolated leader has an unknown outcome, and a session write succeeds after healing", () => {
   const world = new Watched().run(2);
   const cutOff = world.leaderId;
   const others = [1, 2, 3, 4, 5].filter((nodeId) => nodeId !== cutOff);
@@ -53,7 +54,7 @@ test("a write to a minority stays unknown, and a session settles it", () => {
   expect(world.view.violations).toEqual([]);
 });
 
-test("members come, vote, and go", () => {
+test("members can be added, demoted, replaced and removed", () => {
   const world = new Watched(1, 3).run(2);
   expect(world.act({ kind: "add-node" })).toEqual(DONE);
   expect(world.view.nodes.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3, 4]);
@@ -68,7 +69,7 @@ test("members come, vote, and go", () => {
   expect(world.view.nodes.map(({ nodeId }) => nodeId)).not.toContain(4);
 });
 
-test("a message is delivered, dropped, doubled or held by hand", () => {
+test("a message can be delivered, dropped, duplicated or held manually", () => {
   const world = new Watched().run(2);
   const flying = (): MessageFlight => {
     for (;;) {
@@ -93,7 +94,7 @@ test("a message is delivered, dropped, doubled or held by hand", () => {
   expect(world.act({ kind: "step", step: { what: "deliver", messageId: held } })).toEqual(DONE);
 });
 
-/** Votes for everybody who asks. */
+/** Creates a broken core that grants every vote request. */
 function createGenerousRaft(options: RaftOptions): Raft {
   const raft = createRaft(options);
   const granting = (effect: Effect): Effect =>
@@ -115,7 +116,7 @@ function createGenerousRaft(options: RaftOptions): Raft {
   };
 }
 
-test("a broken promise is reported", () => {
+test("an invariant violation is reported to observers", () => {
   const world = new Watched(1, 3, { createRaft: createGenerousRaft });
   world.run(0.1);
   world.cluster.act({ kind: "campaign", nodeId: 1 });
@@ -124,27 +125,31 @@ test("a broken promise is reported", () => {
   expect(broken).toContain("election safety");
 });
 
-test("Raft's own times can be changed, and a load be made", { timeout: 30_000 }, () => {
-  const world = new Watched().run(2);
-  const heartbeats = (): number => {
-    const from = world.observations.length;
-    const observed = world.run(2).observations.slice(from);
-    return observed.filter(
-      ({ body }) =>
-        body.kind === "message-sent" && body.message.kind === "heartbeat" && !body.message.reply,
-    ).length;
-  };
-  const before = heartbeats();
-  const timing = { heartbeatMs: 100, electionTimeoutMinMs: 1000, electionTimeoutMaxMs: 2000 };
-  expect(world.act({ kind: "timing", timing })).toEqual(DONE);
-  expect(heartbeats() / before).toBeCloseTo(0.5, 1);
-  world.act({ kind: "load", requestsPerSecond: 50 });
-  const load = world.run(3).view.load;
-  expect(load).toMatchObject({ requestsPerSecond: 50, failedPerSecond: 0 });
-  expect(Math.abs(load!.answeredPerSecond - 50)).toBeLessThan(4);
-});
+test(
+  "the timing action changes the heartbeat rate, and the load action generates writes",
+  { timeout: 30_000 },
+  () => {
+    const world = new Watched().run(2);
+    const heartbeats = (): number => {
+      const from = world.observations.length;
+      const observed = world.run(2).observations.slice(from);
+      return observed.filter(
+        ({ body }) =>
+          body.kind === "message-sent" && body.message.kind === "heartbeat" && !body.message.reply,
+      ).length;
+    };
+    const before = heartbeats();
+    const timing = { heartbeatMs: 100, electionTimeoutMinMs: 1000, electionTimeoutMaxMs: 2000 };
+    expect(world.act({ kind: "timing", timing })).toEqual(DONE);
+    expect(heartbeats() / before).toBeCloseTo(0.5, 1);
+    world.act({ kind: "load", requestsPerSecond: 50 });
+    const load = world.run(3).view.load;
+    expect(load).toMatchObject({ requestsPerSecond: 50, failedPerSecond: 0 });
+    expect(Math.abs(load!.answeredPerSecond - 50)).toBeLessThan(4);
+  },
+);
 
-test("where the leader is gone, two that time out at once split the vote", () => {
+test("two nodes that time out together after a leader crash split the vote", () => {
   const world = new Watched().run(3);
   const { leaderId } = world;
   const term = world.view.nodes[0]!.term;
@@ -163,7 +168,7 @@ test("where the leader is gone, two that time out at once split the vote", () =>
   expect(world.run(5).leaderId).toBeGreaterThan(0);
 });
 
-/** Every kind of action, each when it can do something. */
+/** A scenario with many kinds of action, each at a time when it has an effect. */
 const STORY: readonly (readonly [seconds: number, action: ClusterAction])[] = [
   [1, { kind: "request", request: PUT }],
   [0.2, { kind: "load", requestsPerSecond: 30 }],
@@ -206,24 +211,24 @@ function live(seed: number, story: typeof STORY): Watched {
   return world.run(3);
 }
 
-describe("the same again", { timeout: 30_000 }, () => {
+describe("determinism", { timeout: 30_000 }, () => {
   const first = live(7, STORY);
 
-  test("is the same to the last observation, and to the hash", () => {
+  test("the same seed and actions produce identical observations and trace hashes", () => {
     const second = live(7, STORY);
     expect(JSON.stringify(second.observations)).toBe(JSON.stringify(first.observations));
     expect(second.cluster.traceHash).toBe(first.cluster.traceHash);
     expect(first.view.violations).toEqual([]);
   });
 
-  test("with another seed, or one action less, is another run", () => {
+  test("a different seed or one fewer action produces a different trace hash", () => {
     const hashes = [first, live(8, STORY), live(7, STORY.slice(0, -1))].map(
       ({ cluster }) => cluster.traceHash,
     );
     expect(new Set(hashes).size).toBe(3);
   });
 
-  test("does not depend on how time was cut into pieces", () => {
+  test("the trace hash does not depend on the increments in which time advances", () => {
     const [whole, pieces] = [new Watched(3), new Watched(3)];
     whole.run(4);
     while (pieces.cluster.nowUs < 4 * SECOND) pieces.cluster.run(pieces.cluster.nowUs + 16_667);

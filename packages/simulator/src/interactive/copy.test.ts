@@ -1,4 +1,4 @@
-/** A copy of a cluster is the cluster: it goes on where that was, and its copy is the same again. */
+/** Tests that a copied cluster has the same state as the original and continues from it. */
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createChance } from "../base/rng.ts";
@@ -7,7 +7,7 @@ import { SimulatedCluster } from "./cluster.ts";
 import { COPY_BEGINS_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
 
-/** Sentences about promises that broke. */
+/** Creates a cluster and collects the explanations of its invariant violations. */
 function watched(copy?: ClusterCopy) {
   const broken: string[] = [];
   const cluster = new SimulatedCluster({
@@ -21,7 +21,7 @@ function watched(copy?: ClusterCopy) {
   return { cluster, broken };
 }
 
-/** Without the files, which a start writes to, and the moments of sending. */
+/** Strips the fields that legitimately differ: files, which a start modifies, and send times. */
 function comparable({ nodes, messages }: ClusterCopy) {
   return {
     nodes: nodes.map(({ files: _files, ...rest }) => rest),
@@ -38,35 +38,31 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
     if (copy !== null) return copy;
     cluster.run(cluster.nowUs + 50);
   }
-  throw new Error("expected a moment in which nothing is written, found none");
+  throw new Error("expected a time with no write in flight, found none");
 }
 
 describe("a copied cluster", () => {
-  test(
-    "is the same, field by field, under load, with nodes down and elections on",
-    { timeout: 60_000 },
-    () => {
-      const chance = createChance(1);
-      const { cluster, broken } = watched();
-      cluster.act({ kind: "load", requestsPerSecond: 60 });
-      for (let round = 0; round < 6; round += 1) {
-        const nodeId = chance.integer(1, 5);
-        const kind = chance.happens(0.5) ? "crash" : "campaign";
-        cluster.act({ kind, nodeId });
-        cluster.run(cluster.nowUs + chance.integer(1000, 1_500_000));
-        const copy = copyOf(cluster);
-        const other = watched(copy);
-        other.cluster.run(COPY_BEGINS_US);
-        expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
-        other.cluster.run(1_500_000);
-        expect(other.broken).toEqual([]);
-        if (kind === "crash") cluster.act({ kind: "restart", nodeId });
-      }
-      expect(broken).toEqual([]);
-    },
-  );
+  test("a copy equals its original under load, crashes and elections", { timeout: 60_000 }, () => {
+    const chance = createChance(1);
+    const { cluster, broken } = watched();
+    cluster.act({ kind: "load", requestsPerSecond: 60 });
+    for (let round = 0; round < 6; round += 1) {
+      const nodeId = chance.integer(1, 5);
+      const kind = chance.happens(0.5) ? "crash" : "campaign";
+      cluster.act({ kind, nodeId });
+      cluster.run(cluster.nowUs + chance.integer(1000, 1_500_000));
+      const copy = copyOf(cluster);
+      const other = watched(copy);
+      other.cluster.run(COPY_BEGINS_US);
+      expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
+      other.cluster.run(1_500_000);
+      expect(other.broken).toEqual([]);
+      if (kind === "crash") cluster.act({ kind: "restart", nodeId });
+    }
+    expect(broken).toEqual([]);
+  });
 
-  test("is gone on with as any other, and has no past before the copy", () => {
+  test("a session can continue from a copy, and cannot branch before the time of the copy", () => {
     const { cluster } = watched();
     cluster.run(2_000_000);
     const leaderId = cluster.leaderId!;

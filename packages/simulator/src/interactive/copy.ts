@@ -1,7 +1,7 @@
 /**
- * A cluster that was copied in the midst of things, as plain data, and how a simulated one is put
- * together from it. Real nodes' files are opened by the real storage, as after a restart; what was in
- * memory is then as it was, to the tick.
+ * Represents a running cluster as plain data, and restores a simulated cluster from it. The real
+ * storage code opens the copied files as after a restart, and each node's in-memory state is
+ * restored to the exact tick.
  */
 import { NO_CLOCK_FAULT, NO_DISK_FAULT } from "@raftarium/faults";
 import type { DiskFault, LinkView, RaftTiming } from "@raftarium/faults";
@@ -18,24 +18,24 @@ import { SETTINGS } from "./settings.ts";
 
 export interface CopiedNode {
   readonly nodeId: number;
-  /** How often it was started. */
+  /** Number of times that the node has been started. */
   readonly incarnation: number;
-  /** Of its data directory. */
+  /** The ID of the node's data directory. */
   readonly directoryId: number;
   readonly files: readonly DiskFile[];
   readonly disk: DiskFault;
   readonly clockRate: number;
-  /** null: it did not run, and has what is on its disk. */
+  /** The node's in-memory state, or null if it was not running and only its disk was copied. */
   readonly running: CopiedProcess | null;
-  /** What was last seen of one that did not run. Left out: nothing. */
+  /** The last observed view of a node that was not running, if there is one. */
   readonly seen?: NodeView;
-  /** Why that one did not run. Left out: it was killed. */
+  /** The reason why the node was not running. Defaults to SIGKILL. */
   readonly cause?: string;
 }
 
 export interface CopiedProcess {
   readonly image: NodeImage;
-  /** Cluster time until its next tick. */
+  /** Cluster time until the node's next tick. */
   readonly tickLeftUs: number;
   readonly tickUs: number;
   readonly historyRevisionsMax: number;
@@ -43,44 +43,44 @@ export interface CopiedProcess {
 
 export interface CopiedMessage {
   readonly envelope: Envelope;
-  /** Cluster time until it arrives; null: it waits until it is stepped. */
+  /** Cluster time until the message arrives, or null if it is held. */
   readonly leftUs: number | null;
 }
 
 export interface ClusterCopy {
-  /** As the nodes' files have it. */
+  /** The cluster name stored in the nodes' files. */
   readonly cluster: string;
   readonly nodes: readonly CopiedNode[];
-  /** In the order in which they are due. */
+  /** In-flight messages in order of arrival time. */
   readonly messages: readonly CopiedMessage[];
   readonly links: readonly LinkView[];
-  /** null: as the nodes' configurations say. */
+  /** The Raft timing override, or null if the nodes use their configured timing. */
   readonly timing: RaftTiming | null;
 }
 
-/** By then all nodes stand where they stood, and time goes on for them. */
+/** Virtual time by which all copied nodes are restored and their clocks start. */
 export const COPY_BEGINS_US = 100_000;
-/** Nodes are started then. */
+/** Virtual time at which the processes are started. */
 export const START_US = 1000;
-/** How long a message may have been on its way already: slow motion gives each 15 ms. */
+/** Assumed total latency of a copied message. Slow motion gives each message 15 ms. */
 const FLIGHT_US = 15_000;
 
 function anyRunning({ nodes }: ClusterCopy): CopiedProcess {
   const found = nodes.find(({ running }) => running !== null)?.running;
   if (found == null) {
-    throw new Error("cannot simulate a copy: expected a node that runs in it, found none");
+    throw new Error("cannot simulate a copy: expected a running node in it, found none");
   }
   return found;
 }
 
-/** What all nodes of the copied cluster are started with. */
+/** Returns the settings that all nodes of a copied cluster share. */
 export function settingsOf(copy: ClusterCopy): NodeSettings {
   const { image, tickUs, historyRevisionsMax } = anyRunning(copy);
   const { snapshotEntries } = image.options;
   return { ...SETTINGS, ...image.core.options, tickUs, snapshotEntries, historyRevisionsMax };
 }
 
-/** The same for one of them; those that join later have what is usual there. */
+/** Returns the options of one copied node. A node that joins later uses those of a running node. */
 export function optionsIn(copy: ClusterCopy, options: ProcessOptions): ProcessOptions {
   const { id, random } = options.raft;
   const own = copy.nodes.find(({ nodeId }) => nodeId === id);
@@ -93,7 +93,7 @@ export function optionsIn(copy: ClusterCopy, options: ProcessOptions): ProcessOp
   };
 }
 
-/** Who takes part, as far as the node knows that has committed most. */
+/** Returns the committed configuration according to the node with the highest commit index. */
 export function committedIn({ nodes }: ClusterCopy): ConfigurationAt {
   const cores = nodes.flatMap(({ running }) => running?.image.core.state ?? []);
   const first = cores.toSorted((a, b) => b.commitIndex - a.commitIndex)[0]!;
@@ -108,7 +108,7 @@ interface World {
   readonly network: Network;
 }
 
-/** null: a node that runs has something to write. */
+/** Copies a simulated cluster. Returns null if a running node has a write in flight. */
 export function takeCopy({ fleet, timeline, network }: World): ClusterCopy | null {
   const nodes: CopiedNode[] = [];
   for (const { nodeId, incarnation, disk, health, running, nextTickUs, retired } of fleet.all) {
@@ -134,7 +134,10 @@ export function takeCopy({ fleet, timeline, network }: World): ClusterCopy | nul
   return { cluster, nodes, messages: network.waiting(), links: [], timing: null };
 }
 
-/** Puts what was copied in its place; at COPY_BEGINS_US `begun` is called, and time begins to pass. */
+/**
+ * Loads a copy into the fleet and network. At `COPY_BEGINS_US`, calls `onStarted` and starts the
+ * clocks.
+ */
 export function placeCopy(
   { cluster, nodes, messages }: ClusterCopy,
   { fleet, timeline, network }: World,

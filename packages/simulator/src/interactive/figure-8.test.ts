@@ -1,7 +1,7 @@
 /**
- * Figure 8 of the paper (section 5.4.2), brought about by hand: an entry of an earlier term is on a
- * majority of the disks, is not committed, and is replaced in the end. Time stands still all the
- * while; every message that arrives is delivered by a person.
+ * Reproduces Figure 8 of the paper (section 5.4.2): an entry from an earlier term is stored on a
+ * majority, stays uncommitted, and is eventually overwritten. Time is frozen and every message is
+ * delivered manually.
  */
 import type { ClusterAction } from "@raftarium/faults";
 import {
@@ -34,7 +34,7 @@ class Hand extends Person {
     return all.filter((one) => one.end === null && one.source === source && one.target === target);
   }
 
-  /** All that waits from one to the other, in its order. */
+  /** Delivers all in-flight messages from `source` to `target`, in order. */
   delivers(source: number, target: number): this {
     for (const { id: messageId } of this.waiting(source, target)) {
       this.does({ kind: "step", step: { what: "deliver", messageId } });
@@ -49,7 +49,7 @@ class Hand extends Person {
     return this;
   }
 
-  /** So much happens, with all links cut, that nobody holds on to an earlier leader any more. */
+  /** Cuts all links and advances time until no running node recognizes a leader. */
   forgetsLeader(): this {
     this.does({ kind: "partition", groups: [[1], [2], [3], [4], [5]] });
     const running = () => this.view.nodes.filter(({ health }) => health === "running");
@@ -58,7 +58,7 @@ class Hand extends Person {
     return this.does({ kind: "heal" });
   }
 
-  /** Time out now, and only these voters hear of it. */
+  /** Makes a node campaign, and exchanges its messages only with the given voters. */
   elects(nodeId: number, voters: readonly number[]): this {
     this.does({ kind: "campaign", nodeId });
     for (let round = 0; round < 4 && this.node(nodeId).role !== "leader"; round += 1) {
@@ -72,7 +72,7 @@ class Hand extends Person {
   }
 }
 
-test("Figure 8: on a majority, of an older term, and not committed", () => {
+test("an entry from an earlier term on a majority stays uncommitted and is overwritten (Figure 8)", () => {
   const hand = new Hand().begins({ seed: 5, nodeCount: 5, actions: [] }, "leader").waits(10);
   hand.says({ kind: "speed", speed: FROZEN }).dropsAll();
   const s1 = leaderOf(hand.view)!.nodeId;
@@ -85,7 +85,7 @@ test("Figure 8: on a majority, of an older term, and not committed", () => {
   const { term: firstTerm, lastIndex } = hand.node(s1);
   const index = lastIndex + 1;
 
-  // (a) S1 leads, and its entry reaches only S2.
+  // (a) S1 is the leader, and its entry reaches only S2.
   const put = { operation: "put", key: "x", value: "1", nodeId: s1, serializable: false } as const;
   const request = { ...put, once: false, requestId: "x", timeoutMs: 5000 };
   hand.does({ kind: "request", request }).delivers(s1, s2);
@@ -98,14 +98,15 @@ test("Figure 8: on a majority, of an older term, and not committed", () => {
     undefined,
   ]);
 
-  // (b) S5 leads with the votes of S3 and S4, and has another entry there.
+  // (b) S5 is elected by S3 and S4, and appends a different entry at the same index.
   hand.forgetsLeader().elects(s5, [s3, s4]);
   expect(hand.node(s5)).toMatchObject({ role: "leader" });
   const secondTerm = hand.node(s5).term;
   hand.does({ kind: "crash", nodeId: s5 }).dropsAll();
   expect(hand.termAt(s5, index)).toBe(secondTerm);
 
-  // (c) S1 is back, leads again, and brings its old entry to S3; its new one does not reach S2.
+  // (c) S1 restarts, is elected, and replicates its old entry to S3. Its new entry does not reach
+  // S2.
   hand.does({ kind: "restart", nodeId: s1 });
   while (hand.node(s1).role !== "leader") hand.elects(s1, [s2, s3]).dropsAll();
   hand.does({ kind: "step", step: { what: "fire-timer", nodeId: s1 } });
@@ -122,7 +123,7 @@ test("Figure 8: on a majority, of an older term, and not committed", () => {
     `Index ${index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`,
   );
 
-  // (d) S5 is back, leads with the votes of S2 and S4, and its entry takes the place of the old one.
+  // (d) S5 restarts, is elected by S2 and S4, and overwrites the old entry with its own.
   hand.dropsAll().does({ kind: "crash", nodeId: s1 }).does({ kind: "restart", nodeId: s5 });
   hand.forgetsLeader();
   while (hand.node(s5).role !== "leader") hand.elects(s5, [s2, s4]).dropsAll();

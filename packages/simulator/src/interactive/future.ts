@@ -1,4 +1,4 @@
-/** One future of a simulated cluster: what was done in it, and at what pace it was seen. */
+/** A branch of an interactive simulation: its actions and the speed at which it was displayed. */
 import type { ClusterAction, TimedAction } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { SimulatedCluster } from "./cluster.ts";
@@ -6,20 +6,20 @@ import { COPY_BEGINS_US } from "./copy.ts";
 import type { Future, KeptFuture, Moment, SimulatedRun } from "./messages.ts";
 import { Pace } from "./pace.ts";
 
-/** The first, or one that parts from another at a virtual moment. */
+/** The root branch, or a branch that forks from another at a virtual time. */
 export class OneFuture {
   readonly id: number;
   readonly parentId: number | null;
   readonly partedUs: number;
   readonly pace: Pace;
   readonly #run: SimulatedRun;
-  /** All that was done, in order. */
+  /** All actions of the branch in order, including the inherited ones. */
   readonly #actions: TimedAction[];
-  /** When each was seen to be done: while time stands still, the virtual moment does not say it. */
+  /** Display time of each action. While time is frozen, several actions share one virtual time. */
   readonly #seenUs: number[];
-  /** Of these, how many were done before it parted. */
+  /** Number of actions inherited from the parent branch. */
   readonly #inherited: number;
-  /** Where it was left, virtual. */
+  /** Virtual time at which the user last left the branch. */
   endUs: number;
 
   constructor(kept: KeptFuture) {
@@ -34,7 +34,7 @@ export class OneFuture {
     this.#inherited = kept.inherited;
   }
 
-  /** One that shares nothing with others. */
+  /** Creates the root branch. */
   static first(run: SimulatedRun): OneFuture {
     const { stretches } = new Pace();
     const seenUs = run.actions.map(() => 0);
@@ -42,7 +42,7 @@ export class OneFuture {
     return new OneFuture({ ...alone, run, seenUs, stretches });
   }
 
-  /** What it can be made of again. */
+  /** Returns the serializable state from which the branch can be restored. */
   kept(): KeptFuture {
     const { id, parentId, partedUs, endUs, pace } = this;
     const run = { ...this.#run, actions: this.#actions };
@@ -56,9 +56,9 @@ export class OneFuture {
   }
 
   /**
-   * The run as it was at a virtual moment.
+   * Returns the run with only the actions up to the virtual time `atUs`.
    *
-   * @param seenUs the same as it was seen: what was done after it, while time stood still, is left out
+   * @param seenUs the display time, which excludes later actions at the same frozen virtual time.
    */
   upTo(atUs: number, seenUs = Infinity): SimulatedRun {
     const isBefore = (done: TimedAction, at: number): boolean =>
@@ -66,12 +66,12 @@ export class OneFuture {
     return { ...this.#run, actions: this.#actions.filter(isBefore) };
   }
 
-  /** Before it was copied, a cluster has no past here. */
+  /** The earliest virtual time of the branch. A copied cluster has no history before its copy. */
   get beginsUs(): number {
     return this.#run.copy === undefined ? 0 : COPY_BEGINS_US;
   }
 
-  /** From the moment that `upTo` speaks of. */
+  /** Forks a new branch at the time given by `atUs` and `seenUs`, as in `upTo`. */
   parted(id: number, atUs: number, seenUs: number): OneFuture {
     const run = this.upTo(atUs, seenUs);
     const inherited = run.actions.length;
@@ -87,7 +87,7 @@ export class OneFuture {
     });
   }
 
-  /** The first is on its own from where others first parted from it. */
+  /** Summarizes the branch for display. The root's fork time is that of its earliest child. */
   summary(others: readonly OneFuture[]): Future {
     const { id, parentId, pace } = this;
     const isFirst = parentId === null;
@@ -108,7 +108,7 @@ export class OneFuture {
   }
 }
 
-/** Runs a list of actions again, in pieces. */
+/** Replays a list of timed actions incrementally. */
 export class Replay {
   readonly cluster: SimulatedCluster;
   readonly #actions: readonly TimedAction[];
@@ -131,7 +131,7 @@ export class Replay {
   }
 }
 
-/** With the hash that the run has there, in whatever engine. */
+/** Replays a run to `atUs` and returns that moment with its trace hash. */
 export function momentOf(run: SimulatedRun, atUs: number): Moment {
   const replay = new Replay(run, null);
   replay.runTo(atUs);

@@ -1,4 +1,4 @@
-/** Who watches over a simulated cluster, and whom they know from the start. */
+/** Creates the invariant checkers for a new or copied cluster. */
 import { createInvariantChecker } from "@raftarium/checker";
 import { ConfigurationChain } from "../checks/configuration-chain.ts";
 import { firstConfiguration } from "../environment/fleet.ts";
@@ -11,7 +11,7 @@ export function createJudges(nodeCount: number, copy: ClusterCopy | undefined) {
   const first = { index: 0, configuration: firstConfiguration(firstIds) };
   const { index, configuration } = copy === undefined ? first : committedIn(copy);
   const { voters } = configuration;
-  // What was durable on the disks of copied nodes that do not run is not known.
+  // Skip durability checks for a copy, because the durable state of its stopped nodes is unknown.
   const checker = createInvariantChecker({ voters, durability: copy === undefined });
   return { firstIds, checker, chain: new ConfigurationChain(configuration, checker, index) };
 }

@@ -1,4 +1,4 @@
-/** What is wrong with each node's disk and clock. */
+/** Tracks and applies the disk and clock faults of each node's host. */
 import { NO_CLOCK_FAULT, NO_DISK_FAULT } from "@raftarium/faults";
 import type { DiskFault, Fault } from "@raftarium/faults";
 import type { ClusterParts } from "./options.ts";
@@ -17,7 +17,9 @@ export function createMachines({ fleet, emit }: ClusterParts) {
     emit(nodeId, { kind: "clock-changed", rate });
   }
 
-  /** A disk failure ends with the process: the next one has a sound disk. */
+  /**
+   * Clears a disk failure when the process exits, so that the next incarnation has a working disk.
+   */
   function processEnded(nodeId: number): void {
     const disk = disks.get(nodeId);
     if (disk?.fail === true) setDisk(nodeId, { ...disk, fail: false });

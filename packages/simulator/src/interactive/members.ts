@@ -1,6 +1,6 @@
 /**
- * Members that come and go, as the playground does it (apps/playground, membership.ts): who joins is
- * a learner until it has caught up; who leaves is out of the configuration before its process ends.
+ * Changes the membership of an interactive cluster in the same way as the playground. A new node is
+ * a learner until it catches up, and a node is removed from the configuration before it is stopped.
  */
 import { NODES_MAX } from "@raftarium/faults";
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
@@ -9,21 +9,21 @@ import type { ClusterParts } from "./options.ts";
 
 export interface ActionAnswer {
   readonly ok: boolean;
-  /** Empty if ok; else what was refused, and why. */
+  /** The reason for a rejection. It is empty on success. */
   readonly message: string;
 }
 
 export const DONE: ActionAnswer = { ok: true, message: "" };
 
 export interface MemberPorts extends Pick<ClusterParts, "timeline" | "fleet"> {
-  /** Ends the process of a node that is no member any more, and forgets the node. */
+  /** Stops the process of a removed node and drops it from the cluster. */
   readonly forget: (nodeId: number) => void;
 }
 
 export type OnAnswer = (answer: ActionAnswer) => void;
 
 const LOOK_US = 50_000;
-/** The leader is asked for the same at most this often. */
+/** Minimum interval between retries of a membership change. */
 const RETRY_US = 250_000;
 const CHANGE_US_MAX = 20_000_000;
 const BEHIND_MAX = 1000;
@@ -73,7 +73,7 @@ export class Members {
     }
     this.#change(what, { kind: "remove", nodeId }, (answer) => {
       if (!answer.ok) return done(answer);
-      // A leader says that it leads no more before its process ends.
+      // Give a removed leader time to step down before its process is stopped.
       const untilUs = timeline.nowUs() + 1_000_000;
       const look = (): void => {
         const leads = fleet.find(nodeId)?.isLeader() === true;
@@ -81,12 +81,13 @@ export class Members {
         forget(nodeId);
         done(DONE);
       };
-      // Never at once: this may be called by the very node that is to end.
+      // Defer the poll, because this callback may be running inside the process that is being
+      // stopped.
       timeline.soon(look);
     });
   }
 
-  /** Another node, without data, takes its place. */
+  /** Replaces a node with a new one that has no data. */
   replace(nodeId: number, done: OnAnswer): void {
     this.remove(nodeId, (answer) => (answer.ok ? this.#add(done) : done(answer)));
   }
@@ -102,7 +103,7 @@ export class Members {
     this.#change(what, { kind: "replace", voters, learners, addresses }, done);
   }
 
-  /** Asks whoever leads, until it is carried out or refused for good. */
+  /** Proposes a change to the current leader until it is applied, is rejected or times out. */
   #change(what: string, change: ConfigurationChange, done: OnAnswer): void {
     const { timeline, fleet } = this.#ports;
     const untilUs = timeline.nowUs() + CHANGE_US_MAX;
@@ -110,7 +111,7 @@ export class Members {
       if (timeline.nowUs() > untilUs) return refuse(what, "it was not done in time", done);
       const leading = leaderOf(fleet);
       if (leading === null) return timeline.after(RETRY_US, attempt);
-      // It was, if the leader that took it could not say so any more.
+      // An earlier attempt may have succeeded without its leader being able to respond.
       if (isDone(change, leading.configuration.configuration)) return done(DONE);
       leading.changeMembers(change, (answer) => {
         if (answer === "done") done(DONE);
@@ -138,7 +139,8 @@ export class Members {
         status.lastIndex - progress.matchIndex <= BEHIND_MAX;
       if (isClose && timeline.nowUs() - askedUs >= RETRY_US) {
         askedUs = timeline.nowUs();
-        // Refused: it was not close enough after all, or the leader changed. Again later.
+        // Ignore a rejection: the learner fell behind or the leader changed, and a later poll
+        // retries.
         leading?.changeMembers({ kind: "promote", nodeId }, () => undefined);
       }
       timeline.after(LOOK_US, look);

@@ -1,9 +1,9 @@
-/** Nodes under load report at different times, as processes do. */
+/** Tests that reports which loaded nodes send at different times are aligned to one moment. */
 import { atOneMoment, leaderOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { Watched } from "../testing/watched.ts";
 
-/** What Raft forbids, and what no busy cluster is like: a follower far behind. */
+/** Returns the nodes whose displayed state is impossible in Raft or implausibly far behind. */
 function impossible(view: ClusterView): readonly ClusterNode[] {
   const leader = leaderOf(view)!;
   return view.nodes.filter(
@@ -15,14 +15,14 @@ function impossible(view: ClusterView): readonly ClusterNode[] {
   );
 }
 
-test("nine nodes under load are shown at one moment", () => {
+test("atOneMoment gives a consistent view of nine loaded nodes that report at different times", () => {
   const world = new Watched(3, 9).run(2);
   const { cluster } = world;
   cluster.act({ kind: "load", requestsPerSecond: 2000 });
   cluster.gather(true);
   let seen = 0;
   for (let turn = 0; turn < 36; turn += 1) {
-    // Each a few times a second, one after the other.
+    // The nodes report in turn, each a few times per second.
     world.run(0.03);
     cluster.emitGathered(cluster.nodeIds[(turn * 4) % 9]);
     if (turn < 9) continue;

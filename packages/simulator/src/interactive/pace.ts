@@ -1,33 +1,36 @@
 /**
- * How virtual time is shown: slowed down, standing still, or at once. People's clocks go on while a
- * cluster is frozen, and a message in slow motion takes longer to see; so observations are stamped with
- * the time of whoever looks, as those of real nodes in slow motion are.
+ * Maps virtual time to display time, for slow motion, freezing and fast-forwarding. Observations
+ * are stamped with the viewer's time, like those of real nodes in slow motion, because the viewer's
+ * clock keeps running while the cluster is frozen.
  */
 import type { Observation, ObservationBody, TimerView } from "@raftarium/observer";
 
-/** From `fromUs` on one virtual microsecond is shown for `stretch` microseconds. */
+/**
+ * A time range with a constant scale. It starts at virtual time `fromUs` and display time
+ * `shownUs`.
+ */
 export interface Stretch {
   readonly fromUs: number;
   readonly shownUs: number;
-  /** 1: real time; 20: twenty times slower; 0: all of it at once. */
+  /** Display time per unit of virtual time: 1 is real time, 20 is slow motion, and 0 is instant. */
   readonly stretch: number;
 }
 
 export class Pace {
   readonly #stretches: Stretch[];
-  /** Time stands still: what is due waits. */
+  /** True while time is frozen and pending events are held. */
   frozen = false;
 
   constructor(stretches: readonly Stretch[] = [{ fromUs: 0, shownUs: 0, stretch: 1 }]) {
     this.#stretches = [...stretches];
   }
 
-  /** All of it, as data. */
+  /** All segments, for serialization. */
   get stretches(): readonly Stretch[] {
     return this.#stretches;
   }
 
-  /** The same up to a virtual moment. */
+  /** Returns a copy with only the segments that start before `virtualUs`. */
   upTo(virtualUs: number): Pace {
     return new Pace(this.#stretches.filter(({ fromUs }) => fromUs === 0 || fromUs < virtualUs));
   }
@@ -36,7 +39,7 @@ export class Pace {
     return this.#stretches.at(-1)!;
   }
 
-  /** From the virtual moment `nowUs`, which is shown at `shownUs`, time passes so much slower. */
+  /** Starts a new segment at virtual time `nowUs` and display time `shownUs`. */
   set(nowUs: number, shownUs: number, stretch: number): void {
     const { fromUs } = this.#last;
     const next = { fromUs: nowUs, shownUs, stretch };
@@ -44,13 +47,13 @@ export class Pace {
     this.#stretches.push(next);
   }
 
-  /** When a virtual moment is shown. */
+  /** Converts a virtual time to a display time. */
   shown(virtualUs: number): number {
     const at = this.#stretches.findLast(({ fromUs }) => fromUs <= virtualUs) ?? this.#last;
     return Math.round(at.shownUs + (virtualUs - at.fromUs) * at.stretch);
   }
 
-  /** The virtual moment that is seen then. */
+  /** Converts a display time to a virtual time. */
   virtual(shownUs: number): number {
     const at = this.#stretches.findLastIndex((stretch) => stretch.shownUs <= shownUs);
     const { fromUs, shownUs: since, stretch } = this.#stretches[Math.max(0, at)]!;
@@ -59,7 +62,7 @@ export class Pace {
     return Math.min(endUs, fromUs + Math.floor((shownUs - since) / stretch));
   }
 
-  /** The same observation, with all its times as they are shown. */
+  /** Returns the observation with all its timestamps converted to display time. */
   toShown(observation: Observation): Observation {
     if (this.#stretches.length === 1) return observation;
     const { timeUs, body } = observation;

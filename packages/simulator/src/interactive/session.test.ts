@@ -1,3 +1,4 @@
+/** Tests playback, replay and branching of an interactive session. */
 import { readActions } from "@raftarium/faults/read-actions";
 import { leaderOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
@@ -9,12 +10,12 @@ const RUN: SimulatedRun = { seed: 5, nodeCount: 5, actions: [] };
 const SLOW = { speed: 1 / 20, frozen: false };
 const FROZEN = { speed: 1 / 20, frozen: true };
 
-test("it begins with a leader, then time passes as slowly as is wanted", () => {
+test("a session fast-forwards to the first leader and then plays at the requested speed", () => {
   const person = new Person().begins(RUN, "leader");
   expect(leaderOf(person.view)).toBeDefined();
   const { shownUs } = person.ready;
   person.waits(2);
-  // Twenty times slower, a message of 12 to 16 ms is seen for about 280 ms.
+  // At 1/20 speed, a message with a latency of 12 to 16 ms is displayed for about 280 ms.
   const flights = [...person.view.messages.values()].filter(({ sentAtUs }) => sentAtUs > shownUs);
   expect(flights.length).toBeGreaterThan(0);
   for (const { sentAtUs, dueAtUs } of flights) {
@@ -22,18 +23,18 @@ test("it begins with a leader, then time passes as slowly as is wanted", () => {
     expect(dueAtUs! - sentAtUs).toBeLessThanOrEqual(320_000);
   }
   expect(Math.abs(person.view.timeUs - shownUs - 2_000_000)).toBeLessThan(400_000);
-  // Nothing is too much to follow, though the way there was.
+  // The burst of observations during fast-forwarding must not trigger sampling.
   expect(person.view.omittedCount).toBe(0);
 });
 
-test("what was done is a list that gives the same run again, to the hash", () => {
+test("replaying a session's recorded actions reproduces its trace hash", () => {
   const person = new Person().begins(RUN, "leader").waits(1);
   person.says({ kind: "ask", id: 1, request: PUT }).waits(3);
   person.says({ kind: "act", id: 2, action: { kind: "crash", nodeId: 2 } }).waits(3);
   expect(person.answer(1)).toMatchObject({ answer: { outcome: "ok" } });
   const { run: done, atUs, traceHash } = person.moment();
   expect(done.actions.map(({ action }) => action.kind)).toEqual(["request", "crash"]);
-  // As a link has it, whose reader writes the fields in an order of its own.
+  // Parse the actions as a shared link does, which changes the order of their fields.
   const run = { ...done, actions: readActions(JSON.parse(JSON.stringify(done.actions))) };
   const again = new Person().begins(run, atUs);
   expect(again.ready.traceHash).toBe(traceHash);
@@ -41,7 +42,7 @@ test("what was done is a list that gives the same run again, to the hash", () =>
   expect(new Person().begins(RUN, atUs).ready.traceHash).not.toBe(traceHash);
 });
 
-test("what is done in the past begins another future; both can be gone on with", () => {
+test("an action in the past forks a new branch, and both branches can be continued", () => {
   const person = new Person().begins(RUN, "leader").waits(2);
   const backUs = person.view.timeUs;
   person
@@ -67,7 +68,7 @@ test("what is done in the past begins another future; both can be gone on with",
   expect(person.ready.traceHash).toBe(first.traceHash);
 });
 
-test("while it is frozen nothing comes by itself, and steps go one by one", () => {
+test("a frozen session delivers no messages until it is stepped, one event at a time", () => {
   const person = new Person().begins(RUN, "leader", FROZEN);
   const flying = (): number =>
     [...person.view.messages.values()].filter(({ end }) => end === null).length;
@@ -80,13 +81,13 @@ test("while it is frozen nothing comes by itself, and steps go one by one", () =
   expect(person.waits(5).view.receivedCount).toBe(received);
   person.says({ kind: "act", id: 1, action: { kind: "step", step: { what: "next" } } });
   expect(person.view.receivedCount).toBe(received + 1);
-  // Time alone is no action.
+  // Advancing time is not recorded as an action.
   expect(person.moment().run.actions).toEqual([]);
   person.says({ kind: "speed", speed: SLOW });
   expect(person.waits(1).view.receivedCount).toBeGreaterThan(received + 1);
 });
 
-test("while it is frozen, a write is on the leader's disk at once, whatever is due next", () => {
+test("in a frozen session, a write is durable on the leader immediately", () => {
   const person = new Person().begins(RUN, "leader", FROZEN);
   for (let id = 1; id <= 40; id += 1) {
     person.says({ kind: "ask", id, request: { ...PUT, requestId: `put-${id}` } });
@@ -100,7 +101,7 @@ test("while it is frozen, a write is on the leader's disk at once, whatever is d
   expect(new Person().begins(run, atUs).ready.traceHash).toBe(traceHash);
 });
 
-test("while it is frozen, what was done later is no part of the past", () => {
+test("in a frozen session, an earlier display time excludes actions performed after it", () => {
   const person = new Person().begins(RUN, "leader", FROZEN).waits(1);
   const leader = leaderOf(person.view)!;
   const beforeUs = person.view.timeUs;
@@ -115,7 +116,7 @@ test("while it is frozen, what was done later is no part of the past", () => {
 
 const BUSY = { timeout: 30_000 };
 
-test("of thousands of messages some are shown, and nothing seems to be missing", BUSY, () => {
+test("a session under load samples messages without reporting observations as lost", BUSY, () => {
   const fast = { speed: 1, frozen: false };
   const person = new Person().begins(RUN, "leader", fast).waits(1);
   const count = (): number =>
@@ -133,7 +134,7 @@ test("of thousands of messages some are shown, and nothing seems to be missing",
   expect(leaderOf(view)?.commitIndex).toBeGreaterThan(3500);
 });
 
-test("it runs until something is so", () => {
+test("run-until advances a session until its condition holds", () => {
   const person = new Person().begins(RUN, "leader", FROZEN);
   const leader = leaderOf(person.view);
   person.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leader!.nodeId } });
@@ -142,7 +143,7 @@ test("it runs until something is so", () => {
   expect(leaderOf(person.view)?.term).toBeGreaterThan(leader!.term);
 });
 
-test("somebody in its thread goes from event to event, and sees the cluster after each", () => {
+test("follow() steps through events and passes the cluster view to the guide after each", () => {
   const person = new Person().begins(RUN, "leader", FROZEN);
   const index = leaderOf(person.view)!.commitIndex + 1;
   const steps = person.session.follow(function* (first) {
@@ -154,11 +155,11 @@ test("somebody in its thread goes from event to event, and sees the cluster afte
     }
   });
   expect(steps).toBeGreaterThan(3);
-  // Whoever watches has seen the same.
+  // The observer has received the same state.
   expect(leaderOf(person.view)!.commitIndex).toBe(index);
 });
 
-/** The futures: from which, when and by what each parted. */
+/** Returns the ID, parent, fork time and first action of each branch. */
 function parted({ heard }: Person) {
   const count = heard.findLast((message) => message.kind === "futures");
   if (count?.kind !== "futures") return [];
@@ -170,7 +171,7 @@ function parted({ heard }: Person) {
   ]);
 }
 
-test("what is kept of it brings it back where it was left: its futures, its pace, and the moment", () => {
+test("restoring a saved session recovers its branches, speed and current time", () => {
   const person = new Person().begins(RUN, "leader").waits(2);
   const backUs = person.view.timeUs;
   person.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: 1 } }).waits(2);
@@ -185,7 +186,7 @@ test("what is kept of it brings it back where it was left: its futures, its pace
   expect(again.ready.traceHash).toBe(traceHash);
   expect(parted(again)).toEqual(parted(person));
   expect(parted(again)).toHaveLength(2);
-  // Frozen time passed for the one who looked; the cluster is where it was.
+  // Display time passed while the session was frozen, but the cluster's state is unchanged.
   expect(again.view.frozen).toBe(true);
   const nodesOf = ({ view }: Person) =>
     view.nodes.map(({ health, role, term, entries }) => ({ health, role, term, entries }));

@@ -1,3 +1,4 @@
+/** Tests the long-lived watch and lock clients of an interactive cluster. */
 import type { StayingClient } from "@raftarium/faults";
 import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
@@ -41,7 +42,7 @@ function createCluster() {
   return { cluster, fold, heard, run, client, put };
 }
 
-test("a watch goes on at another node, and misses nothing", () => {
+test("a watch resumes on another node after a crash without missing events", () => {
   const { cluster, heard, run, client, put } = createCluster();
   const nodeId = cluster.nodeIds.find((id) => id !== cluster.leaderId)!;
   client("reader", "watch", "fruit", nodeId);
@@ -59,7 +60,7 @@ test("a watch goes on at another node, and misses nothing", () => {
   ]);
 });
 
-test("a lock goes on to the next when its holder stands still for longer than its lease", () => {
+test("a lock passes to the next waiter when its holder pauses for longer than the lease TTL", () => {
   const { fold, run, client } = createCluster();
   const holders = (): string[] =>
     (fold.snapshot().leases?.leases ?? [])
@@ -79,7 +80,7 @@ test("a lock goes on to the next when its holder stands still for longer than it
   expect(holders()).toEqual([]);
 });
 
-test("whatever it asks for is known to be its own, and keeps its lease", () => {
+test("a lock client's requests carry its name, and its renewals carry its lease ID", () => {
   const { fold, run, client } = createCluster();
   client("first", "lock", "jobs");
   run(3);

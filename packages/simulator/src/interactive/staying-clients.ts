@@ -1,4 +1,4 @@
-/** Clients that stay: they watch a key, or want a lock and keep it by a lease. Each has a name. */
+/** Named, long-lived clients that watch a key or hold a lock with a lease. */
 import type { StayingClient } from "@raftarium/faults";
 import { bytesOf } from "@raftarium/kv";
 import { leaderOf } from "../environment/fleet.ts";
@@ -10,9 +10,9 @@ import { VirtualClient } from "../clients/virtual-client.ts";
 import type { ClientPorts } from "../clients/virtual-client.ts";
 import { DONE, type OnAnswer } from "./members.ts";
 
-/** Seconds that a lock outlives a holder who says nothing. */
+/** Lease TTL in seconds, which is how long a lock outlives an unresponsive holder. */
 const TTL = 2;
-/** Before it asks the next node. */
+/** Delay before a client reconnects to another node. */
 const AGAIN_US = 200_000;
 
 const IGNORE = (): void => undefined;
@@ -54,7 +54,7 @@ export class StayingClients {
     done(DONE);
   }
 
-  /** Another one that runs; the leader, if it can be. */
+  /** Returns a running node other than `nodeId` if possible, preferring the leader. */
   #anyBut(nodeId: number): number {
     const running = this.#fleet.all.filter(({ health }) => health === "running");
     const others = running.filter((process) => process.nodeId !== nodeId);

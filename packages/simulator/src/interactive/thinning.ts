@@ -1,14 +1,14 @@
 /**
- * Leaves out what nobody could follow, and says how much: as a real node does (apps/node,
- * observation-hub.ts), so that a page is never asked to draw thousands of messages a second.
+ * Samples message observations under load and reports how many were omitted, as a real node does.
+ * This keeps the web UI from having to render thousands of messages per second.
  */
 import type { Observation, ObservationBody } from "@raftarium/observer";
 
-/** More observations than this in one window are a crowd. */
+/** Number of observations per window above which sampling starts. */
 const CROWD = 250;
-/** Of a crowd about so many observations of messages are shown in a window. */
+/** Approximate number of message observations to keep per window while sampling. */
 const SHOWN = 120;
-/** Of a stretch that nobody watches, one message in so many is shown. */
+/** While fast-forwarding, one in this many messages is kept. */
 const SKIMMED = 64;
 
 interface LeftOut {
@@ -18,32 +18,32 @@ interface LeftOut {
 }
 
 export class Thinning {
-  /** In this window, left out or not. */
+  /** Number of observations in the current window, including omitted ones. */
   #seen = 0;
-  /** Messages whose number is no multiple of it are left out, from their sending to their end. */
+  /** Only messages whose sequence number is a multiple of the stride are kept. */
   #stride = 1;
-  /** By node. */
+  /** Totals of omitted messages, by node ID. */
   readonly #leftOut = new Map<number, LeftOut>();
   readonly #sequences = new Map<string, number>();
 
-  /** There is more than anybody could follow: numbers that only grow may be sent together. */
+  /** True while sampling is active, in which case monotonic counters may be batched too. */
   get isCrowded(): boolean {
     return this.#stride > 1;
   }
 
-  /** Nobody watches this stretch; or somebody does again. */
+  /** Enables or disables the coarse sampling that is used while fast-forwarding. */
   skim(on: boolean): void {
     this.#stride = on ? SKIMMED : 1;
   }
 
-  /** null: it is only counted. */
+  /** Returns the renumbered observation, or null if it is omitted. */
   take(observation: Observation): Observation | null {
     this.#seen += 1;
     const { body } = observation;
     if (!this.isCrowded || !isOfOneMessage(body) || body.id.sequence % this.#stride === 0) {
       return this.#numbered(observation);
     }
-    // Each message counts once: where it is sent.
+    // Count each omitted message once, at its sender.
     if (body.kind === "message-sent") {
       const { count = 0, bytes = 0 } = this.#leftOut.get(observation.nodeId) ?? {};
       const sum = { last: observation, count: count + 1, bytes: bytes + body.message.bytes };
@@ -52,15 +52,18 @@ export class Thinning {
     return null;
   }
 
-  /** From now on people follow: what came before is no crowd. */
+  /**
+   * Resets the count when normal playback starts, so that fast-forwarding does not trigger
+   * sampling.
+   */
   begin(): void {
     this.#seen = 0;
   }
 
   /**
-   * A window is over. Gives what is to be said of those that were left out.
+   * Ends a window, updates the stride, and returns summaries of the omitted messages.
    *
-   * @param windows how long it was, in windows: who looks late has not seen more at a time.
+   * @param windows the elapsed time in windows, so that a late call does not overestimate the rate.
    */
   turn(windows: number): Observation[] {
     const seen = this.#seen / windows;
@@ -70,7 +73,7 @@ export class Thinning {
     return this.leftOut();
   }
 
-  /** What is to be said of those that were left out so far. */
+  /** Returns and clears the summaries of omitted messages. */
   leftOut(): Observation[] {
     const kept = [...this.#leftOut.values()].map(({ last, count, bytes }) =>
       this.#numbered({ ...last, body: { kind: "messages-omitted", count, bytes } }),
@@ -79,7 +82,7 @@ export class Thinning {
     return kept;
   }
 
-  /** What was left out has no number: nothing seems to be missing. */
+  /** Renumbers an observation, so that omitted observations do not look like lost ones. */
   #numbered(observation: Observation): Observation {
     const { nodeId, incarnation, sequence } = observation;
     if (sequence === 0) return observation;
@@ -90,7 +93,7 @@ export class Thinning {
   }
 }
 
-/** A power of two, so that a message is shown or left out wherever it is seen. */
+/** Returns a power-of-two stride, so that a message is kept or omitted consistently everywhere. */
 function strideFor(seen: number): number {
   let stride = 2;
   while (seen > SHOWN * stride) stride *= 2;

@@ -1,6 +1,6 @@
 /**
- * Why nothing happens: each situation is brought about by what people can do themselves, and has one
- * right answer.
+ * Tests the diagnosis of stalled nodes and requests. Each situation is created with actions that
+ * users can perform, and has one correct diagnosis.
  */
 import { CUT, DEFAULT_TIMING, NO_DISK_FAULT } from "@raftarium/faults";
 import type { ClusterAction } from "@raftarium/faults";
@@ -11,20 +11,20 @@ import { GET, PUT, Watched } from "../testing/watched.ts";
 
 const SLOW = { ...NO_DISK_FAULT, delayMs: 60_000 };
 
-/** A cluster that is asked why. */
+/** A test cluster with helpers that return diagnoses as text. */
 class Asked extends Watched {
   constructor(nodeCount = 5, seed = 1) {
     super(seed, nodeCount);
     this.run(2);
   }
 
-  /** The leader, and the others in ascending order. */
+  /** The leader's ID, followed by the other IDs in ascending order. */
   get ids(): readonly number[] {
     const leaderId = this.leaderId;
     return [leaderId, ...this.cluster.nodeIds.filter((nodeId) => nodeId !== leaderId)];
   }
 
-  /** Begun, and not waited for. */
+  /** Starts the actions without waiting for them to complete. */
   begin(...actions: readonly ClusterAction[]): this {
     for (const action of actions) this.cluster.act(action);
     return this;
@@ -42,7 +42,7 @@ class Asked extends Watched {
     return this.begin({ kind: "link", link: { ...CUT, source, target, messageKinds } });
   }
 
-  /** Goes on until it is so, for 20 s at most. */
+  /** Runs until the condition holds, for at most 20 s. */
   until(holds: () => boolean): this {
     for (let ms = 0; !holds() && ms < 20_000; ms += 1) this.run(0.001);
     expect(holds()).toBe(true);
@@ -67,8 +67,8 @@ class Asked extends Watched {
   }
 }
 
-describe("too few", () => {
-  test("a leader alone", () => {
+describe("missing quorum", () => {
+  test("an isolated leader is diagnosed as lacking a write quorum", () => {
     const world = new Asked();
     const [a = 0, ...others] = world.ids;
     world.apart([a], others).put(a).run(0.1);
@@ -76,7 +76,7 @@ describe("too few", () => {
     expect(world.whyRequest()).toBe(`Node ${a} reaches 1 of 5 nodes; a write needs 3`);
   });
 
-  test("a read at a leader alone", () => {
+  test("a read at a leader in a minority is diagnosed as lacking a quorum", () => {
     const world = new Asked();
     const [a = 0, b = 0, ...others] = world.ids;
     world.apart([a, b], others);
@@ -84,7 +84,7 @@ describe("too few", () => {
     expect(world.whyRequest("get")).toBe(`Node ${a} reaches 2 of 5 nodes; a read needs 3`);
   });
 
-  test("a follower alone, while the others have a leader", () => {
+  test("a follower in a minority is diagnosed as lacking an election quorum", () => {
     const world = new Asked();
     const [a = 0, b = 0, c = 0, ...others] = world.ids;
     world.apart([b, c], [a, ...others]).run(2);
@@ -92,7 +92,7 @@ describe("too few", () => {
     expect(world.whyNode(a)).toBeNull();
   });
 
-  test("two halves", () => {
+  test("an even partition is diagnosed as leaving no side with a quorum", () => {
     const world = new Asked(6);
     const [a = 0, b = 0, c = 0, ...others] = world.ids;
     world.apart([a, b, c], others).run(3).put(b).run(0.1);
@@ -103,7 +103,7 @@ describe("too few", () => {
     expect(world.headline).toBe("No leader: no side has the 4 of 6 that are needed.");
   });
 
-  test("most were killed", () => {
+  test("a crashed majority is diagnosed as too few running nodes", () => {
     const world = new Asked();
     const [a = 0, b = 0, c = 0, d = 0] = world.ids;
     world.begin(...[a, b, c].map((nodeId) => ({ kind: "crash", nodeId }) as const)).run(2);
@@ -111,7 +111,7 @@ describe("too few", () => {
     expect(world.whyNode(a)).toBe(`Node ${a} does not run`);
   });
 
-  test("in joint consensus a majority of the new ones is missing", () => {
+  test("a joint configuration is diagnosed as lacking a majority of the incoming voters", () => {
     const world = new Asked();
     const [a = 0, b = 0, c = 0, d = 0, e = 0] = world.ids;
     const voters = [a, b, c].toSorted((x, y) => x - y);
@@ -126,7 +126,7 @@ describe("too few", () => {
 });
 
 describe("elections", () => {
-  test("a leader that was killed is missed: the one that was asked waits for its timer", () => {
+  test("a request to a follower of a crashed leader is diagnosed as waiting for the election timer", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.begin({ kind: "crash", nodeId: a }).put(b).run(0.02);
@@ -135,7 +135,7 @@ describe("elections", () => {
     );
   });
 
-  test("who does not hear the leader is refused by those who do", () => {
+  test("a node cut off from the leader is diagnosed as having its pre-votes rejected", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world
@@ -147,7 +147,7 @@ describe("elections", () => {
     );
   });
 
-  test("a log that ends too early", () => {
+  test("a candidate with a short log is diagnosed as having its vote request rejected", () => {
     const world = new Asked(3);
     const [a = 0, b = 0, c = 0] = world.ids;
     world.apart([a, b], [c]).ask(PUT);
@@ -160,7 +160,7 @@ describe("elections", () => {
     );
   });
 
-  test("a split vote", () => {
+  test("two candidates without a majority are diagnosed as a split vote", () => {
     const world = new Asked(4);
     const [a = 0, b = 0, c = 0] = world.ids;
     const timing = { ...DEFAULT_TIMING, electionTimeoutMaxMs: 6000 };
@@ -178,7 +178,7 @@ describe("elections", () => {
     expect(world.headline).toContain(`No leader: nodes ${b} and ${c} share the votes`);
   });
 
-  test("the leader was killed a moment ago", () => {
+  test("a follower of a crashed leader is diagnosed as waiting for the election timer", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.begin({ kind: "crash", nodeId: a }).run(0.1);
@@ -187,7 +187,7 @@ describe("elections", () => {
     );
   });
 
-  test("a deposed leader that can be reached again", () => {
+  test("a deposed leader that just reconnected is diagnosed as unaware of its successor", () => {
     const world = new Asked();
     const [a = 0, ...others] = world.ids;
     world.apart([a], others).until(() => world.leaderId !== a);
@@ -199,7 +199,7 @@ describe("elections", () => {
     );
   });
 
-  test("leadership is handed to a node that does not answer", () => {
+  test("a transfer to an unreachable node is diagnosed as blocking writes", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.cut(a, b, "append").ask(PUT);
@@ -211,7 +211,7 @@ describe("elections", () => {
 });
 
 describe("disks", () => {
-  test("one is slow", () => {
+  test("a follower with a slow disk is diagnosed as waiting for it, while writes proceed", () => {
     const world = new Asked();
     const [, b = 0] = world.ids;
     world.begin({ kind: "disk", nodeId: b, disk: SLOW }).put(null).run(2.1);
@@ -219,7 +219,7 @@ describe("disks", () => {
     expect(world.whyRequest()).toBeNull();
   });
 
-  test("too many are slow", () => {
+  test("a write is diagnosed as waiting for disks when a majority of them is slow", () => {
     const world = new Asked(3);
     const [, b = 0, c = 0] = world.ids;
     const index = world.node(b).lastIndex + 1;
@@ -230,7 +230,7 @@ describe("disks", () => {
     );
   });
 
-  test("a vote waits for it, too", () => {
+  test("a node that is persisting its vote is diagnosed as waiting for its disk", () => {
     const world = new Asked(3);
     const [a = 0, b = 0, c = 0] = world.ids;
     for (const nodeId of [b, c]) world.begin({ kind: "disk", nodeId, disk: SLOW });
@@ -239,7 +239,7 @@ describe("disks", () => {
     expect(waits.length).toBeGreaterThan(0);
   });
 
-  test("all are full", () => {
+  test("a leader is diagnosed as having a full disk when all disks are full", () => {
     const world = new Asked(3);
     const [a = 0] = world.ids;
     const disk = { ...NO_DISK_FAULT, full: true };
@@ -250,7 +250,7 @@ describe("disks", () => {
 });
 
 describe("logs", () => {
-  test("entries do not arrive, heartbeats do", () => {
+  test("a follower that receives only heartbeats is diagnosed as lagging", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.cut(a, b, "append").ask(PUT);
@@ -260,13 +260,13 @@ describe("logs", () => {
     );
   });
 
-  test("the answers do not arrive", () => {
+  test("a follower whose responses are lost is diagnosed as not reaching the leader", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     expect(world.cut(b, a).run(0.1).whyNode(b)).toBe(`Node ${a} does not hear node ${b}`);
   });
 
-  /** Killed before it could commit, a leader leaves an entry on its own disk and these others'. */
+  /** Crashes a leader whose uncommitted entry is on `copies` followers, and elects one of them. */
   const leftBehind = (copies: number) => {
     const world = new Asked();
     const [a = 0, b = 0, ...others] = world.ids;
@@ -280,21 +280,21 @@ describe("logs", () => {
     return { world, b, index };
   };
 
-  test("Figure 8: an entry of an older term is on a majority", () => {
+  test("an old-term entry on a majority is diagnosed as waiting for a current-term entry (Figure 8)", () => {
     const { world, b, index } = leftBehind(2);
     expect(world.whyNode(b)).toBe(
       `Index ${index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`,
     );
   });
 
-  test("a new leader's first entry commits what was before it", () => {
+  test("a new leader's first entry is diagnosed as committing the preceding entry", () => {
     const { world, b, index } = leftBehind(1);
     expect(world.whyNode(b)).toBe(
       `Index ${index + 1}, of the leader's own term, commits ${index} with it`,
     );
   });
 
-  test("an entry that only a deposed leader has", () => {
+  test("a write stored only on a deposed leader is diagnosed as being overwritten", () => {
     const world = new Asked();
     const [a = 0, ...others] = world.ids;
     const index = world.node(a).lastIndex + 1;
@@ -307,7 +307,7 @@ describe("logs", () => {
     );
   });
 
-  test("who learns has no vote", () => {
+  test("a learner is diagnosed as having no vote", () => {
     const world = new Asked();
     const [a = 0, b = 0, c = 0, d = 0] = world.ids;
     world.act({ kind: "set-voters", nodeIds: [a, b, c] });
@@ -316,35 +316,35 @@ describe("logs", () => {
 });
 
 describe("requests", () => {
-  test("the node that was asked is paused", () => {
+  test("the diagnosis of a request names the paused node that received it", () => {
     const world = new Asked();
     const [, b = 0] = world.ids;
     world.cut(b, world.leaderId).put(b).run(0.1).begin({ kind: "pause", nodeId: b }).run(0.1);
     expect(world.whyRequest()).toBe(`Node ${b} is paused: it hears nothing and answers nobody`);
   });
 
-  test("the leader that it was forwarded to is paused", () => {
+  test("the diagnosis of a forwarded request names the paused leader", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.begin({ kind: "pause", nodeId: a }).put(b).run(0.1);
     expect(world.whyRequest()).toBe(`Node ${a} is paused: it hears nothing and answers nobody`);
   });
 
-  test("it does not get to the leader", () => {
+  test("the diagnosis of a request that cannot reach the leader names the cut link", () => {
     const world = new Asked();
     const [a = 0, b = 0] = world.ids;
     world.cut(b, a).put(b).run(0.05);
     expect(world.whyRequest()).toBe(`Node ${a} does not hear node ${b}`);
   });
 
-  test("time is frozen", () => {
+  test("the diagnosis of a request says so when time is frozen", () => {
     const world = new Asked();
     world.put(world.leaderId).cluster.emitSpeed(1, true);
     expect(world.whyRequest()).toBe("Time is frozen");
   });
 });
 
-test("where all is well there is nothing to say", () => {
+test("a healthy cluster has no problem diagnosis, with or without load", () => {
   const world = new Asked();
   world.ask(PUT);
   world.run(0.2);

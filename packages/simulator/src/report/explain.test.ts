@@ -1,3 +1,4 @@
+/** Tests the event trace that `explain` prints. */
 import { PROMISES } from "@raftarium/checker";
 import { expect, test } from "vitest";
 import { explain } from "./explain.ts";
@@ -16,28 +17,28 @@ function failing(): SimulationOptions {
 }
 
 test(
-  "the story of a failure: the world, what was done to it, who said what, which promise broke",
+  "the trace of a failure shows the settings, faults, node events and violated invariant",
   { timeout: 120_000 },
   () => {
     const { options, result } = shrink(failing())!;
     const { invariant, explanation, nodeIds } = result.violation!;
     const story = explain(options);
-    expect(story).toMatch(new RegExp(`^Seed ${options.seed}, 4 s, with nothing that it does not`));
+    expect(story).toMatch(new RegExp(`^Seed ${options.seed}, 4 s, with a fixed fault schedule`));
     expect(story).toContain(`\n${options.nodeCount} nodes whose clocks tick every `);
-    // Each fault is announced, and printed again at its moment.
+    // Each fault appears in the initial list and again in the trace.
     expect(options.schedule!.length).toBeGreaterThan(0);
     for (const fault of options.schedule!) {
       const moment = (fault.atUs / 1_000_000).toFixed(6);
       expect(story).toContain(`\n${moment.padStart(10)}  ${describeFault(fault)}`);
-      expect(story).toContain(`\n${moment.padStart(10)}  WORLD   ${describeFault(fault)}\n`);
+      expect(story).toContain(`\n${moment.padStart(10)}  SIM     ${describeFault(fault)}\n`);
     }
     const at = (result.simulatedUs / 1_000_000).toFixed(6);
     const sentence = explanation.charAt(0).toUpperCase() + explanation.slice(1);
     expect(story).toContain(
-      `\nBROKEN at ${at} s: ${invariant}.\nThe promise:   ${PROMISES[invariant]}\n` +
+      `\nVIOLATION at ${at} s: ${invariant}.\nInvariant:     ${PROMISES[invariant]}\n` +
         `What happened: ${sentence}`,
     );
-    // Whoever is accused has a part in the story, and stands somewhere in the end.
+    // Every node involved in the violation appears in the trace and in the final summary.
     for (const nodeId of nodeIds) {
       expect(story).toContain(`  node ${nodeId}  `);
       expect(story).toMatch(new RegExp(`\\nnode ${nodeId}: .* of term \\d+, log up to \\d+, `));
@@ -45,7 +46,7 @@ test(
   },
 );
 
-test("the moments of a story never go back, and its last lines are the last", () => {
+test("trace lines are in chronological order, and linesMax keeps the last ones", () => {
   const options: SimulationOptions = { seed: 4, nodeCount: 3, seconds: 3 };
   const whole = linesOf(explain({ ...options, linesMax: 100_000 }));
   const moments = whole.map(({ timeUs }) => timeUs);
@@ -53,36 +54,36 @@ test("the moments of a story never go back, and its last lines are the last", ()
   expect(moments).toEqual(moments.toSorted((left, right) => left - right));
   const end = explain({ ...options, linesMax: 20 });
   expect(linesOf(end)).toEqual(whole.slice(-20));
-  expect(end).toContain(`(${whole.length - 20} earlier lines are left out)\n`);
+  expect(end).toContain(`(${whole.length - 20} earlier lines omitted)\n`);
 });
 
-test("the same to several peers at one time is one line, and so is a crash of all", () => {
+test("the trace merges a broadcast, or a simultaneous health change of several nodes, into one line", () => {
   const story = explain({ seed: 4, nodeCount: 3, seconds: 3, linesMax: 100_000 });
-  expect(story).toContain("  0.000000  WORLD   nodes 1, 2, 3 starting\n");
+  expect(story).toContain("  0.000000  SIM     nodes 1, 2, 3 starting\n");
   expect(story).toMatch(
     / {2}node (\d) {2}→ \d \d {2}append, term \d+: 1 entry after \d+:\d+, commit \d+\n/,
   );
   expect(story).toMatch(/ committed index \d+: on \d of \d disks\n/);
 });
 
-test("where nothing broke, that is what it says", () => {
+test("the trace of a passing run ends by saying that no invariant was violated", () => {
   const story = explain({ seed: 4, nodeCount: 3, seconds: 3 });
   const { simulatedUs } = simulate({ seed: 4, nodeCount: 3, seconds: 3 });
   expect(story).toMatch(/^Seed 4, 3 s\n/);
   const at = (simulatedUs / 1_000_000).toFixed(6);
-  expect(story.trimEnd().endsWith(`No promise was broken in ${at} s of simulated time.`)).toBe(
+  expect(story.trimEnd().endsWith(`No invariant was violated in ${at} s of simulated time.`)).toBe(
     true,
   );
 });
 
 function linesOf(story: string): readonly { timeUs: number; text: string }[] {
-  return [...story.matchAll(/^ +(\d+\.\d{6}) {2}((?:WORLD|node|  ).*)$/gm)].map(
+  return [...story.matchAll(/^ +(\d+\.\d{6}) {2}((?:SIM|node|  ).*)$/gm)].map(
     ([, moment = "", text = ""]) => ({ timeUs: Math.round(Number(moment) * 1_000_000), text }),
   );
 }
 
-test("a cut is printed once, by the world", () => {
+test("the trace shows a cut link once, as a simulator event", () => {
   const story = explain({ seed: 7, nodeCount: 5, seconds: 1, linesMax: 100_000 });
-  expect(story).toMatch(/ WORLD {3}.*: cut 1→2 /);
+  expect(story).toMatch(/ SIM {5}.*: cut 1→2 /);
   expect(story).not.toContain("  node 0  ");
 });

@@ -1,10 +1,11 @@
+/** Tests running a seed with an observer. */
 import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { simulate } from "../fuzz/simulation.ts";
 import { hasty } from "../testing/hasty.ts";
 import { watchLife } from "./observed-run.ts";
 
-test("a life is the same when people look, and ends for them where its promise broke", () => {
+test("an observed run has the same trace hash as an unobserved one, and emits its violation", () => {
   const life = { seed: 1, nodeCount: 3, seconds: 10, sabotage: { wrapStorage: hasty } };
   const fold = createFold();
   let cuts = 0;

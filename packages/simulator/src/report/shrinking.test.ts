@@ -1,3 +1,4 @@
+/** Tests replaying fault schedules and shrinking failing runs. */
 import { expect, test } from "vitest";
 import { describeFault } from "../base/describe-fault.ts";
 import { shrink } from "./shrinking.ts";
@@ -6,14 +7,14 @@ import type { SimulationOptions } from "../fuzz/simulation.ts";
 import { hasty } from "../testing/hasty.ts";
 
 test(
-  "the faults that were injected, given as a schedule, make the same life",
+  "replaying the injected faults as a schedule reproduces the trace hash",
   { timeout: 120_000 },
   () => {
     let faults = 0;
     for (let seed = 1; seed <= 6; seed += 1) {
       const options: SimulationOptions = { seed, nodeCount: 5, seconds: 4 };
       const drawn = simulate(options);
-      // Some seeds are calm.
+      // Some seeds inject no faults.
       if (drawn.schedule.length === 0) continue;
       faults += drawn.schedule.length;
       const replayed = simulate({ ...options, schedule: drawn.schedule });
@@ -26,8 +27,8 @@ test(
   },
 );
 
-test("a failure is shrunk to the faults that it needs", { timeout: 120_000 }, () => {
-  // Most failing seeds come down to one fault or two; the one before this needs six.
+test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_000 }, () => {
+  // Most failing seeds shrink to one or two faults. Start at 2, because seed 1 needs six.
   const options: SimulationOptions = {
     seed: 2,
     nodeCount: 5,
@@ -52,6 +53,6 @@ test("a failure is shrunk to the faults that it needs", { timeout: 120_000 }, ()
   }
 });
 
-test("what fails nowhere can't be shrunk", { timeout: 60_000 }, () => {
+test("shrink returns null for a run without a violation", { timeout: 60_000 }, () => {
   expect(shrink({ seed: 1, nodeCount: 3, seconds: 2 })).toBeNull();
 });

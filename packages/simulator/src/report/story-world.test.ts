@@ -1,3 +1,4 @@
+/** Tests the descriptions of a run's settings and faults. */
 import { CUT, NO_DISK_FAULT } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { createChance } from "../base/rng.ts";
@@ -37,30 +38,30 @@ const SWARM: Swarm = {
   ],
 };
 
-test("a world in words, with units, before its story begins", () => {
+test("describeSettings lists the timing, network, disk and client settings with units", () => {
   expect(describeWorld(SWARM, null)).toBe(
-    "3 nodes whose clocks tick every 25 ms. A leader is heard every 50 ms; who hears none for " +
-      "300 to 600 ms campaigns.\n" +
-      "Messages take 0.5 ms and more (on average 2 ms more), and may overtake each other. " +
-      "Lost: 2 %. Delivered twice: none.\n" +
-      "A sync takes 2 ms. A snapshot is taken every 40 entries; the log keeps 5 of those before it.\n" +
-      "1 client and 2 keys; a client waits at most 1500 ms for an answer.\n" +
-      "What may be done to the cluster: crash, ring.",
+    "3 nodes whose clocks tick every 25 ms. The heartbeat interval is 50 ms and the election timeout is " +
+      "300 to 600 ms.\n" +
+      "Messages take 0.5 ms plus jitter (mean 2 ms), and may be reordered. " +
+      "Dropped: 2 %. Duplicated: none.\n" +
+      "An fsync takes 2 ms. A snapshot is taken every 40 entries; the log keeps 5 of those before it.\n" +
+      "1 client and 2 keys; a client waits at most 1500 ms for a response.\n" +
+      "Enabled faults: crash, ring.",
   );
 });
 
-test("what is special about it is said", () => {
+test("describeSettings mentions sessions, lease reads and disabled features", () => {
   const drawn = { sessions: true, leaseReads: true, preVote: false, snapshotEntries: 1_000_000 };
   const special = { ...SWARM, ...drawn };
   const words = describeWorld({ ...special, faults: [] }, null);
   expect(words).toContain("No snapshots are taken.");
-  expect(words).toContain("Writes are numbered in sessions, so that each counts once.");
-  expect(words).toContain("Reads are answered by lease.");
-  expect(words).toContain("600 ms campaigns, without asking first whether it could win.\n");
-  expect(words).toContain("Nothing is done to the cluster.");
+  expect(words).toContain("Sessions deduplicate retried writes.");
+  expect(words).toContain("Lease reads are enabled.");
+  expect(words).toContain("600 ms, without pre-vote.\n");
+  expect(words).toContain("No faults are injected.");
 });
 
-test("a schedule is printed fault by fault: when, what, and how long what lasts", () => {
+test("listFaults prints each fault with its start time and, if it lasts, its end time", () => {
   const times = { atUs: 1_250_000, untilUs: 3_000_001 };
   const faults: InjectedFault[] = [
     {
@@ -77,12 +78,12 @@ test("a schedule is printed fault by fault: when, what, and how long what lasts"
     { fault: "campaign", ...times, deed: { kind: "campaign", nodeId: 3 } },
   ];
   const words =
-    "What is done to the cluster:\n" +
+    "Injected faults:\n" +
     "  1.250000  isolate leader: cut 1→2 2→1, until 3.000001\n" +
     "  1.250000  campaign: 3";
   expect(listFaults(faults)).toBe(words);
   expect(describeWorld(SWARM, faults).endsWith(`\n${words}`)).toBe(true);
-  expect(listFaults([])).toBe("Nothing is done to the cluster.");
+  expect(listFaults([])).toBe("No faults are injected.");
 });
 
 test.each<[InjectedFault["fault"], ScheduledFault["deed"], string, boolean]>([
@@ -102,7 +103,7 @@ test.each<[InjectedFault["fault"], ScheduledFault["deed"], string, boolean]>([
   [
     "slow link",
     { kind: "slow links", links: [[1, 2]], delayUs: 1_500 },
-    "slow link: 1→2, 1.5 ms more",
+    "slow link: 1→2, 1.5 ms extra delay",
     true,
   ],
   [
@@ -115,22 +116,27 @@ test.each<[InjectedFault["fault"], ScheduledFault["deed"], string, boolean]>([
       ],
       delayUs: 2_000,
     },
-    "leader hears late: 1→2 3→2, 2 ms more",
+    "leader hears late: 1→2 3→2, 2 ms extra delay",
     true,
   ],
   [
     "slow disk",
     { kind: "disk", nodeId: 2, disk: { ...NO_DISK_FAULT, delayMs: 8 } },
-    "slow disk of 2: 8 ms more",
+    "slow disk of 2: 8 ms extra delay",
     true,
   ],
-  // As released programs have them in their schedules.
-  ["slow disk", { kind: "slow disk", nodeId: 2, factor: 8 }, "slow disk of 2: 8 ms more", true],
+  // Schedules from earlier releases use this legacy format.
+  [
+    "slow disk",
+    { kind: "slow disk", nodeId: 2, factor: 8 },
+    "slow disk of 2: 8 ms extra delay",
+    true,
+  ],
   ["failing disk", { kind: "failing disk", nodeId: 2 }, "failing disk: 2", true],
   [
     "full disk",
     { kind: "full disk", nodeId: 2, roomBytes: 64 },
-    "full disk of 2: room for 64 bytes",
+    "full disk of 2: 64 bytes free",
     true,
   ],
   ["clock rate", { kind: "clock rate", nodeId: 2, rate: 1.5 }, "clock rate of 2: 1.5", true],
@@ -143,43 +149,43 @@ test.each<[InjectedFault["fault"], ScheduledFault["deed"], string, boolean]>([
   [
     "clock jump",
     { kind: "clock jump", nodeId: 2, ticks: -9 },
-    "clock jump of 2: it stands still for 9 ticks",
+    "clock jump of 2: skips 9 ticks",
     false,
   ],
   [
     "bit rot",
     { kind: "bit rot", nodeId: 2, place: 0, bit: 1, newId: 4 },
-    "bit rot: a durable bit of 2 turns; 4 is to replace it",
+    "bit rot: a durable bit of 2 flips; 4 will replace it",
     false,
   ],
   [
     "bit rot",
     { kind: "bit rot", nodeId: 2, place: 0, bit: 7, newId: 4 },
-    "bit rot: the log of 2 loses its end; 4 is to replace it",
+    "bit rot: the WAL of 2 is truncated; 4 will replace it",
     false,
   ],
   [
     "snapshot interrupted",
     { kind: "snapshot interrupted", nodeId: 2, step: 3, restartUs: 1 },
-    "snapshot interrupted: 2 is to crash in step 3 of a snapshot",
+    "snapshot interrupted: 2 will crash in step 3 of a snapshot",
     false,
   ],
   [
     "segment interrupted",
     { kind: "segment interrupted", nodeId: 2, step: 3, restartUs: 1 },
-    "segment interrupted: 2 is to crash in step 3 of the log's segments",
+    "segment interrupted: 2 will crash in step 3 of WAL segment rotation",
     false,
   ],
   [
     "swap members",
     { kind: "members", joining: [4], leaving: [1], atOnce: true },
-    "swap members: +4 -1, at once",
+    "swap members: +4 -1, by joint consensus",
     false,
   ],
   ["transfer", { kind: "transfer", nodeId: 1, target: 2 }, "transfer to 2", false],
-])("%s: %j", (fault, deed, words, lasts) => {
+])("listFaults describes the fault %s with the action %j", (fault, deed, words, lasts) => {
   const until = lasts ? ", until 2.000000" : "";
   expect(listFaults([{ fault, atUs: 1_000_000, untilUs: 2_000_000, deed }])).toBe(
-    `What is done to the cluster:\n  1.000000  ${words}${until}`,
+    `Injected faults:\n  1.000000  ${words}${until}`,
   );
 });

@@ -1,4 +1,4 @@
-/** The settings of a run in words: what a reader of its story should know before it begins. */
+/** Formats the settings and faults of a run, which precede its event trace. */
 import { inTodaysWords } from "../fuzz/deprecated.ts";
 import type { ScheduledFault } from "../fuzz/deprecated.ts";
 import { describeFault } from "../base/describe-fault.ts";
@@ -10,47 +10,47 @@ const SECOND = 1_000_000;
 const MANY_ENTRIES = 100_000;
 
 /**
- * A few lines, without an end of line at the end.
+ * Describes the settings in a few lines, without a trailing newline.
  *
- * @param schedule the faults, where they are given; null: the seed draws them on the way.
+ * @param schedule the fixed fault schedule, or null if faults are sampled during the run.
  */
 export function describeWorld(swarm: Swarm, schedule: readonly ScheduledFault[] | null): string {
   const { nodeCount, network } = swarm;
   return [
-    `${nodeCount} nodes whose clocks tick every ${swarm.tickUs / MS} ms. A leader is heard every ` +
-      `${ms(swarm.heartbeatTicks, swarm)} ms; who hears none for ` +
-      `${ms(swarm.electionTicksMin, swarm)} to ${ms(swarm.electionTicksMax, swarm)} ms campaigns` +
-      `${swarm.preVote ? "" : ", without asking first whether it could win"}.`,
+    `${nodeCount} nodes whose clocks tick every ${swarm.tickUs / MS} ms. The heartbeat interval is ` +
+      `${ms(swarm.heartbeatTicks, swarm)} ms and the election timeout is ` +
+      `${ms(swarm.electionTicksMin, swarm)} to ${ms(swarm.electionTicksMax, swarm)} ms` +
+      `${swarm.preVote ? "" : ", without pre-vote"}.`,
     `Messages take ${duration(network.delayUsMin, network.jitterUs)}` +
-      `${network.reorder ? ", and may overtake each other" : ""}. ` +
-      `Lost: ${percent(network.dropRate)}. Delivered twice: ${percent(network.duplicateRate)}.`,
-    `A sync takes ${duration(swarm.syncUsMin, swarm.syncJitterUs)}. ${describeSnapshots(swarm)}`,
+      `${network.reorder ? ", and may be reordered" : ""}. ` +
+      `Dropped: ${percent(network.dropRate)}. Duplicated: ${percent(network.duplicateRate)}.`,
+    `An fsync takes ${duration(swarm.syncUsMin, swarm.syncJitterUs)}. ${describeSnapshots(swarm)}`,
     `${countOf(swarm.clientCount, "client")} and ${countOf(swarm.keyCount, "key")}; ` +
       `a client waits at most ` +
-      `${swarm.requestTimeoutUs / MS} ms for an answer.` +
-      (swarm.sessions ? " Writes are numbered in sessions, so that each counts once." : "") +
-      (swarm.leaseReads ? " Reads are answered by lease." : ""),
+      `${swarm.requestTimeoutUs / MS} ms for a response.` +
+      (swarm.sessions ? " Sessions deduplicate retried writes." : "") +
+      (swarm.leaseReads ? " Lease reads are enabled." : ""),
     schedule === null ? describeChances(swarm) : listFaults(schedule),
   ].join("\n");
 }
 
-/** What is done to the cluster, line by line. */
+/** Formats a fault schedule, with one line per fault. */
 export function listFaults(schedule: readonly ScheduledFault[]): string {
-  if (schedule.length === 0) return "Nothing is done to the cluster.";
+  if (schedule.length === 0) return "No faults are injected.";
   const lines = schedule.map(inTodaysWords).map((fault) => {
     const { atUs, untilUs, deed } = fault;
     const end = LASTING.has(deed.kind) ? `, until ${(untilUs / SECOND).toFixed(6)}` : "";
     return `${(atUs / SECOND).toFixed(6).padStart(10)}  ${describeFault(fault)}${end}`;
   });
-  return `What is done to the cluster:\n${lines.join("\n")}`;
+  return `Injected faults:\n${lines.join("\n")}`;
 }
 
-/** What ends after a while. */
+/** Kinds of action that are reverted when their fault ends. */
 const LASTING: ReadonlySet<string> = new Set(["crash", "pause", "links", "disk", "clock"]);
 
 function describeChances({ faults }: Swarm): string {
-  if (faults.length === 0) return "Nothing is done to the cluster.";
-  return `What may be done to the cluster: ${faults.map(({ kind }) => kind).join(", ")}.`;
+  if (faults.length === 0) return "No faults are injected.";
+  return `Enabled faults: ${faults.map(({ kind }) => kind).join(", ")}.`;
 }
 
 function describeSnapshots({ snapshotEntries, trailingEntries }: Swarm): string {
@@ -66,9 +66,7 @@ function countOf(count: number, what: string): string {
 }
 
 function duration(leastUs: number, moreUs: number): string {
-  return (
-    `${leastUs / MS} ms` + (moreUs === 0 ? "" : ` and more (on average ${moreUs / MS} ms more)`)
-  );
+  return `${leastUs / MS} ms` + (moreUs === 0 ? "" : ` plus jitter (mean ${moreUs / MS} ms)`);
 }
 
 function ms(ticks: number, { tickUs }: Swarm): number {

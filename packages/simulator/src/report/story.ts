@@ -1,16 +1,16 @@
-/** The lines of a run's story: what is done to the nodes, and what they say of themselves. */
+/** Collects a run's faults and node events as the lines of a human-readable trace. */
 import { createFold, type Observation } from "@raftarium/observer";
 import { describeObservation, messageText, wordsText } from "@raftarium/words";
 
-const WORLD = "WORLD";
+const WORLD = "SIM";
 
 interface Line {
   readonly timeUs: number;
   readonly who: string;
   readonly text: string;
-  /** Whom it is about, of those to whom the same may happen at one time. */
+  /** The message targets or affected nodes, merged from identical events at the same time. */
   readonly nodeIds: readonly number[];
-  /** How often in a row it happened. */
+  /** Number of consecutive occurrences of the event. */
   readonly times: number;
 }
 
@@ -24,14 +24,14 @@ export class Story {
     this.#linesMax = linesMax;
   }
 
-  /** What the world does, in its own words. */
+  /** Adds an event of the simulator, such as a fault or a client result. */
   world(timeUs: number, text: string): void {
     this.#add(timeUs, WORLD, text);
   }
 
   observe(observation: Observation): void {
     const { nodeId, timeUs, body } = observation;
-    // Of its links the world reports itself.
+    // Skip cluster-level observations, because the simulator logs link changes itself.
     if (nodeId === 0) return;
     const who = `node ${nodeId}`;
     if (body.kind === "message-sent") {
@@ -40,10 +40,11 @@ export class Story {
     }
     const before = this.#fold.snapshot();
     this.#fold.apply(observation);
-    // The same that happens to several nodes at once is one line.
+    // Identical health changes of several nodes at the same time share one line.
     if (body.kind === "health-changed") return this.#add(timeUs, WORLD, body.health, [nodeId]);
     const node = before.nodes.find((other) => other.nodeId === nodeId);
-    // What is committed is applied at once, nearly always: one line is enough.
+    // Skip the apply line if the entries were committed at the same time, which is nearly always
+    // so.
     const isCommitted = node?.commitAtUs === timeUs;
     if (body.kind === "applied" && isCommitted && body.appliedIndex === node.commitIndex) return;
     if (body.kind === "role-changed" && body.role === "leader") {
@@ -75,8 +76,7 @@ export class Story {
 
   end(): readonly string[] {
     this.#trim();
-    const earlier =
-      this.#leftCount === 0 ? [] : [`(${this.#leftCount} earlier lines are left out)`];
+    const earlier = this.#leftCount === 0 ? [] : [`(${this.#leftCount} earlier lines omitted)`];
     return [
       ...earlier,
       ...this.#lines.map((line) => {
@@ -87,7 +87,7 @@ export class Story {
     ];
   }
 
-  /** The state of each node at the end. */
+  /** Returns one line per node with its final state. */
   summary(): readonly string[] {
     return this.#fold.snapshot().nodes.map((node) => {
       const { nodeId, health, role, term, lastIndex, commitIndex, appliedIndex } = node;
@@ -112,7 +112,7 @@ function sentence({ who, text, nodeIds }: Line): string {
   return `${nodeIds.length === 1 ? "node" : "nodes"} ${nodeIds.join(", ")} ${text}`;
 }
 
-/** With microseconds after the point: `12.345678`. */
+/** Formats microseconds as seconds with six decimals, such as `12.345678`. */
 export function seconds(timeUs: number): string {
   const micros = String(timeUs % 1_000_000).padStart(6, "0");
   return `${Math.floor(timeUs / 1_000_000)}.${micros}`;

@@ -1,7 +1,9 @@
-/** A bug for tests: the checkers, the shrinking and the story need something to find. */
+/**
+ * An injected storage bug that gives tests of the checkers, shrinking and traces a failure to find.
+ */
 import type { Storage } from "@raftarium/node";
 
-/** A storage that calls writes durable before they are. */
+/** Wraps storage so that it reports writes as durable before they are. */
 export function hasty(storage: Storage, soon: (task: () => void) => void): Storage {
   return {
     recovered: storage.recovered,

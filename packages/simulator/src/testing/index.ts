@@ -1,2 +1,2 @@
-/** For tests of others: whoever sits before a page with a simulated cluster. */
+/** Test helpers that let other packages drive a simulation session. */
 export { Person } from "./person.ts";

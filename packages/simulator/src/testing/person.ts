@@ -1,4 +1,4 @@
-/** Whoever sits before the page, in tests: what they say to a simulated cluster, and what they see. */
+/** Drives a simulation session in tests as the web UI does, and collects its output. */
 import { createFold } from "@raftarium/observer";
 import type { ClusterView } from "@raftarium/observer";
 import type { FromSession, Moment, SimulatedRun, ToSession } from "../interactive/messages.ts";
@@ -6,7 +6,7 @@ import { Session } from "../interactive/session.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 
-/** With a clock of their own. */
+/** A session with a fake clock and a view built from its observations. */
 export class Person {
   readonly heard: FromSession[] = [];
   nowMs = 1000;
@@ -31,7 +31,7 @@ export class Person {
     return ready;
   }
 
-  /** What could be shared of now, or of a moment of the past. */
+  /** Returns the shareable moment for a display time, or for the present by default. */
   moment(shownUs: number | null = null): Moment {
     this.says({ kind: "moment", id: -1, shownUs });
     const answer = this.heard.findLast((message) => message.kind === "answer" && message.id === -1);

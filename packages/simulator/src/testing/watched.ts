@@ -1,4 +1,4 @@
-/** A simulated cluster with what people see of it, for tests. */
+/** A test helper that pairs a simulated cluster with the view built from its observations. */
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { createFold, leaderOf, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
@@ -53,7 +53,7 @@ export class Watched {
     return this;
   }
 
-  /** What came of it within 30 s. */
+  /** Performs an action and returns its result, or undefined if it takes longer than 30 s. */
   act(action: ClusterAction): ActionAnswer | undefined {
     const answers: ActionAnswer[] = [];
     this.cluster.act(action, (answer) => void answers.push(answer));
