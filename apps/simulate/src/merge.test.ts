@@ -5,29 +5,29 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readOptions } from "./options.ts";
 import { main } from "./program.ts";
-import { addTo, emptySummary, jsonOf } from "./report.ts";
+import { addToSummary, emptySummary, toJsonReport } from "./report.ts";
 import type { SeedResult } from "./run-seed.ts";
 
-const BROKEN = {
+const VIOLATION = {
   invariant: "election safety",
   explanation: "two leaders",
   nodeIds: [1, 2],
 } as const;
 
 let directory: string;
-let printed: string;
-let complaints: string;
+let stdout: string;
+let stderr: string;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "merge-"));
-  printed = "";
-  complaints = "";
+  stdout = "";
+  stderr = "";
   vi.spyOn(process.stdout, "write").mockImplementation((text) => {
-    printed += String(text);
+    stdout += String(text);
     return true;
   });
   vi.spyOn(process.stderr, "write").mockImplementation((text) => {
-    complaints += String(text);
+    stderr += String(text);
     return true;
   });
 });
@@ -43,7 +43,7 @@ function resultOf(args: string, broken: readonly number[] = []): string {
   const summary = { ...emptySummary(), wallSeconds: 1, processorSeconds: 2 };
   const results = Array.from({ length: options.seedCount }, (_, offset): SeedResult => {
     const seed = options.firstSeed + offset;
-    const violation = broken.includes(seed) ? BROKEN : null;
+    const violation = broken.includes(seed) ? VIOLATION : null;
     return {
       seed,
       nodeCount: 3,
@@ -60,9 +60,9 @@ function resultOf(args: string, broken: readonly number[] = []): string {
       faults: [[seed % 2 === 0 ? "crash" : "ring", seed]],
     };
   });
-  for (const result of results) addTo(summary, result);
+  for (const result of results) addToSummary(summary, result);
   const failures = results.filter(({ violation }) => violation !== null);
-  return JSON.stringify(jsonOf(options, summary, failures, { shrunk: null, story: null }));
+  return JSON.stringify(toJsonReport(options, summary, failures, { shrunk: null, story: null }));
 }
 
 /** Runs `--merge` on the given file contents. `--whole` prevents failing seeds from being rerun. */
@@ -82,59 +82,59 @@ test("--merge reports shards like a single run, regardless of their order", asyn
   const parts = PARTS.map((args) => resultOf(args, broken));
   expect(await merge(parts.toReversed(), "--json")).toBe(1);
   const whole = JSON.parse(resultOf("--seeds 10", broken)) as object;
-  expect(JSON.parse(printed)).toEqual({
+  expect(JSON.parse(stdout)).toEqual({
     ...whole,
     simulatedSeconds: expect.closeTo(40.000055) as number,
     wallSeconds: 3,
     processorSeconds: 6,
   });
-  printed = "";
+  stdout = "";
   // The combined log of several hosts also contains progress lines.
   expect(await merge([`4 of 10 seeds, 0 failed\n${parts.join("\n")}`])).toBe(1);
-  expect(printed).toMatch(/^seed 3 violates election safety at 4\.000003 s: two leaders\n/);
-  expect(printed).toContain("\nseeds 1 to 10: 10 run, 2 failed: 3, 9\n");
-  expect(complaints).toBe("");
+  expect(stdout).toMatch(/^seed 3 violates election safety at 4\.000003 s: two leaders\n/);
+  expect(stdout).toContain("\nseeds 1 to 10: 10 run, 2 failed: 3, 9\n");
+  expect(stderr).toBe("");
 });
 
 test("--merge exits with 0 only if every shard is present and none reports a violation", async () => {
   const [first = "", second = "", third = ""] = PARTS.map((args) => resultOf(args));
   expect(await merge([first, second, third])).toBe(0);
-  expect(complaints).toBe("");
+  expect(stderr).toBe("");
   expect(await merge([second, ""])).toBe(66);
-  expect(complaints).toContain("missing parts (of 3): 1, 3\n");
-  expect(complaints).toContain("--seed 1 --seeds 10 --seconds 20 --shard 1/3 --json\n");
+  expect(stderr).toContain("missing parts (of 3): 1, 3\n");
+  expect(stderr).toContain("--seed 1 --seeds 10 --seconds 20 --shard 1/3 --json\n");
   expect(await merge([first, resultOf(PARTS[1]!, [5])])).toBe(1);
   // The second shard was interrupted before it finished its seeds.
-  complaints = "";
+  stderr = "";
   expect(await merge([first, second.replace('"seeds":3', '"seeds":2'), third])).toBe(66);
-  expect(complaints).toContain("missing parts (of 3): 2\n");
+  expect(stderr).toContain("missing parts (of 3): 2\n");
 });
 
 test("--merge counts a duplicate shard once, and rejects duplicates whose results differ", async () => {
   const parts = PARTS.map((args) => resultOf(args));
   expect(await merge([...parts, parts[1]!])).toBe(0);
-  expect(printed).toContain("seeds 1 to 10: 10 run, 0 failed");
+  expect(stdout).toContain("seeds 1 to 10: 10 run, 0 failed");
   const [second, copy] = [join(directory, "1.json"), join(directory, "3.json")];
-  expect(complaints).toBe(`part 2 appears twice and is counted once: ${second} and ${copy}\n`);
-  complaints = "";
+  expect(stderr).toBe(`part 2 appears twice and is counted once: ${second} and ${copy}\n`);
+  stderr = "";
   expect(await merge([...parts, resultOf(PARTS[1]!, [5])])).toBe(64);
-  expect(complaints).toContain(`cannot merge ${second} and ${copy}: expected one result of part 2`);
+  expect(stderr).toContain(`cannot merge ${second} and ${copy}: expected one result of part 2`);
 });
 
 test.each([
   [[PARTS[0], "--seeds 11 --shard 2/3"], "1.json: expected a part of the run"],
   [[PARTS[0], "--seeds 10 --shard 2/3 --seconds 5"], "1.json: expected a part of the run"],
-])("--merge rejects the shards %j, which belong to different runs", async (runs, words) => {
+])("--merge rejects the shards %j, which belong to different runs", async (runs, message) => {
   expect(await merge(runs.map((args) => resultOf(args!)))).toBe(64);
-  expect(complaints).toContain(words);
-  expect(printed).toBe("");
+  expect(stderr).toContain(message);
+  expect(stdout).toBe("");
 });
 
 test.each([
   ['{"seeds":3}', 'expected lines in the format of --json, found {"seeds":3}'],
   ["{", "expected lines in the format of --json, found {"],
   ["no result", "found no result"],
-])("--merge rejects a file that contains %j with an error message", async (text, words) => {
+])("--merge rejects a file that contains %j with an error message", async (text, message) => {
   expect(await merge([text])).toBe(64);
-  expect(complaints).toContain(words);
+  expect(stderr).toContain(message);
 });

@@ -30,13 +30,13 @@ test.each([
   "sharding %s into %i parts covers every seed once, in parts of nearly equal size",
   (run, parts) => {
     const all = readOptions(run.split(" "));
-    const works = Array.from({ length: parts }, (_, index) =>
+    const shards = Array.from({ length: parts }, (_, index) =>
       readOptions([...run.split(" "), "--shard", `${index + 1}/${parts}`]),
     );
     const seedsOf = ({ firstSeed, seedCount }: typeof all): number[] =>
       Array.from({ length: seedCount }, (_, offset) => firstSeed + offset);
-    expect(works.flatMap(seedsOf)).toEqual(seedsOf(all));
-    const sizes = works.map(({ seedCount }) => seedCount);
+    expect(shards.flatMap(seedsOf)).toEqual(seedsOf(all));
+    const sizes = shards.map(({ seedCount }) => seedCount);
     expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
   },
 );
@@ -60,6 +60,6 @@ test.each([
   [["part.json"], "part.json"],
   [["--merge"], "expected files after --merge, got none"],
   [["--merge", "part.json", "--seeds", "3"], "cannot use --seeds with --merge"],
-])("readOptions rejects %j with an error message", (args, words) => {
-  expect(() => readOptions(args)).toThrow(words);
+])("readOptions rejects %j with an error message", (args, message) => {
+  expect(() => readOptions(args)).toThrow(message);
 });

@@ -4,7 +4,7 @@ import type { Shrunk, SimulationOptions } from "@raftarium/simulator";
 import { nodeCountOf } from "./options.ts";
 import type { Options } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
-import type { Run } from "./shard.ts";
+import type { ShardSpec } from "./shard.ts";
 
 const FAILURES_REPORTED_MAX = 5;
 
@@ -38,7 +38,7 @@ export function emptySummary() {
   };
 }
 
-export function addTo(summary: Summary, result: SeedResult): void {
+export function addToSummary(summary: Summary, result: SeedResult): void {
   summary.seeds += 1;
   if (result.violation !== null) summary.failed += 1;
   summary.simulatedSeconds += result.simulatedUs / 1_000_000;
@@ -54,7 +54,7 @@ export function addTo(summary: Summary, result: SeedResult): void {
 }
 
 /** Formats a one-line progress report with an estimate of the remaining time. */
-export function progressText(
+export function formatProgress(
   { seedCount }: Options,
   { seeds, failed, simulatedSeconds }: Summary,
   elapsedMs: number,
@@ -70,7 +70,7 @@ export function progressText(
 /**
  * Formats a failure. Returns null if the seed passed or the limit on reported failures is exceeded.
  */
-export function failureText(
+export function formatFailure(
   options: Options,
   result: Failure,
   reportedCount: number,
@@ -80,7 +80,7 @@ export function failureText(
   return (
     `seed ${seed} violates ${violation.invariant} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
     `${violation.explanation}\n  replay: ${replayCommand(options, result)}` +
-    `\n  web UI: ${pageOf(options, result)}`
+    `\n  web UI: ${failureUrl(options, result)}`
   );
 }
 
@@ -90,13 +90,13 @@ export function replayCommand({ seconds }: Options, { seed, nodeCount }: Failure
 }
 
 /** Returns a link that opens the web UI at the time of the violation. */
-export function pageOf(options: Options, { seed, nodeCount }: Failure): string {
+export function failureUrl(options: Options, { seed, nodeCount }: Failure): string {
   const address = new URL(options.page);
   address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
   return address.href;
 }
 
-export function summaryText(
+export function formatSummary(
   options: Options,
   summary: Summary,
   failures: readonly Failure[],
@@ -104,7 +104,7 @@ export function summaryText(
 ): string {
   const { firstSeed, seedCount } = options;
   const rate = summary.simulatedSeconds / summary.wallSeconds;
-  const rateOfCore = summary.simulatedSeconds / summary.processorSeconds;
+  const ratePerCpu = summary.simulatedSeconds / summary.processorSeconds;
   const faults = Object.entries(summary.faults)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([kind, count]) => `    ${kind.padEnd(48)} ${count}`);
@@ -113,7 +113,7 @@ export function summaryText(
     `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
       `${failures.length} failed${listSeeds(failures)}`,
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
-      `(${rate.toFixed(0)} per second; ${rateOfCore.toFixed(0)} per CPU second)`,
+      `(${rate.toFixed(0)} per second; ${ratePerCpu.toFixed(0)} per CPU second)`,
     `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
     `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}` +
       (undecided === 0 ? "" : `; inconclusive linearizability checks: ${undecided}`),
@@ -132,7 +132,7 @@ function listSeeds(failures: readonly Failure[]): string {
 }
 
 /** Lists the missing or incomplete shards, with the command that reruns the first of them. */
-export function missingText(run: Run, missing: readonly number[]): string {
+export function formatMissingShards(run: ShardSpec, missing: readonly number[]): string {
   const { firstSeed, seedCount, nodeCount, seconds, partCount } = run;
   const nodes = nodeCount === null ? "" : ` --nodes ${nodeCount}`;
   return (
@@ -173,7 +173,7 @@ export function reportFailure(options: Options, failure: Failure | null): Failur
 }
 
 /** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
-export function shrunkText(shrunk: Shrunk, hasStory: boolean): string {
+export function formatShrinkResult(shrunk: Shrunk, hasTrace: boolean): string {
   const { options, faultsBefore, needless, isSmallest, runCount } = shrunk;
   const { seed, schedule = [] } = options;
   const left = schedule.length;
@@ -185,12 +185,12 @@ export function shrunkText(shrunk: Shrunk, hasStory: boolean): string {
   return [
     `seed ${seed} shrunk in ${runCount} runs: ${needed}`,
     ...(needless.length === 0 ? [] : [`  it also fails without: ${needless.join(", ")}`]),
-    ...(hasStory ? [] : ["", listFaults(schedule)]),
+    ...(hasTrace ? [] : ["", listFaults(schedule)]),
     "",
   ].join("\n");
 }
 
-export function jsonOf(
+export function toJsonReport(
   options: Options,
   summary: Summary,
   failures: readonly Failure[],
@@ -207,7 +207,7 @@ export function jsonOf(
       simulatedUs: failure.simulatedUs,
       traceHash: failure.traceHash,
       replay: replayCommand(options, failure),
-      page: pageOf(options, failure),
+      page: failureUrl(options, failure),
     })),
     smallest:
       shrunk === null

@@ -1,7 +1,7 @@
 /** Implements `--shard`, which splits a range of seeds into independent parts. */
 
 /** The settings that all shards have in common, and the 1-based number of this shard. */
-export interface Run {
+export interface ShardSpec {
   readonly firstSeed: number;
   readonly seedCount: number;
   /** Cluster size, or null to derive it from each seed. */
@@ -12,7 +12,7 @@ export interface Run {
 }
 
 /** Returns the contiguous seed range of a shard. Earlier shards get one extra seed if needed. */
-export function seedsOf({ firstSeed, seedCount, part, partCount }: Run) {
+export function seedsOf({ firstSeed, seedCount, part, partCount }: ShardSpec) {
   const size = Math.floor(seedCount / partCount);
   const larger = seedCount % partCount;
   return {

@@ -1,12 +1,12 @@
 /** Worker thread that claims and runs seeds until none remain. */
 import { parentPort, workerData } from "node:worker_threads";
 import { keepCompiled } from "@raftarium/system";
-import type { Shared } from "./runner.ts";
+import type { SharedState } from "./runner.ts";
 
 keepCompiled();
 const { runSeed } = await import("./run-seed.ts");
 
-const { work, next } = workerData as Shared;
+const { work, next } = workerData as SharedState;
 for (;;) {
   const offset = Atomics.add(next, 0, 1);
   if (offset >= work.seedCount) break;

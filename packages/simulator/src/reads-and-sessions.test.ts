@@ -20,7 +20,7 @@ const BUSY: Partial<Swarm> = {
   valueBytesMax: 8,
 };
 
-function hunt(
+function findViolation(
   seeds: number,
   overrides: Partial<Swarm>,
   sabotage: Sabotage = {},
@@ -41,13 +41,13 @@ function faults(...kinds: readonly FaultKind[]): readonly FaultPlan[] {
  * A broken session layer that applies every duplicate. The prefix `0 1` opens a session, and a
  * command with a sequence number has a 26-byte header.
  */
-const forgetful: typeof withSessions = (machine) => ({
+const withoutDeduplication: typeof withSessions = (machine) => ({
   apply(command, index) {
     if (command[0] !== 0) return machine.apply(command, index);
     if (command[1] === 1) return { result: { session: "opened", id: index }, changes: [] };
     return machine.apply(command.subarray(26), index);
   },
-  query: (question) => machine.query(question),
+  query: (query) => machine.query(query),
   snapshot: () => machine.snapshot(),
   restore: () => machine.restore(),
   describe: (command) => machine.describe(command),
@@ -56,16 +56,18 @@ const forgetful: typeof withSessions = (machine) => ({
 });
 
 describe("lease reads", { timeout: 120_000 }, () => {
-  const world = { ...BUSY, leaseReads: true, sessions: false };
+  const preset = { ...BUSY, leaseReads: true, sessions: false };
 
   test("the reference model detects stale lease reads when clocks jump", () => {
-    const jumping = { ...world, faults: faults("clock jump", "isolate leader") };
-    const found = hunt(60, jumping);
+    const jumping = { ...preset, faults: faults("clock jump", "isolate leader") };
+    const found = findViolation(60, jumping);
     expect(found).toMatch(/^client answers: .* was already acknowledged before the request began$/);
   });
 
   test("lease reads cause no violation when clocks are accurate", () => {
-    expect(hunt(4, { ...world, faults: faults("crash leader", "isolate leader") })).toBe("");
+    expect(findViolation(4, { ...preset, faults: faults("crash leader", "isolate leader") })).toBe(
+      "",
+    );
   });
 
   test("the swarm enables lease reads only in runs without clock faults or pauses", () => {
@@ -83,13 +85,15 @@ describe("lease reads", { timeout: 120_000 }, () => {
 
 describe("session deduplication", { timeout: 120_000 }, () => {
   const leaders = faults("crash leader", "isolate leader");
-  const world = { ...BUSY, leaseReads: false, sessions: true, faults: leaders };
+  const preset = { ...BUSY, leaseReads: false, sessions: true, faults: leaders };
 
   test("a write retried with the same sequence number is applied once", () => {
-    expect(hunt(6, world)).toBe("");
+    expect(findViolation(6, preset)).toBe("");
   });
 
   test("the reference model detects a write applied twice when deduplication is broken", () => {
-    expect(hunt(20, world, { withSessions: forgetful })).toMatch(/^client answers: /);
+    expect(findViolation(20, preset, { withSessions: withoutDeduplication })).toMatch(
+      /^client answers: /,
+    );
   });
 });

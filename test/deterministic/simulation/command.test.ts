@@ -9,68 +9,68 @@ const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", impo
 const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
 const SEEDS = 100;
 
-interface Ended {
+interface CommandResult {
   readonly exitCode: number | null;
   readonly output: string;
 }
 
 /** Runs the command. `bug` is a prefix of a mutant's name, or "" for the unmodified code. */
-function run(bug: string, args: string): Ended {
+function run(bug: string, args: string): CommandResult {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [...(bug === "" ? [] : ["--import", SABOTAGE]), PROGRAM, ...args.split(" ")],
     { encoding: "utf8", env: { ...process.env, RAFTARIUM_BUG: bug } },
   );
   // Remove progress lines, which appear or not depending on the host's speed.
-  const said = stderr.replaceAll(/^\d+ of \d+ seeds, .+\n?/gm, "");
-  return { exitCode: status, output: stdout + said };
+  const errors = stderr.replaceAll(/^\d+ of \d+ seeds, .+\n?/gm, "");
+  return { exitCode: status, output: stdout + errors };
 }
 
 /** Matches a line of the fault list, capturing its time and description. */
 const FAULT = /(\d+\.\d{6}) {2}(.+?)(?:, until \d+\.\d{6})?$/;
 
 /** Returns the capture groups of the first match. Throws if there is no match. */
-function found(text: string, pattern: RegExp): readonly string[] {
+function capture(text: string, pattern: RegExp): readonly string[] {
   const match = pattern.exec(text);
   if (match === null) throw new Error(`expected ${String(pattern)} in\n${text}`);
   return match.slice(1);
 }
 
 /** Asserts that a trace ends with the given invariant, its definition and the explanation. */
-function expectBroken(story: string, invariant: string, explanation: string): void {
-  const [atSeconds = ""] = found(story, /^VIOLATION at (\d+\.\d{6}) s: /m);
+function expectViolation(trace: string, invariant: string, explanation: string): void {
+  const [atSeconds = ""] = capture(trace, /^VIOLATION at (\d+\.\d{6}) s: /m);
   const sentence = `${explanation.charAt(0).toUpperCase()}${explanation.slice(1)}`;
-  expect(story.slice(story.indexOf("VIOLATION")).trimEnd().split("\n")).toEqual([
+  expect(trace.slice(trace.indexOf("VIOLATION")).trimEnd().split("\n")).toEqual([
     `VIOLATION at ${atSeconds} s: ${invariant}.`,
     `Invariant:     ${PROMISES[invariant as Invariant]}`,
     expect.stringMatching(/^What happened: /),
   ]);
-  expect(story).toContain(`What happened: ${sentence}`);
+  expect(trace).toContain(`What happened: ${sentence}`);
   // The violation also appears as an event in the trace.
-  expect(story).toContain(`${atSeconds}  SIM     ${invariant}: ${explanation}`);
+  expect(trace).toContain(`${atSeconds}  SIM     ${invariant}: ${explanation}`);
 }
 
 describe("a core that grants votes without checking the candidate's log", () => {
   const BUG = "votes are given without looking";
-  let ended: Ended;
+  let result: CommandResult;
   let seed: string;
   let replay: string;
 
   beforeAll(() => {
-    ended = run(BUG, `--seeds ${SEEDS} --nodes 3 --seconds 4 --jobs 2 --explain`);
-    const failed = [...ended.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
+    result = run(BUG, `--seeds ${SEEDS} --nodes 3 --seconds 4 --jobs 2 --explain`);
+    const failed = [...result.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
     seed = failed.toSorted((left, right) => Number(left) - Number(right))[0] ?? "none";
     replay = `--seed ${seed} --nodes 3 --seconds 4 --explain`;
   }, 60_000);
 
   test("simulate exits with 1 and reports each failing seed with its invariant, time and replay command", () => {
-    expect(ended.exitCode).toBe(1);
-    const printed = ended.output.match(
+    expect(result.exitCode).toBe(1);
+    const printed = result.output.match(
       /^seed \d+ violates .+ at \d+\.\d{6} s: .+\n {2}replay: .+$/gm,
     );
-    expect(ended.output).toContain(`  replay: pnpm simulate ${replay}\n`);
-    const [run_, failed, seeds = ""] = found(
-      ended.output,
+    expect(result.output).toContain(`  replay: pnpm simulate ${replay}\n`);
+    const [run_, failed, seeds = ""] = capture(
+      result.output,
       new RegExp(`^seeds 1 to ${SEEDS}: (\\d+) run, (\\d+) failed: (.+)$`, "m"),
     );
     expect(run_).toBe(String(SEEDS));
@@ -79,26 +79,27 @@ describe("a core that grants votes without checking the candidate's log", () => 
   });
 
   test("--explain prints the shrunk first failure with its faults, events and final node states", () => {
-    const [left = "", before] = found(
-      ended.output,
+    const [left = "", before] = capture(
+      result.output,
       new RegExp(
         `^seed ${seed} shrunk in \\d+ runs: the failure needs (\\d+) of its (\\d+) faults`,
         "m",
       ),
     );
     expect(Number(left)).toBeLessThan(Number(before));
-    const story = ended.output.slice(
-      ended.output.indexOf(`\nSeed ${seed}, 4 s, with a fixed fault schedule`),
+    const story = result.output.slice(
+      result.output.indexOf(`\nSeed ${seed}, 4 s, with a fixed fault schedule`),
     );
-    const [invariant = "", explanation = ""] = found(story, /SIM {5}(.+?): (.+)\n\nnode 1: /);
-    expectBroken(story, invariant, explanation);
-    const [list = ""] = found(story, /\nInjected faults:\n([^]+?)\n\n/);
-    const faults = list.split("\n").map((line) => found(line, FAULT));
+    const [invariant = "", explanation = ""] = capture(story, /SIM {5}(.+?): (.+)\n\nnode 1: /);
+    expectViolation(story, invariant, explanation);
+    const [list = ""] = capture(story, /\nInjected faults:\n([^]+?)\n\n/);
+    const faults = list.split("\n").map((line) => capture(line, FAULT));
     expect(faults).toHaveLength(Number(left));
-    const [begins = ""] = found(story, /^ +(\d+\.\d{6}) {2}(?:SIM|node \d) /m);
+    const [begins = ""] = capture(story, /^ +(\d+\.\d{6}) {2}(?:SIM|node \d) /m);
     const later = faults.filter(([moment]) => Number(moment) >= Number(begins));
     expect(later.length).toBeGreaterThan(0);
-    for (const [moment, what] of later) expect(story).toContain(`${moment}  SIM     ${what}\n`);
+    for (const [moment, description] of later)
+      expect(story).toContain(`${moment}  SIM     ${description}\n`);
     expect(story).toMatch(/———— node \d leads term \d+ ————/);
     expect(story).toMatch(/ {2}node \d {2}voted for node \d in term \d+\n/);
     for (const nodeId of [1, 2, 3]) {
@@ -109,8 +110,8 @@ describe("a core that grants votes without checking the candidate's log", () => 
   });
 
   test("the replay command reproduces the failure, and --whole skips shrinking", () => {
-    const [line = "", invariant = "", explanation = ""] = found(
-      ended.output,
+    const [line = "", invariant = "", explanation = ""] = capture(
+      result.output,
       new RegExp(`^(seed ${seed} violates (.+?) at .+? s: (.+))$`, "m"),
     );
     const whole = run(BUG, `${replay} --whole`);
@@ -119,7 +120,7 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(whole.output).not.toContain("shrunk in");
     expect(whole.output).toContain(`\nSeed ${seed}, 4 s\n`);
     expect(whole.output).toContain("Enabled faults: ");
-    expectBroken(whole.output.slice(whole.output.indexOf("\nSeed ")), invariant, explanation);
+    expectViolation(whole.output.slice(whole.output.indexOf("\nSeed ")), invariant, explanation);
   });
 
   test("--json reports the same failure, faults and trace as the text output", () => {
@@ -137,9 +138,9 @@ describe("a core that grants votes without checking the candidate's log", () => 
       nodeCount: 3,
       replay: `pnpm simulate ${replay}`,
     });
-    const [left = ""] = found(ended.output, /the failure needs (\d+) of its/);
+    const [left = ""] = capture(result.output, /the failure needs (\d+) of its/);
     expect(printed.smallest.faults).toHaveLength(Number(left));
-    expect(ended.output).toContain(printed.story.join("\n"));
+    expect(result.output).toContain(printed.story.join("\n"));
   });
 
   test("without --explain, simulate lists the faults that remain after shrinking", () => {

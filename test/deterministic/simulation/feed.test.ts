@@ -46,11 +46,11 @@ const CLAIMS: readonly (readonly [RegExp, Check])[] = [
 function problemsOf(view: ClusterView, line: FeedLine): string[] {
   const text = textOf(line);
   const problems: string[] = [];
-  for (const [claim, isSo] of CLAIMS) {
+  for (const [claim, holds] of CLAIMS) {
     const found = claim.exec(text)?.slice(1).map(Number);
     if (found === undefined) continue;
     for (const nodeId of line.nodeIds) {
-      if (!isSo(view, nodeId, found)) problems.push(`${text}: not true for node ${nodeId}`);
+      if (!holds(view, nodeId, found)) problems.push(`${text}: not true for node ${nodeId}`);
     }
     const terms = new Set(line.nodeIds.map((nodeId) => termAt(view, nodeId, found[0]!)));
     terms.delete(undefined);
@@ -75,7 +75,7 @@ function entryOf(view: ClusterView, line: FeedLine): { words: string; term: numb
 }
 
 /** Runs a seed, and returns the problems in its feed and the number of lines checked. */
-function watch(seed: number): { readonly problems: readonly string[]; readonly count: number } {
+function checkSeed(seed: number): { readonly problems: readonly string[]; readonly count: number } {
   const feed = createFeed();
   const folding = createFold();
   const described = new Map<string, string>();
@@ -83,7 +83,7 @@ function watch(seed: number): { readonly problems: readonly string[]; readonly c
   const problems: string[] = [];
   let nowUs = 0;
   /** Checks the feed after all observations with the same timestamp have been processed. */
-  const look = (): void => {
+  const checkFeed = (): void => {
     for (const line of feed.lines()) {
       const moment = `${line.id} at ${line.atUs}`;
       const before = described.get(moment);
@@ -105,13 +105,13 @@ function watch(seed: number): { readonly problems: readonly string[]; readonly c
     nodeCount: 5,
     seconds: 4,
     onObservation(observation) {
-      if (observation.timeUs > nowUs) look();
+      if (observation.timeUs > nowUs) checkFeed();
       nowUs = Math.max(nowUs, observation.timeUs);
       feed.take(observation);
       folding.apply(observation);
     },
   });
-  look();
+  checkFeed();
   return { problems, count: described.size };
 }
 
@@ -121,7 +121,7 @@ const SEEDS = [1, 2, 3, 4, 5, 6, 20];
 test("each feed line is true at its timestamp and does not change afterwards", () => {
   const counts: number[] = [];
   for (const seed of SEEDS) {
-    const { problems, count } = watch(seed);
+    const { problems, count } = checkSeed(seed);
     expect(problems.slice(0, 12), `seed ${seed}`).toEqual([]);
     counts.push(count);
   }

@@ -101,9 +101,9 @@ test(
 );
 
 test("the patches of mutants without a preset also apply to the source", async () => {
-  const worldless = MUTANTS.filter(({ world }) => world === null);
-  expect(worldless.length).toBeGreaterThan(0);
-  for (const mutant of worldless) (await loadMutant(mutant))[Symbol.dispose]();
+  const withoutPreset = MUTANTS.filter(({ world }) => world === null);
+  expect(withoutPreset.length).toBeGreaterThan(0);
+  for (const mutant of withoutPreset) (await loadMutant(mutant))[Symbol.dispose]();
 });
 
 test("loading a mutant fails with a clear error if its patch no longer applies", async () => {
@@ -124,6 +124,6 @@ test.each([
   [["--only", "moon"], 'expected part of a sentence of docs/proof/mutants.md, got "moon"'],
   [["--first", "1000"], `cannot begin with bug 1000: expected 1 to ${MUTANTS.length}`],
   [["--count", "0"], 'cannot read --count: expected a whole number from 1, got "0"'],
-])("the mutants command rejects %o with an error message", (args, words) => {
-  expect(() => readOptions(args)).toThrow(words);
+])("the mutants command rejects %o with an error message", (args, message) => {
+  expect(() => readOptions(args)).toThrow(message);
 });

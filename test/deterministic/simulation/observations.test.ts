@@ -11,7 +11,7 @@ import { nodeCountOf } from "../../tools/mutants/worlds.ts";
  * Runs a seed and returns the violations that the observation checker finds. The run stops at the
  * simulator's own first violation.
  */
-function watch(seed: number, sabotage: Sabotage = {}): readonly string[] {
+function checkSeed(seed: number, sabotage: Sabotage = {}): readonly string[] {
   const checker = createObservationChecker();
   simulate({
     seed,
@@ -27,7 +27,7 @@ test(
   "the observation checker reports no violation for a correct cluster",
   { timeout: 120_000 },
   () => {
-    for (let seed = 1; seed <= 25; seed += 1) expect(watch(seed)).toEqual([]);
+    for (let seed = 1; seed <= 25; seed += 1) expect(checkSeed(seed)).toEqual([]);
   },
 );
 
@@ -39,7 +39,7 @@ test(
     using loaded = await loadMutant(blind);
     const found: string[] = [];
     for (let seed = 1; seed <= 60 && found.length === 0; seed += 1) {
-      found.push(...watch(seed, loaded.sabotage));
+      found.push(...checkSeed(seed, loaded.sabotage));
     }
     expect(found.join()).toMatch(/leader completeness|state-machine safety|log matching/);
   },

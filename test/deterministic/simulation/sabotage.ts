@@ -5,10 +5,10 @@
 import { registerHooks } from "node:module";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
 
-const wanted = process.env["RAFTARIUM_BUG"] ?? "";
-const mutant = MUTANTS.find(({ bug }) => wanted !== "" && bug.startsWith(wanted));
+const bugPrefix = process.env["RAFTARIUM_BUG"] ?? "";
+const mutant = MUTANTS.find(({ bug }) => bugPrefix !== "" && bug.startsWith(bugPrefix));
 if (mutant === undefined)
-  throw new Error(`expected RAFTARIUM_BUG to be a prefix of a mutant's name, got "${wanted}"`);
+  throw new Error(`expected RAFTARIUM_BUG to be a prefix of a mutant's name, got "${bugPrefix}"`);
 const { packageName, patches } = mutant;
 
 registerHooks({
@@ -20,7 +20,7 @@ registerHooks({
       .toString()
       .split(patch.from);
     if (parts.length !== 2)
-      throw new Error(`the patch for "${wanted}" no longer applies to ${url}`);
+      throw new Error(`the patch for "${bugPrefix}" no longer applies to ${url}`);
     return { ...loaded, source: parts.join(patch.to) };
   },
 });

@@ -9,7 +9,7 @@ import { LATE_ENDS } from "../../tools/mutants/worlds.ts";
 const SECONDS = 20;
 
 /** Throws if the run has a violation. The error includes the replay command and the event trace. */
-function expectGood(result: SimulationResult, nodeCount: number, seconds: number): void {
+function expectNoViolation(result: SimulationResult, nodeCount: number, seconds: number): void {
   if (result.violation === null) return;
   const { seed } = result;
   throw new Error(
@@ -26,7 +26,7 @@ describe("deterministic simulation", () => {
     for (let seed = 1; seed <= 100; seed += 1) {
       const nodeCount = seed % 2 === 0 ? 3 : 5;
       const result = simulate({ seed, nodeCount, seconds: SECONDS });
-      expectGood(result, nodeCount, SECONDS);
+      expectNoViolation(result, nodeCount, SECONDS);
       for (const [kind] of result.faults) kinds.add(kind);
       committed += result.committedCount;
       if (seed % 5 === 0) expect(checkLinearizable(result.history).verdict).toBe("ok");
@@ -42,15 +42,15 @@ describe("deterministic simulation", () => {
       const options = { seed, nodeCount: 5, seconds: 5 };
       const first = simulate(options);
       let observations = 0;
-      const watched = simulate({
+      const observed = simulate({
         ...options,
         onObservation() {
           observations += 1;
         },
       });
-      expect(watched.traceHash).toBe(first.traceHash);
-      expect(watched.eventCount).toBe(first.eventCount);
-      expect(watched.history).toEqual(first.history);
+      expect(observed.traceHash).toBe(first.traceHash);
+      expect(observed.eventCount).toBe(first.eventCount);
+      expect(observed.history).toEqual(first.history);
       expect(observations).toBeGreaterThan(100);
       expect(simulate({ ...options, seed: seed + 1 }).traceHash).not.toBe(first.traceHash);
     }
@@ -81,7 +81,7 @@ describe("regression seeds", () => {
     test(`${seed}: ${reason}`, () => {
       const nodeCount = Number(nodes);
       const result = simulate({ seed: Number(seed), nodeCount, seconds: Number(seconds) });
-      expectGood(result, nodeCount, Number(seconds));
+      expectNoViolation(result, nodeCount, Number(seconds));
     });
   }
 });

@@ -9,7 +9,7 @@ import type {
   RangeRequest,
   RangeResponse,
 } from "@raftarium/kv";
-import { isWideWrite, type Answer } from "../checks/model.ts";
+import { isDeleteAll, type ActionResult } from "../checks/model.ts";
 import { asciiOf, bytesOfAscii } from "./text.ts";
 
 /**
@@ -26,7 +26,7 @@ export function keysRead(action: Action): readonly string[] | null {
 }
 
 /** Encodes a command that deletes all workload keys. */
-export function wideDelete(requestId: number): Uint8Array {
+export function encodeDeleteAll(requestId: number): Uint8Array {
   const [key, rangeEnd] = [bytesOfAscii(KEY_PREFIX), bytesOfAscii(`${KEY_PREFIX}~${requestId}`)];
   return encodeCommand({ kind: "delete-range", key, rangeEnd });
 }
@@ -34,17 +34,21 @@ export function wideDelete(requestId: number): Uint8Array {
 /**
  * Encodes an action as a command, or returns null for a read. The bytes are unique per request, so
  * a log entry identifies its request.
- * @param again true if the action is a retry, whose bytes must differ from the earlier request's.
+ * @param isRetry true if the action is a retry, whose bytes must differ from the earlier request's.
  */
-export function commandOf(action: Action, requestId: number, again: boolean): Uint8Array | null {
+export function encodeAction(
+  action: Action,
+  requestId: number,
+  isRetry: boolean,
+): Uint8Array | null {
   if (keysRead(action) !== null) return null;
   // This comparison makes the bytes unique. It always holds because no client writes such a key.
-  const mark = again ? [compareOf({ key: `request ${requestId}`, value: null })] : [];
+  const mark = isRetry ? [compareOf({ key: `request ${requestId}`, value: null })] : [];
   switch (action.kind) {
     case "get":
       return null;
     case "put":
-      if (!again) return encodePut(bytesOfAscii(action.key), bytesOfAscii(action.value));
+      if (!isRetry) return encodePut(bytesOfAscii(action.key), bytesOfAscii(action.value));
       return encodeCommand({
         kind: "txn",
         compare: mark,
@@ -66,9 +70,9 @@ export function commandOf(action: Action, requestId: number, again: boolean): Ui
         failure: [rangeOf(action.key)],
       });
     case "txn":
-      if (isWideWrite(action)) {
+      if (isDeleteAll(action)) {
         const put = action.writes.find(({ value }) => value !== null);
-        if (put === undefined) return wideDelete(requestId);
+        if (put === undefined) return encodeDeleteAll(requestId);
         const all = { key: bytesOfAscii(KEY_PREFIX), rangeEnd: Uint8Array.of(0) };
         const success: Operation[] = [{ kind: "delete-range", ...all }, writeOf(put)];
         return encodeCommand({ kind: "txn", compare: mark, success, failure: [] });
@@ -102,7 +106,7 @@ export function rangeOf(...keys: readonly string[]): RangeRequest {
   return { kind: "range", key: first, rangeEnd };
 }
 
-export function answerOf(response: KvResponse, action: Action): Answer {
+export function toActionResult(response: KvResponse, action: Action): ActionResult {
   const { revision } = response;
   switch (response.kind) {
     case "range": {
@@ -131,15 +135,15 @@ function valueOf(response: RangeResponse): Value {
 }
 
 /** Returns the action with its result fields filled in from the response. */
-export function answered(action: Action, answer: Answer): Action {
+export function withResult(action: Action, result: ActionResult): Action {
   switch (action.kind) {
     case "get":
-      return { ...action, value: answer.values[0] ?? null };
+      return { ...action, value: result.values[0] ?? null };
     case "cas":
-      return { ...action, swapped: answer.succeeded };
+      return { ...action, swapped: result.succeeded };
     case "txn": {
-      const reads = action.reads.map(({ key }, at) => ({ key, value: answer.values[at] ?? null }));
-      return { ...action, reads, succeeded: answer.succeeded };
+      const reads = action.reads.map(({ key }, at) => ({ key, value: result.values[at] ?? null }));
+      return { ...action, reads, succeeded: result.succeeded };
     }
     case "put":
     case "delete":

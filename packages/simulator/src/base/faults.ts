@@ -3,7 +3,7 @@
  * that also apply to real nodes use the types of packages/faults.
  */
 import type { DiskFault, LinkView } from "@raftarium/observer";
-import type { TrapPlace } from "../environment/disk-trap.ts";
+import type { TrapTarget } from "../environment/disk-trap.ts";
 import type { FaultKind } from "./swarm-settings.ts";
 
 /** Extends `DiskFault` with faults that only a virtual disk supports. */
@@ -38,9 +38,9 @@ export type FaultAction = Readonly<
   /** Tries to add a node that has already bootstrapped a cluster of its own. */
   | { kind: "second founder"; nodeId: number }
   /** Crashes the node during a snapshot or WAL segment operation, after skipping `step` of them. */
-  | { kind: `${TrapPlace} interrupted`; nodeId: number; step: number; restartUs: number }
+  | { kind: `${TrapTarget} interrupted`; nodeId: number; step: number; restartUs: number }
   /** Changes the membership. New members get an empty disk and an unused ID. */
-  | ({ kind: "members" } & Wish)
+  | ({ kind: "members" } & MembershipRequest)
   /**
    * Copies the node's data directory now, and starts the copy at another address after `laterUs`.
    */
@@ -69,7 +69,7 @@ export type FaultAction = Readonly<
 type Pair = readonly [number, number];
 
 /** A requested membership change. */
-export interface Wish {
+export interface MembershipRequest {
   /** Unused IDs of the nodes to add. Their processes start with empty disks. */
   readonly joining: readonly number[];
   readonly leaving: readonly number[];

@@ -2,9 +2,9 @@
 import type { InvariantChecker, Violation } from "@raftarium/checker";
 
 /** Reports a violation. The text is prefixed with "node N", so it should begin with a verb. */
-export type NodeReport = (invariant: Violation["invariant"], what: string) => void;
+export type ViolationReporter = (invariant: Violation["invariant"], detail: string) => void;
 
-export function reportOf(checker: InvariantChecker, nodeId: number): NodeReport {
-  return (invariant, what) =>
-    checker.report({ invariant, explanation: `node ${nodeId} ${what}`, nodeIds: [nodeId] });
+export function createReporter(checker: InvariantChecker, nodeId: number): ViolationReporter {
+  return (invariant, detail) =>
+    checker.report({ invariant, explanation: `node ${nodeId} ${detail}`, nodeIds: [nodeId] });
 }

@@ -3,32 +3,32 @@ import { expect, test } from "vitest";
 import { createChance } from "./rng.ts";
 
 test("the RNG produces equal sequences for equal seeds and different ones for adjacent seeds", () => {
-  const drawn = (seed: number): number[] => {
+  const samples = (seed: number): number[] => {
     const chance = createChance(seed);
     return Array.from({ length: 20 }, () => chance.integer(0, 1_000_000));
   };
   for (const seed of [0, 1, -1, 2 ** 32, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER]) {
-    expect(drawn(seed)).toEqual(drawn(seed));
-    expect(drawn(seed)).not.toEqual(drawn(seed === 0 ? 1 : seed - 1));
+    expect(samples(seed)).toEqual(samples(seed));
+    expect(samples(seed)).not.toEqual(samples(seed === 0 ? 1 : seed - 1));
   }
-  expect(drawn(1)).not.toEqual(drawn(2 ** 32 + 1));
+  expect(samples(1)).not.toEqual(samples(2 ** 32 + 1));
 });
 
 test("integer() is uniform over its range, including both bounds", () => {
   const chance = createChance(3);
   const counts = [0, 0, 0, 0, 0];
-  for (let draw = 0; draw < 10_000; draw += 1) counts[chance.integer(0, 4)]! += 1;
+  for (let round = 0; round < 10_000; round += 1) counts[chance.integer(0, 4)]! += 1;
   for (const count of counts) expect(Math.abs(count - 2000)).toBeLessThan(200);
 });
 
 test("tail() is mostly below the mean, averages near the mean, and is capped at 20 times the mean", () => {
   const chance = createChance(5);
-  const drawn = Array.from({ length: 20_000 }, () => chance.tail(1000));
-  const mean = drawn.reduce((sum, value) => sum + value, 0) / drawn.length;
+  const samples = Array.from({ length: 20_000 }, () => chance.tail(1000));
+  const mean = samples.reduce((sum, value) => sum + value, 0) / samples.length;
   expect(mean).toBeGreaterThan(800);
   expect(mean).toBeLessThan(1100);
-  expect(drawn.filter((value) => value < 1000).length).toBeGreaterThan(12_000);
-  expect(Math.max(...drawn)).toBe(20_000);
+  expect(samples.filter((value) => value < 1000).length).toBeGreaterThan(12_000);
+  expect(Math.max(...samples)).toBe(20_000);
 });
 
 test("a forked RNG is determined by its parent's seed and its label", () => {

@@ -5,7 +5,7 @@
  */
 export type Task = () => void;
 
-const FIRST_TASKS = 256;
+const INITIAL_CAPACITY = 256;
 /** Placeholder for a dequeued task, which lets the task be garbage collected. */
 const DONE: Task = () => undefined;
 
@@ -20,8 +20,8 @@ export class Timeline {
   #sequence = 0;
 
   #count = 0;
-  #times = new Float64Array(FIRST_TASKS);
-  #sequences = new Float64Array(FIRST_TASKS);
+  #times = new Float64Array(INITIAL_CAPACITY);
+  #sequences = new Float64Array(INITIAL_CAPACITY);
   readonly #tasks: Task[] = [];
 
   /**
@@ -92,7 +92,7 @@ export class Timeline {
       this.#move(parent, hole);
       hole = parent;
     }
-    this.#place(hole, timeUs, this.#sequence, task);
+    this.#store(hole, timeUs, this.#sequence, task);
   }
 
   #pop(): Task {
@@ -122,7 +122,7 @@ export class Timeline {
       this.#move(child, hole);
       hole = child;
     }
-    this.#place(hole, timeUs, order, task);
+    this.#store(hole, timeUs, order, task);
     return top;
   }
 
@@ -135,10 +135,10 @@ export class Timeline {
   }
 
   #move(from: number, to: number): void {
-    this.#place(to, this.#times[from]!, this.#sequences[from]!, this.#tasks[from]!);
+    this.#store(to, this.#times[from]!, this.#sequences[from]!, this.#tasks[from]!);
   }
 
-  #place(slot: number, timeUs: number, order: number, task: Task): void {
+  #store(slot: number, timeUs: number, order: number, task: Task): void {
     this.#times[slot] = timeUs;
     this.#sequences[slot] = order;
     this.#tasks[slot] = task;

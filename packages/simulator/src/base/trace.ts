@@ -4,11 +4,11 @@
  * A running hash of the events of a run. Two runs of the same seed must produce the same hash. It
  * has two 32-bit lanes and is not cryptographic, because it only needs to detect differences.
  */
-export class Trace {
+export class TraceHash {
   #left = 0x811c9dc5 | 0;
   #right = 0x9747b28c | 0;
 
-  note(kind: number, a: number, b: number, c: number): void {
+  record(kind: number, a: number, b: number, c: number): void {
     this.#add(kind);
     this.#add(a);
     this.#add(b);

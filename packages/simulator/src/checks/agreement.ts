@@ -9,7 +9,7 @@ import type { SessionNotice } from "@raftarium/node";
 
 /** Receives the results and states of every node's state machine. */
 export interface MachineWatch {
-  answered(nodeId: number, index: number, result: KvResult | SessionNotice): void;
+  onResult(nodeId: number, index: number, result: KvResult | SessionNotice): void;
   /**
    * Called with the state after applying `index`. Null disables the comparison, which is expensive.
    */
@@ -18,19 +18,19 @@ export interface MachineWatch {
 
 export function createAgreement(checker: InvariantChecker): MachineWatch {
   /** The first result reported for each index, and the node that reported it. */
-  const first: (Answer | undefined)[] = [];
+  const first: (ResultSummary | undefined)[] = [];
   return {
     stands: null,
-    answered(nodeId, index, result) {
-      const answer = answerOf(nodeId, result);
-      const other = (first[index] ??= answer);
-      const isSame = other.what === answer.what && other.isUndone === answer.isUndone;
-      if (isSame && other.revision === answer.revision) return;
+    onResult(nodeId, index, result) {
+      const summary = summarize(nodeId, result);
+      const other = (first[index] ??= summary);
+      const isSame = other.label === summary.label && other.isFailedTxn === summary.isFailedTxn;
+      if (isSame && other.revision === summary.revision) return;
       checker.report({
         invariant: "state-machine safety",
         explanation:
-          `node ${nodeId} returns "${textOf(answer)}" for the command at index ${index}, ` +
-          `but node ${other.nodeId} returns "${textOf(other)}": their states differ`,
+          `node ${nodeId} returns "${formatSummary(summary)}" for the command at index ${index}, ` +
+          `but node ${other.nodeId} returns "${formatSummary(other)}": their states differ`,
         nodeIds: [nodeId, other.nodeId],
       });
     },
@@ -40,25 +40,25 @@ export function createAgreement(checker: InvariantChecker): MachineWatch {
 /**
  * A comparable summary of a result. It holds raw fields because formatting every result is slow.
  */
-interface Answer {
+interface ResultSummary {
   readonly nodeId: number;
-  readonly what: string;
+  readonly label: string;
   readonly revision: number | null;
-  readonly isUndone: boolean;
+  readonly isFailedTxn: boolean;
 }
 
-function answerOf(nodeId: number, result: KvResult | SessionNotice): Answer {
+function summarize(nodeId: number, result: KvResult | SessionNotice): ResultSummary {
   if (isSessionNotice(result)) {
-    return { nodeId, what: `session ${result.session}`, revision: null, isUndone: false };
+    return { nodeId, label: `session ${result.session}`, revision: null, isFailedTxn: false };
   }
-  if (!result.ok) return { nodeId, what: result.message, revision: null, isUndone: false };
+  if (!result.ok) return { nodeId, label: result.message, revision: null, isFailedTxn: false };
   const { kind, revision } = result.response;
-  const isUndone = result.response.kind === "txn" && !result.response.succeeded;
-  return { nodeId, what: kind, revision, isUndone };
+  const isFailedTxn = result.response.kind === "txn" && !result.response.succeeded;
+  return { nodeId, label: kind, revision, isFailedTxn };
 }
 
 /** Formats a result, for example as `txn at revision 7, comparison failed`. */
-function textOf({ what, revision, isUndone }: Answer): string {
-  if (revision === null) return what;
-  return `${what} at revision ${revision}${isUndone ? ", comparison failed" : ""}`;
+function formatSummary({ label, revision, isFailedTxn }: ResultSummary): string {
+  if (revision === null) return label;
+  return `${label} at revision ${revision}${isFailedTxn ? ", comparison failed" : ""}`;
 }

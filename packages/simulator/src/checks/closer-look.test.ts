@@ -6,7 +6,7 @@ import { loggedCommand, openSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { createAgreement } from "./agreement.ts";
 import { simulate } from "../fuzz/simulation.ts";
-import { differenceOf } from "./state-difference.ts";
+import { diffSnapshots } from "./state-difference.ts";
 import { bytesOfAscii } from "../base/text.ts";
 
 const put = (key: string, value: string): Uint8Array =>
@@ -37,12 +37,12 @@ test.each([
 ])(
   "diffSnapshots describes the first difference between two states (case %#)",
   (left, right, difference) => {
-    expect(differenceOf(snapshotAfter(...left), snapshotAfter(...right))).toBe(difference);
+    expect(diffSnapshots(snapshotAfter(...left), snapshotAfter(...right))).toBe(difference);
   },
 );
 
 test("diffSnapshots falls back to a byte offset for unparsable snapshots", () => {
-  expect(differenceOf(Uint8Array.of(1, 2), Uint8Array.of(1, 3))).toBe(
+  expect(diffSnapshots(Uint8Array.of(1, 2), Uint8Array.of(1, 3))).toBe(
     "the snapshots first differ at byte 1",
   );
 });
@@ -50,11 +50,11 @@ test("diffSnapshots falls back to a byte offset for unparsable snapshots", () =>
 test("the agreement check reports two state machines that return different results for a command", () => {
   const checker = createInvariantChecker({ voters: [1, 2], durability: false });
   const agreement = createAgreement(checker);
-  agreement.answered(1, 7, { session: "opened", id: 7 });
-  agreement.answered(2, 7, { session: "opened", id: 7 });
+  agreement.onResult(1, 7, { session: "opened", id: 7 });
+  agreement.onResult(2, 7, { session: "opened", id: 7 });
   expect(checker.violations).toEqual([]);
-  agreement.answered(2, 8, { ok: true, response: { kind: "put", revision: 3, prevKv: null } });
-  agreement.answered(1, 8, { session: "expired" });
+  agreement.onResult(2, 8, { ok: true, response: { kind: "put", revision: 3, prevKv: null } });
+  agreement.onResult(1, 8, { session: "expired" });
   expect(checker.violations[0]?.explanation).toBe(
     'node 1 returns "session expired" for the command at index 8, ' +
       'but node 2 returns "put at revision 3": their states differ',
@@ -62,7 +62,7 @@ test("the agreement check reports two state machines that return different resul
 });
 
 /** A broken store that compacts its history on restore, which no command result reveals. */
-function forgetful(...options: Parameters<typeof createKv>): KvMachine {
+function createCompactingKv(...options: Parameters<typeof createKv>): KvMachine {
   const kv = createKv(...options);
   const restore = kv.restore.bind(kv);
   kv.restore = () => {
@@ -88,7 +88,7 @@ test(
     let explanation = "";
     for (let seed = 1; seed <= 30 && explanation === ""; seed += 1) {
       const options = { seed, nodeCount: 3, seconds: 6, overrides };
-      const { violation } = simulate({ ...options, sabotage: { createKv: forgetful } });
+      const { violation } = simulate({ ...options, sabotage: { createKv: createCompactingKv } });
       explanation = violation?.explanation ?? "";
     }
     expect(explanation).toMatch(

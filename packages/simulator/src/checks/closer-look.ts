@@ -5,7 +5,7 @@
 import type { InvariantChecker } from "@raftarium/checker";
 import { createAgreement } from "./agreement.ts";
 import type { MachineWatch } from "./agreement.ts";
-import { differenceOf } from "./state-difference.ts";
+import { diffSnapshots } from "./state-difference.ts";
 
 interface State {
   readonly nodeId: number;
@@ -13,15 +13,18 @@ interface State {
 }
 
 /** Creates an observer that reports the first difference between states, which ends the run. */
-export function createCloserLook(checker: InvariantChecker, nowUs: () => number): MachineWatch {
+export function createDivergenceFinder(
+  checker: InvariantChecker,
+  nowUs: () => number,
+): MachineWatch {
   const first: (State | undefined)[] = [];
   let isFound = false;
   return {
     ...createAgreement(checker),
     stands(nodeId, index, snapshot) {
-      const bytes = joined([...snapshot]);
+      const bytes = concatenate([...snapshot]);
       const other = (first[index] ??= { nodeId, bytes });
-      const difference = isFound ? null : differenceOf(bytes, other.bytes);
+      const difference = isFound ? null : diffSnapshots(bytes, other.bytes);
       if (difference === null) return;
       isFound = true;
       const explanation =
@@ -33,7 +36,7 @@ export function createCloserLook(checker: InvariantChecker, nowUs: () => number)
   };
 }
 
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
+function concatenate(pieces: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   for (const piece of pieces) {

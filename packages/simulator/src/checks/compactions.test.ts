@@ -1,16 +1,16 @@
 /** Tests the reference model of MVCC compaction. */
 import { expect, test } from "vitest";
-import { compactionOf, Compactions } from "./compactions.ts";
+import { encodeCompaction, CompactionModel } from "./compactions.ts";
 import { fingerprintOf } from "../base/trace.ts";
 
 test("a compaction takes effect at its index unless its revision is compacted or in the future", () => {
-  const compactions = new Compactions();
+  const compactions = new CompactionModel();
   const take = (index: number, revision: number, newest: number): void =>
-    compactions.take(index, fingerprintOf(compactionOf(revision)), newest);
+    compactions.apply(index, fingerprintOf(encodeCompaction(revision)), newest);
   take(10, 5, 8);
   take(11, 4, 8);
   take(12, 9, 8);
-  compactions.take(13, 1234, 20);
+  compactions.apply(13, 1234, 20);
   take(14, 9, 20);
   expect([9, 10, 13, 14, 15].map((index) => compactions.oldestAt(index))).toEqual([-1, 5, 5, 9, 9]);
 });

@@ -3,11 +3,11 @@ import { encodeCommand } from "@raftarium/kv";
 import { loggedCommand } from "@raftarium/node";
 import { fingerprintOf } from "../base/trace.ts";
 
-export function compactionOf(revision: number): Uint8Array {
+export function encodeCompaction(revision: number): Uint8Array {
   return loggedCommand(encodeCommand({ kind: "compact", revision }), null);
 }
 
-export class Compactions {
+export class CompactionModel {
   /** Maps the fingerprint of every possible compaction command so far to its revision. */
   readonly #revisions = new Map<number, number>();
   #known = 0;
@@ -16,9 +16,9 @@ export class Compactions {
   /**
    * Applies a committed command that is not part of the workload. `newest` is the current revision.
    */
-  take(index: number, fingerprint: number, newest: number): void {
+  apply(index: number, fingerprint: number, newest: number): void {
     for (; this.#known < newest; this.#known += 1) {
-      this.#revisions.set(fingerprintOf(compactionOf(this.#known + 1)), this.#known + 1);
+      this.#revisions.set(fingerprintOf(encodeCompaction(this.#known + 1)), this.#known + 1);
     }
     const revision = this.#revisions.get(fingerprint) ?? -1;
     if (revision > this.#done.at(-1)!.revision) this.#done.push({ index, revision });

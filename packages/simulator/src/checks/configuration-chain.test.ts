@@ -9,7 +9,7 @@ function configuration(voters: number[], votersOutgoing: number[] = []): Configu
 }
 
 /** Commits the configurations in order in term 1, and returns the reported violations. */
-function complaintsAbout(...configurations: readonly Configuration[]): readonly string[] {
+function violationsFor(...configurations: readonly Configuration[]): readonly string[] {
   const voters = [1, 2, 3];
   const checker = createInvariantChecker({ voters, durability: false });
   const chain = new ConfigurationChain(configuration(voters), checker);
@@ -25,22 +25,22 @@ function complaintsAbout(...configurations: readonly Configuration[]): readonly 
 
 test("the configuration chain accepts single-voter changes and joint consensus", () => {
   const joint = configuration([4, 5, 6], [1, 2, 3]);
-  expect(complaintsAbout(configuration([1, 2, 3, 4]), configuration([1, 2, 4]))).toEqual([]);
-  expect(complaintsAbout(joint, configuration([4, 5, 6]))).toEqual([]);
+  expect(violationsFor(configuration([1, 2, 3, 4]), configuration([1, 2, 4]))).toEqual([]);
+  expect(violationsFor(joint, configuration([4, 5, 6]))).toEqual([]);
 });
 
 test("the configuration chain reports multi-voter changes and invalid joint transitions", () => {
-  expect(complaintsAbout(configuration([1, 2, 3, 4, 5]))).toEqual([
+  expect(violationsFor(configuration([1, 2, 3, 4, 5]))).toEqual([
     "more than one voter changes at once",
   ]);
-  expect(complaintsAbout(configuration([4, 5], [1, 2]))).toEqual([
+  expect(violationsFor(configuration([4, 5], [1, 2]))).toEqual([
     "the outgoing voters differ from the previous voters",
   ]);
   const joint = configuration([4, 5, 6], [1, 2, 3]);
-  expect(complaintsAbout(joint, configuration([1, 2, 3]))).toEqual([
+  expect(violationsFor(joint, configuration([1, 2, 3]))).toEqual([
     "a joint configuration must be followed by its incoming voters",
   ]);
-  expect(complaintsAbout(joint, configuration([4, 5, 7], [4, 5, 6]))).toEqual([
+  expect(violationsFor(joint, configuration([4, 5, 7], [4, 5, 6]))).toEqual([
     "a joint configuration follows another joint configuration",
   ]);
 });
@@ -48,9 +48,9 @@ test("the configuration chain reports multi-voter changes and invalid joint tran
 test("a leader that starts a change before the previous one is committed is reported", () => {
   const checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   const chain = new ConfigurationChain(configuration([1, 2, 3]), checker);
-  chain.begun(1, 7, 5, 5);
+  chain.checkChangeStarted(1, 7, 5, 5);
   expect(checker.violations).toEqual([]);
-  chain.begun(1, 7, 5, 4);
+  chain.checkChangeStarted(1, 7, 5, 4);
   expect(checker.violations[0]?.invariant).toBe("configuration chain");
 });
 
@@ -60,13 +60,13 @@ test("a node that uses a configuration truncated from its log is reported", () =
   const logged = new LoggedConfigurations();
   expect(logged.lastIndex).toBe(0);
   logged.appended(4);
-  logged.cutFrom(6);
+  logged.truncateFrom(6);
   logged.appended(6);
   expect(logged.lastIndex).toBe(6);
-  logged.cutFrom(5);
-  chain.inForce(1, 4, logged.lastIndex);
+  logged.truncateFrom(5);
+  chain.checkActive(1, 4, logged.lastIndex);
   expect(checker.violations).toEqual([]);
-  chain.inForce(1, 6, logged.lastIndex);
+  chain.checkActive(1, 6, logged.lastIndex);
   expect(checker.violations).toMatchObject([
     {
       invariant: "configuration chain",
@@ -74,7 +74,7 @@ test("a node that uses a configuration truncated from its log is reported", () =
     },
   ]);
   logged.installed(9);
-  logged.cutFrom(5);
+  logged.truncateFrom(5);
   expect(logged.lastIndex).toBe(9);
 });
 
@@ -88,6 +88,6 @@ test("after a restart, the log's last configuration applies, or the snapshot's o
   const last = { configuration: configuration([1, 2, 3]), configurationIndex: 3 };
   logged.started({ snapshot: { index: 7, term: 2, ...last }, entries });
   expect(logged.lastIndex).toBe(8);
-  logged.cutFrom(8);
+  logged.truncateFrom(8);
   expect(logged.lastIndex).toBe(3);
 });

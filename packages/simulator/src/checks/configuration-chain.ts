@@ -5,7 +5,7 @@
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import type { Configuration, LogIndex, RecoveredState } from "@raftarium/raft";
-import { reportOf } from "../base/node-report.ts";
+import { createReporter } from "../base/node-report.ts";
 
 export interface ConfigurationAt {
   /** Index of the configuration's log entry, or 0 for the initial configuration. */
@@ -31,7 +31,7 @@ export class LoggedConfigurations {
   }
 
   /** Discards the configurations at or after `fromIndex`, where the log is being overwritten. */
-  cutFrom(fromIndex: LogIndex): void {
+  truncateFrom(fromIndex: LogIndex): void {
     while (this.#all.length > 1 && this.lastIndex >= fromIndex) this.#all.pop();
   }
 
@@ -53,7 +53,7 @@ export class ConfigurationChain {
   readonly #checker: InvariantChecker;
   #pending: Pending[] = [];
   /** IDs of removed members. */
-  readonly #gone = new Set<number>();
+  readonly #removedIds = new Set<number>();
   readonly #addresses = new Map<number, string>();
   /** Committed configurations in log order. */
   readonly #all: ConfigurationAt[];
@@ -62,7 +62,7 @@ export class ConfigurationChain {
   constructor(initial: Configuration, checker: InvariantChecker, index = 0) {
     this.#checker = checker;
     this.#all = [{ index, configuration: initial }];
-    this.#note(initial, initial);
+    this.#recordMembers(initial, initial);
   }
 
   /** The latest configuration known to be committed. */
@@ -88,9 +88,14 @@ export class ConfigurationChain {
   }
 
   /** Checks that a leader starts a change only after the one at `previousIndex` is committed. */
-  begun(nodeId: number, index: LogIndex, previousIndex: LogIndex, commitIndex: LogIndex): void {
+  checkChangeStarted(
+    nodeId: number,
+    index: LogIndex,
+    previousIndex: LogIndex,
+    commitIndex: LogIndex,
+  ): void {
     if (previousIndex <= commitIndex) return;
-    reportOf(this.#checker, nodeId)(
+    createReporter(this.#checker, nodeId)(
       "configuration chain",
       `starts a membership change at index ${index}, but has committed only up to ` +
         `${commitIndex}, and the previous change is at ${previousIndex}`,
@@ -98,53 +103,56 @@ export class ConfigurationChain {
   }
 
   /** Checks that the configuration a node uses (`index`) is the last one in its log. */
-  inForce(nodeId: number, index: LogIndex, lastIndex: LogIndex, does = "uses"): void {
+  checkActive(nodeId: number, index: LogIndex, lastIndex: LogIndex, verb = "uses"): void {
     if (index === lastIndex) return;
-    reportOf(this.#checker, nodeId)(
+    createReporter(this.#checker, nodeId)(
       "configuration chain",
-      `${does} the configuration of index ${index}, ` +
+      `${verb} the configuration of index ${index}, ` +
         `but the last one in its log is at ${lastIndex}`,
     );
   }
 
   /** Returns true if a committed configuration removed the node. */
-  hasLeft(nodeId: number): boolean {
-    return this.#gone.has(nodeId);
+  wasRemoved(nodeId: number): boolean {
+    return this.#removedIds.has(nodeId);
   }
 
   /**
    * Returns true if the node can never be a member again. Either it was removed, or its addition
    * never committed and a node with a higher ID was added instead. IDs are never reused.
    */
-  isOut(nodeId: number): boolean {
+  isPermanentlyExcluded(nodeId: number): boolean {
     const { configuration } = this.committed;
     const isLate = Object.keys(configuration.addresses).some((other) => Number(other) > nodeId);
-    return this.hasLeft(nodeId) || (isLate && !membersOf(configuration).includes(nodeId));
+    return this.wasRemoved(nodeId) || (isLate && !membersOf(configuration).includes(nodeId));
   }
 
   /** Checks the configurations that were committed since the last call. */
   advance(): void {
     while (this.#pending.length > 0 && this.#pending[0]!.index <= this.#checker.commitIndex) {
       const next = this.#pending.shift()!;
-      if (this.#checker.committedTerm(next.index) === next.term) this.#take(next);
+      if (this.#checker.committedTerm(next.index) === next.term) this.#commit(next);
     }
   }
 
-  #take(next: Pending): void {
+  #commit(next: Pending): void {
     const { configuration, index } = next;
     const before = this.committed.configuration;
-    const what = `the configuration (${textOf(configuration)}) is committed at index ${index}`;
-    const reason = whyNot(before, configuration);
+    const context = `the configuration (${formatConfiguration(configuration)}) is committed at index ${index}`;
+    const reason = validateTransition(before, configuration);
     if (reason !== null) {
-      this.#fail(`${what} after (${textOf(before)}): ${reason}`, configuration.voters);
+      this.#fail(
+        `${context} after (${formatConfiguration(before)}): ${reason}`,
+        configuration.voters,
+      );
     }
     const reused = this.#reusedId(configuration);
     if (reused !== undefined) {
-      this.#fail(`${what}: member ${reused} reuses a removed ID or another node's address`, [
+      this.#fail(`${context}: member ${reused} reuses a removed ID or another node's address`, [
         reused,
       ]);
     }
-    this.#note(before, configuration);
+    this.#recordMembers(before, configuration);
     this.#all.push(next);
   }
 
@@ -157,16 +165,17 @@ export class ConfigurationChain {
     const isOthers = (nodeId: number, address: string): boolean =>
       [...this.#addresses].some(([other, known]) => known === address && other !== nodeId);
     return membersOf(configuration).find(
-      (nodeId) => this.#gone.has(nodeId) || isOthers(nodeId, now[nodeId] ?? ""),
+      (nodeId) => this.#removedIds.has(nodeId) || isOthers(nodeId, now[nodeId] ?? ""),
     );
   }
 
-  #note(before: Configuration, after: Configuration): void {
+  #recordMembers(before: Configuration, after: Configuration): void {
     for (const [nodeId, address] of Object.entries(after.addresses)) {
       if (address !== "") this.#addresses.set(Number(nodeId), address);
     }
     const members = membersOf(after);
-    for (const nodeId of membersOf(before)) if (!members.includes(nodeId)) this.#gone.add(nodeId);
+    for (const nodeId of membersOf(before))
+      if (!members.includes(nodeId)) this.#removedIds.add(nodeId);
   }
 
   #fail(explanation: string, nodeIds: readonly number[]): void {
@@ -179,7 +188,7 @@ function membersOf({ voters, votersOutgoing, learners }: Configuration): readonl
 }
 
 /** Returns the reason why `after` may not follow `before`, or null if the transition is valid. */
-function whyNot(before: Configuration, after: Configuration): string | null {
+function validateTransition(before: Configuration, after: Configuration): string | null {
   if (before.votersOutgoing.length > 0) {
     if (after.votersOutgoing.length > 0)
       return "a joint configuration follows another joint configuration";
@@ -209,7 +218,7 @@ function sameIds(left: readonly number[], right: readonly number[]): boolean {
   return left.length === right.length && left.every((nodeId) => right.includes(nodeId));
 }
 
-export function textOf({ voters, votersOutgoing, learners }: Configuration): string {
+export function formatConfiguration({ voters, votersOutgoing, learners }: Configuration): string {
   const outgoing =
     votersOutgoing.length === 0 ? "" : `, outgoing voters ${votersOutgoing.join(" ")}`;
   const learning = learners.length === 0 ? "" : `, learners ${learners.join(" ")}`;

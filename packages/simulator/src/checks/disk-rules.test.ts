@@ -4,15 +4,15 @@ import { openStorage } from "@raftarium/storage";
 import { MemoryDisk } from "@raftarium/storage/testing";
 import type { StorageError } from "@raftarium/storage";
 import { expect, test } from "vitest";
-import { createDiskRules } from "./disk-rules.ts";
-import { reportOf } from "../base/node-report.ts";
+import { createDiskInvariants } from "./disk-rules.ts";
+import { createReporter } from "../base/node-report.ts";
 
 /** Creates a data directory with a short WAL, and a helper that runs a check on it. */
-function begin(): {
+function setUp(): {
   disk: MemoryDisk;
   /** Completes all pending disk operations. */
   work: () => void;
-  complaints: (look: "removing" | "losingPower") => string[];
+  complaints: (check: "removing" | "losingPower") => string[];
 } {
   const due: (() => void)[] = [];
   const disk = new MemoryDisk({ schedule: (_operation, complete) => due.push(complete) });
@@ -33,10 +33,10 @@ function begin(): {
   return {
     disk,
     work,
-    complaints(look) {
+    complaints(check) {
       const checker = createInvariantChecker({ voters: [1], durability: true });
-      const rules = createDiskRules(disk, reportOf(checker, 1));
-      if (look === "removing") rules.removing("log-0000000001");
+      const rules = createDiskInvariants(disk, createReporter(checker, 1));
+      if (check === "removing") rules.removing("log-0000000001");
       else rules.losingPower();
       return checker.violations.map(({ explanation }) => explanation);
     },
@@ -44,7 +44,7 @@ function begin(): {
 }
 
 test("removing the last WAL segment that has a durable header is reported", () => {
-  const { disk, complaints } = begin();
+  const { disk, complaints } = setUp();
   expect(complaints("removing")).toEqual([
     "node 1 removes log-0000000001 while no other segment has a durable header " +
       "(log-0000000002): a power loss would leave it without a WAL",
@@ -57,7 +57,7 @@ test("removing the last WAL segment that has a durable header is reported", () =
 });
 
 test("a WAL frame that marks unsynced bytes as durable is reported", () => {
-  const { disk, work, complaints } = begin();
+  const { disk, work, complaints } = setUp();
   expect(complaints("losingPower")).toEqual([]);
   const bytes = disk.content("log-0000000001");
   disk.unplace("log-0000000001");

@@ -4,13 +4,13 @@
  */
 import { isBegun, provenRanges } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
-import type { NodeReport } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/node-report.ts";
 
-export type DiskRules = ReturnType<typeof createDiskRules>;
+export type DiskInvariants = ReturnType<typeof createDiskInvariants>;
 
-export function createDiskRules(
+export function createDiskInvariants(
   disk: Pick<MemoryDisk, "files" | "look" | "isDurable">,
-  report: NodeReport,
+  report: ViolationReporter,
 ) {
   function segments(): string[] {
     return disk.files().flatMap(({ path }) => (path.startsWith("log-") ? [path] : []));
@@ -21,7 +21,7 @@ export function createDiskRules(
     removing(path: string): void {
       if (!path.startsWith("log-") || !isBegun(disk.look(path).seen)) return;
       const others = segments().filter((other) => other !== path);
-      if (others.some((other) => isBegun(disk.look(other).durable ?? NOTHING))) return;
+      if (others.some((other) => isBegun(disk.look(other).durable ?? EMPTY))) return;
       report(
         "recovery",
         `removes ${path} while no other segment has a durable header ` +
@@ -34,7 +34,7 @@ export function createDiskRules(
         if (disk.isDurable(path)) continue;
         const { seen, durable } = disk.look(path);
         for (const { start, end } of provenRanges(seen)) {
-          const at = firstDifference(seen, durable ?? NOTHING, start, end);
+          const at = firstDifference(seen, durable ?? EMPTY, start, end);
           if (at === end) continue;
           report(
             "recovery",
@@ -48,7 +48,7 @@ export function createDiskRules(
   };
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 /** Returns the offset of the first differing byte in [start, end), or `end` if there is none. */
 function firstDifference(left: Uint8Array, right: Uint8Array, start: number, end: number): number {

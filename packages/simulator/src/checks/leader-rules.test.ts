@@ -3,20 +3,20 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Effect, Input, Raft } from "@raftarium/raft";
 import { appendResponse } from "@raftarium/raft/testing";
 import { beforeEach, expect, test } from "vitest";
-import { LeaderRules } from "./leader-rules.ts";
-import { reportOf } from "../base/node-report.ts";
+import { LeaderInvariants } from "./leader-rules.ts";
+import { createReporter } from "../base/node-report.ts";
 
 const ELECTION_TICKS_MAX = 10;
 /** A stub with the parts of a leader's status that the checks read. */
 const core = { term: 1, transferTargetId: 2, progress: [{ nodeId: 2, recentlyActive: true }] };
-let rules: LeaderRules;
+let rules: LeaderInvariants;
 let checker: ReturnType<typeof createInvariantChecker>;
 
 beforeEach(() => {
   core.progress[0]!.recentlyActive = true;
   checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   const raft = { basicStatus: () => core, status: () => core } as unknown as Raft;
-  rules = new LeaderRules(raft, reportOf(checker, 1), ELECTION_TICKS_MAX);
+  rules = new LeaderInvariants(raft, createReporter(checker, 1), ELECTION_TICKS_MAX);
 });
 
 const explanations = (): readonly string[] =>
@@ -43,9 +43,9 @@ const refused = {
 } as const;
 const TICK: Input = { kind: "tick" };
 
-function stepped(input: Input, effects: readonly Parameters<LeaderRules["gave"]>[0][]): void {
-  rules.took(input);
-  for (const effect of effects) rules.gave(effect);
+function step(input: Input, effects: readonly Parameters<LeaderInvariants["onEffect"]>[0][]): void {
+  rules.onInput(input);
+  for (const effect of effects) rules.onEffect(effect);
 }
 
 function wait(ticks: number): void {
@@ -53,15 +53,15 @@ function wait(ticks: number): void {
 }
 
 test("a leader that rejects proposals for a transfer to a stalled follower is reported", () => {
-  stepped(TICK, [appended(1)]);
-  stepped(acknowledged(1), []);
+  step(TICK, [appended(1)]);
+  step(acknowledged(1), []);
   wait(100);
-  stepped(TICK, [appended(2), refused]);
+  step(TICK, [appended(2), refused]);
   wait(29);
-  stepped(TICK, [refused]);
+  step(TICK, [refused]);
   expect(explanations()).toEqual([]);
   wait(1);
-  stepped(TICK, [refused]);
+  step(TICK, [refused]);
   expect(explanations()).toEqual([
     "no time lost: node 1 rejects proposals to transfer leadership to 2, which has acknowledged nothing " +
       "beyond index 1 for 30 ticks",
@@ -69,16 +69,16 @@ test("a leader that rejects proposals for a transfer to a stalled follower is re
 });
 
 test("a leader may reject proposals during an explicitly requested transfer to a stalled follower", () => {
-  stepped(TICK, [appended(1)]);
-  stepped(acknowledged(0), []);
+  step(TICK, [appended(1)]);
+  step(acknowledged(0), []);
   wait(100);
-  stepped({ kind: "transfer-leadership", to: 2 }, []);
-  stepped(TICK, [refused]);
+  step({ kind: "transfer-leadership", to: 2 }, []);
+  step(TICK, [refused]);
   expect(explanations()).toEqual([]);
 });
 
 /** Sends node 2 a snapshot, saves `savedCount` more on the leader, and then sends the latest. */
-function sentAgain(savedCount: number): void {
+function sendTwoSnapshots(savedCount: number): void {
   const read = (snapshotIndex: number): Extract<Effect, { kind: "read-snapshot-chunk" }> => ({
     kind: "read-snapshot-chunk",
     to: 2,
@@ -86,18 +86,18 @@ function sentAgain(savedCount: number): void {
     offset: 0,
     bytesMax: 9,
   });
-  stepped(acknowledged(0), [read(10)]);
+  step(acknowledged(0), [read(10)]);
   for (let count = 1; count <= savedCount; count += 1) {
-    stepped({ kind: "snapshot-saved", index: 10 + count }, []);
+    step({ kind: "snapshot-saved", index: 10 + count }, []);
   }
   const type = "install-snapshot-response";
   const message = { type, term: 1, snapshotIndex: 10, nextOffset: 9, done: true } as const;
-  stepped({ kind: "message", from: 2, message }, []);
-  stepped(TICK, [read(10 + savedCount)]);
+  step({ kind: "message", from: 2, message }, []);
+  step(TICK, [read(10 + savedCount)]);
 }
 
 test("a leader that sends a responsive follower two snapshots in a row is reported", () => {
-  sentAgain(1);
+  sendTwoSnapshots(1);
   expect(explanations()).toEqual([
     "no time lost: node 1 sends 2 the snapshot at index 11, although it installed the one at 10 and " +
       "stayed responsive: the entries between them were compacted too early",
@@ -105,11 +105,11 @@ test("a leader that sends a responsive follower two snapshots in a row is report
 });
 
 test("a second snapshot is allowed if the follower was slow or inactive, or the leader's disk is full", () => {
-  sentAgain(2);
+  sendTwoSnapshots(2);
   core.progress[0]!.recentlyActive = false;
-  sentAgain(1);
+  sendTwoSnapshots(1);
   core.progress[0]!.recentlyActive = true;
-  stepped({ kind: "disk-space", full: true }, []);
-  sentAgain(1);
+  step({ kind: "disk-space", full: true }, []);
+  sendTwoSnapshots(1);
   expect(explanations()).toEqual([]);
 });

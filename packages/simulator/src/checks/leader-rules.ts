@@ -4,10 +4,10 @@
  * one immediately. Violations cause delays but do not affect safety.
  */
 import type { Effect, Input, LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
-import type { NodeReport } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/node-report.ts";
 
 /** Time after which a lagging follower counts as stalled, in maximum election timeouts. */
-const PATIENCE = 3;
+const STALL_ELECTIONS = 3;
 
 type LeaderEffect = Extract<
   Effect,
@@ -22,22 +22,22 @@ interface Peer {
   snapshot: { readonly index: LogIndex; isDone: boolean; savedSince: number; wasSilent: boolean };
 }
 
-export class LeaderRules {
+export class LeaderInvariants {
   readonly #raft: Raft;
-  readonly #fail: (what: string) => void;
-  readonly #patienceTicks: number;
+  readonly #fail: (detail: string) => void;
+  readonly #stallTicks: number;
   #now = 0;
   #term: Term = 0;
   #lastIndex: LogIndex = 0;
   readonly #peers = new Map<NodeId, Peer>();
   #diskFull = false;
   /** Target of the last explicitly requested transfer, which is exempt from the stall check. */
-  #askedFor: NodeId | null = null;
+  #requestedTargetId: NodeId | null = null;
 
-  constructor(raft: Raft, report: NodeReport, electionTicksMax: number) {
+  constructor(raft: Raft, report: ViolationReporter, electionTicksMax: number) {
     this.#raft = raft;
-    this.#fail = (what) => report("no time lost", what);
-    this.#patienceTicks = PATIENCE * electionTicksMax;
+    this.#fail = (detail) => report("no time lost", detail);
+    this.#stallTicks = STALL_ELECTIONS * electionTicksMax;
   }
 
   tick(): void {
@@ -45,38 +45,38 @@ export class LeaderRules {
   }
 
   /** Records the input of a step, after the core has processed it. */
-  took(input: Input): void {
+  onInput(input: Input): void {
     switch (input.kind) {
       case "message":
-        return this.#heard(input.from, input.message);
+        return this.#onMessage(input.from, input.message);
       case "transfer-leadership":
-        this.#askedFor = input.to;
+        this.#requestedTargetId = input.to;
         return;
       case "disk-space":
         this.#diskFull = input.full;
         return;
       case "snapshot-saved":
         // A leader that is short of disk space does not retain entries for followers.
-        this.#saved(input.short === true || this.#diskFull);
+        this.#onSnapshotSaved(input.short === true || this.#diskFull);
         return;
       default:
     }
   }
 
   /** Records an effect of the step. Call it after `onInput`. */
-  gave(effect: LeaderEffect): void {
+  onEffect(effect: LeaderEffect): void {
     switch (effect.kind) {
       case "persist":
         return this.#appended(effect.entries.at(-1)?.index ?? 0);
       case "proposal-refused":
-        if (effect.reason === "transferring") this.#refused();
+        if (effect.reason === "transferring") this.#onProposalRejected();
         return;
       case "read-snapshot-chunk":
-        if (effect.offset === 0) this.#sends(effect.to, effect.snapshotIndex);
+        if (effect.offset === 0) this.#onSnapshotSent(effect.to, effect.snapshotIndex);
     }
   }
 
-  #heard(from: NodeId, message: Message): void {
+  #onMessage(from: NodeId, message: Message): void {
     if (message.type === "append-entries-response") {
       if (message.success) this.#acknowledged(from, message.term, message.matchIndex);
     } else if (message.type === "install-snapshot-response" && message.done) {
@@ -112,11 +112,11 @@ export class LeaderRules {
     for (const peer of this.#peers.values()) peer.stuckSinceTick ??= this.#now;
   }
 
-  #refused(): void {
+  #onProposalRejected(): void {
     const { transferTargetId: target, term } = this.#raft.status();
-    if (target === null || target === this.#askedFor) return;
+    if (target === null || target === this.#requestedTargetId) return;
     const { stuckSinceTick, matchIndex } = this.#peer(target, term);
-    if (stuckSinceTick === null || this.#now - stuckSinceTick < this.#patienceTicks) return;
+    if (stuckSinceTick === null || this.#now - stuckSinceTick < this.#stallTicks) return;
     this.#fail(
       `rejects proposals to transfer leadership to ${target}, which has acknowledged nothing ` +
         `beyond index ${matchIndex} for ${this.#now - stuckSinceTick} ticks`,
@@ -127,7 +127,7 @@ export class LeaderRules {
    * Records a local snapshot. The leader may then compact its log, except for entries that an
    * active follower still needs.
    */
-  #saved(short: boolean): void {
+  #onSnapshotSaved(short: boolean): void {
     for (const { nodeId, recentlyActive } of this.#raft.status().progress) {
       const snapshot = this.#peers.get(nodeId)?.snapshot;
       if (snapshot === undefined) continue;
@@ -136,7 +136,7 @@ export class LeaderRules {
     }
   }
 
-  #sends(to: NodeId, index: LogIndex): void {
+  #onSnapshotSent(to: NodeId, index: LogIndex): void {
     const peer = this.#peer(to, this.#raft.basicStatus().term);
     const { snapshot } = peer;
     if (index === snapshot.index) return;

@@ -3,35 +3,35 @@ import { createKv } from "@raftarium/kv";
 import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
 import { createChance } from "../base/rng.ts";
-import { answerOf, commandOf } from "../base/commands.ts";
-import { Model } from "./model.ts";
-import { drawAction } from "../clients/workload.ts";
+import { toActionResult, encodeAction } from "../base/commands.ts";
+import { ReferenceModel } from "./model.ts";
+import { sampleAction } from "../clients/workload.ts";
 
 test("the reference model and the real state machine return the same results for random commands", () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const chance = createChance(seed);
     const kv = createKv();
-    const model = new Model();
+    const model = new ReferenceModel();
     const lastSeen = new Map<string, string | null>();
     for (let index = 1; index <= 200; index += 1) {
-      const action: Action = drawAction(
+      const action: Action = sampleAction(
         chance,
         { keyCount: 3, valueBytesMax: 8, deleteShare: 0 },
         index,
         lastSeen,
       );
-      const command = commandOf(action, index, index % 3 === 0);
+      const command = encodeAction(action, index, index % 3 === 0);
       model.apply(command === null ? null : action);
       if (command === null) continue;
       const { result } = kv.apply(command, index);
-      expect(result.ok && answerOf(result.response, action)).toEqual(model.answerAt(index));
+      expect(result.ok && toActionResult(result.response, action)).toEqual(model.resultAt(index));
       for (const key of ["k1", "k2", "k3"]) lastSeen.set(key, model.valueAt(key, index));
     }
   }
 });
 
 test("the reference model returns the value and revision at any earlier index", () => {
-  const model = new Model();
+  const model = new ReferenceModel();
   model.apply({ kind: "put", key: "a", value: "1" });
   model.apply(null);
   model.apply({ kind: "delete", key: "a" });

@@ -9,7 +9,7 @@ import type { Action, KeyValue, Value } from "@raftarium/linearizability";
 import { asciiOf } from "../base/text.ts";
 
 /** The comparable fields of the result of a command or query. */
-export interface Answer {
+export interface ActionResult {
   readonly revision: number;
   readonly succeeded: boolean;
   readonly values: readonly Value[];
@@ -17,7 +17,7 @@ export interface Answer {
 
 export type Write = KeyValue;
 
-interface Leased {
+interface LeasedKey {
   readonly lease: bigint;
   /** The key's create revision. `mod` is the revision of its last modification. */
   readonly create: number;
@@ -29,25 +29,25 @@ interface Version {
   readonly value: Value;
 }
 
-export class Model {
+export class ReferenceModel {
   appliedIndex = 0;
-  readonly #answers: (Answer | null)[] = [null];
+  readonly #results: (ActionResult | null)[] = [null];
   readonly #revisions: number[] = [1];
   readonly #histories = new Map<string, Version[]>();
   #revision = 1;
   /** The writes of each revision, indexed by revision. */
   readonly #writes: (readonly Write[])[] = [[], []];
   /** The keys that are attached to a lease. */
-  readonly #leased = new Map<string, Leased>();
+  readonly #leased = new Map<string, LeasedKey>();
   readonly #leases = new Set<bigint>();
 
   /** Applies the next committed entry. `action` is null if the entry is not a workload command. */
-  apply(action: Action | null): Answer | null {
+  apply(action: Action | null): ActionResult | null {
     this.appliedIndex += 1;
-    const answer = action === null ? null : this.#carryOut(action);
-    this.#answers.push(answer);
+    const result = action === null ? null : this.#execute(action);
+    this.#results.push(result);
     this.#revisions.push(this.#revision);
-    return answer;
+    return result;
   }
 
   /**
@@ -55,30 +55,30 @@ export class Model {
    */
   applyLeased(command: Command): void {
     this.appliedIndex += 1;
-    this.#answers.push(null);
-    this.#carryOutLeased(command);
+    this.#results.push(null);
+    this.#executeLeased(command);
     this.#revisions.push(this.#revision);
   }
 
-  #carryOutLeased(command: Command): void {
+  #executeLeased(command: Command): void {
     if (command.kind === "lease-grant") this.#leases.add(command.id);
-    else if (command.kind === "lease-revoke") this.#endLease(command.id);
-    else if (command.kind === "delete-range") this.#changed([deletion(asciiOf(command.key))]);
+    else if (command.kind === "lease-revoke") this.#revokeLease(command.id);
+    else if (command.kind === "delete-range") this.#applyWrites([deletion(asciiOf(command.key))]);
     else if (command.kind === "put") this.#putLeased(command);
-    else if (command.kind === "txn") this.#carryOutLine(command);
+    else if (command.kind === "txn") this.#executeLockTxn(command);
   }
 
-  #endLease(id: bigint): void {
+  #revokeLease(id: bigint): void {
     if (!this.#leases.delete(id)) return;
     const keys = [...this.#leased].filter(([, { lease }]) => lease === id).map(([key]) => key);
-    this.#changed(keys.toSorted().map(deletion));
+    this.#applyWrites(keys.toSorted().map(deletion));
   }
 
   #putLeased({ key, value, lease = 0n }: Extract<Command, { kind: "put" }>): void {
     if (!this.#leases.has(lease)) return;
     const name = asciiOf(key);
     const { create = this.#revision + 1 } = this.#leased.get(name) ?? {};
-    this.#changed([{ key: name, value: asciiOf(value) }]);
+    this.#applyWrites([{ key: name, value: asciiOf(value) }]);
     this.#leased.set(name, { lease, create, mod: this.#revision });
   }
 
@@ -86,12 +86,12 @@ export class Model {
    * Applies a lock queue transaction, which compares one key's revision and makes at most one
    * change.
    */
-  #carryOutLine({ compare, success, failure }: Extract<Command, { kind: "txn" }>): void {
-    const [wanted] = compare;
-    if (wanted?.target !== "create" && wanted?.target !== "mod") return;
-    const found = this.#leased.get(asciiOf(wanted.key))?.[wanted.target] ?? 0;
-    const [change] = found === wanted.operand ? success : failure;
-    if (change !== undefined && change.kind !== "range") this.#carryOutLeased(change);
+  #executeLockTxn({ compare, success, failure }: Extract<Command, { kind: "txn" }>): void {
+    const [condition] = compare;
+    if (condition?.target !== "create" && condition?.target !== "mod") return;
+    const found = this.#leased.get(asciiOf(condition.key))?.[condition.target] ?? 0;
+    const [change] = found === condition.operand ? success : failure;
+    if (change !== undefined && change.kind !== "range") this.#executeLeased(change);
   }
 
   /** Returns the writes of a revision, in order. */
@@ -100,8 +100,8 @@ export class Model {
   }
 
   /** Returns the result of the command at `index`, or null if it is not a workload command. */
-  answerAt(index: number): Answer | null {
-    return this.#answers[index] ?? null;
+  resultAt(index: number): ActionResult | null {
+    return this.#results[index] ?? null;
   }
 
   /** Returns the value of `key` after the log is applied through `index`. */
@@ -137,29 +137,31 @@ export class Model {
     else history.push(version);
   }
 
-  #carryOut(action: Action): Answer {
+  #execute(action: Action): ActionResult {
     switch (action.kind) {
       case "get":
-        return this.#answer(true, [this.#current(action.key)]);
+        return this.#result(true, [this.#current(action.key)]);
       case "put":
-        return this.#changed([action]);
+        return this.#applyWrites([action]);
       case "delete": {
         const existed = this.#current(action.key) !== null;
-        return existed ? this.#changed([{ ...action, value: null }]) : this.#answer(false);
+        return existed ? this.#applyWrites([{ ...action, value: null }]) : this.#result(false);
       }
       case "cas": {
         const found = this.#current(action.key);
-        return found === action.expected ? this.#changed([action]) : this.#answer(false, [found]);
+        return found === action.expected
+          ? this.#applyWrites([action])
+          : this.#result(false, [found]);
       }
       case "txn": {
         const succeeded = action.compare.every(({ key, value }) => this.#current(key) === value);
         if (succeeded) {
-          const deletions = isWideWrite(action)
+          const deletions = isDeleteAll(action)
             ? action.writes.map(({ key }) => deletion(key))
             : [];
-          this.#changed([...deletions, ...action.writes]);
+          this.#applyWrites([...deletions, ...action.writes]);
         }
-        return this.#answer(
+        return this.#result(
           succeeded,
           action.reads.map(({ key }) => this.#current(key)),
         );
@@ -168,7 +170,7 @@ export class Model {
   }
 
   /** Applies the writes as one revision. Deleting a missing key changes nothing. */
-  #changed(writes: readonly KeyValue[]): Answer {
+  #applyWrites(writes: readonly KeyValue[]): ActionResult {
     const done: KeyValue[] = [];
     for (const change of writes) {
       const { key, value } = change;
@@ -181,16 +183,16 @@ export class Model {
       this.#revision += 1;
       this.#writes.push(done);
     }
-    return this.#answer(true);
+    return this.#result(true);
   }
 
-  #answer(succeeded: boolean, values: readonly Value[] = []): Answer {
+  #result(succeeded: boolean, values: readonly Value[] = []): ActionResult {
     return { revision: this.#revision, succeeded, values };
   }
 }
 
 /** Returns true if the transaction deletes all workload keys and then puts at most one. */
-export function isWideWrite({ compare, reads }: Extract<Action, { kind: "txn" }>): boolean {
+export function isDeleteAll({ compare, reads }: Extract<Action, { kind: "txn" }>): boolean {
   return compare.length + reads.length === 0;
 }
 

@@ -6,20 +6,20 @@ import type { InvariantChecker } from "@raftarium/checker";
 import type { Action } from "@raftarium/linearizability";
 import { encodeCommand, ERRORS } from "@raftarium/kv";
 import type { Command } from "@raftarium/kv";
-import { Compactions } from "./compactions.ts";
+import { CompactionModel } from "./compactions.ts";
 import { keysRead } from "../base/commands.ts";
-import { Model } from "./model.ts";
-import type { Answer, Write } from "./model.ts";
+import { ReferenceModel } from "./model.ts";
+import type { ActionResult, Write } from "./model.ts";
 import { openSession } from "@raftarium/node";
 import type { SessionPosition } from "@raftarium/node";
 import { SessionModel } from "./session-model.ts";
 import type { SessionModelLimits, Verdict } from "./session-model.ts";
 import { fingerprintOf } from "../base/trace.ts";
 
-const OPENING = fingerprintOf(openSession());
+const OPEN_SESSION_FINGERPRINT = fingerprintOf(openSession());
 
 /** A client request and its outcome in the committed log. */
-export interface Proposed {
+export interface TrackedRequest {
   readonly requestId: number;
   readonly action: Action;
   /** The highest log index that any response had reflected when the request began. */
@@ -42,19 +42,19 @@ export interface Proposed {
 /**
  * A lease or lock command that a client or node may propose. It may be committed more than once.
  */
-interface Expected {
+interface ExpectedCommand {
   readonly command: Command;
   /** Called with the entry's term each time the command is committed. */
   readonly committed: ((term: number) => void) | undefined;
 }
 
-export class Oracle {
+export class ResponseChecker {
   readonly #checker: InvariantChecker;
-  readonly #model = new Model();
-  readonly #byFingerprint = new Map<number, Proposed>();
-  readonly #expected = new Map<number, Expected>();
+  readonly #model = new ReferenceModel();
+  readonly #byFingerprint = new Map<number, TrackedRequest>();
+  readonly #expected = new Map<number, ExpectedCommand>();
   readonly #sessions: SessionModel;
-  readonly #compactions = new Compactions();
+  readonly #compactions = new CompactionModel();
   /** The highest index reflected in any response. New operations must be ordered after it. */
   #floor = 0;
 
@@ -79,14 +79,14 @@ export class Oracle {
         expected.committed?.(this.#checker.committedTerm(index));
         continue;
       }
-      if (fingerprint === OPENING) this.#sessions.open(index);
+      if (fingerprint === OPEN_SESSION_FINGERPRINT) this.#sessions.open(index);
       else if (fingerprint !== null && proposed === undefined) {
-        this.#compactions.take(index, fingerprint, this.#model.revisionAt(index - 1));
+        this.#compactions.apply(index, fingerprint, this.#model.revisionAt(index - 1));
       }
-      const counts =
+      const takesEffect =
         proposed !== undefined && (proposed.position === null || this.#isNew(proposed, index));
-      this.#model.apply(counts ? proposed.action : null);
-      if (!counts) continue;
+      this.#model.apply(takesEffect ? proposed.action : null);
+      if (!takesEffect) continue;
       if (proposed.committedIndex !== 0) {
         this.#fail(
           `request ${proposed.requestId} is in the committed log twice, ` +
@@ -94,20 +94,20 @@ export class Oracle {
         );
       }
       proposed.committedIndex = index;
-      if (proposed.failed) this.#failedInVain(proposed);
+      if (proposed.failed) this.#reportFalseFailure(proposed);
     }
   }
 
   /**
    * Returns true if the session model applies the command at `index` instead of deduplicating it.
    */
-  #isNew({ position, verdicts }: Proposed, index: number): boolean {
-    const verdict = this.#sessions.take(position!);
+  #isNew({ position, verdicts }: TrackedRequest, index: number): boolean {
+    const verdict = this.#sessions.apply(position!);
     verdicts.set(index, verdict);
     return verdict === "new";
   }
 
-  #failedInVain({ requestId, committedIndex }: Proposed): void {
+  #reportFalseFailure({ requestId, committedIndex }: TrackedRequest): void {
     this.#fail(
       `request ${requestId} was reported as definitely failed, ` +
         `but is committed at index ${committedIndex}`,
@@ -122,9 +122,9 @@ export class Oracle {
     requestId: number,
     action: Action,
     position: SessionPosition | null,
-  ): Proposed {
-    const asked = { requestId, action, floor: this.#floor, position };
-    const proposed = { ...asked, committedIndex: 0, verdicts: new Map(), failed: false };
+  ): TrackedRequest {
+    const fields = { requestId, action, floor: this.#floor, position };
+    const proposed = { ...fields, committedIndex: 0, verdicts: new Map(), failed: false };
     if (keysRead(action) === null) this.#byFingerprint.set(fingerprint, proposed);
     return proposed;
   }
@@ -137,7 +137,11 @@ export class Oracle {
   /**
    * Checks that the session layer's reason for rejecting the command at `index` matches the model.
    */
-  refused({ requestId, verdicts }: Proposed, index: number, notice: string): void {
+  checkSessionRejection(
+    { requestId, verdicts }: TrackedRequest,
+    index: number,
+    notice: string,
+  ): void {
     this.advance();
     const verdict = verdicts.get(index);
     if (verdict === notice) return;
@@ -148,22 +152,22 @@ export class Oracle {
   }
 
   /** Records a definite failure. The command must never be committed. */
-  failed(proposed: Proposed): void {
+  failed(proposed: TrackedRequest): void {
     if (keysRead(proposed.action) !== null) return;
     proposed.failed = true;
     this.advance();
-    if (proposed.committedIndex !== 0) this.#failedInVain(proposed);
+    if (proposed.committedIndex !== 0) this.#reportFalseFailure(proposed);
   }
 
   /** Checks a successful response that reflects the log through `index`. */
-  answered(proposed: Proposed, index: number, answer: Answer): void {
+  checkResponse(proposed: TrackedRequest, index: number, result: ActionResult): void {
     this.advance();
     const keys = keysRead(proposed.action);
-    if (keys !== null) this.#answeredRead(proposed, keys, index, answer);
-    else this.#answeredWrite(proposed, index, answer);
+    if (keys !== null) this.#checkRead(proposed, keys, index, result);
+    else this.#checkWrite(proposed, index, result);
   }
 
-  #answeredWrite(proposed: Proposed, index: number, answer: Answer): void {
+  #checkWrite(proposed: TrackedRequest, index: number, result: ActionResult): void {
     const { requestId, committedIndex, verdicts, floor } = proposed;
     const isCopy = committedIndex > 0 && verdicts.get(index) === "answered";
     if (committedIndex !== index && !isCopy) {
@@ -173,18 +177,18 @@ export class Oracle {
       );
       return;
     }
-    const expected = this.#model.answerAt(committedIndex);
-    if (expected !== null) this.#compare(requestId, index, answer, expected);
+    const expected = this.#model.resultAt(committedIndex);
+    if (expected !== null) this.#compare(requestId, index, result, expected);
     // A write must come strictly after everything that was acknowledged before it began.
     this.#checkFloor(requestId, committedIndex, floor + 1);
     this.#floor = Math.max(this.#floor, index);
   }
 
-  #answeredRead(
-    { requestId, floor }: Proposed,
+  #checkRead(
+    { requestId, floor }: TrackedRequest,
     keys: readonly string[],
     index: number,
-    answer: Answer,
+    result: ActionResult,
   ): void {
     const { appliedIndex } = this.#model;
     if (index > appliedIndex) {
@@ -195,19 +199,19 @@ export class Oracle {
     }
     const revision = this.#model.revisionAt(index);
     const values = keys.map((key) => this.#model.valueAt(key, index));
-    this.#compare(requestId, index, answer, { revision, succeeded: true, values });
+    this.#compare(requestId, index, result, { revision, succeeded: true, values });
     this.#checkFloor(requestId, index, floor);
   }
 
-  #compare(requestId: number, index: number, answer: Answer, expected: Answer): void {
+  #compare(requestId: number, index: number, result: ActionResult, expected: ActionResult): void {
     const same =
-      answer.revision === expected.revision &&
-      answer.succeeded === expected.succeeded &&
-      answer.values.length === expected.values.length &&
-      answer.values.every((value, at) => value === expected.values[at]);
+      result.revision === expected.revision &&
+      result.succeeded === expected.succeeded &&
+      result.values.length === expected.values.length &&
+      result.values.every((value, at) => value === expected.values[at]);
     if (same) return;
     this.#fail(
-      `request ${requestId} returned ${describe(answer)} as of index ${index}, ` +
+      `request ${requestId} returned ${describe(result)} as of index ${index}, ` +
         `but the reference model returns ${describe(expected)}`,
     );
   }
@@ -223,7 +227,13 @@ export class Oracle {
   }
 
   /** Checks a historical read from a node that has applied the log through `index`. */
-  answeredPast(nodeId: number, index: number, key: string, revision: number, said: string): void {
+  checkHistoricalRead(
+    nodeId: number,
+    index: number,
+    key: string,
+    revision: number,
+    actual: string,
+  ): void {
     this.advance();
     const expected =
       revision > this.#model.revisionAt(index)
@@ -231,9 +241,9 @@ export class Oracle {
         : revision < this.#compactions.oldestAt(index)
           ? ERRORS.compacted.message
           : (this.#model.valueAt(key, this.#model.indexOf(revision)) ?? "nothing");
-    if (said === expected) return;
+    if (actual === expected) return;
     this.#fail(
-      `node ${nodeId} at index ${index} returns ${said} for ${key} at revision ${revision}, ` +
+      `node ${nodeId} at index ${index} returns ${actual} for ${key} at revision ${revision}, ` +
         `but the reference model returns ${expected}`,
     );
   }
@@ -254,7 +264,7 @@ export class Oracle {
   }
 }
 
-function describe({ revision, succeeded, values }: Answer): string {
+function describe({ revision, succeeded, values }: ActionResult): string {
   const list = values.map((value) => value ?? "nothing").join(", ");
   return `${succeeded ? "success" : "failure"} at revision ${revision}${list === "" ? "" : `: ${list}`}`;
 }

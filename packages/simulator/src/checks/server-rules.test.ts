@@ -3,33 +3,33 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Message, Raft, Role } from "@raftarium/raft";
 import { append as appendAfter, appendResponse, requestVote } from "@raftarium/raft/testing";
 import { beforeEach, describe, expect, test } from "vitest";
-import { reportOf } from "../base/node-report.ts";
-import { createServerRules } from "./server-rules.ts";
+import { createReporter } from "../base/node-report.ts";
+import { createServerInvariants } from "./server-rules.ts";
 
 /** A stub with the parts of the core's status that the checks read. */
 const core = { term: 3, role: "follower" as Role };
-let rules: ReturnType<typeof createServerRules>;
+let rules: ReturnType<typeof createServerInvariants>;
 let checker: ReturnType<typeof createInvariantChecker>;
 
 beforeEach(() => {
   Object.assign(core, { term: 3, role: "follower" });
   checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
-  rules = createServerRules(
+  rules = createServerInvariants(
     { basicStatus: () => core, status: () => core } as unknown as Raft,
-    reportOf(checker, 1),
+    createReporter(checker, 1),
   );
 });
 
 /** Simulates a step with an optional incoming message and the resulting outgoing messages. */
-function stepped(heard: Message | null, sent: readonly Message[] = []): void {
-  if (heard !== null) rules.heard(2, heard);
+function step(received: Message | null, sent: readonly Message[] = []): void {
+  if (received !== null) rules.heard(2, received);
   for (const message of sent) rules.sent(2, message);
   rules.stepped();
 }
 
 const append = (term: number, prevLogIndex = 4) => appendAfter(term, [prevLogIndex, 1]);
 
-const answer = (term: number, success: boolean, matchIndex: number) =>
+const response = (term: number, success: boolean, matchIndex: number) =>
   appendResponse(term, { success, matchIndex });
 
 function explanations(): readonly string[] {
@@ -39,7 +39,7 @@ function explanations(): readonly string[] {
 describe("adopting a higher term", () => {
   test("a leader that keeps its term after a response with a higher term is reported", () => {
     core.role = "leader";
-    stepped(answer(5, false, 0));
+    step(response(5, false, 0));
     expect(explanations()).toEqual([
       "rules of Figure 2: node 1 received term 5 in an append-entries-response from 2, " +
         "but is still in term 3",
@@ -48,12 +48,12 @@ describe("adopting a higher term", () => {
 
   test("a node that adopts the higher term during the step is not reported", () => {
     core.term = 5;
-    stepped(answer(5, false, 0));
+    step(response(5, false, 0));
     expect(explanations()).toEqual([]);
   });
 
   test("a node may ignore the higher term of a vote request", () => {
-    stepped(requestVote(9, [0, 0]));
+    step(requestVote(9, [0, 0]));
     expect(explanations()).toEqual([]);
   });
 });
@@ -61,17 +61,17 @@ describe("adopting a higher term", () => {
 describe("following the current leader", () => {
   test("a node that stays a candidate after AppendEntries from the current leader is reported", () => {
     core.role = "candidate";
-    stepped(append(3));
+    step(append(3));
     expect(explanations()).toEqual([
       "rules of Figure 2: node 1 received AppendEntries from node 2, the leader of term 3, but is still a candidate",
     ]);
   });
 
   test("a node that followed the leader may later become a pre-candidate in the same term", () => {
-    stepped(append(3));
+    step(append(3));
     core.role = "pre-candidate";
-    stepped(null);
-    stepped(append(2));
+    step(null);
+    step(append(2));
     expect(explanations()).toEqual([]);
   });
 });
@@ -79,11 +79,11 @@ describe("following the current leader", () => {
 describe("monotonic matchIndex", () => {
   beforeEach(() => {
     core.role = "leader";
-    stepped(answer(3, true, 7));
+    step(response(3, true, 7));
   });
 
   test("a leader that resends acknowledged entries is reported", () => {
-    stepped(null, [append(3, 6)]);
+    step(null, [append(3, 6)]);
     expect(explanations()).toEqual([
       "rules of Figure 2: node 1 sends 2 the entries after index 6, " +
         "though 2 has acknowledged everything up to 7",
@@ -91,13 +91,13 @@ describe("monotonic matchIndex", () => {
   });
 
   test("a stale AppendEntries response with a lower match index causes no violation", () => {
-    stepped(answer(3, true, 5), [append(3, 7)]);
+    step(response(3, true, 5), [append(3, 7)]);
     expect(explanations()).toEqual([]);
   });
 
   test("a leader may resend acknowledged entries in a new term", () => {
     core.term = 4;
-    stepped(null, [append(4, 2)]);
+    step(null, [append(4, 2)]);
     expect(explanations()).toEqual([]);
   });
 });

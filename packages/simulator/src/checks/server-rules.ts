@@ -3,9 +3,12 @@
  * the log, so every step of the core is inspected.
  */
 import type { LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
-import type { NodeReport } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/node-report.ts";
 
-export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, report: NodeReport) {
+export function createServerInvariants(
+  raft: Pick<Raft, "basicStatus" | "status">,
+  report: ViolationReporter,
+) {
   /** The latest term seen in a message that this node has also reached. */
   let termEntered: Term = 0;
   /** The latest term in which this node received a message from the leader and followed it. */
@@ -14,13 +17,13 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
   const acknowledged = new Map<NodeId, LogIndex>();
   let termAcknowledged: Term = 0;
   let highestCommit: LogIndex = 0;
-  const fail = (what: string): void => report("rules of Figure 2", what);
+  const fail = (detail: string): void => report("rules of Figure 2", detail);
 
   /**
    * Checks after each step that the core's internal commit index has not decreased. The core's
    * effects would not reveal a decrease.
    */
-  function stepped(): void {
+  function afterStep(): void {
     const { commitIndex } = raft.basicStatus();
     if (commitIndex < highestCommit) {
       report("monotonic", `lowered its commit index to ${commitIndex} from ${highestCommit}`);
@@ -32,12 +35,12 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
   function heard(from: NodeId, message: Message): void {
     switch (message.type) {
       case "append-entries":
-        demandTerm(from, message);
-        if (message.term > termFollowed) demandFollower(from, message.term);
+        checkTerm(from, message);
+        if (message.term > termFollowed) checkFollower(from, message.term);
         return;
       case "append-entries-response":
-        demandTerm(from, message);
-        if (message.success) noteMatch(from, message.term, message.matchIndex);
+        checkTerm(from, message);
+        if (message.success) recordMatch(from, message.term, message.matchIndex);
         return;
       default:
       // Other messages are exempt: a pre-vote carries a term that has not started, and a node with
@@ -46,7 +49,7 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
   }
 
   /** Checks the rule for all servers: adopt a higher term seen in any request or response. */
-  function demandTerm(from: NodeId, { type, term }: Message): void {
+  function checkTerm(from: NodeId, { type, term }: Message): void {
     if (term <= termEntered) return;
     const found = raft.basicStatus().term;
     if (found >= term) termEntered = term;
@@ -56,7 +59,7 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
   }
 
   /** Checks the rule for candidates: become a follower on AppendEntries from the current leader. */
-  function demandFollower(from: NodeId, leaderTerm: Term): void {
+  function checkFollower(from: NodeId, leaderTerm: Term): void {
     const { role, term } = raft.basicStatus();
     if (term !== leaderTerm) return;
     termFollowed = term;
@@ -66,7 +69,7 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
     );
   }
 
-  function noteMatch(from: NodeId, term: Term, matchIndex: LogIndex): void {
+  function recordMatch(from: NodeId, term: Term, matchIndex: LogIndex): void {
     if (term > termAcknowledged) {
       termAcknowledged = term;
       acknowledged.clear();
@@ -96,5 +99,5 @@ export function createServerRules(raft: Pick<Raft, "basicStatus" | "status">, re
     acknowledged.delete(from);
   }
 
-  return { stepped, heard, ignored, sent };
+  return { afterStep, heard, ignored, sent };
 }

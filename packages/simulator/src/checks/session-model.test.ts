@@ -9,20 +9,20 @@ const SAME = { encode: (result: Uint8Array) => result, decode: (bytes: Uint8Arra
 
 /** Returns a function that applies a command to the real session layer and returns its verdict. */
 function machineWith(limits: { sessionsMax: number; answersPerSessionMax: number }) {
-  let carriedOut = false;
+  let wasApplied = false;
   const inner = {
     apply() {
-      carriedOut = true;
+      wasApplied = true;
       return { result: new Uint8Array(0), changes: [] };
     },
   } as unknown as StateMachine;
   const bytes = { bytesMax: 1 << 20, bytesPerSessionMax: 1 << 20 };
   const machine = withSessions(inner, SAME, { ...limits, ...bytes });
   return (command: Uint8Array, index: number): string => {
-    carriedOut = false;
+    wasApplied = false;
     const { result } = machine.apply(command, index);
     if ("session" in result) return result.session;
-    return carriedOut ? "new" : "answered";
+    return wasApplied ? "new" : "answered";
   };
 }
 
@@ -53,7 +53,7 @@ test("the session model and the real session layer agree on every random log", (
           expect(apply(openSession(), index)).toBe("opened");
         } else {
           const command = loggedCommand(Uint8Array.of(1), position);
-          expect(model.take(position)).toBe(apply(command, index));
+          expect(model.apply(position)).toBe(apply(command, index));
         }
       }
     }),

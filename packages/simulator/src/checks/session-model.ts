@@ -19,9 +19,9 @@ export type Verdict = "new" | "answered" | "forgotten" | "expired";
 interface Session {
   readonly id: number;
   /** Responses up to this sequence number have been discarded. */
-  through: number;
+  discardedThrough: number;
   /** Sequence numbers whose responses are cached. */
-  answered: readonly number[];
+  cached: readonly number[];
 }
 
 export class SessionModel {
@@ -35,27 +35,27 @@ export class SessionModel {
 
   /** Opens a session whose ID is the log index of its opening entry. */
   open(index: number): void {
-    const opened = { id: index, through: 0, answered: [] };
+    const opened = { id: index, discardedThrough: 0, answered: [] };
     this.#sessions = [...this.#sessions, opened].slice(-this.#limits.sessionsMax);
   }
 
   /** Applies a committed command that belongs to a session. */
-  take({ session: id, sequence, answeredThrough }: SessionPosition): Verdict {
+  apply({ session: id, sequence, answeredThrough }: SessionPosition): Verdict {
     const session = this.#sessions.find((one) => one.id === id);
     if (session === undefined) return "expired";
     this.#sessions = [...this.#sessions.filter((one) => one !== session), session];
-    forget(session, Math.min(answeredThrough, sequence - 1));
-    if (session.answered.includes(sequence)) return "answered";
-    if (sequence <= session.through) return "forgotten";
-    session.answered = [...session.answered, sequence];
-    while (session.answered.length > this.#limits.answersPerSessionMax) {
-      forget(session, Math.min(...session.answered));
+    discardResponses(session, Math.min(answeredThrough, sequence - 1));
+    if (session.cached.includes(sequence)) return "answered";
+    if (sequence <= session.discardedThrough) return "forgotten";
+    session.cached = [...session.cached, sequence];
+    while (session.cached.length > this.#limits.answersPerSessionMax) {
+      discardResponses(session, Math.min(...session.cached));
     }
     return "new";
   }
 }
 
-function forget(session: Session, through: number): void {
-  session.through = Math.max(session.through, through);
-  session.answered = session.answered.filter((sequence) => sequence > session.through);
+function discardResponses(session: Session, discardedThrough: number): void {
+  session.discardedThrough = Math.max(session.discardedThrough, discardedThrough);
+  session.cached = session.cached.filter((sequence) => sequence > session.discardedThrough);
 }

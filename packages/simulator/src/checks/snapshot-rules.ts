@@ -5,14 +5,14 @@
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeConfiguration } from "@raftarium/raft";
 import type { Configuration, SnapshotMetadata } from "@raftarium/raft";
-import { textOf } from "./configuration-chain.ts";
+import { formatConfiguration } from "./configuration-chain.ts";
 import type { ConfigurationChain } from "./configuration-chain.ts";
-import type { NodeReport } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/node-report.ts";
 
-export function createSnapshotRules(
+export function createSnapshotInvariants(
   chain: ConfigurationChain,
   checker: InvariantChecker,
-  report: NodeReport,
+  report: ViolationReporter,
 ) {
   /**
    * The last snapshot checked. All chunks of a snapshot share their metadata, so one check
@@ -21,15 +21,15 @@ export function createSnapshotRules(
   let last: SnapshotMetadata | null = null;
 
   /** Checks a snapshot. `verb` describes the node's operation for the report, such as "writes". */
-  function seen(snapshot: SnapshotMetadata, does: string): void {
+  function check(snapshot: SnapshotMetadata, verb: string): void {
     if (snapshot === last) return;
     last = snapshot;
     const { index, term, configuration, configurationIndex } = snapshot;
-    const it = `${does} a snapshot of index ${index}`;
+    const context = `${verb} a snapshot of index ${index}`;
     const committedTerm = checker.committedTerm(index);
     if (committedTerm !== 0 && committedTerm !== term) {
-      const what = `${it} with term ${term}, but term ${committedTerm} is committed there`;
-      report("state-machine safety", what);
+      const detail = `${context} with term ${term}, but term ${committedTerm} is committed there`;
+      report("state-machine safety", detail);
     }
     chain.advance();
     const committed = chain.committedAt(index);
@@ -40,12 +40,12 @@ export function createSnapshotRules(
     if (configurationIndex === committed.index && isSame) return;
     report(
       "configuration chain",
-      `${it} with the configuration of index ${configurationIndex} (${textOf(configuration)}), ` +
-        `but the one committed at index ${committed.index} is in effect (${textOf(committed.configuration)})`,
+      `${context} with the configuration of index ${configurationIndex} (${formatConfiguration(configuration)}), ` +
+        `but the one committed at index ${committed.index} is in effect (${formatConfiguration(committed.configuration)})`,
     );
   }
 
-  return seen;
+  return check;
 }
 
 /** Compares configurations by their encoding, which is canonical. */

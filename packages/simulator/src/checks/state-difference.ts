@@ -3,21 +3,21 @@ import { createKv, textOf } from "@raftarium/kv";
 import type { KvMachine } from "@raftarium/kv";
 
 const HEADER_BYTES = 8;
-const NO_ANSWER = 0xffff_ffff;
+const NO_RESPONSE = 0xffff_ffff;
 
 /** Describes the first difference between two snapshots, or returns null if they are identical. */
-export function differenceOf(left: Uint8Array, right: Uint8Array): string | null {
-  const at = left.findIndex((byte, place) => byte !== right[place]);
+export function diffSnapshots(left: Uint8Array, right: Uint8Array): string | null {
+  const at = left.findIndex((byte, position) => byte !== right[position]);
   if (at === -1 && left.length === right.length) return null;
   try {
-    return differenceOfSessions(left, right) ?? differenceOfKeys(left, right) ?? bytesFrom(at);
+    return diffSessions(left, right) ?? diffKeys(left, right) ?? describeByteDifference(at);
   } catch {
     // A snapshot written by a broken state machine may be unparsable.
-    return bytesFrom(at);
+    return describeByteDifference(at);
   }
 }
 
-function bytesFrom(at: number): string {
+function describeByteDifference(at: number): string {
   return at === -1 ? "one snapshot is longer" : `the snapshots first differ at byte ${at}`;
 }
 
@@ -25,14 +25,14 @@ function sessionsEnd(snapshot: Uint8Array): number {
   return HEADER_BYTES + new DataView(snapshot.buffer, snapshot.byteOffset).getUint32(4);
 }
 
-function differenceOfSessions(left: Uint8Array, right: Uint8Array): string | null {
+function diffSessions(left: Uint8Array, right: Uint8Array): string | null {
   const [here, there] = [sessionsOf(left), sessionsOf(right)];
-  const at = here.findIndex((session, place) => session !== there[place]);
+  const at = here.findIndex((session, position) => session !== there[position]);
   if (at === -1 && here.length === there.length) return null;
-  const place = at === -1 ? here.length : at;
+  const position = at === -1 ? here.length : at;
   return (
-    `session ${place + 1} in LRU order is ` +
-    `${here[place] ?? "missing"} instead of ${there[place] ?? "missing"}`
+    `session ${position + 1} in LRU order is ` +
+    `${here[position] ?? "missing"} instead of ${there[position] ?? "missing"}`
   );
 }
 
@@ -45,21 +45,21 @@ function sessionsOf(snapshot: Uint8Array): string[] {
   const count = view.getUint32(at);
   at += 4;
   return Array.from({ length: count }, () => {
-    const [id, through, answerCount] = [at, at + 8, at + 16] as const;
+    const [id, through, responseCount] = [at, at + 8, at + 16] as const;
     at += 20;
-    const answers: number[] = [];
-    for (let left = view.getUint32(answerCount); left > 0; left -= 1) {
-      answers.push(view.getFloat64(at));
+    const sequences: number[] = [];
+    for (let left = view.getUint32(responseCount); left > 0; left -= 1) {
+      sequences.push(view.getFloat64(at));
       const length = view.getUint32(at + 8);
-      at += 12 + (length === NO_ANSWER ? 0 : length);
+      at += 12 + (length === NO_RESPONSE ? 0 : length);
     }
-    const known = answers.length === 0 ? "none" : answers.join(" ");
+    const known = sequences.length === 0 ? "none" : sequences.join(" ");
     return `ID ${view.getFloat64(id)} (cached responses: ${known}, discarded through: ${view.getFloat64(through)})`;
   });
 }
 
-function differenceOfKeys(left: Uint8Array, right: Uint8Array): string | null {
-  const [here, there] = [keysOf(left), keysOf(right)];
+function diffKeys(left: Uint8Array, right: Uint8Array): string | null {
+  const [here, there] = [restoreStore(left), restoreStore(right)];
   const [now, other] = [here.stats(), there.stats()];
   if (now.revision !== other.revision) {
     return `the revision is ${now.revision} instead of ${other.revision}`;
@@ -77,7 +77,7 @@ function differenceOfKeys(left: Uint8Array, right: Uint8Array): string | null {
   return null;
 }
 
-function keysOf(snapshot: Uint8Array): KvMachine {
+function restoreStore(snapshot: Uint8Array): KvMachine {
   const kv = createKv();
   const restoring = kv.restore();
   restoring.write(snapshot.subarray(sessionsEnd(snapshot)));
@@ -87,9 +87,9 @@ function keysOf(snapshot: Uint8Array): KvMachine {
 
 function rowsAt(kv: KvMachine, revision: number): string {
   const all = new Uint8Array(1);
-  const said = kv.range({ kind: "range", key: all, rangeEnd: all, revision });
-  if (!said.ok) return said.message;
-  const rows = said.response.kvs.map(
+  const result = kv.range({ kind: "range", key: all, rangeEnd: all, revision });
+  if (!result.ok) return result.message;
+  const rows = result.response.kvs.map(
     ({ key, value, version, createRevision, modRevision }) =>
       `${textOf(key)}=${textOf(value)} (version ${version}, created ${createRevision}, modified ${modRevision})`,
   );

@@ -3,14 +3,14 @@ import type { Action, Operation, Outcome } from "@raftarium/linearizability";
 import { checkLinearizable } from "@raftarium/linearizability";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { isWitness, type Placed } from "./witness.ts";
+import { isWitness, type OrderedOperation } from "./witness.ts";
 
 function placed(
   place: number | null,
   action: Action,
   [call, end]: readonly [number, number | null],
   outcome: Outcome = "ok",
-): Placed {
+): OrderedOperation {
   return { operation: { client: 1, action, call, return: end, outcome }, place };
 }
 
@@ -85,8 +85,8 @@ test(
   () => {
     let proven = 0;
     fc.assert(
-      fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (drawn) => {
-        const order = drawn.map(([each, at]): Placed => {
+      fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (samples) => {
+        const order = samples.map(([each, at]): OrderedOperation => {
           const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);
           return { operation: each, place: happens ? at : null };
         });

@@ -4,20 +4,20 @@
  * If it is not, another valid order may still exist.
  */
 import type { Operation } from "@raftarium/linearizability";
-import { answered } from "../base/commands.ts";
-import { Model } from "./model.ts";
+import { withResult } from "../base/commands.ts";
+import { ReferenceModel } from "./model.ts";
 
 /**
  * An operation and its position in the proposed order, or null if it never took effect. A read is
  * positioned after the last write that it observed.
  */
-export interface Placed {
+export interface OrderedOperation {
   readonly operation: Operation;
   readonly place: number | null;
 }
 
 /** Returns true if the proposed order respects real time and explains every response. */
-export function isWitness(placed: readonly Placed[]): boolean {
+export function isWitness(placed: readonly OrderedOperation[]): boolean {
   const happened = placed.filter(({ place }) => place !== null);
   // Every successful operation must have a position, and no failed operation may have one.
   const isComplete = placed.every(
@@ -28,15 +28,15 @@ export function isWitness(placed: readonly Placed[]): boolean {
   const order = happened.toSorted(
     (left, right) => left.place! - right.place! || left.operation.call - right.operation.call,
   );
-  const model = new Model();
+  const model = new ReferenceModel();
   let now = Number.NEGATIVE_INFINITY;
   for (const { operation } of order) {
     const { action, call, outcome } = operation;
     now = Math.max(now, call);
     if (operation.return !== null && operation.return < now) return false;
-    const answer = model.apply(action)!;
+    const result = model.apply(action)!;
     // Only successful operations have a result to compare.
-    const isSame = JSON.stringify(answered(action, answer)) === JSON.stringify(action);
+    const isSame = JSON.stringify(withResult(action, result)) === JSON.stringify(action);
     if (outcome === "ok" && !isSame) return false;
   }
   return true;

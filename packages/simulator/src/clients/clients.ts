@@ -7,16 +7,16 @@ import { describeAction } from "@raftarium/linearizability";
 import type { Action, Operation, Outcome } from "@raftarium/linearizability";
 import { loggedCommand, openSession, Retries } from "@raftarium/node";
 import type { SessionPosition } from "@raftarium/node";
-import { answered, answerOf, commandOf, keysRead, rangeOf } from "../base/commands.ts";
-import type { Proposed } from "../checks/oracle.ts";
-import type { Run } from "./run.ts";
+import { withResult, toActionResult, encodeAction, keysRead, rangeOf } from "../base/commands.ts";
+import type { TrackedRequest } from "../checks/oracle.ts";
+import type { RunContext } from "./run.ts";
 import type { Reply } from "../environment/requests.ts";
 import { fingerprintOf } from "../base/trace.ts";
-import { VirtualClient, linkTimes } from "./virtual-client.ts";
+import { VirtualClient, createLinkLatency } from "./virtual-client.ts";
 import type { Call } from "./virtual-client.ts";
-import { drawAction } from "./workload.ts";
+import { sampleAction } from "./workload.ts";
 import type { LastSeen } from "./workload.ts";
-import type { Placed } from "../checks/witness.ts";
+import type { OrderedOperation } from "../checks/witness.ts";
 
 /** The state of one simulated client. */
 interface Worker {
@@ -35,68 +35,73 @@ interface Worker {
   /** The client's session, or null if none is open. */
   session: { readonly id: number; sequence: number } | null;
   /** The request in flight, or null if the client is idle. */
-  request: Request | null;
+  request: PendingRequest | null;
 }
 
-interface Request {
+interface PendingRequest {
   readonly worker: Worker;
-  readonly proposed: Proposed;
+  readonly proposed: TrackedRequest;
   readonly callUs: number;
 }
 
 /** Called when a request completes. `index` is null unless the request succeeded. */
-type Settled = (outcome: Outcome, index: number | null) => void;
+type OnCompleted = (outcome: Outcome, index: number | null) => void;
 
-const NOTE_ANSWER = 16;
+const TRACE_RESPONSE = 16;
 /** Probability that a client opens a new session after a request with an unknown outcome. */
 const NEW_SESSION_SHARE = 0.3;
 const RETRY_MS = 200;
 /** Timeout of a request that is safe to retry, as a multiple of the normal request timeout. */
-const PATIENCE_TO_REPEAT = 20;
+const REPEATABLE_TIMEOUT_FACTOR = 20;
 /** Initial backoff after a failed request. It doubles with each consecutive failure. */
 const BACK_OFF_US = 50_000;
 const BACK_OFF_DOUBLINGS_MAX = 4;
 const PROBE_PAUSE_US = 50_000;
 /** Time that a probe waits at one node before trying the next, in maximum election timeouts. */
 const PROBE_ELECTIONS = 5;
-const REST_US = 100_000;
+const PAUSE_POLL_US = 100_000;
 
 /** A read at index i is ordered between entries i and i + 1. */
-const AFTER_ITS_ENTRY = 0.5;
+const READ_POSITION_OFFSET = 0.5;
 
-export class Clients {
-  readonly #run: Run;
+export class KvClients {
+  readonly #run: RunContext;
   readonly #client: VirtualClient;
   readonly #workers: Worker[] = [];
-  readonly #answered: { operation: Operation; request: Request; readIndex: number | null }[] = [];
+  readonly #completed: {
+    operation: Operation;
+    request: PendingRequest;
+    readIndex: number | null;
+  }[] = [];
   acknowledgedCount = 0;
   #identityCount = 0;
   #requestCount = 0;
   #stopped = false;
-  #resting = false;
+  #paused = false;
 
-  constructor(run: Run) {
+  constructor(run: RunContext) {
     const { timeline, fleet, chance, sabotage, swarm } = run;
     this.#run = run;
     this.#client = new VirtualClient({
       timeline,
       fleet,
-      linkUs: linkTimes(chance),
+      linkUs: createLinkLatency(chance),
       Retries: sabotage.Retries ?? Retries,
     });
-    for (let count = 0; count < swarm.clientCount; count += 1) this.#goOn(this.#createWorker(), 0);
+    for (let count = 0; count < swarm.clientCount; count += 1)
+      this.#scheduleNext(this.#createWorker(), 0);
   }
 
   /** Returns the history, with each operation's position in the log order. */
-  placed(): readonly Placed[] {
+  placed(): readonly OrderedOperation[] {
     // Requests that are still in flight have an unknown outcome.
-    const underWay = this.#workers.flatMap(({ request }) => {
+    const inFlight = this.#workers.flatMap(({ request }) => {
       if (request === null) return [];
       const operation = operationOf(request, request.proposed.action, "unknown", null);
       return [{ operation, request, readIndex: null }];
     });
-    return [...this.#answered, ...underWay].map(({ operation, request, readIndex }) => {
-      if (readIndex !== null) return { operation, place: readIndex + AFTER_ITS_ENTRY };
+    return [...this.#completed, ...inFlight].map(({ operation, request, readIndex }) => {
+      if (readIndex !== null) return { operation, place: readIndex + READ_POSITION_OFFSET };
       return { operation, place: request.proposed.committedIndex || null };
     });
   }
@@ -107,8 +112,8 @@ export class Clients {
   }
 
   /** Pauses or resumes the workload so that queued requests can drain. Probes are not paused. */
-  rest(resting: boolean): void {
-    this.#resting = resting;
+  setPaused(paused: boolean): void {
+    this.#paused = paused;
   }
 
   /**
@@ -119,18 +124,18 @@ export class Clients {
     const { swarm, timeline } = this.#run;
     // Limit each attempt: a leader that was just removed may never learn the outcome of its
     // entries.
-    const turnUs = PROBE_ELECTIONS * swarm.electionTicksMax * swarm.tickUs;
-    const timeoutMs = Math.min(swarm.requestTimeoutUs, turnUs) / 1000;
+    const attemptUs = PROBE_ELECTIONS * swarm.electionTicksMax * swarm.tickUs;
+    const timeoutMs = Math.min(swarm.requestTimeoutUs, attemptUs) / 1000;
     const worker = this.#createWorker();
-    let turn = 0;
+    let attempt = 0;
     const next = (): void => {
-      const nodeId = nodeIds[turn % nodeIds.length]!;
-      turn += 1;
+      const nodeId = nodeIds[attempt % nodeIds.length]!;
+      attempt += 1;
       this.#requestCount += 1;
       const value = `v${this.#requestCount}`.padEnd(valueBytes, ".");
       const action: Action = { kind: "put", key: "alive", value };
       const call = { timeoutMs, nodeOf: () => nodeId, nodeCount: 1, attemptsMax: 1 };
-      this.#begin(worker, action, null, false, call, (_outcome, index) => {
+      this.#send(worker, action, null, false, call, (_outcome, index) => {
         if (index === null) timeline.after(PROBE_PAUSE_US, next);
         else acknowledged(index);
       });
@@ -157,60 +162,70 @@ export class Clients {
     return this.#identityCount;
   }
 
-  #asksAgain(): boolean {
-    return !this.#stopped && !this.#resting && this.#run.chance.happens(this.#run.swarm.retryRate);
+  #shouldRetry(): boolean {
+    return !this.#stopped && !this.#paused && this.#run.chance.happens(this.#run.swarm.retryRate);
   }
 
-  #goOn(worker: Worker, pauseUs: number): void {
+  #scheduleNext(worker: Worker, pauseUs: number): void {
     const { timeline, chance, swarm } = this.#run;
     timeline.after(1 + pauseUs + chance.tail(swarm.thinkUs), () => {
       if (this.#stopped) return;
-      if (this.#resting) return this.#goOn(worker, REST_US);
+      if (this.#paused) return this.#scheduleNext(worker, PAUSE_POLL_US);
       this.#requestCount += 1;
-      if (swarm.sessions && worker.session === null) return this.#beginSession(worker);
-      const action = drawAction(chance, swarm, this.#requestCount, worker.lastSeen);
+      if (swarm.sessions && worker.session === null) return this.#openSession(worker);
+      const action = sampleAction(chance, swarm, this.#requestCount, worker.lastSeen);
       this.#attempt(worker, action, false);
     });
   }
 
-  #beginSession(worker: Worker): void {
+  #openSession(worker: Worker): void {
     const id = this.#requestCount;
-    const call = { ...this.#usual(worker, "write"), asked: askedOf(openSession(), null) };
+    const call = {
+      ...this.#defaultCall(worker, "write"),
+      asked: toNodeRequest(openSession(), null),
+    };
     this.#client.call(call, (reply) => {
       const opened = reply.outcome === "ok" ? reply.index : null;
-      this.#run.trace.note(NOTE_ANSWER, id, reply.outcome.length, opened ?? 0);
+      this.#run.trace.record(TRACE_RESPONSE, id, reply.outcome.length, opened ?? 0);
       if (opened !== null) {
         this.#run.counts.add("session begun");
         worker.session = { id: opened, sequence: 0 };
       }
-      this.#goOn(worker, opened === null ? this.#backOffUs(worker) : 0);
+      this.#scheduleNext(worker, opened === null ? this.#backOffUs(worker) : 0);
     });
   }
 
   /**
    * Sends an action. Without a session, it may be resent as a new request after an unknown outcome.
    */
-  #attempt(worker: Worker, action: Action, again: boolean): void {
+  #attempt(worker: Worker, action: Action, isRetry: boolean): void {
     const { swarm, counts } = this.#run;
     const isRead = keysRead(action) !== null;
     const position = isRead ? null : nextPosition(worker, swarm.answersUnconfirmed);
-    const isRepeatable = position !== null && this.#asksAgain();
+    const isRepeatable = position !== null && this.#shouldRetry();
     const kind = isRead ? "read" : isRepeatable ? "repeatable" : "write";
-    this.#begin(worker, action, position, again, this.#usual(worker, kind), (outcome, index) => {
-      if (position === null && outcome === "unknown" && this.#asksAgain()) {
-        counts.add("client tried again");
-        this.#requestCount += 1;
-        return this.#attempt(worker, action, true);
-      }
-      this.#goOn(worker, index === null ? this.#backOffUs(worker) : this.#restUs(worker));
-    });
+    this.#send(
+      worker,
+      action,
+      position,
+      isRetry,
+      this.#defaultCall(worker, kind),
+      (outcome, index) => {
+        if (position === null && outcome === "unknown" && this.#shouldRetry()) {
+          counts.add("client tried again");
+          this.#requestCount += 1;
+          return this.#attempt(worker, action, true);
+        }
+        this.#scheduleNext(worker, index === null ? this.#backOffUs(worker) : this.#restUs(worker));
+      },
+    );
   }
 
   /**
    * Returns the default call options, which try the preferred node first and then the others in
    * turn.
    */
-  #usual(worker: Worker, kind: Call["kind"]): Omit<Call, "asked"> {
+  #defaultCall(worker: Worker, kind: Call["kind"]): Omit<Call, "asked"> {
     const { fleet, swarm } = this.#run;
     const nodeIds = fleet.all.map(({ nodeId }) => nodeId);
     const first = nodeIds.indexOf(worker.preferredId);
@@ -219,7 +234,7 @@ export class Clients {
       kind,
       nodeOf: (attempt) => nodeIds[(first + attempt - 1) % nodeIds.length]!,
       nodeCount: nodeIds.length,
-      timeoutMs: kind === "repeatable" ? attemptMs * PATIENCE_TO_REPEAT : attemptMs,
+      timeoutMs: kind === "repeatable" ? attemptMs * REPEATABLE_TIMEOUT_FACTOR : attemptMs,
       attemptMs,
       retryMs: RETRY_MS,
       attemptsMax: Infinity,
@@ -240,66 +255,71 @@ export class Clients {
     return this.#run.swarm.restUs === 0 ? 0 : this.#run.chance.tail(this.#run.swarm.restUs);
   }
 
-  #begin(
+  #send(
     worker: Worker,
     action: Action,
     position: SessionPosition | null,
-    again: boolean,
+    isRetry: boolean,
     call: Partial<Call>,
-    then: Settled,
+    onCompleted: OnCompleted,
   ): void {
     const id = this.#requestCount;
-    const bare = commandOf(action, id, again);
+    const bare = encodeAction(action, id, isRetry);
     const command = bare === null ? null : loggedCommand(bare, position);
     const fingerprint = command === null ? 0 : fingerprintOf(command);
     const proposed = this.#run.oracle.proposed(fingerprint, id, action, position);
     const request = { worker, proposed, callUs: this.#run.timeline.nowUs() };
     worker.request = request;
-    const asked = askedOf(command, action);
-    this.#client.call({ ...this.#usual(worker, "write"), ...call, asked }, (reply, ended) => {
+    const asked = toNodeRequest(command, action);
+    this.#client.call({ ...this.#defaultCall(worker, "write"), ...call, asked }, (reply, ended) => {
       if (ended.attempts > 1) this.#run.counts.add("client asked again");
-      this.#settle(request, reply, ended.nodeId, then);
+      this.#onReply(request, reply, ended.nodeId, onCompleted);
     });
   }
 
-  #settle(request: Request, reply: Reply, nodeId: number | null, then: Settled): void {
+  #onReply(
+    request: PendingRequest,
+    reply: Reply,
+    nodeId: number | null,
+    onCompleted: OnCompleted,
+  ): void {
     const { worker, proposed } = request;
     const { requestId } = proposed;
     const { trace, oracle, chance, counts, fleet } = this.#run;
     const index = reply.outcome === "ok" ? reply.index : null;
-    trace.note(NOTE_ANSWER, requestId, reply.outcome.length, index ?? 0);
+    trace.record(TRACE_RESPONSE, requestId, reply.outcome.length, index ?? 0);
     let { action } = proposed;
     if (reply.outcome === "ok") {
-      const answer = answerOf(reply.response as KvResponse, action);
-      action = answered(action, answer);
+      const result = toActionResult(reply.response as KvResponse, action);
+      action = withResult(action, result);
       this.acknowledgedCount += 1;
       remember(worker, action);
-      oracle.answered(proposed, reply.index, answer);
+      oracle.checkResponse(proposed, reply.index, result);
       worker.preferredId = nodeId!;
     } else if (reply.notice !== undefined) {
       // The session layer rejected the command, for example after an eviction. Open a new session.
       const { session } = reply.notice;
       counts.add(`session ${session}`);
-      oracle.refused(proposed, reply.notice.index, session);
+      oracle.checkSessionRejection(proposed, reply.notice.index, session);
       worker.session = null;
     } else worker.preferredId = chance.pick(fleet.all).nodeId;
     if (reply.outcome === "failed") oracle.failed(proposed);
     const outcome = reply.outcome === "failed" ? "fail" : reply.outcome;
-    this.#settled(request, action, outcome, index);
+    this.#record(request, action, outcome, index);
     if (outcome === "unknown") {
       worker.identity = this.#newIdentity();
       if (worker.session !== null && chance.happens(NEW_SESSION_SHARE)) worker.session = null;
     }
-    then(outcome, index);
+    onCompleted(outcome, index);
   }
 
-  #settled(request: Request, action: Action, outcome: Outcome, index: number | null): void {
+  #record(request: PendingRequest, action: Action, outcome: Outcome, index: number | null): void {
     const { worker, proposed } = request;
     worker.request = null;
     const returnUs = outcome === "unknown" ? null : this.#run.timeline.nowUs();
     const operation = operationOf(request, action, outcome, returnUs);
     const isRead = keysRead(action) !== null;
-    this.#answered.push({ operation, request, readIndex: isRead ? index : null });
+    this.#completed.push({ operation, request, readIndex: isRead ? index : null });
     if (this.#run.log === null || (isRead && outcome !== "ok")) return;
     this.#run.log(
       `client ${worker.identity}, request ${proposed.requestId} at node ${worker.preferredId}: ` +
@@ -308,14 +328,14 @@ export class Clients {
   }
 }
 
-function askedOf(command: Uint8Array | null, action: Action | null): Call["asked"] {
+function toNodeRequest(command: Uint8Array | null, action: Action | null): Call["asked"] {
   const keys = action === null ? null : keysRead(action);
   const range = keys === null ? null : rangeOf(...keys);
   return { command, range, serializable: false, requestId: null };
 }
 
 function operationOf(
-  { worker, callUs: call }: Request,
+  { worker, callUs: call }: PendingRequest,
   action: Action,
   outcome: Outcome,
   returnUs: number | null,

@@ -1,8 +1,8 @@
 /** A simulated client that keeps a lease alive and uses it to acquire a lock. */
 import { encodeCommand, type Command } from "@raftarium/kv";
-import type { Asked, Reply } from "../environment/requests.ts";
+import type { NodeRequest, Reply } from "../environment/requests.ts";
 import type { Fleet } from "../environment/fleet.ts";
-import type { LockAnswer } from "../environment/kv-services.ts";
+import type { LockResult } from "../environment/kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { Call, VirtualClient } from "./virtual-client.ts";
 
@@ -24,9 +24,9 @@ export interface HolderListener {
   lost(): void;
 }
 
-const RENEWALS_PER_LIFE = 3;
+const RENEWALS_PER_TTL = 3;
 const RETRY_MS = 200;
-const NOTHING = { command: null, range: null, serializable: false, requestId: null };
+const EMPTY_REQUEST = { command: null, range: null, serializable: false, requestId: null };
 
 export class LeaseHolder {
   readonly id: bigint;
@@ -37,9 +37,9 @@ export class LeaseHolder {
   aliveUntilUs = 0;
   /** True while the client holds and renews the lease. */
   isHolding = false;
-  isSleeping = false;
+  isPaused = false;
   /** Cancels the pending lock request, if there is one. */
-  #leaveLine: (() => void) | null = null;
+  #cancelLock: (() => void) | null = null;
 
   /** @param ttl the lease's time to live in seconds. */
   constructor(ports: HolderPorts, id: bigint, ttl: number, listener: HolderListener) {
@@ -52,9 +52,9 @@ export class LeaseHolder {
   /** Requests the lease and calls `granted` with the outcome. */
   grant(granted: (isGranted: boolean) => void): void {
     const ttl = this.#ttlUs / 1_000_000;
-    this.#ask(this.#write({ kind: "lease-grant", id: this.id, ttl }), (isRenewed) => {
+    this.#requestLease(this.#write({ kind: "lease-grant", id: this.id, ttl }), (isRenewed) => {
       this.isHolding = isRenewed;
-      if (isRenewed) this.#goOn();
+      if (isRenewed) this.#scheduleRenewal();
       granted(isRenewed);
     });
   }
@@ -62,24 +62,24 @@ export class LeaseHolder {
   /**
    * Sends a grant or renewal. On success, the TTL is counted from the time the request was sent.
    */
-  #ask(asked: Call["asked"], heard: (isRenewed: boolean) => void): void {
+  #requestLease(asked: Call["asked"], callback: (isRenewed: boolean) => void): void {
     const sentUs = this.#ports.timeline.nowUs();
     const renewed = this.#listener.renewing();
     this.call(asked, this.#ttlUs / 1000, (reply) => {
-      const isOver = reply.outcome !== "ok" || isGone(reply);
+      const isOver = reply.outcome !== "ok" || isExpired(reply);
       if (!isOver) {
         this.aliveUntilUs = sentUs + this.#ttlUs;
         renewed();
       }
-      heard(!isOver);
+      callback(!isOver);
     });
   }
 
-  #goOn(): void {
-    this.#ports.timeline.after(Math.round(this.#ttlUs / RENEWALS_PER_LIFE), () => {
+  #scheduleRenewal(): void {
+    this.#ports.timeline.after(Math.round(this.#ttlUs / RENEWALS_PER_TTL), () => {
       if (!this.isHolding) return;
-      if (this.isSleeping) this.#goOn();
-      else this.renew(() => this.#goOn());
+      if (this.isPaused) this.#scheduleRenewal();
+      else this.renew(() => this.#scheduleRenewal());
     });
   }
 
@@ -87,7 +87,7 @@ export class LeaseHolder {
    * Renews the lease, and calls `alive` if the client still believes afterwards that it holds it.
    */
   renew(alive: () => void): void {
-    this.#ask({ ...NOTHING, renews: this.id }, (isRenewed) => {
+    this.#requestLease({ ...EMPTY_REQUEST, renews: this.id }, (isRenewed) => {
       if (!this.isHolding) return;
       if (isRenewed || this.#ports.timeline.nowUs() < this.aliveUntilUs) return alive();
       this.isHolding = false;
@@ -96,21 +96,25 @@ export class LeaseHolder {
   }
 
   /** Sends a write that is safe to retry. */
-  put(command: Command, heard: (reply: Reply) => void): void {
-    this.call(this.#write(command), this.#ttlUs / 1000, heard);
+  put(command: Command, callback: (reply: Reply) => void): void {
+    this.call(this.#write(command), this.#ttlUs / 1000, callback);
   }
 
   #write(command: Command): Call["asked"] {
-    return { ...NOTHING, command: encodeCommand(command) };
+    return { ...EMPTY_REQUEST, command: encodeCommand(command) };
   }
 
-  call(asked: Omit<Asked, "patienceMs">, timeoutMs: number, heard: (reply: Reply) => void): void {
+  call(
+    asked: Omit<NodeRequest, "patienceMs">,
+    timeoutMs: number,
+    callback: (reply: Reply) => void,
+  ): void {
     const { client, nodeOf, fleet, name } = this.#ports;
     const times = { timeoutMs, attemptMs: timeoutMs / 4, retryMs: RETRY_MS, attemptsMax: Infinity };
     const nodeCount = fleet.all.length;
     client.call(
       { kind: "repeatable", asked: { ...asked, client: name }, nodeOf, nodeCount, ...times },
-      heard,
+      callback,
     );
   }
 
@@ -118,23 +122,23 @@ export class LeaseHolder {
    * Waits for a lock at one node. The callback receives null if the connection fails. The client
    * can then retry at another node and keeps its position in the wait queue.
    */
-  lock(nodeId: number, name: Uint8Array, heard: (answer: LockAnswer | null) => void): void {
+  lock(nodeId: number, name: Uint8Array, callback: (result: LockResult | null) => void): void {
     const { timeline, fleet, linkUs, name: client } = this.#ports;
     let isOver = false;
     let leave: (() => void) | null = null;
-    const end = (answer: LockAnswer | null): void => {
+    const end = (result: LockResult | null): void => {
       timeline.after(linkUs(), () => {
         if (isOver) return;
         isOver = true;
-        this.#leaveLine = null;
+        this.#cancelLock = null;
         hangUp?.();
-        heard(answer);
+        callback(result);
       });
     };
     const process = fleet.find(nodeId);
     const hangUp = process?.connect(() => end(null)) ?? null;
     if (hangUp === null) return end(null);
-    this.#leaveLine = () => {
+    this.#cancelLock = () => {
       isOver = true;
       hangUp();
       process?.inside(() => leave?.());
@@ -144,18 +148,18 @@ export class LeaseHolder {
     });
   }
 
-  leaveLine(): void {
-    this.#leaveLine?.();
-    this.#leaveLine = null;
+  cancelLock(): void {
+    this.#cancelLock?.();
+    this.#cancelLock = null;
   }
 
   /** Stops renewing the lease and waiting for the lock, without revoking the lease. */
-  vanish(): void {
+  abandon(): void {
     this.isHolding = false;
-    this.leaveLine();
+    this.cancelLock();
   }
 }
 
-function isGone(reply: Extract<Reply, { outcome: "ok" }>): boolean {
+function isExpired(reply: Extract<Reply, { outcome: "ok" }>): boolean {
   return reply.response?.kind === "renewed" && reply.response.ttl === 0;
 }

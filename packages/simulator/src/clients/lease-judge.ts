@@ -6,18 +6,18 @@
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
 import type { Fleet } from "../environment/fleet.ts";
-import type { ServiceWatch, TickCount } from "../environment/kv-services.ts";
+import type { ServiceObserver, TickCount } from "../environment/kv-services.ts";
 import { fingerprintOf } from "../base/trace.ts";
 
-type Revocation = Parameters<ServiceWatch["revokes"]>[1] & { readonly atTicks: number };
+type Revocation = Parameters<ServiceObserver["revokes"]>[1] & { readonly atTicks: number };
 
 /** The tick count of every node at one point in time. */
-type Moment = ReadonlyMap<TickCount, number>;
+type TickCounts = ReadonlyMap<TickCount, number>;
 
-interface Judged {
+interface TrackedLease {
   readonly ttlTicks: number;
   /** The time at which the holder sent its last successful grant or renewal. */
-  sent: Moment;
+  sent: TickCounts;
   /** Revocations proposed by nodes that considered the lease expired. */
   readonly revocations: Revocation[];
   /** True if the holder revoked the lease itself. */
@@ -25,11 +25,11 @@ interface Judged {
   endedBy: Revocation | null;
 }
 
-export class LeaseJudge {
+export class LeaseChecker {
   readonly #checker: InvariantChecker;
   readonly #fleet: () => Fleet;
   readonly #tickUs: number;
-  readonly #leases = new Map<bigint, Judged>();
+  readonly #leases = new Map<bigint, TrackedLease>();
   readonly #byRevocation = new Map<number, bigint>();
   /** Maps each lock name to the lease of the client that believes it holds the lock. */
   readonly #locks = new Map<string, bigint>();
@@ -40,7 +40,7 @@ export class LeaseJudge {
     this.#tickUs = tickUs;
   }
 
-  now(): Moment {
+  now(): TickCounts {
     return new Map(this.#fleet().all.map(({ ticks }) => [ticks, ticks.count]));
   }
 
@@ -53,17 +53,17 @@ export class LeaseJudge {
   }
 
   /** Records a successful grant or renewal that was sent at `sent`. */
-  renewed(id: bigint, sent: Moment): void {
+  renewed(id: bigint, sent: TickCounts): void {
     const lease = this.#leases.get(id)!;
     lease.sent = sent;
-    this.#demandWhole(id, lease);
+    this.#checkFullTtl(id, lease);
   }
 
   giveUp(id: bigint): void {
     this.#leases.get(id)!.isGivenUp = true;
   }
 
-  revokes(command: Uint8Array, by: Parameters<ServiceWatch["revokes"]>[1]): void {
+  revokes(command: Uint8Array, by: Parameters<ServiceObserver["revokes"]>[1]): void {
     const lease = this.#leases.get(this.#byRevocation.get(fingerprintOf(command)) ?? 0n);
     lease?.revocations.push({ ...by, atTicks: by.ticks.count });
   }
@@ -73,10 +73,10 @@ export class LeaseJudge {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.endedBy !== null) return;
     lease.endedBy = lease.revocations.findLast((one) => one.term === term) ?? null;
-    this.#demandWhole(id, lease);
+    this.#checkFullTtl(id, lease);
   }
 
-  #demandWhole(id: bigint, { ttlTicks, endedBy, sent, isGivenUp }: Judged): void {
+  #checkFullTtl(id: bigint, { ttlTicks, endedBy, sent, isGivenUp }: TrackedLease): void {
     if (endedBy === null || isGivenUp) return;
     const { ticks, atTicks, ledTicks } = endedBy;
     const sinceRenewed = atTicks - (sent.get(ticks) ?? 0);
@@ -99,8 +99,8 @@ export class LeaseJudge {
     const other = this.#locks.get(name);
     this.#locks.set(name, id);
     if (other === undefined || other === id || !this.isHeld(other)) return;
-    const who = `leases ${other.toString(16)} and ${id.toString(16)}`;
-    this.#report("locks exclude", `${who} both hold the lock ${name}, and neither has expired`);
+    const holders = `leases ${other.toString(16)} and ${id.toString(16)}`;
+    this.#report("locks exclude", `${holders} both hold the lock ${name}, and neither has expired`);
   }
 
   /** Records that the holder is about to release the lock. */

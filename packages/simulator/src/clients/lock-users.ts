@@ -3,43 +3,43 @@
  */
 import type { Command } from "@raftarium/kv";
 import { Retries } from "@raftarium/node";
-import type { Run } from "./run.ts";
+import type { RunContext } from "./run.ts";
 import { bytesOfAscii } from "../base/text.ts";
-import { VirtualClient, linkTimes } from "./virtual-client.ts";
+import { VirtualClient, createLinkLatency } from "./virtual-client.ts";
 import { LeaseHolder } from "./lease-holder.ts";
 import type { HolderPorts } from "./lease-holder.ts";
-import type { LeaseJudge } from "./lease-judge.ts";
+import type { LeaseChecker } from "./lease-judge.ts";
 
 const LOCK = "claim/turn";
 /** Lease IDs have 63 bits. Starting above 2^53 exposes any lossy conversion to a number. */
 const FIRST_ID = (1n << 62n) + 1n;
 const TTL_MIN = 2;
 const TTL_MAX = 3;
-const REST_US = 300_000;
-const WORK_US = 500_000;
+const IDLE_US = 300_000;
+const HOLD_US = 500_000;
 /**
  * Minimum wait for a lock before a client tries another node, since its node may be partitioned.
  */
-const LINE_US_MIN = 200_000;
-const LINE_US = 1_000_000;
+const LOCK_WAIT_US_MIN = 200_000;
+const LOCK_WAIT_US = 1_000_000;
 /** Fraction of clients that stop renewing their lease until about the time it expires. */
-const FORGETFUL_SHARE = 0.4;
-const HURRIED_RENEWALS = 8;
-const HURRY_US = 20_000;
+const LATE_RENEWAL_SHARE = 0.4;
+const LATE_RENEWAL_COUNT = 8;
+const LATE_RENEWAL_INTERVAL_US = 20_000;
 
-export class LockUsers {
-  readonly #run: Run;
-  readonly #judge: LeaseJudge;
+export class LockWorkload {
+  readonly #run: RunContext;
+  readonly #leaseChecker: LeaseChecker;
   readonly #ports: HolderPorts;
   #isOver = false;
-  #isResting = false;
+  #isPaused = false;
   #leaseCount = 0;
 
-  constructor(run: Run, judge: LeaseJudge) {
+  constructor(run: RunContext, leaseChecker: LeaseChecker) {
     this.#run = run;
-    this.#judge = judge;
+    this.#leaseChecker = leaseChecker;
     const { timeline, fleet, chance, sabotage, swarm } = run;
-    const linkUs = linkTimes(chance);
+    const linkUs = createLinkLatency(chance);
     const client = new VirtualClient({
       timeline,
       fleet,
@@ -48,7 +48,7 @@ export class LockUsers {
     });
     const nodeOf = (): number => chance.pick(fleet.all).nodeId;
     this.#ports = { timeline, fleet, client, linkUs, nodeOf };
-    for (let count = 0; count < swarm.lockUserCount; count += 1) this.#rest();
+    for (let count = 0; count < swarm.lockUserCount; count += 1) this.#scheduleNext();
   }
 
   stop(): void {
@@ -56,8 +56,8 @@ export class LockUsers {
   }
 
   /** Pauses or resumes the workload so that queued requests can drain. */
-  rest(resting: boolean): void {
-    this.#isResting = resting;
+  setPaused(paused: boolean): void {
+    this.#isPaused = paused;
   }
 
   #after(meanUs: number, task: () => void): void {
@@ -67,31 +67,31 @@ export class LockUsers {
     });
   }
 
-  #rest(): void {
-    this.#after(REST_US, () => (this.#isResting ? this.#rest() : this.#begin()));
+  #scheduleNext(): void {
+    this.#after(IDLE_US, () => (this.#isPaused ? this.#scheduleNext() : this.#begin()));
   }
 
   #begin(): void {
     const { chance, oracle, counts } = this.#run;
-    const judge = this.#judge;
+    const leaseChecker = this.#leaseChecker;
     this.#leaseCount += 1;
     const id = FIRST_ID + BigInt(this.#leaseCount);
     const ttl = chance.integer(TTL_MIN, TTL_MAX);
-    judge.begin(id, ttl);
+    leaseChecker.begin(id, ttl);
     oracle.expect({ kind: "lease-grant", id, ttl });
-    oracle.expect({ kind: "lease-revoke", id }, (term) => judge.ended(id, term));
+    oracle.expect({ kind: "lease-revoke", id }, (term) => leaseChecker.ended(id, term));
     const holder = new LeaseHolder(this.#ports, id, ttl, {
       renewing: () => {
-        const sent = judge.now();
-        return () => judge.renewed(id, sent);
+        const sent = leaseChecker.now();
+        return () => leaseChecker.renewed(id, sent);
       },
       lost: () => counts.add("lease lost"),
     });
     holder.grant((isGranted) => {
-      if (!isGranted) return this.#rest();
+      if (!isGranted) return this.#scheduleNext();
       counts.add("lease granted");
       this.#put(holder, `client/${this.#leaseCount}`);
-      if (chance.happens(FORGETFUL_SHARE)) this.#forget(holder);
+      if (chance.happens(LATE_RENEWAL_SHARE)) this.#renewLate(holder);
       this.#lock(holder);
     });
   }
@@ -106,35 +106,35 @@ export class LockUsers {
 
   #lock(holder: LeaseHolder): void {
     const { chance, fleet, counts } = this.#run;
-    const isOver = this.#isOver || this.#isResting;
-    if (isOver || !holder.isHolding || !this.#judge.isHeld(holder.id)) {
+    const isOver = this.#isOver || this.#isPaused;
+    if (isOver || !holder.isHolding || !this.#leaseChecker.isHeld(holder.id)) {
       return this.#end(holder);
     }
     let isWaiting = true;
-    const again = (): void => {
+    const retry = (): void => {
       if (!isWaiting) return;
       isWaiting = false;
       this.#lock(holder);
     };
-    holder.lock(chance.pick(fleet.all).nodeId, bytesOfAscii(LOCK), (answer) => {
+    holder.lock(chance.pick(fleet.all).nodeId, bytesOfAscii(LOCK), (result) => {
       if (!isWaiting) return;
-      if (answer?.outcome !== "ok") return this.#after(REST_US, again);
+      if (result?.outcome !== "ok") return this.#after(IDLE_US, retry);
       isWaiting = false;
-      if (!this.#judge.isHeld(holder.id)) return this.#end(holder);
+      if (!this.#leaseChecker.isHeld(holder.id)) return this.#end(holder);
       counts.add("lock taken");
-      this.#judge.locked(LOCK, holder.id);
-      this.#work(holder, answer.key);
+      this.#leaseChecker.locked(LOCK, holder.id);
+      this.#holdLock(holder, result.key);
     });
-    this.#run.timeline.after(LINE_US_MIN + chance.tail(LINE_US), () => {
-      if (isWaiting) holder.leaveLine();
-      again();
+    this.#run.timeline.after(LOCK_WAIT_US_MIN + chance.tail(LOCK_WAIT_US), () => {
+      if (isWaiting) holder.cancelLock();
+      retry();
     });
   }
 
-  #work(holder: LeaseHolder, key: Uint8Array): void {
+  #holdLock(holder: LeaseHolder, key: Uint8Array): void {
     const { oracle } = this.#run;
-    this.#after(WORK_US, () => {
-      this.#judge.unlock(LOCK, holder.id);
+    this.#after(HOLD_US, () => {
+      this.#leaseChecker.unlock(LOCK, holder.id);
       const unlock: Command = { kind: "delete-range", key };
       oracle.expect(unlock);
       holder.put(unlock, () => this.#end(holder));
@@ -142,14 +142,14 @@ export class LockUsers {
   }
 
   /** Suspends renewals until about the time the lease expires, and then sends a burst of them. */
-  #forget(holder: LeaseHolder): void {
+  #renewLate(holder: LeaseHolder): void {
     const { chance, timeline } = this.#run;
-    holder.isSleeping = true;
+    holder.isPaused = true;
     const lateUs = holder.aliveUntilUs - timeline.nowUs() + chance.integer(0, 150_000);
     timeline.after(Math.max(0, lateUs), () => {
-      holder.isSleeping = false;
-      for (let count = 0; count < HURRIED_RENEWALS; count += 1) {
-        timeline.after(count * HURRY_US, () => holder.renew(() => undefined));
+      holder.isPaused = false;
+      for (let count = 0; count < LATE_RENEWAL_COUNT; count += 1) {
+        timeline.after(count * LATE_RENEWAL_INTERVAL_US, () => holder.renew(() => undefined));
       }
     });
   }
@@ -160,11 +160,11 @@ export class LockUsers {
   #end(holder: LeaseHolder): void {
     const { chance } = this.#run;
     if (chance.happens(0.5)) {
-      this.#judge.unlock(LOCK, holder.id);
-      this.#judge.giveUp(holder.id);
+      this.#leaseChecker.unlock(LOCK, holder.id);
+      this.#leaseChecker.giveUp(holder.id);
       holder.put({ kind: "lease-revoke", id: holder.id }, () => undefined);
     }
-    holder.vanish();
-    this.#rest();
+    holder.abandon();
+    this.#scheduleNext();
   }
 }

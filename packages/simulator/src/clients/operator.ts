@@ -3,41 +3,41 @@
  * each change completes. Concurrent requests are processed round-robin.
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
-import type { Wish } from "../base/faults.ts";
+import type { MembershipRequest } from "../base/faults.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
-import type { ChangeAnswer } from "../environment/process.ts";
-import type { Run } from "./run.ts";
+import type { ChangeResult } from "../environment/process.ts";
+import type { RunContext } from "./run.ts";
 
 interface Task {
-  readonly wish: Wish;
+  readonly wish: MembershipRequest;
   /**
    * The full member list, computed on the first attempt. It is retried unchanged until it is
    * applied or permanently rejected, even if other changes make it stale.
    */
-  held: ConfigurationChange | null;
+  pinnedChange: ConfigurationChange | null;
 }
 
 /** The targets of fault injection: the processes and the operator. */
-export type FaultTargets = Pick<Run, "fleet"> & { readonly operator: Operator };
+export type FaultTargets = Pick<RunContext, "fleet"> & { readonly operator: Operator };
 
 export type Operator = ReturnType<typeof createOperator>;
 
-const ASK_EVERY_US = 100_000;
+const RETRY_INTERVAL_US = 100_000;
 /**
  * Delay before a removed node is shut down. Until then it runs, possibly unaware of its removal.
  */
 const RETIRE_AFTER_US = 300_000;
 
-export function createOperator(run: Omit<Run, "chance">) {
+export function createOperator(run: Omit<RunContext, "chance">) {
   const { timeline, checker, counts, fleet, swarm, log } = run;
-  const wishes: Task[] = [];
+  const tasks: Task[] = [];
   let stopped = false;
 
   function work(): void {
-    const task = wishes.shift();
+    const task = tasks.shift();
     if (stopped || task === undefined) return;
-    if (!attempt(task)) wishes.push(task);
-    timeline.after(ASK_EVERY_US, work);
+    if (!attempt(task)) tasks.push(task);
+    timeline.after(RETRY_INTERVAL_US, work);
   }
 
   /** Attempts the next step of a task. Returns true if the task is finished or impossible. */
@@ -45,15 +45,15 @@ export function createOperator(run: Omit<Run, "chance">) {
     const leader = leaderOf(fleet);
     if (leader === null || !task.wish.joining.every(isReady)) return false;
     const { index, configuration } = leader.configuration;
-    const change = task.held ?? nextChange(task.wish, configuration);
+    const change = task.pinnedChange ?? nextChange(task.wish, configuration);
     if (change === "impossible") return true;
     if (change === null) {
       if (index > checker.commitIndex || configuration.votersOutgoing.length > 0) return false;
       retireLeavers(task.wish);
       return true;
     }
-    if (change.kind === "replace") task.held = change;
-    leader.changeMembers(change, (answer) => heard(answer, change, task));
+    if (change.kind === "replace") task.pinnedChange = change;
+    leader.changeMembers(change, (result) => onResult(result, change, task));
     return false;
   }
 
@@ -65,14 +65,14 @@ export function createOperator(run: Omit<Run, "chance">) {
     return joiner === undefined || !joiner.stranger || joiner.appliedIndex() > 0;
   }
 
-  function heard(answer: ChangeAnswer, change: ConfigurationChange, task: Task): void {
-    if (answer !== "not now") task.held = null;
-    if (answer !== "done") return;
+  function onResult(result: ChangeResult, change: ConfigurationChange, task: Task): void {
+    if (result !== "not now") task.pinnedChange = null;
+    if (result !== "done") return;
     counts.add(`membership: ${change.kind}`);
-    log?.(`membership change applied: ${textOf(change)}`);
+    log?.(`membership change applied: ${describeChange(change)}`);
   }
 
-  function retireLeavers({ leaving }: Wish): void {
+  function retireLeavers({ leaving }: MembershipRequest): void {
     for (const nodeId of leaving) {
       timeline.after(RETIRE_AFTER_US, () => {
         if (!stopped) fleet.find(nodeId)?.retire();
@@ -82,7 +82,7 @@ export function createOperator(run: Omit<Run, "chance">) {
 
   /** Returns the next configuration change for a request, or null if the request is complete. */
   function nextChange(
-    { joining, leaving, atOnce }: Wish,
+    { joining, leaving, atOnce }: MembershipRequest,
     { voters, learners, addresses }: Configuration,
   ): ConfigurationChange | "impossible" | null {
     const joiner = joining.find((nodeId) => !voters.includes(nodeId));
@@ -96,7 +96,8 @@ export function createOperator(run: Omit<Run, "chance">) {
     const alive = next.filter((nodeId) => fleet.isUsable(nodeId)).length;
     if (alive * 2 <= next.length) return "impossible";
     // An ID cannot be reused after a concurrent request has removed it.
-    if (joining.some((nodeId) => isGone(nodeId, voters, learners, addresses))) return "impossible";
+    if (joining.some((nodeId) => isIdConsumed(nodeId, voters, learners, addresses)))
+      return "impossible";
     if (atOnce) {
       const all = { ...addresses };
       for (const nodeId of next) all[nodeId] ??= addressOf(nodeId);
@@ -110,18 +111,18 @@ export function createOperator(run: Omit<Run, "chance">) {
   return {
     /** True if the maximum number of concurrent requests is pending. */
     get busy(): boolean {
-      return wishes.length >= swarm.operators;
+      return tasks.length >= swarm.operators;
     },
-    wish(wish: Wish): void {
+    wish(wish: MembershipRequest): void {
       for (const nodeId of wish.joining) fleet.join(nodeId).start();
-      wishes.push({ wish, held: null });
-      if (wishes.length === 1) timeline.after(1, work);
+      tasks.push({ wish, pinnedChange: null });
+      if (tasks.length === 1) timeline.after(1, work);
     },
     /** Replaces the pending request to add a node with a request to remove it. */
-    dismiss(nodeId: number): void {
-      const at = wishes.findIndex(({ wish }) => wish.joining.includes(nodeId));
+    cancelJoin(nodeId: number): void {
+      const at = tasks.findIndex(({ wish }) => wish.joining.includes(nodeId));
       const wish = { joining: [], leaving: [nodeId], atOnce: false };
-      if (at >= 0) wishes[at] = { wish, held: null };
+      if (at >= 0) tasks[at] = { wish, pinnedChange: null };
     },
     /** Permanently stops the operator. */
     stop(): void {
@@ -130,7 +131,7 @@ export function createOperator(run: Omit<Run, "chance">) {
   };
 }
 
-function isGone(
+function isIdConsumed(
   nodeId: number,
   voters: readonly number[],
   learners: readonly number[],
@@ -140,7 +141,7 @@ function isGone(
   return !isMember && Object.keys(addresses).some((known) => Number(known) >= nodeId);
 }
 
-function textOf(change: ConfigurationChange): string {
+function describeChange(change: ConfigurationChange): string {
   switch (change.kind) {
     case "add-learner":
       return `node ${change.nodeId} joins as a learner`;

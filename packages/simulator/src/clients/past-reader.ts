@@ -1,45 +1,45 @@
 /**
  * A simulated client that reads historical revisions from any node and occasionally compacts them.
  */
-import { compactionOf } from "../checks/compactions.ts";
-import type { Run } from "./run.ts";
+import { encodeCompaction } from "../checks/compactions.ts";
+import type { RunContext } from "./run.ts";
 
 const COMPACTION_SHARE = 0.1;
 /** Fraction of compactions at the current revision, which also discard the latest tombstones. */
-const WHOLE_COMPACTION_SHARE = 0.5;
+const FULL_COMPACTION_SHARE = 0.5;
 /** Maximum ages of the revision to read. Most are small, since old revisions may be compacted. */
 const REVISIONS_BACK = [1, 3, 10, 50];
 
 /** Starts the client and returns a function that stops it. */
-export function startPastReader(run: Run): () => void {
+export function startHistoryReader(run: RunContext): () => void {
   const { timeline, chance, counts, oracle, fleet, swarm } = run;
   let stopped = swarm.pastReadUs === 0;
 
-  function rest(): void {
+  function scheduleNext(): void {
     if (!stopped) timeline.after(1 + chance.tail(swarm.pastReadUs), act);
   }
 
   function act(): void {
     if (stopped) return;
-    rest();
+    scheduleNext();
     const process = chance.pick(fleet.all);
     const revision = oracle.revision() + 1 - chance.integer(0, chance.pick(REVISIONS_BACK));
     if (revision < 1) return;
     if (process.isLeader() && chance.happens(COMPACTION_SHARE)) {
       counts.add("client had revisions forgotten");
-      const isWhole = chance.happens(WHOLE_COMPACTION_SHARE);
-      const command = compactionOf(isWhole ? oracle.revision() : revision);
+      const isFull = chance.happens(FULL_COMPACTION_SHARE);
+      const command = encodeCompaction(isFull ? oracle.revision() : revision);
       process.inside(({ node }) => node.propose(command, () => undefined));
       return;
     }
     const key = `k${chance.integer(1, swarm.keyCount)}`;
-    const said = process.readPast(key, revision);
-    if (said === null) return;
+    const result = process.readAtRevision(key, revision);
+    if (result === null) return;
     counts.add("client read at an old revision");
-    oracle.answeredPast(process.nodeId, said.index, key, revision, said.text);
+    oracle.checkHistoricalRead(process.nodeId, result.index, key, revision, result.text);
   }
 
-  rest();
+  scheduleNext();
   return () => {
     stopped = true;
   };

@@ -2,15 +2,15 @@
 import type { Chance } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { Network } from "../environment/network.ts";
-import type { Oracle } from "../checks/oracle.ts";
+import type { ResponseChecker } from "../checks/oracle.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 import type { World } from "../base/environment.ts";
 
-export interface Run extends World {
+export interface RunContext extends World {
   readonly swarm: Swarm;
   /** The component's RNG. Components get separate forks so that they do not affect each other. */
   readonly chance: Chance;
-  readonly oracle: Oracle;
+  readonly oracle: ResponseChecker;
   readonly network: Network;
   readonly fleet: Fleet;
   /** Logs an event for the trace. It is null without a listener, so callers can skip formatting. */

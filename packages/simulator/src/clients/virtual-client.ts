@@ -2,7 +2,7 @@
 import type { CallKind, Retries } from "@raftarium/node";
 import type { Chance } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
-import type { Asked, Refusal, Reply } from "../environment/requests.ts";
+import type { NodeRequest, Rejection, Reply } from "../environment/requests.ts";
 import type { Timeline } from "../base/timeline.ts";
 
 export interface ClientPorts {
@@ -14,13 +14,13 @@ export interface ClientPorts {
 }
 
 /** Returns a latency sampler for a client that runs on the same host as the nodes. */
-export function linkTimes(chance: Chance): () => number {
+export function createLinkLatency(chance: Chance): () => number {
   return () => 20 + chance.tail(300);
 }
 
 export interface Call {
   readonly kind: CallKind;
-  readonly asked: Omit<Asked, "patienceMs">;
+  readonly asked: Omit<NodeRequest, "patienceMs">;
   /** Returns the node for the given 1-based attempt, or null if no node is available. */
   readonly nodeOf: (attempt: number) => number | null;
   /** Number of nodes that the attempts rotate through. */
@@ -33,13 +33,13 @@ export interface Call {
 }
 
 /** The node of a call's last attempt, and the number of attempts. */
-export interface Ended {
+export interface CallSummary {
   readonly nodeId: number | null;
   readonly attempts: number;
 }
 
 const NO_NODE = "cannot ask any node: none is running; restart one";
-const NO_ANSWER = "no answer came in time";
+const NO_RESPONSE = "no answer came in time";
 
 export class VirtualClient {
   readonly #ports: ClientPorts;
@@ -52,7 +52,7 @@ export class VirtualClient {
    * Performs a call with retries. If it does not succeed and any attempt may have taken effect, the
    * outcome is unknown.
    */
-  call(call: Call, heard: (reply: Reply, ended: Ended) => void): void {
+  call(call: Call, callback: (reply: Reply, ended: CallSummary) => void): void {
     const { timeline } = this.#ports;
     const nowMs = (): number => timeline.nowUs() / 1000;
     const startedMs = nowMs();
@@ -64,15 +64,15 @@ export class VirtualClient {
       const { attempts } = retries;
       const nodeId = call.nodeOf(attempts);
       const patienceMs = Math.min(deadlineMs - nowMs(), retries.patienceMs);
-      this.#ask(nodeId, { ...call.asked, patienceMs }, (reply, isConnected) => {
-        if (reply.outcome === "ok") return heard(reply, { nodeId, attempts });
+      this.#sendAttempt(nodeId, { ...call.asked, patienceMs }, (reply, isConnected) => {
+        if (reply.outcome === "ok") return callback(reply, { nodeId, attempts });
         // A read has no side effects, so a read without a response has simply failed.
         const outcome = kind === "read" ? "failed" : reply.outcome;
-        if (reply.isFinal === true) return heard({ ...reply, outcome }, { nodeId, attempts });
+        if (reply.isFinal === true) return callback({ ...reply, outcome }, { nodeId, attempts });
         const failed = { outcome, isConnected, isRemoved: reply.isRemoved === true };
         const pauseMs = retries.next(failed, nowMs());
         const last = { ...reply, outcome: retries.isDoubtful ? ("unknown" as const) : outcome };
-        if (pauseMs === null) return heard(last, { nodeId, attempts });
+        if (pauseMs === null) return callback(last, { nodeId, attempts });
         timeline.after(Math.round(pauseMs * 1000), attempt);
       });
     };
@@ -80,9 +80,9 @@ export class VirtualClient {
   }
 
   /** Sends one attempt to one node. */
-  #ask(
+  #sendAttempt(
     nodeId: number | null,
-    asked: Asked,
+    asked: NodeRequest,
     end: (reply: Reply, isConnected: boolean) => void,
   ): void {
     const { timeline, fleet, linkUs } = this.#ports;
@@ -95,20 +95,20 @@ export class VirtualClient {
     const refused = (message: string): void => settle(refusal("failed", message), false);
     if (nodeId === null) return refused(NO_NODE);
     timeline.after(Math.round(asked.patienceMs * 1000), () =>
-      settle(refusal("unknown", NO_ANSWER)),
+      settle(refusal("unknown", NO_RESPONSE)),
     );
     timeline.after(linkUs(), () => {
-      const isThere = fleet.find(nodeId)?.ask(asked, null, (reply) => {
+      const isAccepted = fleet.find(nodeId)?.ask(asked, null, (reply) => {
         const lost = `node ${nodeId} ended before it answered`;
         timeline.after(linkUs(), () => settle(reply ?? refusal("unknown", lost)));
       });
-      if (isThere !== true) {
+      if (isAccepted !== true) {
         refused(`cannot ask node ${nodeId}: expected it to be running, but it is not`);
       }
     });
   }
 }
 
-function refusal(outcome: Refusal["outcome"], message: string): Refusal {
+function refusal(outcome: Rejection["outcome"], message: string): Rejection {
   return { outcome, message, isPassing: true };
 }

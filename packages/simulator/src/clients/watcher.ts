@@ -31,15 +31,15 @@ export interface WatcherListener {
   /** Called for each connection, with the first revision that its watch must deliver. */
   created(firstRevision: number): void;
   /** Called for a progress response or a cancellation. */
-  noticed(notice: WatchNotice): void;
-  heard(events: readonly KvEvent[]): void;
+  onNotice(notice: WatchNotice): void;
+  onEvents(events: readonly KvEvent[]): void;
   /**
    * Called when the node fails or closes the stream. The caller should `connect` to another node.
    */
   lost(): void;
 }
 
-class Gathered implements WatchEvents {
+class EventBatch implements WatchEvents {
   readonly events: KvEvent[] = [];
   readonly #eventBytes: number;
 
@@ -60,29 +60,29 @@ interface Connection {
   isOver: boolean;
   /** The time at which the client will have read all responses sent so far. */
   readUs: number;
-  stream: WatchStream<Gathered> | null;
+  stream: WatchStream<EventBatch> | null;
   hangUp: () => void;
 }
 
-export class Watcher {
+export class WatchClient {
   /** The start revision of the next connection, or 0 to start after the node's current revision. */
   next = 0;
   /** The node of the most recent connection, or 0 before the first one. */
   nodeId = 0;
   readonly #ports: WatcherPorts;
-  readonly #wanted: WatchCreation;
+  readonly #creation: WatchCreation;
   readonly #listener: WatcherListener;
   #connection: Connection | null = null;
 
-  constructor(ports: WatcherPorts, wanted: WatchCreation, listener: WatcherListener) {
+  constructor(ports: WatcherPorts, creation: WatchCreation, listener: WatcherListener) {
     this.#ports = ports;
-    this.#wanted = wanted;
+    this.#creation = creation;
     this.#listener = listener;
   }
 
   /** Connects to a node, closing the current connection first. */
   connect(nodeId: number): void {
-    this.leave();
+    this.disconnect();
     const { timeline, fleet, linkUs, name } = this.#ports;
     const connection: Connection = {
       isOver: false,
@@ -92,7 +92,7 @@ export class Watcher {
     };
     this.#connection = connection;
     this.nodeId = nodeId;
-    const lost = (): void => this.#arrive(connection, () => this.#lost(connection));
+    const lost = (): void => this.#deliver(connection, () => this.#lost(connection));
     timeline.after(linkUs(), () => {
       const process = fleet.find(nodeId);
       const hangUp = process?.connect(lost) ?? null;
@@ -102,18 +102,18 @@ export class Watcher {
         if (connection.isOver) return;
         const stream = serving.services.watch(this.#senderTo(connection), lost, clientOf(name));
         connection.stream = stream;
-        stream.create({ ...this.#wanted, startRevision: this.next });
+        stream.create({ ...this.#creation, startRevision: this.next });
       });
     });
   }
 
   /** Requests a progress notification, which the node sends once the stream has caught up. */
-  askProgress(): void {
+  requestProgress(): void {
     const { stream = null } = this.#connection ?? {};
     if (stream !== null) this.#inside(() => stream.requestProgress());
   }
 
-  leave(): void {
+  disconnect(): void {
     const connection = this.#connection;
     this.#connection = null;
     if (connection === null) return;
@@ -121,7 +121,7 @@ export class Watcher {
     connection.hangUp();
     const { stream } = connection;
     if (stream === null) return;
-    this.#inside((services) => services.leave(stream));
+    this.#inside((services) => services.closeStream(stream));
   }
 
   #inside(task: (services: KvServices) => void): void {
@@ -145,35 +145,35 @@ export class Watcher {
     else if (this.next === 0) this.next = revision;
   }
 
-  #senderTo(connection: Connection): WatchSender<Gathered> {
+  #senderTo(connection: Connection): WatchSender<EventBatch> {
     return {
-      begin: () => new Gathered(this.#ports.eventBytes),
+      begin: () => new EventBatch(this.#ports.eventBytes),
       send: (notice, taken) =>
-        this.#arrive(connection, () => {
+        this.#deliver(connection, () => {
           const startRevision = this.next;
           this.#updateResumeRevision(notice);
           if (notice.created === true) this.#listener.created(startRevision || notice.revision + 1);
-          else this.#listener.noticed(notice);
-          this.#taken(connection, taken);
+          else this.#listener.onNotice(notice);
+          this.#acknowledgeRead(connection, taken);
         }),
       sendEvents: (_watchId, { events }, _isPart, taken) =>
-        this.#arrive(connection, () => {
+        this.#deliver(connection, () => {
           this.next = events.at(-1)!.revision + 1;
-          this.#listener.heard(events);
-          this.#taken(connection, taken);
+          this.#listener.onEvents(events);
+          this.#acknowledgeRead(connection, taken);
         }),
     };
   }
 
   /** Tells the node that the client has read a response, which releases backpressure. */
-  #taken(connection: Connection, taken: () => void): void {
+  #acknowledgeRead(connection: Connection, taken: () => void): void {
     if (connection.isOver) return;
     this.#inside(() => {
       if (!connection.isOver) taken();
     });
   }
 
-  #arrive(connection: Connection, task: () => void): void {
+  #deliver(connection: Connection, task: () => void): void {
     const { timeline, linkUs, readUs } = this.#ports;
     const nowUs = timeline.nowUs();
     connection.readUs = Math.max(connection.readUs, nowUs + linkUs()) + readUs();

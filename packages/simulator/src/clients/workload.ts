@@ -17,44 +17,45 @@ export interface Workload {
 export type LastSeen = Map<string, Value>;
 
 /** Samples a client's next operation. Its result fields are null or empty. */
-export function drawAction(
+export function sampleAction(
   chance: Chance,
   workload: Workload,
   requestId: number,
   lastSeen: LastSeen,
 ): Action {
-  const key = drawKey(chance, workload);
-  const value = drawValue(chance, workload, requestId);
+  const key = sampleKey(chance, workload);
+  const value = sampleValue(chance, workload, requestId);
   const { deleteShare } = workload;
   if (deleteShare > 0 && chance.happens(deleteShare)) return { kind: "delete", key };
   const dice = chance.integer(0, 99);
-  if (dice < 4) return drawWide(chance, workload, requestId % 2 === 0 ? { key, value } : null);
+  if (dice < 4)
+    return sampleAllKeysTxn(chance, workload, requestId % 2 === 0 ? { key, value } : null);
   if (dice < 40) return { kind: "get", key, value: null };
   if (dice < 70) return { kind: "put", key, value };
   if (dice < 78) return { kind: "delete", key };
   if (dice < 92) {
     return { kind: "cas", key, expected: expectation(chance, key, lastSeen), value, swapped: null };
   }
-  return drawTxn(chance, workload, key, value, lastSeen);
+  return sampleTxn(chance, workload, key, value, lastSeen);
 }
 
 /** Samples a transaction that reads all keys, or deletes all keys and optionally puts one. */
-function drawWide(chance: Chance, { keyCount }: Workload, anew: KeyValue | null): Action {
+function sampleAllKeysTxn(chance: Chance, { keyCount }: Workload, put: KeyValue | null): Action {
   const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
   const isRead = chance.happens(0.7);
-  const written = all.map((each) => (each.key === anew?.key ? anew : each));
+  const written = all.map((each) => (each.key === put?.key ? put : each));
   const [writes, reads] = isRead ? [[], all] : [written, []];
   return { kind: "txn", compare: [], writes, reads, succeeded: null };
 }
 
-function drawTxn(
+function sampleTxn(
   chance: Chance,
   workload: Workload,
   key: string,
   value: string,
   lastSeen: LastSeen,
 ): Action {
-  const other = drawKey(chance, workload);
+  const other = sampleKey(chance, workload);
   const writes: KeyValue[] = [{ key, value }];
   if (other !== key) writes.push({ key: other, value: chance.happens(0.3) ? null : `${value}b` });
   const compare = chance.happens(0.7) ? [{ key, value: expectation(chance, key, lastSeen) }] : [];
@@ -65,7 +66,7 @@ function expectation(chance: Chance, key: string, lastSeen: LastSeen): Value {
   return chance.happens(0.1) ? null : (lastSeen.get(key) ?? null);
 }
 
-function drawKey(chance: Chance, workload: Workload): string {
+function sampleKey(chance: Chance, workload: Workload): string {
   return keyOf(chance.integer(1, workload.keyCount));
 }
 
@@ -73,7 +74,7 @@ function keyOf(number: number): string {
   return `${KEY_PREFIX}${number}`;
 }
 
-function drawValue(chance: Chance, workload: Workload, requestId: number): string {
+function sampleValue(chance: Chance, workload: Workload, requestId: number): string {
   const value = `v${requestId}`;
   if (workload.valueBytesMax <= 8) return value;
   return value.padEnd(chance.integer(value.length, workload.valueBytesMax), ".");

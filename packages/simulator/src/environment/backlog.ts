@@ -5,7 +5,7 @@
 import type { Timeline } from "../base/timeline.ts";
 
 /** Maximum number of missed ticks that are delivered late, as in the real server's tick source. */
-const TICKS_MADE_UP_MAX = 3;
+const CATCH_UP_TICKS_MAX = 3;
 
 export class Backlog {
   readonly #timeline: Timeline;
@@ -23,7 +23,7 @@ export class Backlog {
   }
 
   /** True while the process is paused or busy and cannot handle events. */
-  get isClosed(): boolean {
+  get isBlocked(): boolean {
     return this.isPaused || this.#busyUntilUs > this.#timeline.nowUs();
   }
 
@@ -32,7 +32,7 @@ export class Backlog {
   }
 
   pushTick(tick: () => void): void {
-    if (this.#ticks === TICKS_MADE_UP_MAX) return;
+    if (this.#ticks === CATCH_UP_TICKS_MAX) return;
     this.#ticks += 1;
     this.push(() => {
       this.#ticks -= 1;
@@ -44,9 +44,9 @@ export class Backlog {
   occupy(us: number): number {
     const nowUs = this.#timeline.nowUs();
     this.#busyUntilUs = this.clockUs + us;
-    const stretchUs = this.#busyUntilUs - nowUs;
-    this.#timeline.after(stretchUs, () => this.workOff());
-    return stretchUs;
+    const blockedUs = this.#busyUntilUs - nowUs;
+    this.#timeline.after(blockedUs, () => this.drain());
+    return blockedUs;
   }
 
   /** The time at which the process finishes its current computation. */
@@ -55,8 +55,8 @@ export class Backlog {
   }
 
   /** Runs queued tasks until none remain or the process is blocked again. */
-  workOff(): void {
-    while (this.#tasks.length > 0 && !this.isClosed) this.#run(this.#tasks.shift()!);
+  drain(): void {
+    while (this.#tasks.length > 0 && !this.isBlocked) this.#run(this.#tasks.shift()!);
   }
 
   /** Discards the queued tasks when the process exits. */

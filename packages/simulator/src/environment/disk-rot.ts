@@ -6,19 +6,19 @@ import type { MemoryDisk } from "@raftarium/storage/testing";
 /**
  * Returns true for bit numbers 6 and 7, which truncate the WAL segment instead of flipping a bit.
  */
-export const isEndLost = (bit: number): boolean => bit >= 6;
+export const isTruncation = (bit: number): boolean => bit >= 6;
 
 /**
  * Corrupts an idle disk at a relative position (0 to 1) in the data that is proven durable. Returns
  * false if there is no such data yet.
  */
-export function decay(disk: MemoryDisk, place: number, bit: number): boolean {
-  const { path, ranges } = rotPlaces(disk);
+export function corrupt(disk: MemoryDisk, place: number, bit: number): boolean {
+  const { path, ranges } = corruptibleRanges(disk);
   const total = ranges.reduce((sum, { start, end }) => sum + end - start, 0);
   let rest = Math.floor(place * total);
   for (const { start, end } of ranges) {
     if (rest < end - start) {
-      if (isEndLost(bit) && path.startsWith("log-")) cut(disk, path, start + rest);
+      if (isTruncation(bit) && path.startsWith("log-")) truncate(disk, path, start + rest);
       else disk.flipBit(path, start + rest, bit);
       return true;
     }
@@ -31,7 +31,7 @@ export function decay(disk: MemoryDisk, place: number, bit: number): boolean {
  * Truncates a segment to zero length or in the middle of a frame. A cut at a frame boundary would
  * be indistinguishable from a torn tail that recovery has removed.
  */
-function cut(disk: MemoryDisk, path: string, at: number): void {
+function truncate(disk: MemoryDisk, path: string, at: number): void {
   const content = disk.content(path);
   const isFirst = at < (provenRanges(content)[0]?.end ?? 0);
   disk.place(path, content.slice(0, isFirst ? 0 : at | 1));
@@ -41,7 +41,7 @@ function cut(disk: MemoryDisk, path: string, at: number): void {
  * Returns the byte ranges in which corruption must be detected: those of the newest segment with
  * data proven durable, or else the newest snapshot. Recovery may not need older files.
  */
-function rotPlaces(disk: MemoryDisk): { path: string; ranges: readonly ByteRange[] } {
+function corruptibleRanges(disk: MemoryDisk): { path: string; ranges: readonly ByteRange[] } {
   const files = disk.files().toReversed();
   const segments = files.filter(({ path }) => path.startsWith("log-"));
   for (const { path } of segments.slice(0, 2)) {

@@ -2,18 +2,22 @@
 import type { MemoryDiskOperation } from "@raftarium/storage/testing";
 import { expect, test } from "vitest";
 import { DiskTrap } from "./disk-trap.ts";
-import type { TrapPlace } from "./disk-trap.ts";
+import type { TrapTarget } from "./disk-trap.ts";
 
 /** Returns the step at which the trap fired, or null if it did not fire. */
-function caught(place: TrapPlace, count: number, operations: readonly string[]): string | null {
+function triggeredStep(
+  target: TrapTarget,
+  count: number,
+  operations: readonly string[],
+): string | null {
   const trap = new DiskTrap();
   let found: string | null = null;
-  trap.set(place, count, (operation) => {
+  trap.set(target, count, (operation) => {
     found = operation;
   });
   for (const operation of operations) {
     const [kind, path = ""] = operation.split(" ") as [MemoryDiskOperation["kind"], string?];
-    trap.watch({ kind, path, bytes: 0 })?.();
+    trap.inspect({ kind, path, bytes: 0 })?.();
   }
   return found;
 }
@@ -21,7 +25,7 @@ function caught(place: TrapPlace, count: number, operations: readonly string[]):
 const SEGMENT = ["open log-2", "allocate log-2", "sync log-2", "write log-2", "sync log-2"];
 
 test("a segment trap fires on segment creation and removal, but not on appends", () => {
-  const life = [
+  const operations = [
     ...SEGMENT,
     "write log-2",
     "sync log-2",
@@ -29,7 +33,7 @@ test("a segment trap fires on segment creation and removal, but not on appends",
     "read log-1",
     "remove log-1",
   ];
-  const steps = life.map((_, count) => caught("segment", count, life));
+  const steps = operations.map((_, count) => triggeredStep("segment", count, operations));
   expect(steps.filter((step) => step !== null)).toEqual([
     ...["open", "allocate", "sync", "write", "sync"].map((kind) => `${kind} of a segment`),
     "remove of a segment",
@@ -37,9 +41,9 @@ test("a segment trap fires on segment creation and removal, but not on appends",
 });
 
 test("a snapshot trap fires on each step up to the directory fsync after the rename", () => {
-  const life = ["sync-directory", "write snapshot-local.tmp", "rename snapshot-local.tmp"];
-  const all = [...life, "sync-directory", "sync-directory", "write log-1"];
-  const steps = all.map((_, count) => caught("snapshot", count, all));
+  const operations = ["sync-directory", "write snapshot-local.tmp", "rename snapshot-local.tmp"];
+  const all = [...operations, "sync-directory", "sync-directory", "write log-1"];
+  const steps = all.map((_, count) => triggeredStep("snapshot", count, all));
   expect(steps.filter((step) => step !== null)).toEqual([
     "write of a snapshot, own",
     "rename of a snapshot, own",
@@ -50,13 +54,13 @@ test("a snapshot trap fires on each step up to the directory fsync after the ren
 test("a trap fires only once, and not after it is disarmed", () => {
   const trap = new DiskTrap();
   let count = 0;
-  const sprung = (): void => void (count += 1);
+  const onTriggered = (): void => void (count += 1);
   const removal = { kind: "remove", path: "log-1", bytes: 0 } as const;
-  trap.set("segment", 0, sprung);
-  trap.watch(removal)?.();
-  trap.watch(removal)?.();
+  trap.set("segment", 0, onTriggered);
+  trap.inspect(removal)?.();
+  trap.inspect(removal)?.();
   expect(count).toBe(1);
-  trap.set("segment", 0, sprung);
+  trap.set("segment", 0, onTriggered);
   trap.set("segment", 0, null);
-  expect(trap.watch(removal)).toBeNull();
+  expect(trap.inspect(removal)).toBeNull();
 });

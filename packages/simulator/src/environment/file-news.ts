@@ -2,7 +2,7 @@
 import { newsOf } from "@raftarium/raft";
 import type { Addresses, RaftStatus, RecoveredState } from "@raftarium/raft";
 
-export class FileNews {
+export class AddressOverrides {
   /** The addresses in the configuration file when it was last read. */
   #file: Addresses = {};
   /** Members whose address in the file has since been confirmed by the log. */
@@ -17,7 +17,7 @@ export class FileNews {
   }
 
   /** Records, when the process exits, which addresses the log has confirmed. */
-  left({ namedAddresses = {} }: Pick<RaftStatus, "namedAddresses">): void {
+  onExit({ namedAddresses = {} }: Pick<RaftStatus, "namedAddresses">): void {
     const ids = Object.keys(this.#file).map(Number);
     this.#settled = ids.filter((id) => namedAddresses[id] !== this.#file[id]);
   }

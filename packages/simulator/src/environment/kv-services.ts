@@ -22,13 +22,13 @@ import {
 import { Leaderless, type Turns } from "@raftarium/node";
 import type { ClientView } from "@raftarium/observer";
 import { clientOf } from "./requests.ts";
-import type { Asked, Refusal, Reply, ServedNode } from "./requests.ts";
+import type { NodeRequest, Rejection, Reply, ServedNode } from "./requests.ts";
 import type { Timeline } from "../base/timeline.ts";
 
 /** Interval at which a node checks whether it has been without a leader for too long. */
-const LOOK_MS = 500;
+const LEADER_CHECK_MS = 500;
 /** Delay before a failed read of a lock's wait queue is retried. */
-const AGAIN_US = 100_000;
+const RETRY_US = 100_000;
 
 /** Number of ticks that a process has counted across all its incarnations. */
 export interface TickCount {
@@ -36,7 +36,7 @@ export interface TickCount {
 }
 
 /** Receives the commands that nodes generate themselves, before they are proposed. */
-export interface ServiceWatch {
+export interface ServiceObserver {
   /** Called for a transaction on a lock's wait queue. */
   writes(txn: LineTxn): void;
   /**
@@ -49,33 +49,33 @@ export interface KvServicePorts {
   readonly timeline: Timeline;
   readonly enter: (task: () => void) => void;
   readonly turns: Turns;
-  readonly ask: (asked: Asked, forwardedBy: null, heard: (reply: Reply) => void) => void;
+  readonly ask: (asked: NodeRequest, forwardedBy: null, heard: (reply: Reply) => void) => void;
   readonly tickUs: number;
   readonly ticks: TickCount;
   readonly requestMs: number;
   readonly observing: boolean;
   /** Receives the commands that this node generates, or null if they are not checked. */
-  readonly watch: ServiceWatch | null;
+  readonly serviceObserver: ServiceObserver | null;
   readonly Lessor: typeof Lessor;
   readonly WatchStream: typeof WatchStream;
   readonly waitForTurn: typeof waitForTurn;
 }
 
-export type LockAnswer = ({ readonly outcome: "ok" } & LinePlace) | Refusal;
+export type LockResult = ({ readonly outcome: "ok" } & LinePlace) | Rejection;
 
 /** A client that is waiting for a lock. */
-interface Waiting {
+interface LockWaiter {
   isOver: boolean;
   /** Interrupts the client's wait for a change in the queue. */
   wake: () => void;
-  readonly heard: (answer: LockAnswer) => void;
+  readonly heard: (response: LockResult) => void;
   /** The client's name, if it has one. */
   readonly client: string | undefined;
 }
 
 const IGNORE = (): void => undefined;
 
-const EXPIRED: Refusal = {
+const EXPIRED: Rejection = {
   outcome: "failed",
   message: "mutex: session is expired",
   isPassing: false,
@@ -89,9 +89,9 @@ export class KvServices {
   #watches: Watches | null = null;
   /** Maps each open watch stream to the function that terminates it. */
   readonly #streams = new Map<WatchStream, () => void>();
-  readonly #standing: Standing;
+  readonly #activity: Standing;
   readonly #leaderless = new Leaderless();
-  #sinceLookMs = 0;
+  #sinceCheckMs = 0;
   #ticks = 0;
   readonly #led = { term: 0, sinceTicks: 0 };
   readonly #leaseNode: Parameters<Lessor["keepTime"]>[1];
@@ -101,7 +101,7 @@ export class KvServices {
     this.#ports = ports;
     const { node, kv } = served;
     this.lessor = new ports.Lessor(() => kv.leases());
-    this.#standing = new Standing({
+    this.#activity = new Standing({
       machine: kv,
       lessor: this.lessor,
       streams: { [Symbol.iterator]: () => this.#streams.keys() },
@@ -115,7 +115,7 @@ export class KvServices {
       propose: (command, done) => {
         const { term, sinceTicks } = this.#led;
         const ledTicks = this.#ticks - sinceTicks;
-        ports.watch?.revokes(command, { term, ledTicks, ticks: ports.ticks });
+        ports.serviceObserver?.revokes(command, { term, ledTicks, ticks: ports.ticks });
         node.propose(command, done);
       },
     };
@@ -125,9 +125,9 @@ export class KvServices {
   tick(): void {
     this.#ticks += 1;
     this.#ports.ticks.count += 1;
-    if (this.#ports.observing) this.#standing.look();
+    if (this.#ports.observing) this.#activity.look();
     if (this.#served.kv.leases().wereUsed) this.#keepTime();
-    if (this.#streams.size > 0) this.#look();
+    if (this.#streams.size > 0) this.#checkLeader();
   }
 
   #keepTime(): void {
@@ -139,13 +139,13 @@ export class KvServices {
     this.lessor.keepTime((this.#ticks * this.#ports.tickUs) / 1000, this.#leaseNode);
   }
 
-  #look(): void {
+  #checkLeader(): void {
     const { tickUs, requestMs } = this.#ports;
-    this.#sinceLookMs += tickUs / 1000;
-    if (this.#sinceLookMs < LOOK_MS) return;
+    this.#sinceCheckMs += tickUs / 1000;
+    if (this.#sinceCheckMs < LEADER_CHECK_MS) return;
     const { leaderId } = this.#served.node.basicStatus();
-    const isTooLong = this.#leaderless.look(leaderId, this.#sinceLookMs, requestMs);
-    this.#sinceLookMs = 0;
+    const isTooLong = this.#leaderless.look(leaderId, this.#sinceCheckMs, requestMs);
+    this.#sinceCheckMs = 0;
     if (isTooLong) for (const end of this.#streams.values()) end();
   }
 
@@ -162,21 +162,21 @@ export class KvServices {
     end: () => void,
     client: ClientView,
   ): WatchStream<Events> {
-    const stream = new this.#ports.WatchStream(this.#followed(), sender, client);
+    const stream = new this.#ports.WatchStream(this.#getWatches(), sender, client);
     if (this.#ports.observing) stream.sent = { count: 0, last: null };
     this.#streams.set(stream, () => {
-      this.leave(stream);
+      this.closeStream(stream);
       end();
     });
     return stream;
   }
 
-  leave(stream: WatchStream): void {
+  closeStream(stream: WatchStream): void {
     stream.close();
     this.#streams.delete(stream);
   }
 
-  #followed(): Watches {
+  #getWatches(): Watches {
     if (this.#watches !== null) return this.#watches;
     const { kv, node } = this.#served;
     const { turns } = this.#ports;
@@ -193,19 +193,19 @@ export class KvServices {
   lock(
     name: Uint8Array,
     lease: bigint,
-    heard: (answer: LockAnswer) => void,
+    heard: (response: LockResult) => void,
     client?: string,
   ): () => void {
-    const waiting: Waiting = { isOver: false, wake: IGNORE, heard, client };
-    let place: TakenPlace | null = null;
-    const refused = (answer: LockAnswer): void => {
-      if (!waiting.isOver) heard(answer);
+    const waiting: LockWaiter = { isOver: false, wake: IGNORE, heard, client };
+    let queueEntry: TakenPlace | null = null;
+    const refused = (response: LockResult): void => {
+      if (!waiting.isOver) heard(response);
     };
-    const taking: Waiting = { isOver: false, wake: IGNORE, heard: refused, client };
-    this.#walk(takePlace(name, lease, new Uint8Array(0)), taking, (taken) => {
-      if (waiting.isOver) return this.#giveUp(taken, false);
-      place = taken;
-      this.#walk(this.#ports.waitForTurn(name, taken), waiting, (isFirst) => {
+    const taking: LockWaiter = { isOver: false, wake: IGNORE, heard: refused, client };
+    this.#runLockSteps(takePlace(name, lease, new Uint8Array(0)), taking, (taken) => {
+      if (waiting.isOver) return this.#leaveQueue(taken, false);
+      queueEntry = taken;
+      this.#runLockSteps(this.#ports.waitForTurn(name, taken), waiting, (isFirst) => {
         waiting.isOver = true;
         heard(isFirst ? { outcome: "ok", ...taken } : EXPIRED);
       });
@@ -214,52 +214,60 @@ export class KvServices {
       if (waiting.isOver) return;
       waiting.isOver = true;
       waiting.wake();
-      if (place !== null) this.#giveUp(place, true);
+      if (queueEntry !== null) this.#leaveQueue(queueEntry, true);
     };
   }
 
-  #giveUp(place: TakenPlace, wasThere: boolean): void {
-    const leaving = giveUpPlace(place, wasThere);
-    if (leaving !== null) this.#ask(leaving, undefined, IGNORE);
+  #leaveQueue(queueEntry: TakenPlace, wasThere: boolean): void {
+    const leaving = giveUpPlace(queueEntry, wasThere);
+    if (leaving !== null) this.#send(leaving, undefined, IGNORE);
   }
 
-  #walk<Result>(line: Line<Result>, waiting: Waiting, done: (result: Result) => void): void {
-    const goOn = (answer?: KvResponse): void => {
+  #runLockSteps<Result>(
+    steps: Line<Result>,
+    waiting: LockWaiter,
+    done: (result: Result) => void,
+  ): void {
+    const resume = (response?: KvResponse): void => {
       if (waiting.isOver) return;
-      const step = line.next(answer);
+      const step = steps.next(response);
       if (step.done === true) done(step.value);
-      else if (step.value.kind === "change") this.#change(step.value, waiting, goOn);
+      else if (step.value.kind === "change") this.#waitForChange(step.value, waiting, resume);
       else ask(step.value);
     };
     const ask = (asked: LineTxn | RangeRequest): void =>
-      this.#ask(asked, waiting.client, (reply) => {
-        if (reply.outcome === "ok") return goOn(reply.response as KvResponse);
+      this.#send(asked, waiting.client, (reply) => {
+        if (reply.outcome === "ok") return resume(reply.response as KvResponse);
         const { timeline, enter } = this.#ports;
         // Retry reads: they have no side effects, and the client may already have waited a long
         // time.
         if (asked.kind === "range") {
-          return timeline.after(AGAIN_US, () => enter(() => waiting.isOver || ask(asked)));
+          return timeline.after(RETRY_US, () => enter(() => waiting.isOver || ask(asked)));
         }
         waiting.isOver = true;
         waiting.heard(reply);
       });
-    goOn();
+    resume();
   }
 
-  #ask(
+  #send(
     asked: LineTxn | RangeRequest,
     client: string | undefined,
     heard: (reply: Reply) => void,
   ): void {
-    const { ask, requestMs, watch } = this.#ports;
+    const { ask, requestMs, serviceObserver: watch } = this.#ports;
     if (asked.kind === "txn") watch?.writes(asked);
     const command = asked.kind === "txn" ? encodeCommand(asked) : null;
     const range = asked.kind === "range" ? asked : null;
-    const usual = { serializable: false, requestId: null, patienceMs: requestMs };
-    ask({ command, range, client, ...usual }, null, heard);
+    const defaults = { serializable: false, requestId: null, patienceMs: requestMs };
+    ask({ command, range, client, ...defaults }, null, heard);
   }
 
-  #change({ watched, fromRevision }: LineChange, waiting: Waiting, changed: () => void): void {
+  #waitForChange(
+    { watched, fromRevision }: LineChange,
+    waiting: LockWaiter,
+    changed: () => void,
+  ): void {
     const { timeline, enter } = this.#ports;
     const open: Watch[] = [];
     const end = (): void => {
@@ -274,7 +282,7 @@ export class KvServices {
     const add = (): void => waiting.wake();
     const listener = { isFull: false, add, flush: IGNORE, compacted: add, synced: IGNORE };
     for (const request of watched) {
-      open.push(this.#followed().open({ ...request, startRevision: fromRevision }, listener));
+      open.push(this.#getWatches().open({ ...request, startRevision: fromRevision }, listener));
     }
   }
 }

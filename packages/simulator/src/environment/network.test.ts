@@ -9,7 +9,7 @@ import type { NetworkRules } from "./network.ts";
 import { Timeline } from "../base/timeline.ts";
 
 const CUT_LINK = { ...CUT, source: 1, target: 2 };
-const CALM: NetworkRules = {
+const RELIABLE: NetworkRules = {
   latencyUs: (chance) => 100 + chance.tail(1000),
   requestUs: () => 100,
   queues: { messagesMax: 1000, bytesMax: 1 << 20 },
@@ -20,7 +20,7 @@ const CALM: NetworkRules = {
   cutsStopFlying: true,
 };
 
-function createWorld(rules: NetworkRules) {
+function createNetwork(rules: NetworkRules) {
   const timeline = new Timeline();
   const counts = new FaultCounts();
   const arrived: number[] = [];
@@ -67,19 +67,19 @@ function createWorld(rules: NetworkRules) {
 const SEQUENCES = Array.from({ length: 200 }, (_, at) => at + 1);
 
 test("a link delivers messages in order unless reordering is enabled", () => {
-  const calm = createWorld(CALM);
-  for (const sequence of SEQUENCES) calm.send(sequence);
-  calm.run(1_000_000);
-  expect(calm.arrived).toEqual(SEQUENCES);
-  const wild = createWorld({ ...CALM, reorder: true });
-  for (const sequence of SEQUENCES) wild.send(sequence);
-  wild.run(1_000_000);
-  expect(wild.arrived).not.toEqual(SEQUENCES);
-  expect(wild.arrived.toSorted((left, right) => left - right)).toEqual(SEQUENCES);
+  const ordered = createNetwork(RELIABLE);
+  for (const sequence of SEQUENCES) ordered.send(sequence);
+  ordered.run(1_000_000);
+  expect(ordered.arrived).toEqual(SEQUENCES);
+  const reordering = createNetwork({ ...RELIABLE, reorder: true });
+  for (const sequence of SEQUENCES) reordering.send(sequence);
+  reordering.run(1_000_000);
+  expect(reordering.arrived).not.toEqual(SEQUENCES);
+  expect(reordering.arrived.toSorted((left, right) => left - right)).toEqual(SEQUENCES);
 });
 
 test("a cut blocks one direction and drops the messages in flight", () => {
-  const { network, send, run, arrived } = createWorld(CALM);
+  const { network, send, run, arrived } = createNetwork(RELIABLE);
   send(1);
   network.addFaults([CUT_LINK]);
   send(2);
@@ -93,7 +93,7 @@ test("a cut blocks one direction and drops the messages in flight", () => {
 });
 
 test("a cut lets in-flight messages arrive if cutsStopFlying is false", () => {
-  const { network, send, run, arrived } = createWorld({ ...CALM, cutsStopFlying: false });
+  const { network, send, run, arrived } = createNetwork({ ...RELIABLE, cutsStopFlying: false });
   send(1);
   network.addFaults([CUT_LINK]);
   send(2);
@@ -102,7 +102,7 @@ test("a cut lets in-flight messages arrive if cutsStopFlying is false", () => {
 });
 
 test("overlapping cuts must each be ended, while heal() removes all faults and loss", () => {
-  const { network, send, run, arrived } = createWorld({ ...CALM, dropRate: 1 });
+  const { network, send, run, arrived } = createNetwork({ ...RELIABLE, dropRate: 1 });
   const other = { ...CUT_LINK };
   network.addFaults([CUT_LINK]);
   network.addFaults([other]);
@@ -116,8 +116,8 @@ test("overlapping cuts must each be ended, while heal() removes all faults and l
 });
 
 test("messages are dropped and duplicated at the configured rates, and counted", () => {
-  const { send, run, arrived, counts } = createWorld({
-    ...CALM,
+  const { send, run, arrived, counts } = createNetwork({
+    ...RELIABLE,
     dropRate: 0.25,
     duplicateRate: 0.5,
   });
@@ -131,7 +131,7 @@ test("messages are dropped and duplicated at the configured rates, and counted",
 });
 
 test("a stalled reader causes backpressure, and a reconnection starts an empty stream", () => {
-  const { network, send, run, arrived, setReading } = createWorld({ ...CALM, unreadMax: 2 });
+  const { network, send, run, arrived, setReading } = createNetwork({ ...RELIABLE, unreadMax: 2 });
   setReading(false);
   for (const sequence of [1, 2, 3]) send(sequence);
   run(1_000_000);

@@ -7,17 +7,17 @@ import type { Envelope } from "@raftarium/node";
 import { isReply } from "@raftarium/observer";
 import type { VirtualProcess } from "./process.ts";
 
-interface Way {
+interface Route {
   readonly from: VirtualProcess;
   readonly to: VirtualProcess | undefined;
 }
 
-export class Places {
+export class AddressRouter {
   /** Processes that run on a copy of a member's data directory. */
   readonly copies: VirtualProcess[] = [];
-  readonly #ways = new WeakMap<Envelope, Way>();
+  readonly #routes = new WeakMap<Envelope, Route>();
   /** For each process, the last process that sent it a request under each node ID. */
-  readonly #askers = new WeakMap<VirtualProcess, Map<number, VirtualProcess>>();
+  readonly #requesters = new WeakMap<VirtualProcess, Map<number, VirtualProcess>>();
   readonly #find: (nodeId: number) => VirtualProcess | undefined;
   #count = 0;
 
@@ -26,33 +26,33 @@ export class Places {
   }
 
   /** Allocates an unused address. The first call enables routing by address. */
-  next(nodeId: number): string {
+  allocateAddress(nodeId: number): string {
     this.#count += 1;
     return `node-${nodeId}.${this.#count}`;
   }
 
-  sending(from: VirtualProcess, envelope: Envelope): void {
+  recordRoute(from: VirtualProcess, envelope: Envelope): void {
     if (this.#count === 0) return;
     const { target, message } = envelope;
-    const asker = isReply(message) ? this.#askers.get(from)?.get(target) : undefined;
-    this.#ways.set(envelope, { from, to: asker ?? this.#at(target, from) });
+    const requester = isReply(message) ? this.#requesters.get(from)?.get(target) : undefined;
+    this.#routes.set(envelope, { from, to: requester ?? this.#resolve(target, from) });
   }
 
   /** Returns the process that receives a message, or undefined if none listens at its address. */
-  reachedBy(envelope: Envelope): VirtualProcess | undefined {
-    const way = this.#ways.get(envelope);
-    if (way === undefined) return this.#find(envelope.target);
-    const { from, to } = way;
+  receiverOf(envelope: Envelope): VirtualProcess | undefined {
+    const route = this.#routes.get(envelope);
+    if (route === undefined) return this.#find(envelope.target);
+    const { from, to } = route;
     if (to === undefined || isReply(envelope.message)) return to;
     // A leader may legitimately accept the copy of a silent member as that member at a new address.
     // The simulator treats copies as non-members, so their requests never reach a leader.
     if (this.copies.includes(from) && to.isLeader()) return undefined;
-    const askers = this.#askers.get(to) ?? new Map<number, VirtualProcess>();
-    this.#askers.set(to, askers.set(envelope.source, from));
+    const requesters = this.#requesters.get(to) ?? new Map<number, VirtualProcess>();
+    this.#requesters.set(to, requesters.set(envelope.source, from));
     return to;
   }
 
-  #at(nodeId: number, from: VirtualProcess): VirtualProcess | undefined {
+  #resolve(nodeId: number, from: VirtualProcess): VirtualProcess | undefined {
     const address = from.running?.node.addressOf(nodeId);
     const member = this.#find(nodeId);
     if (address === undefined || member?.address === address) return member;

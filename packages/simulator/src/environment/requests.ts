@@ -9,7 +9,7 @@ export function clientOf(name: string | undefined): ClientView {
 }
 
 /** A client request to one node. */
-export interface Asked {
+export interface NodeRequest {
   /** The encoded write, or null for a read or a lease renewal. */
   readonly command: Uint8Array | null;
   /** The key range of a read, otherwise null. */
@@ -27,22 +27,22 @@ export interface Asked {
 }
 
 /** Response to a lease renewal. `ttl` is in seconds, and is 0 if the lease no longer exists. */
-export interface Renewed {
+export interface LeaseRenewal {
   readonly kind: "renewed";
   readonly revision: number;
   readonly ttl: number;
 }
 
-export type Answer = KvResponse | Renewed;
+export type NodeResponse = KvResponse | LeaseRenewal;
 
 /**
  * A node's reply. `response` is null for a session command; `index` is then the new session's ID.
  */
 export type Reply =
-  | { readonly outcome: "ok"; readonly index: number; readonly response: Answer | null }
-  | Refusal;
+  | { readonly outcome: "ok"; readonly index: number; readonly response: NodeResponse | null }
+  | Rejection;
 
-export interface Refusal {
+export interface Rejection {
   readonly outcome: "failed" | "unknown";
   readonly message: string;
   /** True if the forwarding node may retry the request with another leader. */

@@ -29,13 +29,13 @@ import type {
 } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
 import { clientOf } from "./requests.ts";
-import type { Answer, Asked, Refusal, Reply, ServedNode } from "./requests.ts";
+import type { NodeResponse, NodeRequest, Rejection, Reply, ServedNode } from "./requests.ts";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { KvServices, type KvServicePorts } from "./kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
-import { inSteps, isWide } from "./work.ts";
+import { inSteps, isRangeScan } from "./work.ts";
 
-const FAILURES: Readonly<Record<FailureReason, string>> = {
+const FAILURE_MESSAGES: Readonly<Record<FailureReason, string>> = {
   "no-leader": TEXT.noLeader,
   "not-leader": TEXT.notLeader,
   transferring: TEXT.noLeader,
@@ -47,7 +47,7 @@ const FAILURES: Readonly<Record<FailureReason, string>> = {
   "configuration-pending": TEXT.changing,
   invalid: TEXT.changing,
 };
-const DOUBTS: Readonly<Record<DoubtReason, string>> = {
+const INDETERMINATE_MESSAGES: Readonly<Record<DoubtReason, string>> = {
   "leader-failed": TEXT.leaderFailed,
   "connection-lost": TEXT.connectionLost,
   "timed-out": TEXT.timedOut,
@@ -73,8 +73,8 @@ export interface ServingPorts extends Pick<
    */
   readonly passOn: (
     leaderId: number,
-    asked: Asked,
-    heard: (reply: Reply | null) => void,
+    asked: NodeRequest,
+    callback: (reply: Reply | null) => void,
   ) => boolean;
   /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
@@ -86,20 +86,20 @@ export interface ServingPorts extends Pick<
   readonly Attempts: typeof Attempts;
 }
 
-interface Found {
+interface ReadResult {
   readonly index: number;
   readonly result: KvResult;
 }
 
-interface SentWrite extends Write<Refusal> {
-  readonly asked: Asked;
+interface SentWrite extends Write<Rejection> {
+  readonly asked: NodeRequest;
   readonly request: Request;
 }
 
-export class Serving extends OpenRequests<Refusal> {
+export class RequestHandler extends OpenRequests<Rejection> {
   readonly #served: ServedNode;
   readonly #ports: ServingPorts;
-  readonly #attempts: Attempts<SentWrite, Refusal>;
+  readonly #attempts: Attempts<SentWrite, Rejection>;
   readonly #longReads: LongReads;
   readonly services: KvServices;
   /** Time of the next sweep for expired requests. */
@@ -110,12 +110,12 @@ export class Serving extends OpenRequests<Refusal> {
     served: ServedNode,
     ports: ServingPorts,
   ) {
-    const always = {
+    const hostDefaults = {
       requestTimeoutMs: () => REQUEST_MS_MAX,
       observing: () => ports.observing,
       showsRequest: () => true,
     };
-    super({ ...host, ...always }, ports.timeline.nowUs() / 1000);
+    super({ ...host, ...hostDefaults }, ports.timeline.nowUs() / 1000);
     this.#served = served;
     this.#ports = ports;
     const turns = new ports.Turns({
@@ -125,7 +125,7 @@ export class Serving extends OpenRequests<Refusal> {
     this.#longReads = new LongReads(turns);
     const ask: KvServicePorts["ask"] = (...request) => this.ask(...request);
     this.services = new KvServices(served, { ...ports, turns, ask, requestMs: REQUEST_MS_MAX });
-    this.#attempts = new ports.Attempts<SentWrite, Refusal>(served.node, {
+    this.#attempts = new ports.Attempts<SentWrite, Rejection>(served.node, {
       later: (task) => ports.timeline.after(ports.retryUs, () => ports.enter(task)),
       forward: (write, leaderId, ended) => this.#forward(write, leaderId, ended),
       exclusion: () =>
@@ -143,28 +143,32 @@ export class Serving extends OpenRequests<Refusal> {
     this.#served.node.observe(body);
   }
 
-  failed(reason: FailureReason): Refusal {
+  failed(reason: FailureReason): Rejection {
     if (reason === "overloaded") this.#ports.counts.add("refused: too much is uncommitted");
     else if (reason === "disk-full") this.#ports.counts.add("refused: the disk is full");
-    const text = FAILURES[reason];
+    const text = FAILURE_MESSAGES[reason];
     const advice = ADVICE[text];
     const isPassing = reason !== "overloaded" && reason !== "disk-full" && reason !== "invalid";
     const message = advice === undefined ? text : `${text}: ${advice}`;
     return { outcome: "failed", message, isPassing };
   }
 
-  unknown(reason: DoubtReason): Refusal {
-    return { outcome: "unknown", message: DOUBTS[reason], isPassing: true };
+  unknown(reason: DoubtReason): Rejection {
+    return { outcome: "unknown", message: INDETERMINATE_MESSAGES[reason], isPassing: true };
   }
 
-  endOf({ outcome, message }: Refusal): RequestEnd {
+  endOf({ outcome, message }: Rejection): RequestEnd {
     return { outcome, detail: message };
   }
 
   /** Handles a request. `forwardedBy` is the forwarding node, or null for a direct request. */
-  ask(asked: Asked, forwardedBy: number | null, heard: (reply: Reply) => void): void {
+  ask(asked: NodeRequest, forwardedBy: number | null, callback: (reply: Reply) => void): void {
     const { requestId: name, patienceMs, command, range, renews } = asked;
-    const request = new Request(this, { forwardedBy, name, patienceMs, hasPatience: true }, heard);
+    const request = new Request(
+      this,
+      { forwardedBy, name, patienceMs, hasPatience: true },
+      callback,
+    );
     request.start(() => this.#factsOf(asked));
     this.#sweepAt(Math.min(request.refuseMs, request.deadlineMs));
     const write = { asked, request, ownCall: false, invalid: () => this.failed("invalid") };
@@ -183,15 +187,16 @@ export class Serving extends OpenRequests<Refusal> {
     if (command !== null) {
       return this.#attempts.write({
         ...write,
-        propose: (done) => node.propose(command, done, (...place) => request.proposed(...place)),
-        answer: (outcome) => this.#answer(request, outcome),
+        propose: (done) =>
+          node.propose(command, done, (...position) => request.proposed(...position)),
+        answer: (outcome) => this.#respond(request, outcome),
       });
     }
     const read = (readIndex: number): void =>
       this.#longReads.read(
         request,
-        () => this.#look(range!, readIndex),
-        ({ index, result }) => request.answer(index, result),
+        () => this.#executeRead(range!, readIndex),
+        ({ index, result }) => request.respond(index, result),
       );
     if (asked.serializable) read(0);
     else this.#attempts.read(request, read);
@@ -201,15 +206,15 @@ export class Serving extends OpenRequests<Refusal> {
    * Executes a read, incrementally if it covers a key range and such reads are configured to be
    * slow.
    */
-  #look(range: RangeRequest, readIndex: number): Found | Steps<Found> {
+  #executeRead(range: RangeRequest, readIndex: number): ReadResult | Steps<ReadResult> {
     const { kv, machine } = this.#served;
     const { wideSteps, occupy } = this.#ports;
     // The state machine's index counts only commands. No-ops up to the read index change no state.
-    const look = (): Found => ({
+    const execute = (): ReadResult => ({
       index: Math.max(readIndex, machine.appliedIndex),
       result: kv.range(range),
     });
-    return wideSteps > 0 && isWide(range) ? inSteps(wideSteps, occupy, look) : look();
+    return wideSteps > 0 && isRangeScan(range) ? inSteps(wideSteps, occupy, execute) : execute();
   }
 
   /**
@@ -228,12 +233,12 @@ export class Serving extends OpenRequests<Refusal> {
     );
   }
 
-  #answer(
+  #respond(
     request: Request,
     { result, index }: Extract<ProposalOutcome<unknown>, { kind: "applied" }>,
   ): void {
     const answer = result as Result;
-    if (!isSessionNotice(answer)) return request.answer(index, answer);
+    if (!isSessionNotice(answer)) return request.respond(index, answer);
     const { session } = answer;
     if (session === "opened" || session === "closed") return request.succeed(index, null);
     const message = session === "forgotten" ? TEXT.answerForgotten : TEXT.sessionExpired;
@@ -244,11 +249,11 @@ export class Serving extends OpenRequests<Refusal> {
   #forward(
     { asked, request }: SentWrite,
     leaderId: number,
-    ended: (how: Unanswered<Refusal>) => void,
+    ended: (how: Unanswered<Rejection>) => void,
   ): void {
     const patienceMs = request.deadlineMs - this.nowMs();
-    const passed = { ...asked, requestId: request.name, patienceMs };
-    const isSent = this.#ports.passOn(leaderId, passed, (reply) =>
+    const forwarded = { ...asked, requestId: request.name, patienceMs };
+    const isSent = this.#ports.passOn(leaderId, forwarded, (reply) =>
       this.#ports.enter(() => {
         if (request.finished) return;
         const answer = reply ?? this.unknown("connection-lost");
@@ -260,13 +265,13 @@ export class Serving extends OpenRequests<Refusal> {
     else ended({ outcome: "failed", failure: this.failed("no-leader"), isPassing: true });
   }
 
-  #factsOf(asked: Asked): RequestFacts {
+  #factsOf(asked: NodeRequest): RequestFacts {
     const { client } = asked;
-    const facts = this.#matterOf(asked);
+    const facts = this.#describe(asked);
     return client === undefined ? facts : { ...facts, client: clientOf(client) };
   }
 
-  #matterOf({ command, range, serializable, renews }: Asked): RequestFacts {
+  #describe({ command, range, serializable, renews }: NodeRequest): RequestFacts {
     if (renews !== undefined) {
       const leaseId = renews.toString(16);
       const intent = { writes: [], conditional: false, leaseId };
@@ -283,12 +288,12 @@ export class Serving extends OpenRequests<Refusal> {
   }
 }
 
-class Request extends OpenRequest<Refusal> {
-  readonly #heard: (reply: Reply) => void;
+class Request extends OpenRequest<Rejection> {
+  readonly #callback: (reply: Reply) => void;
 
-  constructor(serving: Serving, terms: RequestTerms, heard: (reply: Reply) => void) {
+  constructor(serving: RequestHandler, terms: RequestTerms, callback: (reply: Reply) => void) {
     super(serving, terms);
-    this.#heard = heard;
+    this.#callback = callback;
   }
 
   get over(): boolean {
@@ -312,18 +317,18 @@ class Request extends OpenRequest<Refusal> {
     return this.observedId;
   }
 
-  answer(index: number, result: KvResult): void {
+  respond(index: number, result: KvResult): void {
     if (result.ok) return this.succeed(index, result.response);
     this.fail({ outcome: "failed", message: result.message, isPassing: false, isFinal: true });
   }
 
-  succeed(index: number, response: Answer | null): void {
+  succeed(index: number, response: NodeResponse | null): void {
     if (!this.finish()) return;
-    this.#heard({ outcome: "ok", index, response });
+    this.#callback({ outcome: "ok", index, response });
     this.observeEnd({ outcome: "ok", detail: "" });
   }
 
-  protected refuse(refusal: Refusal): void {
-    this.#heard(refusal);
+  protected refuse(refusal: Rejection): void {
+    this.#callback(refusal);
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { KvMachine, RangeRequest } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
-import { wideDelete } from "../base/commands.ts";
+import { encodeDeleteAll } from "../base/commands.ts";
 
 /** CPU time of one simulated step, about ten times that of a real step. */
 const STEP_US = 10_000;
@@ -12,13 +12,17 @@ const STEP_US = 10_000;
 /** Blocks the process for `us` microseconds, during which it handles no events. */
 type Occupy = (us: number) => void;
 
-export function isWide({ rangeEnd = new Uint8Array(0) }: RangeRequest): boolean {
+export function isRangeScan({ rangeEnd = new Uint8Array(0) }: RangeRequest): boolean {
   return rangeEnd.length > 0;
 }
 
 /** Computes a result in the first step, and then consumes `count` steps of CPU time. */
-export function* inSteps<Result>(count: number, occupy: Occupy, look: () => Result): Steps<Result> {
-  const result = look();
+export function* inSteps<Result>(
+  count: number,
+  occupy: Occupy,
+  compute: () => Result,
+): Steps<Result> {
+  const result = compute();
   for (let step = 1; step < count; step += 1) {
     occupy(STEP_US);
     yield;
@@ -28,8 +32,8 @@ export function* inSteps<Result>(count: number, occupy: Occupy, look: () => Resu
 }
 
 /** Wraps a store so that deleting all keys takes `count` steps. */
-export function laborious(kv: KvMachine, count: number, occupy: Occupy): KvMachine {
-  const [kind, length] = wideDelete(0);
+export function withSlowDeletes(kv: KvMachine, count: number, occupy: Occupy): KvMachine {
+  const [kind, length] = encodeDeleteAll(0);
   const isLong = (command: Uint8Array): boolean => command[0] === kind && command[1] === length;
   return {
     ...kv,

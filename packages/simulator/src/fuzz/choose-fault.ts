@@ -48,9 +48,9 @@ export function chooseAction(
     case "crash all":
       return crash(processes, chance);
     case "pause":
-      return onOne({ kind }, anyId());
+      return onNode({ kind }, anyId());
     case "pause leader":
-      return onOne({ kind: "pause" }, leaderId);
+      return onNode({ kind: "pause" }, leaderId);
     case "partition":
       return cut(partition(nodeIds, chance));
     case "isolate leader":
@@ -76,12 +76,12 @@ export function chooseAction(
       return disk({ full: true, roomBytes }, anyId());
     }
     case "campaign":
-      return onOne({ kind }, anyId());
+      return onNode({ kind }, anyId());
     case "clock rate":
-      return onOne({ kind: "clock", clock: { rate: chance.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
+      return onNode({ kind: "clock", clock: { rate: chance.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
     case "clock jump": {
       const ticks = chance.happens(0.5) ? chance.integer(2, 60) : -chance.integer(2, 60);
-      return onOne({ kind, ticks }, anyId());
+      return onNode({ kind, ticks }, anyId());
     }
     case "partial cut": {
       const rate = 0.1 + 0.6 * chance.fraction();
@@ -92,7 +92,7 @@ export function chooseAction(
     case "snapshot interrupted":
     case "segment interrupted": {
       const step = chance.integer(0, 9);
-      return onOne({ kind, step, restartUs: chance.integer(0, RESTART_US_MAX) }, anyId());
+      return onNode({ kind, step, restartUs: chance.integer(0, RESTART_US_MAX) }, anyId());
     }
     case "bit rot":
     case "lost directory":
@@ -114,17 +114,17 @@ export function chooseAction(
 }
 
 /** A single-node action without its `nodeId`. */
-type OnOne<Action = FaultAction> = Action extends { readonly nodeId: number }
+type UntargetedAction<Action = FaultAction> = Action extends { readonly nodeId: number }
   ? Omit<Action, "nodeId">
   : never;
 
 /** Applies an action to a node. Returns null if `nodeId` is null. */
-function onOne(what: OnOne, nodeId: number | null): FaultAction | null {
-  return nodeId === null ? null : { nodeId, ...what };
+function onNode(action: UntargetedAction, nodeId: number | null): FaultAction | null {
+  return nodeId === null ? null : { nodeId, ...action };
 }
 
 function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAction | null {
-  return onOne({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }, nodeId);
+  return onNode({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }, nodeId);
 }
 
 function handOverLate(

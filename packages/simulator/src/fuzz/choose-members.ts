@@ -30,8 +30,8 @@ export function chooseMembers(
     if (configuration.index > newest.index) newest = configuration;
   }
   const { voters, votersOutgoing } = newest.configuration;
-  const isWhole = votersOutgoing.length === 0 && voters.every((nodeId) => fleet.isUsable(nodeId));
-  if (!isWhole) return null;
+  const isHealthy = votersOutgoing.length === 0 && voters.every((nodeId) => fleet.isUsable(nodeId));
+  if (!isHealthy) return null;
   switch (kind) {
     case "bit rot": {
       if (voters.length < VOTERS_MIN || nextId === null) return null;

@@ -9,7 +9,7 @@ export type Deed = FaultAction;
 type Pairs = readonly (readonly [source: number, target: number])[];
 
 /** The action format that schedules used before the types of packages/faults were adopted. */
-type EarlierAction = Readonly<
+type LegacyAction = Readonly<
   | { kind: "cut"; links: Pairs }
   | { kind: "slow links"; links: Pairs; delayUs: number }
   | { kind: "slow disk"; nodeId: number; factor: number }
@@ -21,38 +21,38 @@ type EarlierAction = Readonly<
 
 /** A fault whose action is in the current or the legacy format. */
 export type ScheduledFault = Omit<InjectedFault, "deed"> & {
-  readonly deed: FaultAction | EarlierAction;
+  readonly deed: FaultAction | LegacyAction;
 };
 
 /** Approximate extra fsync latency per unit of the legacy slowdown factor. */
 const SLOWNESS_MS = 1;
 
-export function inTodaysWords(fault: ScheduledFault): InjectedFault {
-  return { ...fault, deed: actionOf(fault.deed) };
+export function normalizeFault(fault: ScheduledFault): InjectedFault {
+  return { ...fault, deed: normalizeAction(fault.deed) };
 }
 
-function actionOf(deed: FaultAction | EarlierAction): FaultAction {
-  switch (deed.kind) {
+function normalizeAction(action: FaultAction | LegacyAction): FaultAction {
+  switch (action.kind) {
     case "cut":
-      return { kind: "links", links: linksOf(deed.links, CUT) };
+      return { kind: "links", links: linksOf(action.links, CUT) };
     case "slow links": {
-      const delayMs = deed.delayUs / 1000;
-      return { kind: "links", links: linksOf(deed.links, { ...NO_LINK_FAULT, delayMs }) };
+      const delayMs = action.delayUs / 1000;
+      return { kind: "links", links: linksOf(action.links, { ...NO_LINK_FAULT, delayMs }) };
     }
     case "slow disk":
-      return diskOf(deed.nodeId, { delayMs: deed.factor * SLOWNESS_MS });
+      return diskOf(action.nodeId, { delayMs: action.factor * SLOWNESS_MS });
     case "failing disk":
-      return diskOf(deed.nodeId, { fail: true });
+      return diskOf(action.nodeId, { fail: true });
     case "hung disk":
-      return diskOf(deed.nodeId, { hangs: true });
+      return diskOf(action.nodeId, { hangs: true });
     case "full disk":
-      return diskOf(deed.nodeId, { full: true, roomBytes: deed.roomBytes });
+      return diskOf(action.nodeId, { full: true, roomBytes: action.roomBytes });
     case "clock rate":
-      return { kind: "clock", nodeId: deed.nodeId, clock: { rate: deed.rate } };
+      return { kind: "clock", nodeId: action.nodeId, clock: { rate: action.rate } };
     case "transfer":
-      return { kind: "transfer-leadership", nodeId: deed.target };
+      return { kind: "transfer-leadership", nodeId: action.target };
     default:
-      return deed;
+      return action;
   }
 }
 

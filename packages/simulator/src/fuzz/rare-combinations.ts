@@ -67,8 +67,8 @@ function withLeases(swarm: Swarm, chance: Chance): Swarm {
       { kind: "campaign", intervalUs: 150 * MS, durationUs: 5 * MS },
       // After a transfer, a leader has no lease for the rest of its term.
       ...(chance.happens(0.5)
-        ? some(chance, 300, 5, "transfer", "isolate leader")
-        : some(chance, 300, 5, "crash", "crash followers")),
+        ? samplePlans(chance, 300, 5, "transfer", "isolate leader")
+        : samplePlans(chance, 300, 5, "crash", "crash followers")),
     ],
     clientCount: 4,
     keyCount: 1,
@@ -96,8 +96,8 @@ function withRestarts(swarm: Swarm, chance: Chance): Swarm {
     deleteShare: chance.pick([0, 0.5]),
     pastReadUs: chance.pick([0, 20 * MS]),
     faults: [
-      ...some(chance, 1000, 100, "crash", "crash leader", "segment interrupted"),
-      ...some(chance, 1500, 300, "add member", "swap members", "isolate leader"),
+      ...samplePlans(chance, 1000, 100, "crash", "crash leader", "segment interrupted"),
+      ...samplePlans(chance, 1500, 300, "add member", "swap members", "isolate leader"),
     ],
     clientCount: 6,
     keyCount: 4,
@@ -109,7 +109,7 @@ function withRestarts(swarm: Swarm, chance: Chance): Swarm {
 }
 
 /** Samples a fault plan for each kind, including each with a probability of 0.8. */
-function some(
+function samplePlans(
   chance: Chance,
   intervalMs: number,
   durationMs: number,

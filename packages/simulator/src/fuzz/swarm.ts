@@ -30,7 +30,7 @@ const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
 ]);
 
 /** Faults that crash exactly one process. */
-const ENDS_ONE: ReadonlySet<FaultKind> = new Set([
+const SINGLE_CRASH_KINDS: ReadonlySet<FaultKind> = new Set([
   "crash",
   "crash leader",
   "failing disk",
@@ -49,23 +49,23 @@ const OPERATIONS_PER_SECOND_MAX = 6;
 const CRASHES_PER_SECOND_MAX = 2;
 
 export function drawSwarm(chance: Chance, nodeCount: number): Swarm {
-  const swarm = draw(chance, nodeCount);
-  const moves = drawMoves(chance);
+  const swarm = sampleBase(chance, nodeCount);
+  const moves = sampleMoves(chance);
   const faults = swarm.faults.length === 0 ? [] : [...swarm.faults, ...moves];
-  return withFewerCrashes({ ...swarm, faults, ...drawPrograms(chance) });
+  return withCrashRateCap({ ...swarm, faults, ...sampleServiceClients(chance) });
 }
 
 /** Samples the number of watch clients and lock clients. */
-function drawPrograms(chance: Chance): Pick<Swarm, "watcherCount" | "lockUserCount"> {
-  const areThere = chance.happens(0.2);
+function sampleServiceClients(chance: Chance): Pick<Swarm, "watcherCount" | "lockUserCount"> {
+  const areEnabled = chance.happens(0.2);
   return {
-    watcherCount: areThere ? chance.integer(0, 3) : 0,
-    lockUserCount: areThere ? chance.pick([0, 2, 3]) : 0,
+    watcherCount: areEnabled ? chance.integer(0, 3) : 0,
+    lockUserCount: areEnabled ? chance.pick([0, 2, 3]) : 0,
   };
 }
 
 /** Samples plans for faults that change node addresses or start copies of nodes. */
-function drawMoves(chance: Chance): readonly FaultPlan[] {
+function sampleMoves(chance: Chance): readonly FaultPlan[] {
   if (!chance.happens(0.15)) return [];
   const durationUs = chance.integer(200, 2000) * MS;
   return MOVE_KINDS.map((kind) => ({
@@ -75,8 +75,8 @@ function drawMoves(chance: Chance): readonly FaultPlan[] {
   }));
 }
 
-function draw(chance: Chance, nodeCount: number): Swarm {
-  const calm = chance.happens(0.05);
+function sampleBase(chance: Chance, nodeCount: number): Swarm {
+  const isFaultFree = chance.happens(0.05);
   const tickUs = chance.pick([20, 50, 50, 50, 100, 100]) * MS;
   const electionTicksMin = Math.ceil((300 * MS) / tickUs);
   const valueBytesMax = chance.pick([8, 8, 8, 8, 8, 8, 8, 80, 80, 1000]);
@@ -103,11 +103,11 @@ function draw(chance: Chance, nodeCount: number): Swarm {
     trailingEntries: chance.pick([0, 1, 10, 100]),
     snapshotEntries,
     historyRevisionsMax,
-    network: drawNetwork(chance, calm),
+    network: sampleNetwork(chance, isFaultFree),
     syncUsMin: chance.pick([20, 200, 2 * MS, 10 * MS]),
     syncJitterUs: chance.pick([0, 200, 5 * MS, 20 * MS]),
     segmentBytes: chance.pick([4 * 1024, 8 * 1024, 16 * 1024]),
-    faults: calm ? [] : drawFaults(chance),
+    faults: isFaultFree ? [] : sampleFaults(chance),
     operators: chance.pick([1, 1, 1, 3]),
     clientCount,
     keyCount: chance.integer(1, 4),
@@ -118,7 +118,7 @@ function draw(chance: Chance, nodeCount: number): Swarm {
     requestTimeoutUs: chance.pick([100, 400, 1500, 5000]) * MS,
     valueBytesMax,
     deleteShare: 0,
-    answerBytesMax: answerBytesMaxOf(valueBytesMax),
+    answerBytesMax: responseBytesMaxOf(valueBytesMax),
     leaseReads: chance.happens(0.25),
     sessions: chance.happens(0.4),
     uncommittedBytesMax: chance.pick([200, 2000, 1 << 22, 1 << 22]),
@@ -132,66 +132,71 @@ function draw(chance: Chance, nodeCount: number): Swarm {
   const readsSlowly = chance.happens(0.2) && swarm.snapshotChunkBytes >= 16 * 1024;
   const snapshotReadUsMax = readsSlowly ? 500 * MS : 0;
   const faults = swarm.leaseReads ? swarm.faults.filter(keepsLeases) : swarm.faults;
-  const drawn = withLongRests({ ...swarm, ...drawLimits(chance), snapshotReadUsMax, faults });
-  if (calm) return drawn;
-  if (chance.happens(0.2)) return withShortTerms(drawn, chance);
+  const sampled = withOperationRateCap({
+    ...swarm,
+    ...sampleLimits(chance),
+    snapshotReadUsMax,
+    faults,
+  });
+  if (isFaultFree) return sampled;
+  if (chance.happens(0.2)) return withShortTerms(sampled, chance);
   if (chance.happens(RARE_COMBINATION_SHARE)) {
-    const rare = withRareCombinations(drawn, chance);
-    return rare.restUs === 0 ? rare : withLongRests(rare);
+    const rare = withRareCombinations(sampled, chance);
+    return rare.restUs === 0 ? rare : withOperationRateCap(rare);
   }
-  if (chance.happens(0.08)) return withLongRests(withLateAnswers(drawn, chance));
-  return chance.happens(0.7) ? withTimesOfEtcd(drawn) : drawn;
+  if (chance.happens(0.08)) return withOperationRateCap(withLateResponses(sampled, chance));
+  return chance.happens(0.7) ? withEtcdTiming(sampled) : sampled;
 }
 
 /** Lengthens the pause between bursts to keep the rate within `OPERATIONS_PER_SECOND_MAX`. */
-function withLongRests(swarm: Swarm): Swarm {
+function withOperationRateCap(swarm: Swarm): Swarm {
   const { clientCount, burstOperations, thinkUs, restUs } = swarm;
   const leastCycleUs = (clientCount * burstOperations * 1000 * MS) / OPERATIONS_PER_SECOND_MAX;
   return { ...swarm, restUs: Math.max(restUs, leastCycleUs - burstOperations * thinkUs) };
 }
 
 /** Lengthens the intervals of crash faults to keep the rate within `CRASHES_PER_SECOND_MAX`. */
-function withFewerCrashes(swarm: Swarm): Swarm {
+function withCrashRateCap(swarm: Swarm): Swarm {
   let perSecond = 0;
   for (const { kind, intervalUs } of swarm.faults) {
-    perSecond += (endedBy(kind, swarm.nodeCount) * 1000 * MS) / intervalUs;
+    perSecond += (crashCountOf(kind, swarm.nodeCount) * 1000 * MS) / intervalUs;
   }
   const rarer = Math.max(1, perSecond / CRASHES_PER_SECOND_MAX);
   const faults = swarm.faults.map((plan) => {
-    const factor = endedBy(plan.kind, swarm.nodeCount) === 0 ? 1 : rarer;
+    const factor = crashCountOf(plan.kind, swarm.nodeCount) === 0 ? 1 : rarer;
     return { ...plan, intervalUs: Math.round(plan.intervalUs * factor) };
   });
   return { ...swarm, faults };
 }
 
 /** Returns the number of processes that one fault of this kind crashes. */
-function endedBy(kind: FaultKind, nodeCount: number): number {
+function crashCountOf(kind: FaultKind, nodeCount: number): number {
   if (kind === "crash all") return nodeCount;
   if (kind === "crash followers") return nodeCount - 1;
-  return ENDS_ONE.has(kind) ? 1 : 0;
+  return SINGLE_CRASH_KINDS.has(kind) ? 1 : 0;
 }
 
 /**
  * Applies etcd's default timing: 100 ms heartbeats and an election timeout of 1 to 2 s. Faults and
  * requests slow down in proportion.
  */
-function withTimesOfEtcd(swarm: Swarm): Swarm {
+function withEtcdTiming(swarm: Swarm): Swarm {
   const electionTicksMin = 10;
   const tickUs = 100 * MS;
   const slower = (electionTicksMin * tickUs) / (swarm.electionTicksMin * swarm.tickUs);
-  const stretched = (durationUs: number): number => Math.round(durationUs * slower);
+  const scaled = (durationUs: number): number => Math.round(durationUs * slower);
   return {
     ...swarm,
     tickUs,
     heartbeatTicks: 1,
     electionTicksMin,
     electionTicksMax: 2 * electionTicksMin,
-    thinkUs: stretched(swarm.thinkUs),
-    restUs: stretched(swarm.restUs),
+    thinkUs: scaled(swarm.thinkUs),
+    restUs: scaled(swarm.restUs),
     faults: swarm.faults.map(({ kind, intervalUs, durationUs }) => ({
       kind,
-      intervalUs: stretched(intervalUs),
-      durationUs: stretched(durationUs),
+      intervalUs: scaled(intervalUs),
+      durationUs: scaled(durationUs),
     })),
   };
 }
@@ -200,7 +205,7 @@ function withTimesOfEtcd(swarm: Swarm): Swarm {
  * Preset in which a deposed leader learns of its successor late and receives stale responses. Those
  * responses must not confirm newer reads (thesis, section 6.4).
  */
-function withLateAnswers(swarm: Swarm, chance: Chance): Swarm {
+function withLateResponses(swarm: Swarm, chance: Chance): Swarm {
   const lateUs = chance.integer(400, 1000) * MS;
   return {
     ...swarm,
@@ -256,12 +261,12 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const snapshotReadUsMax =
     overrides.snapshotReadUsMax ??
     (overrides.snapshotChunkBytes === undefined ? changed.snapshotReadUsMax : 0);
-  const answerBytesMax = answerBytesMaxOf(changed.valueBytesMax);
+  const answerBytesMax = responseBytesMaxOf(changed.valueBytesMax);
   return { ...changed, leaseReads, sessions, snapshotReadUsMax, answerBytesMax };
 }
 
 /** Returns an upper bound on the size of a response, which has at most two values and a header. */
-function answerBytesMaxOf(valueBytesMax: number): number {
+function responseBytesMaxOf(valueBytesMax: number): number {
   return 128 + 2 * valueBytesMax;
 }
 
@@ -269,14 +274,14 @@ function keepsLeases({ kind }: FaultPlan): boolean {
   return !LEASE_BREAKERS.has(kind);
 }
 
-function drawNetwork(chance: Chance, calm: boolean): NetworkSettings {
+function sampleNetwork(chance: Chance, isFaultFree: boolean): NetworkSettings {
   return {
     delayUsMin: chance.integer(50, chance.pick([500, 5 * MS])),
     // With the largest jitter, some messages are delayed for longer than an election.
     jitterUs: chance.pick([0, 200, 2 * MS, 10 * MS, 60 * MS]),
-    dropRate: calm ? 0 : chance.pick([0, 0, 0.001, 0.02, 0.1, 0.3]),
-    duplicateRate: calm ? 0 : chance.pick([0, 0, 0.01, 0.1, 0.5]),
-    reorder: !calm && chance.happens(0.5),
+    dropRate: isFaultFree ? 0 : chance.pick([0, 0, 0.001, 0.02, 0.1, 0.3]),
+    duplicateRate: isFaultFree ? 0 : chance.pick([0, 0, 0.01, 0.1, 0.5]),
+    reorder: !isFaultFree && chance.happens(0.5),
     cutsStopFlying: chance.happens(0.5),
   };
 }
@@ -285,10 +290,10 @@ function drawNetwork(chance: Chance, calm: boolean): NetworkSettings {
  * Samples the fault plans. One run in five is a storm of leader faults, with overlapping elections
  * and late messages.
  */
-function drawFaults(chance: Chance): readonly FaultPlan[] {
+function sampleFaults(chance: Chance): readonly FaultPlan[] {
   if (!chance.happens(0.2)) {
     const usual = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
-    return usual.flatMap((kind) => drawFault(chance, kind));
+    return usual.flatMap((kind) => sampleFault(chance, kind));
   }
   return STORM_KINDS.filter(() => chance.happens(0.7)).map((kind) => ({
     kind,
@@ -297,7 +302,7 @@ function drawFaults(chance: Chance): readonly FaultPlan[] {
   }));
 }
 
-function drawFault(chance: Chance, kind: FaultKind): FaultPlan[] {
+function sampleFault(chance: Chance, kind: FaultKind): FaultPlan[] {
   if (!chance.happens(0.4)) return [];
   const intervalUs = chance.integer(200, chance.pick([600, 4000])) * MS;
   const durationUs = chance.integer(50, chance.pick([400, 1500, 3000])) * MS;
@@ -308,7 +313,7 @@ function drawFault(chance: Chance, kind: FaultKind): FaultPlan[] {
  * Samples limits that a short run would never reach with production values. Small limits force
  * constant eviction.
  */
-function drawLimits(chance: Chance) {
+function sampleLimits(chance: Chance) {
   const isSlow = chance.happens(0.3);
   return {
     sessionsMax: chance.pick([2, 3, 5, 1024]),

@@ -8,17 +8,17 @@ import { COPY_BEGINS_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
 
 /** Creates a cluster and collects the explanations of its invariant violations. */
-function watched(copy?: ClusterCopy) {
-  const broken: string[] = [];
+function createCluster(copy?: ClusterCopy) {
+  const violations: string[] = [];
   const cluster = new SimulatedCluster({
     seed: 7,
     nodeCount: 5,
     onObservation: ({ body }) => {
-      if (body.kind === "invariant-violated") broken.push(body.explanation);
+      if (body.kind === "invariant-violated") violations.push(body.explanation);
     },
     ...(copy !== undefined && { copy }),
   });
-  return { cluster, broken };
+  return { cluster, violations };
 }
 
 /** Strips the fields that legitimately differ: files, which a start modifies, and send times. */
@@ -44,7 +44,7 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
 describe("a copied cluster", () => {
   test("a copy equals its original under load, crashes and elections", { timeout: 60_000 }, () => {
     const chance = createChance(1);
-    const { cluster, broken } = watched();
+    const { cluster, broken: violations } = createCluster();
     cluster.act({ kind: "load", requestsPerSecond: 60 });
     for (let round = 0; round < 6; round += 1) {
       const nodeId = chance.integer(1, 5);
@@ -52,28 +52,28 @@ describe("a copied cluster", () => {
       cluster.act({ kind, nodeId });
       cluster.run(cluster.nowUs + chance.integer(1000, 1_500_000));
       const copy = copyOf(cluster);
-      const other = watched(copy);
+      const other = createCluster(copy);
       other.cluster.run(COPY_BEGINS_US);
       expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
       other.cluster.run(1_500_000);
       expect(other.broken).toEqual([]);
       if (kind === "crash") cluster.act({ kind: "restart", nodeId });
     }
-    expect(broken).toEqual([]);
+    expect(violations).toEqual([]);
   });
 
   test("a session can continue from a copy, and cannot branch before the time of the copy", () => {
-    const { cluster } = watched();
+    const { cluster } = createCluster();
     cluster.run(2_000_000);
     const leaderId = cluster.leaderId!;
     const run = { seed: 1, nodeCount: 5, actions: [], copy: copyOf(cluster) };
-    const person = new Person().begins(run, 0, { speed: 1, frozen: false });
-    expect(leaderOf(person.view)?.nodeId).toBe(leaderId);
-    person.waits(1);
-    person.says({ kind: "part", shownUs: 0, speed: { speed: 1, frozen: false } });
-    person.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leaderId } }).waits(3);
-    expect(nodeById(person.view, leaderId)?.health).toBe("crashed");
-    expect(leaderOf(person.view)?.nodeId).not.toBe(leaderId);
-    expect(leaderOf(person.view)).toBeDefined();
+    const driver = new Person().begins(run, 0, { speed: 1, frozen: false });
+    expect(leaderOf(driver.view)?.nodeId).toBe(leaderId);
+    driver.waits(1);
+    driver.says({ kind: "part", shownUs: 0, speed: { speed: 1, frozen: false } });
+    driver.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leaderId } }).waits(3);
+    expect(nodeById(driver.view, leaderId)?.health).toBe("crashed");
+    expect(leaderOf(driver.view)?.nodeId).not.toBe(leaderId);
+    expect(leaderOf(driver.view)).toBeDefined();
   });
 });

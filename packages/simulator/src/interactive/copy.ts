@@ -94,7 +94,7 @@ export function optionsIn(copy: ClusterCopy, options: ProcessOptions): ProcessOp
 }
 
 /** Returns the committed configuration according to the node with the highest commit index. */
-export function committedIn({ nodes }: ClusterCopy): ConfigurationAt {
+export function committedConfigurationOf({ nodes }: ClusterCopy): ConfigurationAt {
   const cores = nodes.flatMap(({ running }) => running?.image.core.state ?? []);
   const first = cores.toSorted((a, b) => b.commitIndex - a.commitIndex)[0]!;
   const { configurations, commitIndex } = first;
@@ -102,14 +102,14 @@ export function committedIn({ nodes }: ClusterCopy): ConfigurationAt {
   return { index: found.configurationIndex, configuration: found.configuration };
 }
 
-interface World {
+interface CopyPorts {
   readonly fleet: Fleet;
   readonly timeline: Timeline;
   readonly network: Network;
 }
 
 /** Copies a simulated cluster. Returns null if a running node has a write in flight. */
-export function takeCopy({ fleet, timeline, network }: World): ClusterCopy | null {
+export function takeCopy({ fleet, timeline, network }: CopyPorts): ClusterCopy | null {
   const nodes: CopiedNode[] = [];
   for (const { nodeId, incarnation, disk, health, running, nextTickUs, retired } of fleet.all) {
     if (retired) continue;
@@ -131,35 +131,35 @@ export function takeCopy({ fleet, timeline, network }: World): ClusterCopy | nul
     });
   }
   const cluster = fleet.all[0]!.disk.cluster;
-  return { cluster, nodes, messages: network.waiting(), links: [], timing: null };
+  return { cluster, nodes, messages: network.inFlightMessages(), links: [], timing: null };
 }
 
 /**
  * Loads a copy into the fleet and network. At `COPY_BEGINS_US`, calls `onStarted` and starts the
  * clocks.
  */
-export function placeCopy(
+export function restoreCopy(
   { cluster, nodes, messages }: ClusterCopy,
-  { fleet, timeline, network }: World,
-  begun: () => void,
+  { fleet, timeline, network }: CopyPorts,
+  onStarted: () => void,
 ): void {
   for (const node of nodes) {
     const process = fleet.find(node.nodeId)!;
     process.disk.load(cluster, node.directoryId, node.files);
-    process.become(node.incarnation, node.running?.image ?? null);
+    process.inherit(node.incarnation, node.running?.image ?? null);
   }
   const running = nodes.filter((node) => node.running !== null);
   timeline.after(START_US, () => {
     for (const { nodeId } of running) fleet.find(nodeId)!.start();
   });
   timeline.after(COPY_BEGINS_US, () => {
-    begun();
+    onStarted();
     for (const { nodeId, running: process } of running) {
-      fleet.find(nodeId)!.goOn(process!.tickLeftUs);
+      fleet.find(nodeId)!.startClock(process!.tickLeftUs);
     }
     for (const { envelope, leftUs } of messages) {
-      const flownUs = Math.max(0, FLIGHT_US - (leftUs ?? 0));
-      network.put({ ...envelope, sentAtUs: COPY_BEGINS_US - flownUs }, leftUs ?? Infinity);
+      const elapsedUs = Math.max(0, FLIGHT_US - (leftUs ?? 0));
+      network.inject({ ...envelope, sentAtUs: COPY_BEGINS_US - elapsedUs }, leftUs ?? Infinity);
     }
   });
 }

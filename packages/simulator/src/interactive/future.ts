@@ -3,11 +3,11 @@ import type { ClusterAction, TimedAction } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { SimulatedCluster } from "./cluster.ts";
 import { COPY_BEGINS_US } from "./copy.ts";
-import type { Future, KeptFuture, Moment, SimulatedRun } from "./messages.ts";
+import type { Future, SavedBranch, Moment, SimulatedRun } from "./messages.ts";
 import { Pace } from "./pace.ts";
 
 /** The root branch, or a branch that forks from another at a virtual time. */
-export class OneFuture {
+export class BranchState {
   readonly id: number;
   readonly parentId: number | null;
   readonly partedUs: number;
@@ -22,35 +22,35 @@ export class OneFuture {
   /** Virtual time at which the user last left the branch. */
   endUs: number;
 
-  constructor(kept: KeptFuture) {
-    this.id = kept.id;
-    this.parentId = kept.parentId;
-    this.partedUs = kept.partedUs;
-    this.endUs = kept.endUs;
-    this.pace = new Pace(kept.stretches);
-    this.#run = kept.run;
-    this.#actions = [...kept.run.actions];
-    this.#seenUs = [...kept.seenUs];
-    this.#inherited = kept.inherited;
+  constructor(save: SavedBranch) {
+    this.id = save.id;
+    this.parentId = save.parentId;
+    this.partedUs = save.partedUs;
+    this.endUs = save.endUs;
+    this.pace = new Pace(save.stretches);
+    this.#run = save.run;
+    this.#actions = [...save.run.actions];
+    this.#seenUs = [...save.seenUs];
+    this.#inherited = save.inherited;
   }
 
   /** Creates the root branch. */
-  static first(run: SimulatedRun): OneFuture {
+  static root(run: SimulatedRun): BranchState {
     const { stretches } = new Pace();
     const seenUs = run.actions.map(() => 0);
     const alone = { id: 1, parentId: null, partedUs: 0, endUs: 0, inherited: 0 };
-    return new OneFuture({ ...alone, run, seenUs, stretches });
+    return new BranchState({ ...alone, run, seenUs, stretches });
   }
 
   /** Returns the serializable state from which the branch can be restored. */
-  kept(): KeptFuture {
+  save(): SavedBranch {
     const { id, parentId, partedUs, endUs, pace } = this;
     const run = { ...this.#run, actions: this.#actions };
     const [seenUs, inherited] = [this.#seenUs, this.#inherited];
     return { id, parentId, partedUs, endUs, run, seenUs, inherited, stretches: pace.stretches };
   }
 
-  note(atUs: number, action: ClusterAction, seenUs: number): void {
+  record(atUs: number, action: ClusterAction, seenUs: number): void {
     this.#actions.push({ atUs, action });
     this.#seenUs.push(seenUs);
   }
@@ -72,10 +72,10 @@ export class OneFuture {
   }
 
   /** Forks a new branch at the time given by `atUs` and `seenUs`, as in `upTo`. */
-  parted(id: number, atUs: number, seenUs: number): OneFuture {
+  fork(id: number, atUs: number, seenUs: number): BranchState {
     const run = this.upTo(atUs, seenUs);
     const inherited = run.actions.length;
-    return new OneFuture({
+    return new BranchState({
       id,
       parentId: this.id,
       partedUs: atUs,
@@ -88,21 +88,21 @@ export class OneFuture {
   }
 
   /** Summarizes the branch for display. The root's fork time is that of its earliest child. */
-  summary(others: readonly OneFuture[]): Future {
+  summary(others: readonly BranchState[]): Future {
     const { id, parentId, pace } = this;
     const isFirst = parentId === null;
     const children = others.filter((other) => other.parentId === id);
     const partedUs = isFirst
       ? Math.min(this.endUs, ...children.map((child) => child.partedUs))
       : this.partedUs;
-    const begun = isFirst
+    const firstAction = isFirst
       ? this.#actions.find(({ atUs }) => atUs >= partedUs)
       : this.#actions[this.#inherited];
     return {
       id,
       parentId,
       partedUs: pace.shown(partedUs),
-      begunBy: begun?.action ?? null,
+      begunBy: firstAction?.action ?? null,
       endUs: pace.shown(this.endUs),
     };
   }

@@ -1,15 +1,15 @@
 /** Creates the invariant checkers for a new or copied cluster. */
 import { createInvariantChecker } from "@raftarium/checker";
 import { ConfigurationChain } from "../checks/configuration-chain.ts";
-import { firstConfiguration } from "../environment/fleet.ts";
-import { committedIn } from "./copy.ts";
+import { bootstrapConfiguration } from "../environment/fleet.ts";
+import { committedConfigurationOf } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
 
-export function createJudges(nodeCount: number, copy: ClusterCopy | undefined) {
+export function createCheckers(nodeCount: number, copy: ClusterCopy | undefined) {
   const firstIds =
     copy?.nodes.map(({ nodeId }) => nodeId) ?? Array.from({ length: nodeCount }, (_, at) => at + 1);
-  const first = { index: 0, configuration: firstConfiguration(firstIds) };
-  const { index, configuration } = copy === undefined ? first : committedIn(copy);
+  const first = { index: 0, configuration: bootstrapConfiguration(firstIds) };
+  const { index, configuration } = copy === undefined ? first : committedConfigurationOf(copy);
   const { voters } = configuration;
   // Skip durability checks for a copy, because the durable state of its stopped nodes is unknown.
   const checker = createInvariantChecker({ voters, durability: copy === undefined });

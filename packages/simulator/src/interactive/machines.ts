@@ -3,7 +3,7 @@ import { NO_CLOCK_FAULT, NO_DISK_FAULT } from "@raftarium/faults";
 import type { DiskFault, Fault } from "@raftarium/faults";
 import type { ClusterParts } from "./options.ts";
 
-export function createMachines({ fleet, emit }: ClusterParts) {
+export function createHostFaults({ fleet, emit }: ClusterParts) {
   const disks = new Map<number, DiskFault>();
   const rates = new Map<number, number>();
 

@@ -20,9 +20,9 @@ export interface MemberPorts extends Pick<ClusterParts, "timeline" | "fleet"> {
   readonly forget: (nodeId: number) => void;
 }
 
-export type OnAnswer = (answer: ActionAnswer) => void;
+export type OnResult = (result: ActionAnswer) => void;
 
-const LOOK_US = 50_000;
+const POLL_US = 50_000;
 /** Minimum interval between retries of a membership change. */
 const RETRY_US = 250_000;
 const CHANGE_US_MAX = 20_000_000;
@@ -35,99 +35,107 @@ export class Members {
     this.#ports = ports;
   }
 
-  add(done: OnAnswer): void {
-    if (leaderOf(this.#ports.fleet) === null) refuseForLeader("add a node", done);
+  add(done: OnResult): void {
+    if (leaderOf(this.#ports.fleet) === null) rejectWithoutLeader("add a node", done);
     else this.#add(done);
   }
 
-  #add(done: OnAnswer): void {
+  #add(done: OnResult): void {
     const { fleet } = this.#ports;
-    const what = "add a node";
+    const operation = "add a node";
     const count = fleet.all.filter(({ retired }) => !retired).length;
     const nodeId = fleet.nextId;
     if (count >= NODES_MAX || nodeId === null) {
       const found = `there are ${count}; remove one first`;
-      return refuse(what, `expected at most ${NODES_MAX} nodes, and ${found}`, done);
+      return reject(operation, `expected at most ${NODES_MAX} nodes, and ${found}`, done);
     }
-    this.#change(what, { kind: "add-learner", nodeId, address: addressOf(nodeId) }, (answer) => {
-      if (!answer.ok) return done(answer);
-      fleet.join(nodeId).start();
-      this.#promote(nodeId, done);
-    });
+    this.#change(
+      operation,
+      { kind: "add-learner", nodeId, address: addressOf(nodeId) },
+      (result) => {
+        if (!result.ok) return done(result);
+        fleet.join(nodeId).start();
+        this.#promote(nodeId, done);
+      },
+    );
   }
 
-  remove(nodeId: number, done: OnAnswer): void {
+  remove(nodeId: number, done: OnResult): void {
     const { timeline, fleet, forget } = this.#ports;
-    const what = `remove node ${nodeId}`;
+    const operation = `remove node ${nodeId}`;
     const voters = leaderOf(fleet)?.configuration.configuration.voters;
-    if (voters === undefined) return refuseForLeader(what, done);
+    if (voters === undefined) return rejectWithoutLeader(operation, done);
     const left = voters.filter((voter) => voter !== nodeId);
     if (left.length === 0) {
       const found = "but it is the only one; add a node first";
-      return refuse(what, `expected another voter to go on without it, ${found}`, done);
+      return reject(operation, `expected another voter to go on without it, ${found}`, done);
     }
     const alive = left.filter((voter) => fleet.find(voter)?.health === "running").length;
     if (alive * 2 <= left.length) {
       const found = `but only ${alive} of ${left.length} do; bring others back first`;
-      return refuse(what, `expected a majority of the voters that are left to run, ${found}`, done);
+      return reject(
+        operation,
+        `expected a majority of the voters that are left to run, ${found}`,
+        done,
+      );
     }
-    this.#change(what, { kind: "remove", nodeId }, (answer) => {
-      if (!answer.ok) return done(answer);
+    this.#change(operation, { kind: "remove", nodeId }, (result) => {
+      if (!result.ok) return done(result);
       // Give a removed leader time to step down before its process is stopped.
       const untilUs = timeline.nowUs() + 1_000_000;
-      const look = (): void => {
+      const poll = (): void => {
         const leads = fleet.find(nodeId)?.isLeader() === true;
-        if (leads && timeline.nowUs() <= untilUs) return timeline.after(LOOK_US, look);
+        if (leads && timeline.nowUs() <= untilUs) return timeline.after(POLL_US, poll);
         forget(nodeId);
         done(DONE);
       };
       // Defer the poll, because this callback may be running inside the process that is being
       // stopped.
-      timeline.soon(look);
+      timeline.soon(poll);
     });
   }
 
   /** Replaces a node with a new one that has no data. */
-  replace(nodeId: number, done: OnAnswer): void {
-    this.remove(nodeId, (answer) => (answer.ok ? this.#add(done) : done(answer)));
+  replace(nodeId: number, done: OnResult): void {
+    this.remove(nodeId, (result) => (result.ok ? this.#add(done) : done(result)));
   }
 
-  setVoters(voters: readonly number[], done: OnAnswer): void {
+  setVoters(voters: readonly number[], done: OnResult): void {
     const leader = leaderOf(this.#ports.fleet);
-    const what = "change who votes";
-    if (leader === null) return refuseForLeader(what, done);
+    const operation = "change who votes";
+    if (leader === null) return rejectWithoutLeader(operation, done);
     const { configuration } = leader.configuration;
     const members = [...configuration.voters, ...configuration.learners];
     const learners = members.filter((nodeId) => !voters.includes(nodeId));
     const { addresses } = configuration;
-    this.#change(what, { kind: "replace", voters, learners, addresses }, done);
+    this.#change(operation, { kind: "replace", voters, learners, addresses }, done);
   }
 
   /** Proposes a change to the current leader until it is applied, is rejected or times out. */
-  #change(what: string, change: ConfigurationChange, done: OnAnswer): void {
+  #change(operation: string, change: ConfigurationChange, done: OnResult): void {
     const { timeline, fleet } = this.#ports;
     const untilUs = timeline.nowUs() + CHANGE_US_MAX;
     const attempt = (): void => {
-      if (timeline.nowUs() > untilUs) return refuse(what, "it was not done in time", done);
+      if (timeline.nowUs() > untilUs) return reject(operation, "it was not done in time", done);
       const leading = leaderOf(fleet);
       if (leading === null) return timeline.after(RETRY_US, attempt);
       // An earlier attempt may have succeeded without its leader being able to respond.
       if (isDone(change, leading.configuration.configuration)) return done(DONE);
-      leading.changeMembers(change, (answer) => {
-        if (answer === "done") done(DONE);
-        else if (answer === "not now") timeline.after(RETRY_US, attempt);
-        else refuse(what, "expected a change that fits the members as they are", done);
+      leading.changeMembers(change, (result) => {
+        if (result === "done") done(DONE);
+        else if (result === "not now") timeline.after(RETRY_US, attempt);
+        else reject(operation, "expected a change that fits the members as they are", done);
       });
     };
     attempt();
   }
 
-  #promote(nodeId: number, done: OnAnswer): void {
+  #promote(nodeId: number, done: OnResult): void {
     const { timeline, fleet } = this.#ports;
-    let askedUs = -RETRY_US;
-    const look = (): void => {
+    let proposedUs = -RETRY_US;
+    const poll = (): void => {
       if (fleet.find(nodeId)?.retired === true) {
-        return refuse("add a node", `node ${nodeId} was removed before it could vote`, done);
+        return reject("add a node", `node ${nodeId} was removed before it could vote`, done);
       }
       const leading = leaderOf(fleet);
       const status = leading?.running?.node.status();
@@ -137,15 +145,15 @@ export class Members {
         status !== undefined &&
         progress?.state === "replicate" &&
         status.lastIndex - progress.matchIndex <= BEHIND_MAX;
-      if (isClose && timeline.nowUs() - askedUs >= RETRY_US) {
-        askedUs = timeline.nowUs();
+      if (isClose && timeline.nowUs() - proposedUs >= RETRY_US) {
+        proposedUs = timeline.nowUs();
         // Ignore a rejection: the learner fell behind or the leader changed, and a later poll
         // retries.
         leading?.changeMembers({ kind: "promote", nodeId }, () => undefined);
       }
-      timeline.after(LOOK_US, look);
+      timeline.after(POLL_US, poll);
     };
-    look();
+    poll();
   }
 }
 
@@ -158,11 +166,11 @@ function isDone(change: ConfigurationChange, { voters, learners }: Configuration
   return change.kind === "remove" ? !isMember : isMember;
 }
 
-export function refuse(what: string, reason: string, done: OnAnswer): void {
-  done({ ok: false, message: `cannot ${what}: ${reason}` });
+export function reject(operation: string, reason: string, done: OnResult): void {
+  done({ ok: false, message: `cannot ${operation}: ${reason}` });
 }
 
-function refuseForLeader(what: string, done: OnAnswer): void {
+function rejectWithoutLeader(operation: string, done: OnResult): void {
   const reason = "expected a leader that a majority follows, but there is none";
-  refuse(what, `${reason}; wait for an election, or bring nodes back`, done);
+  reject(operation, `${reason}; wait for an election, or bring nodes back`, done);
 }

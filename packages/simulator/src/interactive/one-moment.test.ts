@@ -1,7 +1,7 @@
 /** Tests that reports which loaded nodes send at different times are aligned to one moment. */
 import { atOneMoment, leaderOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { Watched } from "../testing/watched.ts";
+import { ObservedCluster } from "../testing/watched.ts";
 
 /** Returns the nodes whose displayed state is impossible in Raft or implausibly far behind. */
 function impossible(view: ClusterView): readonly ClusterNode[] {
@@ -16,24 +16,24 @@ function impossible(view: ClusterView): readonly ClusterNode[] {
 }
 
 test("atOneMoment gives a consistent view of nine loaded nodes that report at different times", () => {
-  const world = new Watched(3, 9).run(2);
-  const { cluster } = world;
+  const sim = new ObservedCluster(3, 9).run(2);
+  const { cluster } = sim;
   cluster.act({ kind: "load", requestsPerSecond: 2000 });
-  cluster.gather(true);
+  cluster.setBatching(true);
   let seen = 0;
-  for (let turn = 0; turn < 36; turn += 1) {
+  for (let round = 0; round < 36; round += 1) {
     // The nodes report in turn, each a few times per second.
-    world.run(0.03);
-    cluster.emitGathered(cluster.nodeIds[(turn * 4) % 9]);
-    if (turn < 9) continue;
-    const { view } = world;
+    sim.run(0.03);
+    cluster.flushBatched(cluster.nodeIds[(round * 4) % 9]);
+    if (round < 9) continue;
+    const { view } = sim;
     seen += impossible(view).length;
     expect(impossible(atOneMoment(view))).toEqual([]);
   }
   expect(seen).toBeGreaterThan(50);
   cluster.act({ kind: "load", requestsPerSecond: 0 });
-  cluster.emitGathered();
-  cluster.gather(false);
-  const { view } = world.run(1);
+  cluster.flushBatched();
+  cluster.setBatching(false);
+  const { view } = sim.run(1);
   expect(atOneMoment(view)).toBe(view);
 });

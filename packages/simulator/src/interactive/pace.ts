@@ -9,7 +9,7 @@ import type { Observation, ObservationBody, TimerView } from "@raftarium/observe
  * A time range with a constant scale. It starts at virtual time `fromUs` and display time
  * `shownUs`.
  */
-export interface Stretch {
+export interface TimeSegment {
   readonly fromUs: number;
   readonly shownUs: number;
   /** Display time per unit of virtual time: 1 is real time, 20 is slow motion, and 0 is instant. */
@@ -17,54 +17,54 @@ export interface Stretch {
 }
 
 export class Pace {
-  readonly #stretches: Stretch[];
+  readonly #segments: TimeSegment[];
   /** True while time is frozen and pending events are held. */
   frozen = false;
 
-  constructor(stretches: readonly Stretch[] = [{ fromUs: 0, shownUs: 0, stretch: 1 }]) {
-    this.#stretches = [...stretches];
+  constructor(stretches: readonly TimeSegment[] = [{ fromUs: 0, shownUs: 0, stretch: 1 }]) {
+    this.#segments = [...stretches];
   }
 
   /** All segments, for serialization. */
-  get stretches(): readonly Stretch[] {
-    return this.#stretches;
+  get stretches(): readonly TimeSegment[] {
+    return this.#segments;
   }
 
   /** Returns a copy with only the segments that start before `virtualUs`. */
   upTo(virtualUs: number): Pace {
-    return new Pace(this.#stretches.filter(({ fromUs }) => fromUs === 0 || fromUs < virtualUs));
+    return new Pace(this.#segments.filter(({ fromUs }) => fromUs === 0 || fromUs < virtualUs));
   }
 
-  get #last(): Stretch {
-    return this.#stretches.at(-1)!;
+  get #last(): TimeSegment {
+    return this.#segments.at(-1)!;
   }
 
   /** Starts a new segment at virtual time `nowUs` and display time `shownUs`. */
   set(nowUs: number, shownUs: number, stretch: number): void {
     const { fromUs } = this.#last;
     const next = { fromUs: nowUs, shownUs, stretch };
-    if (fromUs === nowUs && this.#stretches.length > 1) this.#stretches.pop();
-    this.#stretches.push(next);
+    if (fromUs === nowUs && this.#segments.length > 1) this.#segments.pop();
+    this.#segments.push(next);
   }
 
   /** Converts a virtual time to a display time. */
   shown(virtualUs: number): number {
-    const at = this.#stretches.findLast(({ fromUs }) => fromUs <= virtualUs) ?? this.#last;
+    const at = this.#segments.findLast(({ fromUs }) => fromUs <= virtualUs) ?? this.#last;
     return Math.round(at.shownUs + (virtualUs - at.fromUs) * at.stretch);
   }
 
   /** Converts a display time to a virtual time. */
   virtual(shownUs: number): number {
-    const at = this.#stretches.findLastIndex((stretch) => stretch.shownUs <= shownUs);
-    const { fromUs, shownUs: since, stretch } = this.#stretches[Math.max(0, at)]!;
-    const endUs = this.#stretches[at + 1]?.fromUs ?? Infinity;
+    const at = this.#segments.findLastIndex((stretch) => stretch.shownUs <= shownUs);
+    const { fromUs, shownUs: since, stretch } = this.#segments[Math.max(0, at)]!;
+    const endUs = this.#segments[at + 1]?.fromUs ?? Infinity;
     if (stretch === 0) return endUs === Infinity ? fromUs : endUs;
     return Math.min(endUs, fromUs + Math.floor((shownUs - since) / stretch));
   }
 
   /** Returns the observation with all its timestamps converted to display time. */
   toShown(observation: Observation): Observation {
-    if (this.#stretches.length === 1) return observation;
+    if (this.#segments.length === 1) return observation;
     const { timeUs, body } = observation;
     return { ...observation, timeUs: this.shown(timeUs), body: this.#bodyOf(body, timeUs) };
   }

@@ -1,7 +1,7 @@
 /** Tests elections when an fsync takes about as long as the election timeout (300 to 600 ms). */
 import { NO_DISK_FAULT } from "@raftarium/faults";
 import { describe, expect, test } from "vitest";
-import { PUT, Watched } from "../testing/watched.ts";
+import { PUT, ObservedCluster } from "../testing/watched.ts";
 
 const ELECTION_SECONDS = 0.6;
 /**
@@ -17,17 +17,17 @@ describe.each([100, 360, 1000])("fsync latency of %i ms", (delayMs) => {
   ] as const;
   test.each(slow)(
     "with slow disks on %s, a new leader accepts writes soon after a leader crash",
-    (_who, nodeIds) => {
+    (_label, nodeIds) => {
       for (let seed = 1; seed <= 5; seed += 1) {
-        const world = new Watched(seed).run(2);
+        const sim = new ObservedCluster(seed).run(2);
         for (const nodeId of nodeIds) {
-          world.act({ kind: "disk", nodeId, disk: { ...NO_DISK_FAULT, delayMs } });
+          sim.act({ kind: "disk", nodeId, disk: { ...NO_DISK_FAULT, delayMs } });
         }
-        const fromUs = world.run(2).cluster.nowUs;
-        world.act({ kind: "crash", nodeId: world.leaderId });
-        let answer = world.ask(PUT);
-        while (answer?.outcome !== "ok") answer = world.ask(PUT);
-        const seconds = (world.cluster.nowUs - fromUs) / 1_000_000;
+        const fromUs = sim.run(2).cluster.nowUs;
+        sim.act({ kind: "crash", nodeId: sim.leaderId });
+        let result = sim.ask(PUT);
+        while (result?.outcome !== "ok") result = sim.ask(PUT);
+        const seconds = (sim.cluster.nowUs - fromUs) / 1_000_000;
         // Allow for repeated elections after a split vote.
         expect(seconds).toBeLessThan(3 * (ELECTION_SECONDS + (SYNCS * delayMs) / 1000));
       }

@@ -8,7 +8,7 @@ const SECOND = 1_000_000;
 
 function createCluster() {
   const fold = createFold();
-  const heard: string[] = [];
+  const notifications: string[] = [];
   const cluster = new SimulatedCluster({
     seed: 7,
     nodeCount: 3,
@@ -16,7 +16,7 @@ function createCluster() {
       fold.apply(observation);
       const { nodeId, body } = observation;
       if (body.kind === "watcher-notified") {
-        heard.push(`${body.client.agent} at ${nodeId}: ${body.count}, ${body.description}`);
+        notifications.push(`${body.client.agent} at ${nodeId}: ${body.count}, ${body.description}`);
       }
     },
   });
@@ -39,11 +39,11 @@ function createCluster() {
       timeoutMs: 5000,
     });
   run(3);
-  return { cluster, fold, heard, run, client, put };
+  return { cluster, fold, notifications, run, client, put };
 }
 
 test("a watch resumes on another node after a crash without missing events", () => {
-  const { cluster, heard, run, client, put } = createCluster();
+  const { cluster, heard: notifications, run, client, put } = createCluster();
   const nodeId = cluster.nodeIds.find((id) => id !== cluster.leaderId)!;
   client("reader", "watch", "fruit", nodeId);
   run(1);
@@ -54,7 +54,7 @@ test("a watch resumes on another node after a crash without missing events", () 
   put("plum");
   run(2);
   const other = cluster.leaderId;
-  expect(heard).toEqual([
+  expect(notifications).toEqual([
     `reader at ${nodeId}: 1, fruit=apple`,
     `reader at ${other}: 2, fruit=plum`,
   ]);

@@ -4,30 +4,30 @@ import { bytesOf } from "@raftarium/kv";
 import { leaderOf } from "../environment/fleet.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import { LeaseHolder } from "../clients/lease-holder.ts";
-import { Watcher } from "../clients/watcher.ts";
+import { WatchClient } from "../clients/watcher.ts";
 import type { Timeline } from "../base/timeline.ts";
 import { VirtualClient } from "../clients/virtual-client.ts";
 import type { ClientPorts } from "../clients/virtual-client.ts";
-import { DONE, type OnAnswer } from "./members.ts";
+import { DONE, type OnResult } from "./members.ts";
 
 /** Lease TTL in seconds, which is how long a lock outlives an unresponsive holder. */
 const TTL = 2;
 /** Delay before a client reconnects to another node. */
-const AGAIN_US = 200_000;
+const RECONNECT_US = 200_000;
 
 const IGNORE = (): void => undefined;
 
-interface Staying {
+interface ClientHandle {
   pause(): void;
   resume(): void;
   leave(): void;
 }
 
-export class StayingClients {
+export class LongLivedClients {
   readonly #timeline: Timeline;
   readonly #fleet: Fleet;
   readonly #client: VirtualClient;
-  readonly #byName = new Map<string, Staying>();
+  readonly #byName = new Map<string, ClientHandle>();
   #leaseCount = 0;
 
   constructor(ports: Omit<ClientPorts, "linkUs">) {
@@ -36,11 +36,11 @@ export class StayingClients {
     this.#client = new VirtualClient({ ...ports, linkUs: () => 0 });
   }
 
-  act({ name, does, key, nodeId }: StayingClient, done: OnAnswer): void {
+  act({ name, does, key, nodeId }: StayingClient, done: OnResult): void {
     const known = this.#byName.get(name);
     if (does === "watch" || does === "lock") {
       known?.leave();
-      const first = nodeId ?? this.#anyBut(0);
+      const first = nodeId ?? this.#pickOtherNode(0);
       const client =
         does === "watch" ? this.#watch(name, key, first) : this.#lock(name, key, first);
       this.#byName.set(name, client);
@@ -55,7 +55,7 @@ export class StayingClients {
   }
 
   /** Returns a running node other than `nodeId` if possible, preferring the leader. */
-  #anyBut(nodeId: number): number {
+  #pickOtherNode(nodeId: number): number {
     const running = this.#fleet.all.filter(({ health }) => health === "running");
     const others = running.filter((process) => process.nodeId !== nodeId);
     const leader = leaderOf(this.#fleet);
@@ -63,49 +63,49 @@ export class StayingClients {
     return found?.nodeId ?? nodeId;
   }
 
-  #watch(name: string, key: string, first: number): Staying {
+  #watch(name: string, key: string, first: number): ClientHandle {
     const { timeline, fleet } = { timeline: this.#timeline, fleet: this.#fleet };
     let isPaused = false;
     let isOver = false;
-    const goOn = (): void => {
+    const reconnect = (): void => {
       if (isOver || isPaused) return;
-      watcher.connect(this.#anyBut(watcher.nodeId));
+      watcher.connect(this.#pickOtherNode(watcher.nodeId));
     };
-    const watcher = new Watcher(
+    const watcher = new WatchClient(
       { timeline, fleet, linkUs: () => 0, readUs: () => 0, eventBytes: 100, name },
       { key: bytesOf(key) },
       {
         created: () => undefined,
-        noticed: () => undefined,
-        heard: () => undefined,
-        lost: () => timeline.after(AGAIN_US, goOn),
+        onNotice: () => undefined,
+        onEvents: () => undefined,
+        lost: () => timeline.after(RECONNECT_US, reconnect),
       },
     );
     watcher.connect(first);
     return {
       pause() {
         isPaused = true;
-        watcher.leave();
+        watcher.disconnect();
       },
       resume() {
         isPaused = false;
-        goOn();
+        reconnect();
       },
       leave() {
         isOver = true;
-        watcher.leave();
+        watcher.disconnect();
       },
     };
   }
 
-  #lock(name: string, key: string, first: number): Staying {
+  #lock(name: string, key: string, first: number): ClientHandle {
     const timeline = this.#timeline;
     const ports = {
       timeline,
       fleet: this.#fleet,
       client: this.#client,
       linkUs: () => 0,
-      nodeOf: () => this.#anyBut(0),
+      nodeOf: () => this.#pickOtherNode(0),
       name,
     };
     this.#leaseCount += 1;
@@ -113,24 +113,25 @@ export class StayingClients {
       renewing: () => IGNORE,
       lost: IGNORE,
     });
-    const ask = (nodeId: number): void => {
+    const requestLock = (nodeId: number): void => {
       if (!holder.isHolding) return;
-      holder.lock(nodeId, bytesOf(key), (answer) => {
-        if (answer === null) timeline.after(AGAIN_US, () => ask(this.#anyBut(nodeId)));
+      holder.lock(nodeId, bytesOf(key), (result) => {
+        if (result === null)
+          timeline.after(RECONNECT_US, () => requestLock(this.#pickOtherNode(nodeId)));
       });
     };
-    holder.grant((isGranted) => isGranted && ask(first));
+    holder.grant((isGranted) => isGranted && requestLock(first));
     return {
       pause() {
-        holder.isSleeping = true;
+        holder.isPaused = true;
       },
       resume() {
-        holder.isSleeping = false;
+        holder.isPaused = false;
         holder.renew(IGNORE);
       },
       leave() {
         holder.put({ kind: "lease-revoke", id: holder.id }, IGNORE);
-        holder.vanish();
+        holder.abandon();
       },
     };
   }

@@ -5,49 +5,49 @@
 import type { Observation, ObservationBody } from "@raftarium/observer";
 
 /** Number of observations per window above which sampling starts. */
-const CROWD = 250;
+const SAMPLING_THRESHOLD = 250;
 /** Approximate number of message observations to keep per window while sampling. */
-const SHOWN = 120;
+const KEPT_PER_WINDOW = 120;
 /** While fast-forwarding, one in this many messages is kept. */
-const SKIMMED = 64;
+const SKIM_STRIDE = 64;
 
-interface LeftOut {
+interface OmittedMessages {
   readonly last: Observation;
   readonly count: number;
   readonly bytes: number;
 }
 
-export class Thinning {
+export class ObservationSampler {
   /** Number of observations in the current window, including omitted ones. */
   #seen = 0;
   /** Only messages whose sequence number is a multiple of the stride are kept. */
   #stride = 1;
   /** Totals of omitted messages, by node ID. */
-  readonly #leftOut = new Map<number, LeftOut>();
+  readonly #omitted = new Map<number, OmittedMessages>();
   readonly #sequences = new Map<string, number>();
 
   /** True while sampling is active, in which case monotonic counters may be batched too. */
-  get isCrowded(): boolean {
+  get isSampling(): boolean {
     return this.#stride > 1;
   }
 
   /** Enables or disables the coarse sampling that is used while fast-forwarding. */
   skim(on: boolean): void {
-    this.#stride = on ? SKIMMED : 1;
+    this.#stride = on ? SKIM_STRIDE : 1;
   }
 
   /** Returns the renumbered observation, or null if it is omitted. */
-  take(observation: Observation): Observation | null {
+  sample(observation: Observation): Observation | null {
     this.#seen += 1;
     const { body } = observation;
-    if (!this.isCrowded || !isOfOneMessage(body) || body.id.sequence % this.#stride === 0) {
-      return this.#numbered(observation);
+    if (!this.isSampling || !isOfOneMessage(body) || body.id.sequence % this.#stride === 0) {
+      return this.#renumber(observation);
     }
     // Count each omitted message once, at its sender.
     if (body.kind === "message-sent") {
-      const { count = 0, bytes = 0 } = this.#leftOut.get(observation.nodeId) ?? {};
+      const { count = 0, bytes = 0 } = this.#omitted.get(observation.nodeId) ?? {};
       const sum = { last: observation, count: count + 1, bytes: bytes + body.message.bytes };
-      this.#leftOut.set(observation.nodeId, sum);
+      this.#omitted.set(observation.nodeId, sum);
     }
     return null;
   }
@@ -65,25 +65,25 @@ export class Thinning {
    *
    * @param windows the elapsed time in windows, so that a late call does not overestimate the rate.
    */
-  turn(windows: number): Observation[] {
+  endWindow(windows: number): Observation[] {
     const seen = this.#seen / windows;
-    const isCrowd = seen > (this.isCrowded ? CROWD / 2 : CROWD);
-    this.#stride = isCrowd ? strideFor(seen) : 1;
+    const isOverloaded = seen > (this.isSampling ? SAMPLING_THRESHOLD / 2 : SAMPLING_THRESHOLD);
+    this.#stride = isOverloaded ? strideFor(seen) : 1;
     this.#seen = 0;
-    return this.leftOut();
+    return this.flushOmitted();
   }
 
   /** Returns and clears the summaries of omitted messages. */
-  leftOut(): Observation[] {
-    const kept = [...this.#leftOut.values()].map(({ last, count, bytes }) =>
-      this.#numbered({ ...last, body: { kind: "messages-omitted", count, bytes } }),
+  flushOmitted(): Observation[] {
+    const kept = [...this.#omitted.values()].map(({ last, count, bytes }) =>
+      this.#renumber({ ...last, body: { kind: "messages-omitted", count, bytes } }),
     );
-    this.#leftOut.clear();
+    this.#omitted.clear();
     return kept;
   }
 
   /** Renumbers an observation, so that omitted observations do not look like lost ones. */
-  #numbered(observation: Observation): Observation {
+  #renumber(observation: Observation): Observation {
     const { nodeId, incarnation, sequence } = observation;
     if (sequence === 0) return observation;
     const key = `${nodeId}.${incarnation}`;
@@ -96,7 +96,7 @@ export class Thinning {
 /** Returns a power-of-two stride, so that a message is kept or omitted consistently everywhere. */
 function strideFor(seen: number): number {
   let stride = 2;
-  while (seen > SHOWN * stride) stride *= 2;
+  while (seen > KEPT_PER_WINDOW * stride) stride *= 2;
   return stride;
 }
 

@@ -7,12 +7,12 @@ import type { ClusterAction } from "@raftarium/faults";
 import { weightOf, whyOfNode, whyOfRequest, type MessageKind } from "@raftarium/observer";
 import { headlineOf, whyText } from "@raftarium/words";
 import { describe, expect, test } from "vitest";
-import { GET, PUT, Watched } from "../testing/watched.ts";
+import { GET, PUT, ObservedCluster } from "../testing/watched.ts";
 
 const SLOW = { ...NO_DISK_FAULT, delayMs: 60_000 };
 
 /** A test cluster with helpers that return diagnoses as text. */
-class Asked extends Watched {
+class DiagnosedCluster extends ObservedCluster {
   constructor(nodeCount = 5, seed = 1) {
     super(seed, nodeCount);
     this.run(2);
@@ -34,7 +34,7 @@ class Asked extends Watched {
     return this.begin({ kind: "request", request: { ...PUT, nodeId, requestId } });
   }
 
-  apart(...groups: readonly (readonly number[])[]): this {
+  partition(...groups: readonly (readonly number[])[]): this {
     return this.begin({ kind: "partition", groups });
   }
 
@@ -55,156 +55,154 @@ class Asked extends Watched {
       .join("");
   }
 
-  whyNode(nodeId: number): string | null {
-    const why = whyOfNode(this.view, nodeId);
-    return why === null ? null : whyText(why, this.view.timeUs);
+  diagnoseNode(nodeId: number): string | null {
+    const diagnosis = whyOfNode(this.view, nodeId);
+    return diagnosis === null ? null : whyText(diagnosis, this.view.timeUs);
   }
 
-  whyRequest(requestId = "put"): string | null {
+  diagnoseRequest(requestId = "put"): string | null {
     const request = this.view.requests.get(requestId);
-    const why = request === undefined ? null : whyOfRequest(this.view, request);
-    return why === null ? null : whyText(why, this.view.timeUs);
+    const diagnosis = request === undefined ? null : whyOfRequest(this.view, request);
+    return diagnosis === null ? null : whyText(diagnosis, this.view.timeUs);
   }
 }
 
 describe("missing quorum", () => {
   test("an isolated leader is diagnosed as lacking a write quorum", () => {
-    const world = new Asked();
-    const [a = 0, ...others] = world.ids;
-    world.apart([a], others).put(a).run(0.1);
-    expect(world.whyNode(a)).toBe(`Node ${a} reaches 1 of 5 nodes; a write needs 3`);
-    expect(world.whyRequest()).toBe(`Node ${a} reaches 1 of 5 nodes; a write needs 3`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, ...others] = sim.ids;
+    sim.partition([a], others).put(a).run(0.1);
+    expect(sim.diagnoseNode(a)).toBe(`Node ${a} reaches 1 of 5 nodes; a write needs 3`);
+    expect(sim.diagnoseRequest()).toBe(`Node ${a} reaches 1 of 5 nodes; a write needs 3`);
   });
 
   test("a read at a leader in a minority is diagnosed as lacking a quorum", () => {
-    const world = new Asked();
-    const [a = 0, b = 0, ...others] = world.ids;
-    world.apart([a, b], others);
-    world.begin({ kind: "request", request: { ...GET, nodeId: a } }).run(0.1);
-    expect(world.whyRequest("get")).toBe(`Node ${a} reaches 2 of 5 nodes; a read needs 3`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0, ...others] = sim.ids;
+    sim.partition([a, b], others);
+    sim.begin({ kind: "request", request: { ...GET, nodeId: a } }).run(0.1);
+    expect(sim.diagnoseRequest("get")).toBe(`Node ${a} reaches 2 of 5 nodes; a read needs 3`);
   });
 
   test("a follower in a minority is diagnosed as lacking an election quorum", () => {
-    const world = new Asked();
-    const [a = 0, b = 0, c = 0, ...others] = world.ids;
-    world.apart([b, c], [a, ...others]).run(2);
-    expect(world.whyNode(b)).toBe(`Node ${b} reaches 2 of 5 nodes; an election needs 3`);
-    expect(world.whyNode(a)).toBeNull();
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0, c = 0, ...others] = sim.ids;
+    sim.partition([b, c], [a, ...others]).run(2);
+    expect(sim.diagnoseNode(b)).toBe(`Node ${b} reaches 2 of 5 nodes; an election needs 3`);
+    expect(sim.diagnoseNode(a)).toBeNull();
   });
 
   test("an even partition is diagnosed as leaving no side with a quorum", () => {
-    const world = new Asked(6);
-    const [a = 0, b = 0, c = 0, ...others] = world.ids;
-    world.apart([a, b, c], others).run(3).put(b).run(0.1);
-    for (const nodeId of world.cluster.nodeIds) {
-      expect(world.whyNode(nodeId)).toBe("No side has the 4 of 6 that are needed");
+    const sim = new DiagnosedCluster(6);
+    const [a = 0, b = 0, c = 0, ...others] = sim.ids;
+    sim.partition([a, b, c], others).run(3).put(b).run(0.1);
+    for (const nodeId of sim.cluster.nodeIds) {
+      expect(sim.diagnoseNode(nodeId)).toBe("No side has the 4 of 6 that are needed");
     }
-    expect(world.whyRequest()).toBe("No side has the 4 of 6 that are needed");
-    expect(world.headline).toBe("No leader: no side has the 4 of 6 that are needed.");
+    expect(sim.diagnoseRequest()).toBe("No side has the 4 of 6 that are needed");
+    expect(sim.headline).toBe("No leader: no side has the 4 of 6 that are needed.");
   });
 
   test("a crashed majority is diagnosed as too few running nodes", () => {
-    const world = new Asked();
-    const [a = 0, b = 0, c = 0, d = 0] = world.ids;
-    world.begin(...[a, b, c].map((nodeId) => ({ kind: "crash", nodeId }) as const)).run(2);
-    expect(world.whyNode(d)).toBe("2 of 5 nodes run; 3 must agree");
-    expect(world.whyNode(a)).toBe(`Node ${a} does not run`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0, c = 0, d = 0] = sim.ids;
+    sim.begin(...[a, b, c].map((nodeId) => ({ kind: "crash", nodeId }) as const)).run(2);
+    expect(sim.diagnoseNode(d)).toBe("2 of 5 nodes run; 3 must agree");
+    expect(sim.diagnoseNode(a)).toBe(`Node ${a} does not run`);
   });
 
   test("a joint configuration is diagnosed as lacking a majority of the incoming voters", () => {
-    const world = new Asked();
-    const [a = 0, b = 0, c = 0, d = 0, e = 0] = world.ids;
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0, c = 0, d = 0, e = 0] = sim.ids;
     const voters = [a, b, c].toSorted((x, y) => x - y);
-    for (const other of [b, c]) world.cut(a, other, "append").cut(other, a, "append");
-    world.begin({ kind: "set-voters", nodeIds: voters }).run(0.1);
+    for (const other of [b, c]) sim.cut(a, other, "append").cut(other, a, "append");
+    sim.begin({ kind: "set-voters", nodeIds: voters }).run(0.1);
     const half = `${voters[0]}, ${voters[1]} and ${voters[2]}`;
-    expect(world.whyNode(a)).toBe(
+    expect(sim.diagnoseNode(a)).toBe(
       `Node ${a} reaches 1 of nodes ${half}; a write needs 2 of them, too`,
     );
-    expect([d, e].map((nodeId) => world.whyNode(nodeId))).toEqual([null, null]);
+    expect([d, e].map((nodeId) => sim.diagnoseNode(nodeId))).toEqual([null, null]);
   });
 });
 
 describe("elections", () => {
   test("a request to a follower of a crashed leader is diagnosed as waiting for the election timer", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world.begin({ kind: "crash", nodeId: a }).put(b).run(0.02);
-    expect(world.whyRequest()).toBe(
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim.begin({ kind: "crash", nodeId: a }).put(b).run(0.02);
+    expect(sim.diagnoseRequest()).toBe(
       `Node ${b} hears nothing from node ${a}: when its timer runs out, it asks for votes`,
     );
   });
 
   test("a node cut off from the leader is diagnosed as having its pre-votes rejected", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim
       .cut(a, b)
       .cut(b, a)
-      .until(() => (world.node(b).election?.rejected.length ?? 0) === 3);
-    expect(world.whyNode(b)).toBe(
+      .until(() => (sim.node(b).election?.rejected.length ?? 0) === 3);
+    expect(sim.diagnoseNode(b)).toBe(
       `Node ${b} asked for pre-votes; 3 refused, because they hear node ${a}`,
     );
   });
 
   test("a candidate with a short log is diagnosed as having its vote request rejected", () => {
-    const world = new Asked(3);
-    const [a = 0, b = 0, c = 0] = world.ids;
-    world.apart([a, b], [c]).ask(PUT);
-    world.begin({ kind: "crash", nodeId: a }, { kind: "heal" }).run(0.31);
-    world
-      .begin({ kind: "campaign", nodeId: c })
-      .until(() => world.node(c).election?.rejected[0] === b);
-    expect(world.whyNode(c)).toBe(
+    const sim = new DiagnosedCluster(3);
+    const [a = 0, b = 0, c = 0] = sim.ids;
+    sim.partition([a, b], [c]).ask(PUT);
+    sim.begin({ kind: "crash", nodeId: a }, { kind: "heal" }).run(0.31);
+    sim.begin({ kind: "campaign", nodeId: c }).until(() => sim.node(c).election?.rejected[0] === b);
+    expect(sim.diagnoseNode(c)).toBe(
       `Node ${c} asked for votes; 1 refused, because its log ends before that node's`,
     );
   });
 
   test("two candidates without a majority are diagnosed as a split vote", () => {
-    const world = new Asked(4);
-    const [a = 0, b = 0, c = 0] = world.ids;
+    const sim = new DiagnosedCluster(4);
+    const [a = 0, b = 0, c = 0] = sim.ids;
     const timing = { ...DEFAULT_TIMING, electionTimeoutMaxMs: 6000 };
-    world.begin({ kind: "timing", timing }).run(0.2).begin({ kind: "crash", nodeId: a }).run(0.31);
-    world.begin({ kind: "campaign", nodeId: b }, { kind: "campaign", nodeId: c });
+    sim.begin({ kind: "timing", timing }).run(0.2).begin({ kind: "crash", nodeId: a }).run(0.31);
+    sim.begin({ kind: "campaign", nodeId: b }, { kind: "campaign", nodeId: c });
     const isSplit = () =>
-      world.cluster.nodeIds.every((nodeId) => nodeId === a || world.node(nodeId).votedFor !== null);
-    world.until(
-      () => world.node(b).role === "candidate" && world.node(c).role === "candidate" && isSplit(),
+      sim.cluster.nodeIds.every((nodeId) => nodeId === a || sim.node(nodeId).votedFor !== null);
+    sim.until(
+      () => sim.node(b).role === "candidate" && sim.node(c).role === "candidate" && isSplit(),
     );
-    const { term } = world.node(b);
-    expect(world.whyNode(b)).toBe(
+    const { term } = sim.node(b);
+    expect(sim.diagnoseNode(b)).toBe(
       `Nodes ${b} and ${c} share the votes of term ${term}; neither gets the 3 that are needed`,
     );
-    expect(world.headline).toContain(`No leader: nodes ${b} and ${c} share the votes`);
+    expect(sim.headline).toContain(`No leader: nodes ${b} and ${c} share the votes`);
   });
 
   test("a follower of a crashed leader is diagnosed as waiting for the election timer", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world.begin({ kind: "crash", nodeId: a }).run(0.1);
-    expect(world.whyNode(b)).toBe(
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim.begin({ kind: "crash", nodeId: a }).run(0.1);
+    expect(sim.diagnoseNode(b)).toBe(
       `Node ${b} hears nothing from node ${a}: when its timer runs out, it asks for votes`,
     );
   });
 
   test("a deposed leader that just reconnected is diagnosed as unaware of its successor", () => {
-    const world = new Asked();
-    const [a = 0, ...others] = world.ids;
-    world.apart([a], others).until(() => world.leaderId !== a);
-    world.begin({ kind: "heal" }).run(0.001);
-    const { leaderId } = world;
-    const { term } = world.node(leaderId);
-    expect(world.whyNode(a)).toBe(
+    const sim = new DiagnosedCluster();
+    const [a = 0, ...others] = sim.ids;
+    sim.partition([a], others).until(() => sim.leaderId !== a);
+    sim.begin({ kind: "heal" }).run(0.001);
+    const { leaderId } = sim;
+    const { term } = sim.node(leaderId);
+    expect(sim.diagnoseNode(a)).toBe(
       `Node ${a} has not heard yet that node ${leaderId} leads term ${term}`,
     );
   });
 
   test("a transfer to an unreachable node is diagnosed as blocking writes", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world.cut(a, b, "append").ask(PUT);
-    world.begin({ kind: "transfer-leadership", nodeId: b }).run(0.1);
-    expect(world.whyNode(a)).toBe(
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim.cut(a, b, "append").ask(PUT);
+    sim.begin({ kind: "transfer-leadership", nodeId: b }).run(0.1);
+    expect(sim.diagnoseNode(a)).toBe(
       `Node ${a} hands leadership to node ${b}; until then nothing is written`,
     );
   });
@@ -212,146 +210,150 @@ describe("elections", () => {
 
 describe("disks", () => {
   test("a follower with a slow disk is diagnosed as waiting for it, while writes proceed", () => {
-    const world = new Asked();
-    const [, b = 0] = world.ids;
-    world.begin({ kind: "disk", nodeId: b, disk: SLOW }).put(null).run(2.1);
-    expect(world.whyNode(b)).toMatch(new RegExp(`^Node ${b} waits for its disk, 2\\.[01] s$`, "u"));
-    expect(world.whyRequest()).toBeNull();
+    const sim = new DiagnosedCluster();
+    const [, b = 0] = sim.ids;
+    sim.begin({ kind: "disk", nodeId: b, disk: SLOW }).put(null).run(2.1);
+    expect(sim.diagnoseNode(b)).toMatch(
+      new RegExp(`^Node ${b} waits for its disk, 2\\.[01] s$`, "u"),
+    );
+    expect(sim.diagnoseRequest()).toBeNull();
   });
 
   test("a write is diagnosed as waiting for disks when a majority of them is slow", () => {
-    const world = new Asked(3);
-    const [, b = 0, c = 0] = world.ids;
-    const index = world.node(b).lastIndex + 1;
-    for (const nodeId of [b, c]) world.begin({ kind: "disk", nodeId, disk: SLOW });
-    world.put(null).run(1);
-    expect(world.whyRequest()).toBe(
+    const sim = new DiagnosedCluster(3);
+    const [, b = 0, c = 0] = sim.ids;
+    const index = sim.node(b).lastIndex + 1;
+    for (const nodeId of [b, c]) sim.begin({ kind: "disk", nodeId, disk: SLOW });
+    sim.put(null).run(1);
+    expect(sim.diagnoseRequest()).toBe(
       `Index ${index} is on 1 of 3 disks, and 2 are needed; nodes ${b} and ${c} wait for theirs`,
     );
   });
 
   test("a node that is persisting its vote is diagnosed as waiting for its disk", () => {
-    const world = new Asked(3);
-    const [a = 0, b = 0, c = 0] = world.ids;
-    for (const nodeId of [b, c]) world.begin({ kind: "disk", nodeId, disk: SLOW });
-    world.begin({ kind: "crash", nodeId: a }).run(3);
-    const waits = [b, c].filter((nodeId) => world.whyNode(nodeId)?.includes("waits for its disk"));
+    const sim = new DiagnosedCluster(3);
+    const [a = 0, b = 0, c = 0] = sim.ids;
+    for (const nodeId of [b, c]) sim.begin({ kind: "disk", nodeId, disk: SLOW });
+    sim.begin({ kind: "crash", nodeId: a }).run(3);
+    const waits = [b, c].filter((nodeId) =>
+      sim.diagnoseNode(nodeId)?.includes("waits for its disk"),
+    );
     expect(waits.length).toBeGreaterThan(0);
   });
 
   test("a leader is diagnosed as having a full disk when all disks are full", () => {
-    const world = new Asked(3);
-    const [a = 0] = world.ids;
+    const sim = new DiagnosedCluster(3);
+    const [a = 0] = sim.ids;
     const disk = { ...NO_DISK_FAULT, full: true };
-    for (const nodeId of world.ids) world.begin({ kind: "disk", nodeId, disk });
-    world.run(1);
-    expect(world.whyNode(a)).toBe(`Node ${a} has a full disk: it takes only what frees space`);
+    for (const nodeId of sim.ids) sim.begin({ kind: "disk", nodeId, disk });
+    sim.run(1);
+    expect(sim.diagnoseNode(a)).toBe(`Node ${a} has a full disk: it takes only what frees space`);
   });
 });
 
 describe("logs", () => {
   test("a follower that receives only heartbeats is diagnosed as lagging", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world.cut(a, b, "append").ask(PUT);
-    const [had, has] = [world.node(b).lastIndex, world.node(a).lastIndex];
-    expect(world.run(0.2).whyNode(b)).toBe(
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim.cut(a, b, "append").ask(PUT);
+    const [had, has] = [sim.node(b).lastIndex, sim.node(a).lastIndex];
+    expect(sim.run(0.2).diagnoseNode(b)).toBe(
       `The log of node ${b} ends before the leader's: at index ${had}, not ${has}`,
     );
   });
 
   test("a follower whose responses are lost is diagnosed as not reaching the leader", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    expect(world.cut(b, a).run(0.1).whyNode(b)).toBe(`Node ${a} does not hear node ${b}`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    expect(sim.cut(b, a).run(0.1).diagnoseNode(b)).toBe(`Node ${a} does not hear node ${b}`);
   });
 
   /** Crashes a leader whose uncommitted entry is on `copies` followers, and elects one of them. */
   const leftBehind = (copies: number) => {
-    const world = new Asked();
-    const [a = 0, b = 0, ...others] = world.ids;
-    for (const other of [b, ...others]) world.cut(other, a);
-    for (const other of others.slice(copies - 1)) world.cut(a, other, "append");
-    const index = world.node(a).lastIndex + 1;
-    world.put(a).until(() => world.node(b).durableIndex === index);
-    world.run(0.1).begin({ kind: "crash", nodeId: a }, { kind: "heal" });
-    world.run(0.31).begin({ kind: "campaign", nodeId: b });
-    world.until(() => world.leaderId === b);
-    return { world, b, index };
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0, ...others] = sim.ids;
+    for (const other of [b, ...others]) sim.cut(other, a);
+    for (const other of others.slice(copies - 1)) sim.cut(a, other, "append");
+    const index = sim.node(a).lastIndex + 1;
+    sim.put(a).until(() => sim.node(b).durableIndex === index);
+    sim.run(0.1).begin({ kind: "crash", nodeId: a }, { kind: "heal" });
+    sim.run(0.31).begin({ kind: "campaign", nodeId: b });
+    sim.until(() => sim.leaderId === b);
+    return { sim, b, index };
   };
 
   test("an old-term entry on a majority is diagnosed as waiting for a current-term entry (Figure 8)", () => {
-    const { world, b, index } = leftBehind(2);
-    expect(world.whyNode(b)).toBe(
+    const { world: sim, b, index } = leftBehind(2);
+    expect(sim.diagnoseNode(b)).toBe(
       `Index ${index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`,
     );
   });
 
   test("a new leader's first entry is diagnosed as committing the preceding entry", () => {
-    const { world, b, index } = leftBehind(1);
-    expect(world.whyNode(b)).toBe(
+    const { world: sim, b, index } = leftBehind(1);
+    expect(sim.diagnoseNode(b)).toBe(
       `Index ${index + 1}, of the leader's own term, commits ${index} with it`,
     );
   });
 
   test("a write stored only on a deposed leader is diagnosed as being overwritten", () => {
-    const world = new Asked();
-    const [a = 0, ...others] = world.ids;
-    const index = world.node(a).lastIndex + 1;
-    world
-      .apart([a], others)
+    const sim = new DiagnosedCluster();
+    const [a = 0, ...others] = sim.ids;
+    const index = sim.node(a).lastIndex + 1;
+    sim
+      .partition([a], others)
       .put(a)
-      .until(() => ![0, a].includes(world.leaderId));
-    expect(world.whyRequest()).toBe(
-      `Node ${world.leaderId} leads now, and puts another entry at index ${index}`,
+      .until(() => ![0, a].includes(sim.leaderId));
+    expect(sim.diagnoseRequest()).toBe(
+      `Node ${sim.leaderId} leads now, and puts another entry at index ${index}`,
     );
   });
 
   test("a learner is diagnosed as having no vote", () => {
-    const world = new Asked();
-    const [a = 0, b = 0, c = 0, d = 0] = world.ids;
-    world.act({ kind: "set-voters", nodeIds: [a, b, c] });
-    expect(world.run(1).whyNode(d)).toBe(`Node ${d} learns: it gets the log, and has no vote`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0, c = 0, d = 0] = sim.ids;
+    sim.act({ kind: "set-voters", nodeIds: [a, b, c] });
+    expect(sim.run(1).diagnoseNode(d)).toBe(`Node ${d} learns: it gets the log, and has no vote`);
   });
 });
 
 describe("requests", () => {
   test("the diagnosis of a request names the paused node that received it", () => {
-    const world = new Asked();
-    const [, b = 0] = world.ids;
-    world.cut(b, world.leaderId).put(b).run(0.1).begin({ kind: "pause", nodeId: b }).run(0.1);
-    expect(world.whyRequest()).toBe(`Node ${b} is paused: it hears nothing and answers nobody`);
+    const sim = new DiagnosedCluster();
+    const [, b = 0] = sim.ids;
+    sim.cut(b, sim.leaderId).put(b).run(0.1).begin({ kind: "pause", nodeId: b }).run(0.1);
+    expect(sim.diagnoseRequest()).toBe(`Node ${b} is paused: it hears nothing and answers nobody`);
   });
 
   test("the diagnosis of a forwarded request names the paused leader", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world.begin({ kind: "pause", nodeId: a }).put(b).run(0.1);
-    expect(world.whyRequest()).toBe(`Node ${a} is paused: it hears nothing and answers nobody`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim.begin({ kind: "pause", nodeId: a }).put(b).run(0.1);
+    expect(sim.diagnoseRequest()).toBe(`Node ${a} is paused: it hears nothing and answers nobody`);
   });
 
   test("the diagnosis of a request that cannot reach the leader names the cut link", () => {
-    const world = new Asked();
-    const [a = 0, b = 0] = world.ids;
-    world.cut(b, a).put(b).run(0.05);
-    expect(world.whyRequest()).toBe(`Node ${a} does not hear node ${b}`);
+    const sim = new DiagnosedCluster();
+    const [a = 0, b = 0] = sim.ids;
+    sim.cut(b, a).put(b).run(0.05);
+    expect(sim.diagnoseRequest()).toBe(`Node ${a} does not hear node ${b}`);
   });
 
   test("the diagnosis of a request says so when time is frozen", () => {
-    const world = new Asked();
-    world.put(world.leaderId).cluster.emitSpeed(1, true);
-    expect(world.whyRequest()).toBe("Time is frozen");
+    const sim = new DiagnosedCluster();
+    sim.put(sim.leaderId).cluster.emitSpeed(1, true);
+    expect(sim.diagnoseRequest()).toBe("Time is frozen");
   });
 });
 
 test("a healthy cluster has no problem diagnosis, with or without load", () => {
-  const world = new Asked();
-  world.ask(PUT);
-  world.run(0.2);
-  expect(world.ids.map((nodeId) => world.whyNode(nodeId))).toEqual([null, null, null, null, null]);
+  const sim = new DiagnosedCluster();
+  sim.ask(PUT);
+  sim.run(0.2);
+  expect(sim.ids.map((nodeId) => sim.diagnoseNode(nodeId))).toEqual([null, null, null, null, null]);
   for (let ms = 0; ms < 1000; ms += 10) {
-    world.put(null, `put-${ms}`).run(0.01);
-    const troubles = world.ids.flatMap((nodeId) => whyOfNode(world.view, nodeId) ?? []);
-    expect(troubles.filter((why) => weightOf(why) === "trouble")).toEqual([]);
+    sim.put(null, `put-${ms}`).run(0.01);
+    const diagnoses = sim.ids.flatMap((nodeId) => whyOfNode(sim.view, nodeId) ?? []);
+    expect(diagnoses.filter((diagnosis) => weightOf(diagnosis) === "trouble")).toEqual([]);
   }
 });

@@ -6,9 +6,9 @@ import { describeFault } from "../base/describe-fault.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
-import { hasty } from "../testing/hasty.ts";
+import { acknowledgeEarly } from "../testing/hasty.ts";
 
-const OPTIONS = { nodeCount: 5, seconds: 4, sabotage: { wrapStorage: hasty } };
+const OPTIONS = { nodeCount: 5, seconds: 4, sabotage: { wrapStorage: acknowledgeEarly } };
 
 function failing(): SimulationOptions {
   let seed = 1;
@@ -22,26 +22,26 @@ test(
   () => {
     const { options, result } = shrink(failing())!;
     const { invariant, explanation, nodeIds } = result.violation!;
-    const story = explain(options);
-    expect(story).toMatch(new RegExp(`^Seed ${options.seed}, 4 s, with a fixed fault schedule`));
-    expect(story).toContain(`\n${options.nodeCount} nodes whose clocks tick every `);
+    const trace = explain(options);
+    expect(trace).toMatch(new RegExp(`^Seed ${options.seed}, 4 s, with a fixed fault schedule`));
+    expect(trace).toContain(`\n${options.nodeCount} nodes whose clocks tick every `);
     // Each fault appears in the initial list and again in the trace.
     expect(options.schedule!.length).toBeGreaterThan(0);
     for (const fault of options.schedule!) {
       const moment = (fault.atUs / 1_000_000).toFixed(6);
-      expect(story).toContain(`\n${moment.padStart(10)}  ${describeFault(fault)}`);
-      expect(story).toContain(`\n${moment.padStart(10)}  SIM     ${describeFault(fault)}\n`);
+      expect(trace).toContain(`\n${moment.padStart(10)}  ${describeFault(fault)}`);
+      expect(trace).toContain(`\n${moment.padStart(10)}  SIM     ${describeFault(fault)}\n`);
     }
     const at = (result.simulatedUs / 1_000_000).toFixed(6);
     const sentence = explanation.charAt(0).toUpperCase() + explanation.slice(1);
-    expect(story).toContain(
+    expect(trace).toContain(
       `\nVIOLATION at ${at} s: ${invariant}.\nInvariant:     ${PROMISES[invariant]}\n` +
         `What happened: ${sentence}`,
     );
     // Every node involved in the violation appears in the trace and in the final summary.
     for (const nodeId of nodeIds) {
-      expect(story).toContain(`  node ${nodeId}  `);
-      expect(story).toMatch(new RegExp(`\\nnode ${nodeId}: .* of term \\d+, log up to \\d+, `));
+      expect(trace).toContain(`  node ${nodeId}  `);
+      expect(trace).toMatch(new RegExp(`\\nnode ${nodeId}: .* of term \\d+, log up to \\d+, `));
     }
   },
 );
@@ -58,32 +58,32 @@ test("trace lines are in chronological order, and linesMax keeps the last ones",
 });
 
 test("the trace merges a broadcast, or a simultaneous health change of several nodes, into one line", () => {
-  const story = explain({ seed: 4, nodeCount: 3, seconds: 3, linesMax: 100_000 });
-  expect(story).toContain("  0.000000  SIM     nodes 1, 2, 3 starting\n");
-  expect(story).toMatch(
+  const trace = explain({ seed: 4, nodeCount: 3, seconds: 3, linesMax: 100_000 });
+  expect(trace).toContain("  0.000000  SIM     nodes 1, 2, 3 starting\n");
+  expect(trace).toMatch(
     / {2}node (\d) {2}→ \d \d {2}append, term \d+: 1 entry after \d+:\d+, commit \d+\n/,
   );
-  expect(story).toMatch(/ committed index \d+: on \d of \d disks\n/);
+  expect(trace).toMatch(/ committed index \d+: on \d of \d disks\n/);
 });
 
 test("the trace of a passing run ends by saying that no invariant was violated", () => {
-  const story = explain({ seed: 4, nodeCount: 3, seconds: 3 });
+  const trace = explain({ seed: 4, nodeCount: 3, seconds: 3 });
   const { simulatedUs } = simulate({ seed: 4, nodeCount: 3, seconds: 3 });
-  expect(story).toMatch(/^Seed 4, 3 s\n/);
+  expect(trace).toMatch(/^Seed 4, 3 s\n/);
   const at = (simulatedUs / 1_000_000).toFixed(6);
-  expect(story.trimEnd().endsWith(`No invariant was violated in ${at} s of simulated time.`)).toBe(
+  expect(trace.trimEnd().endsWith(`No invariant was violated in ${at} s of simulated time.`)).toBe(
     true,
   );
 });
 
-function linesOf(story: string): readonly { timeUs: number; text: string }[] {
-  return [...story.matchAll(/^ +(\d+\.\d{6}) {2}((?:SIM|node|  ).*)$/gm)].map(
+function linesOf(trace: string): readonly { timeUs: number; text: string }[] {
+  return [...trace.matchAll(/^ +(\d+\.\d{6}) {2}((?:SIM|node|  ).*)$/gm)].map(
     ([, moment = "", text = ""]) => ({ timeUs: Math.round(Number(moment) * 1_000_000), text }),
   );
 }
 
 test("the trace shows a cut link once, as a simulator event", () => {
-  const story = explain({ seed: 7, nodeCount: 5, seconds: 1, linesMax: 100_000 });
-  expect(story).toMatch(/ SIM {5}.*: cut 1→2 /);
-  expect(story).not.toContain("  node 0  ");
+  const trace = explain({ seed: 7, nodeCount: 5, seconds: 1, linesMax: 100_000 });
+  expect(trace).toMatch(/ SIM {5}.*: cut 1→2 /);
+  expect(trace).not.toContain("  node 0  ");
 });

@@ -2,8 +2,8 @@
 import { PROMISES } from "@raftarium/checker";
 import { capitalised } from "@raftarium/words";
 import type { SimulationOptions, SimulationResult } from "../fuzz/simulation.ts";
-import { Story, seconds } from "./story.ts";
-import { describeWorld } from "./story-world.ts";
+import { EventTrace, formatSeconds } from "./story.ts";
+import { describeSettings } from "./story-world.ts";
 import { watchLife } from "./observed-run.ts";
 
 export interface ExplainOptions extends SimulationOptions {
@@ -15,36 +15,36 @@ const LINES_MAX = 200;
 
 /** Reruns the seed with an observer and returns the end of its event trace as text. */
 export function explain(options: ExplainOptions): string {
-  const story = new Story(options.linesMax ?? LINES_MAX);
+  const trace = new EventTrace(options.linesMax ?? LINES_MAX);
   const onEvent: SimulationOptions["onEvent"] = (timeUs, text, about) => {
-    if (about === undefined) story.world(timeUs, text);
+    if (about === undefined) trace.addSimulatorEvent(timeUs, text);
   };
-  const result = watchLife({ ...options, onEvent }, (observation) => story.observe(observation));
+  const result = watchLife({ ...options, onEvent }, (observation) => trace.observe(observation));
   return [
     `Seed ${options.seed}, ${options.seconds} s` +
       (options.schedule === undefined ? "" : ", with a fixed fault schedule"),
     "",
-    describeWorld(result.swarm, options.schedule ?? null),
+    describeSettings(result.swarm, options.schedule ?? null),
     "",
     "Each line shows the time in seconds, the source and the event. SIM marks faults and client results.",
     "7:3 is the entry at index 7 with term 3, and → 2 4 is a message to nodes 2 and 4.",
     "",
-    ...story.end(),
+    ...trace.end(),
     "",
-    ...story.summary(),
+    ...trace.summary(),
     "",
-    endOf(result),
+    formatOutcome(result),
     "",
   ].join("\n");
 }
 
-function endOf({ violation, simulatedUs }: SimulationResult): string {
+function formatOutcome({ violation, simulatedUs }: SimulationResult): string {
   if (violation === null) {
-    return `No invariant was violated in ${seconds(simulatedUs)} s of simulated time.`;
+    return `No invariant was violated in ${formatSeconds(simulatedUs)} s of simulated time.`;
   }
   const { invariant, explanation } = violation;
   return [
-    `VIOLATION at ${seconds(simulatedUs)} s: ${invariant}.`,
+    `VIOLATION at ${formatSeconds(simulatedUs)} s: ${invariant}.`,
     `Invariant:     ${PROMISES[invariant]}`,
     `What happened: ${capitalised(explanation)}.`,
   ].join("\n");

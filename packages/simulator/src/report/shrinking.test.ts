@@ -4,7 +4,7 @@ import { describeFault } from "../base/describe-fault.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
-import { hasty } from "../testing/hasty.ts";
+import { acknowledgeEarly } from "../testing/hasty.ts";
 
 test(
   "replaying the injected faults as a schedule reproduces the trace hash",
@@ -13,14 +13,14 @@ test(
     let faults = 0;
     for (let seed = 1; seed <= 6; seed += 1) {
       const options: SimulationOptions = { seed, nodeCount: 5, seconds: 4 };
-      const drawn = simulate(options);
+      const original = simulate(options);
       // Some seeds inject no faults.
-      if (drawn.schedule.length === 0) continue;
-      faults += drawn.schedule.length;
-      const replayed = simulate({ ...options, schedule: drawn.schedule });
-      expect(replayed.traceHash).toBe(drawn.traceHash);
+      if (original.schedule.length === 0) continue;
+      faults += original.schedule.length;
+      const replayed = simulate({ ...options, schedule: original.schedule });
+      expect(replayed.traceHash).toBe(original.traceHash);
       const none = simulate({ ...options, schedule: [] });
-      expect(none.traceHash).not.toBe(drawn.traceHash);
+      expect(none.traceHash).not.toBe(original.traceHash);
       expect(none.violation).toBeNull();
     }
     expect(faults).toBeGreaterThan(20);
@@ -33,7 +33,7 @@ test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_00
     seed: 2,
     nodeCount: 5,
     seconds: 4,
-    sabotage: { wrapStorage: hasty },
+    sabotage: { wrapStorage: acknowledgeEarly },
   };
   let failing = options;
   while (simulate(failing).violation === null) failing = { ...failing, seed: failing.seed + 1 };

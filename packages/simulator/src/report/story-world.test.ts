@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { createChance } from "../base/rng.ts";
 import type { ScheduledFault } from "../fuzz/deprecated.ts";
 import type { InjectedFault } from "../base/faults.ts";
-import { describeWorld, listFaults } from "./story-world.ts";
+import { describeSettings, listFaults } from "./story-world.ts";
 import { drawSwarm } from "../fuzz/swarm.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 
@@ -39,7 +39,7 @@ const SWARM: Swarm = {
 };
 
 test("describeSettings lists the timing, network, disk and client settings with units", () => {
-  expect(describeWorld(SWARM, null)).toBe(
+  expect(describeSettings(SWARM, null)).toBe(
     "3 nodes whose clocks tick every 25 ms. The heartbeat interval is 50 ms and the election timeout is " +
       "300 to 600 ms.\n" +
       "Messages take 0.5 ms plus jitter (mean 2 ms), and may be reordered. " +
@@ -51,14 +51,19 @@ test("describeSettings lists the timing, network, disk and client settings with 
 });
 
 test("describeSettings mentions sessions, lease reads and disabled features", () => {
-  const drawn = { sessions: true, leaseReads: true, preVote: false, snapshotEntries: 1_000_000 };
-  const special = { ...SWARM, ...drawn };
-  const words = describeWorld({ ...special, faults: [] }, null);
-  expect(words).toContain("No snapshots are taken.");
-  expect(words).toContain("Sessions deduplicate retried writes.");
-  expect(words).toContain("Lease reads are enabled.");
-  expect(words).toContain("600 ms, without pre-vote.\n");
-  expect(words).toContain("No faults are injected.");
+  const overrides = {
+    sessions: true,
+    leaseReads: true,
+    preVote: false,
+    snapshotEntries: 1_000_000,
+  };
+  const special = { ...SWARM, ...overrides };
+  const text = describeSettings({ ...special, faults: [] }, null);
+  expect(text).toContain("No snapshots are taken.");
+  expect(text).toContain("Sessions deduplicate retried writes.");
+  expect(text).toContain("Lease reads are enabled.");
+  expect(text).toContain("600 ms, without pre-vote.\n");
+  expect(text).toContain("No faults are injected.");
 });
 
 test("listFaults prints each fault with its start time and, if it lasts, its end time", () => {
@@ -77,12 +82,12 @@ test("listFaults prints each fault with its start time and, if it lasts, its end
     },
     { fault: "campaign", ...times, deed: { kind: "campaign", nodeId: 3 } },
   ];
-  const words =
+  const text =
     "Injected faults:\n" +
     "  1.250000  isolate leader: cut 1→2 2→1, until 3.000001\n" +
     "  1.250000  campaign: 3";
-  expect(listFaults(faults)).toBe(words);
-  expect(describeWorld(SWARM, faults).endsWith(`\n${words}`)).toBe(true);
+  expect(listFaults(faults)).toBe(text);
+  expect(describeSettings(SWARM, faults).endsWith(`\n${text}`)).toBe(true);
   expect(listFaults([])).toBe("No faults are injected.");
 });
 
@@ -183,9 +188,9 @@ test.each<[InjectedFault["fault"], ScheduledFault["deed"], string, boolean]>([
     false,
   ],
   ["transfer", { kind: "transfer", nodeId: 1, target: 2 }, "transfer to 2", false],
-])("listFaults describes the fault %s with the action %j", (fault, deed, words, lasts) => {
+])("listFaults describes the fault %s with the action %j", (fault, deed, text, lasts) => {
   const until = lasts ? ", until 2.000000" : "";
   expect(listFaults([{ fault, atUs: 1_000_000, untilUs: 2_000_000, deed }])).toBe(
-    `Injected faults:\n  1.000000  ${words}${until}`,
+    `Injected faults:\n  1.000000  ${text}${until}`,
   );
 });

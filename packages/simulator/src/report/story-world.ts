@@ -1,5 +1,5 @@
 /** Formats the settings and faults of a run, which precede its event trace. */
-import { inTodaysWords } from "../fuzz/deprecated.ts";
+import { normalizeFault } from "../fuzz/deprecated.ts";
 import type { ScheduledFault } from "../fuzz/deprecated.ts";
 import { describeFault } from "../base/describe-fault.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
@@ -14,7 +14,7 @@ const MANY_ENTRIES = 100_000;
  *
  * @param schedule the fixed fault schedule, or null if faults are sampled during the run.
  */
-export function describeWorld(swarm: Swarm, schedule: readonly ScheduledFault[] | null): string {
+export function describeSettings(swarm: Swarm, schedule: readonly ScheduledFault[] | null): string {
   const { nodeCount, network } = swarm;
   return [
     `${nodeCount} nodes whose clocks tick every ${swarm.tickUs / MS} ms. The heartbeat interval is ` +
@@ -30,16 +30,16 @@ export function describeWorld(swarm: Swarm, schedule: readonly ScheduledFault[] 
       `${swarm.requestTimeoutUs / MS} ms for a response.` +
       (swarm.sessions ? " Sessions deduplicate retried writes." : "") +
       (swarm.leaseReads ? " Lease reads are enabled." : ""),
-    schedule === null ? describeChances(swarm) : listFaults(schedule),
+    schedule === null ? describeEnabledFaults(swarm) : listFaults(schedule),
   ].join("\n");
 }
 
 /** Formats a fault schedule, with one line per fault. */
 export function listFaults(schedule: readonly ScheduledFault[]): string {
   if (schedule.length === 0) return "No faults are injected.";
-  const lines = schedule.map(inTodaysWords).map((fault) => {
-    const { atUs, untilUs, deed } = fault;
-    const end = LASTING.has(deed.kind) ? `, until ${(untilUs / SECOND).toFixed(6)}` : "";
+  const lines = schedule.map(normalizeFault).map((fault) => {
+    const { atUs, untilUs, deed: action } = fault;
+    const end = LASTING.has(action.kind) ? `, until ${(untilUs / SECOND).toFixed(6)}` : "";
     return `${(atUs / SECOND).toFixed(6).padStart(10)}  ${describeFault(fault)}${end}`;
   });
   return `Injected faults:\n${lines.join("\n")}`;
@@ -48,7 +48,7 @@ export function listFaults(schedule: readonly ScheduledFault[]): string {
 /** Kinds of action that are reverted when their fault ends. */
 const LASTING: ReadonlySet<string> = new Set(["crash", "pause", "links", "disk", "clock"]);
 
-function describeChances({ faults }: Swarm): string {
+function describeEnabledFaults({ faults }: Swarm): string {
   if (faults.length === 0) return "No faults are injected.";
   return `Enabled faults: ${faults.map(({ kind }) => kind).join(", ")}.`;
 }
@@ -61,12 +61,12 @@ function describeSnapshots({ snapshotEntries, trailingEntries }: Swarm): string 
   );
 }
 
-function countOf(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
+function countOf(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-function duration(leastUs: number, moreUs: number): string {
-  return `${leastUs / MS} ms` + (moreUs === 0 ? "" : ` plus jitter (mean ${moreUs / MS} ms)`);
+function duration(baseUs: number, jitterUs: number): string {
+  return `${baseUs / MS} ms` + (jitterUs === 0 ? "" : ` plus jitter (mean ${jitterUs / MS} ms)`);
 }
 
 function ms(ticks: number, { tickUs }: Swarm): number {

@@ -2,11 +2,11 @@
 import { createFold, type Observation } from "@raftarium/observer";
 import { describeObservation, messageText, wordsText } from "@raftarium/words";
 
-const WORLD = "SIM";
+const SIMULATOR = "SIM";
 
 interface Line {
   readonly timeUs: number;
-  readonly who: string;
+  readonly source: string;
   readonly text: string;
   /** The message targets or affected nodes, merged from identical events at the same time. */
   readonly nodeIds: readonly number[];
@@ -14,34 +14,34 @@ interface Line {
   readonly times: number;
 }
 
-export class Story {
+export class EventTrace {
   readonly #linesMax: number;
   readonly #fold = createFold();
   #lines: Line[] = [];
-  #leftCount = 0;
+  #omittedCount = 0;
 
   constructor(linesMax: number) {
     this.#linesMax = linesMax;
   }
 
   /** Adds an event of the simulator, such as a fault or a client result. */
-  world(timeUs: number, text: string): void {
-    this.#add(timeUs, WORLD, text);
+  addSimulatorEvent(timeUs: number, text: string): void {
+    this.#add(timeUs, SIMULATOR, text);
   }
 
   observe(observation: Observation): void {
     const { nodeId, timeUs, body } = observation;
     // Skip cluster-level observations, because the simulator logs link changes itself.
     if (nodeId === 0) return;
-    const who = `node ${nodeId}`;
+    const source = `node ${nodeId}`;
     if (body.kind === "message-sent") {
       if (body.message.kind === "heartbeat") return;
-      return this.#add(timeUs, who, messageText(body.message), [body.target]);
+      return this.#add(timeUs, source, messageText(body.message), [body.target]);
     }
     const before = this.#fold.snapshot();
     this.#fold.apply(observation);
     // Identical health changes of several nodes at the same time share one line.
-    if (body.kind === "health-changed") return this.#add(timeUs, WORLD, body.health, [nodeId]);
+    if (body.kind === "health-changed") return this.#add(timeUs, SIMULATOR, body.health, [nodeId]);
     const node = before.nodes.find((other) => other.nodeId === nodeId);
     // Skip the apply line if the entries were committed at the same time, which is nearly always
     // so.
@@ -52,12 +52,12 @@ export class Story {
     }
     const event = describeObservation(observation, before);
     if (event === null) return;
-    this.#add(timeUs, who, wordsText(event.words({ many: false, count: event.count })));
+    this.#add(timeUs, source, wordsText(event.words({ many: false, count: event.count })));
   }
 
-  #add(timeUs: number, who: string, text: string, nodeIds: readonly number[] = []): void {
+  #add(timeUs: number, source: string, text: string, nodeIds: readonly number[] = []): void {
     const last = this.#lines.at(-1);
-    if (last?.who === who && last.text === text) {
+    if (last?.source === source && last.text === text) {
       const isNow = last.timeUs === timeUs;
       if (nodeIds.length > 0 && isNow && !nodeIds.some((id) => last.nodeIds.includes(id))) {
         this.#lines[this.#lines.length - 1] = { ...last, nodeIds: [...last.nodeIds, ...nodeIds] };
@@ -65,24 +65,25 @@ export class Story {
       }
       // Repeated lines of a node are merged; each fault has a line of its own.
       const isSame = nodeIds.join() === last.nodeIds.join();
-      if (isSame && (who !== WORLD || isNow)) {
+      if (isSame && (source !== SIMULATOR || isNow)) {
         this.#lines[this.#lines.length - 1] = { ...last, times: last.times + 1 };
         return;
       }
     }
-    this.#lines.push({ timeUs, who, text, nodeIds, times: 1 });
+    this.#lines.push({ timeUs, source, text, nodeIds, times: 1 });
     if (this.#lines.length > this.#linesMax * 2) this.#trim();
   }
 
   end(): readonly string[] {
     this.#trim();
-    const earlier = this.#leftCount === 0 ? [] : [`(${this.#leftCount} earlier lines omitted)`];
+    const earlier =
+      this.#omittedCount === 0 ? [] : [`(${this.#omittedCount} earlier lines omitted)`];
     return [
       ...earlier,
       ...this.#lines.map((line) => {
-        const often = line.times === 1 ? "" : ` (${line.times} times)`;
-        const moment = seconds(line.timeUs).padStart(10);
-        return `${moment}  ${line.who.padEnd(7)} ${sentence(line)}${often}`.trimEnd();
+        const repeats = line.times === 1 ? "" : ` (${line.times} times)`;
+        const moment = formatSeconds(line.timeUs).padStart(10);
+        return `${moment}  ${line.source.padEnd(7)} ${formatEvent(line)}${repeats}`.trimEnd();
       }),
     ];
   }
@@ -101,19 +102,19 @@ export class Story {
   #trim(): void {
     const excess = this.#lines.length - this.#linesMax;
     if (excess <= 0) return;
-    this.#leftCount += excess;
+    this.#omittedCount += excess;
     this.#lines = this.#lines.slice(excess);
   }
 }
 
-function sentence({ who, text, nodeIds }: Line): string {
+function formatEvent({ source, text, nodeIds }: Line): string {
   if (nodeIds.length === 0) return text;
-  if (who !== WORLD) return `→ ${nodeIds.join(" ")}  ${text}`;
+  if (source !== SIMULATOR) return `→ ${nodeIds.join(" ")}  ${text}`;
   return `${nodeIds.length === 1 ? "node" : "nodes"} ${nodeIds.join(", ")} ${text}`;
 }
 
 /** Formats microseconds as seconds with six decimals, such as `12.345678`. */
-export function seconds(timeUs: number): string {
+export function formatSeconds(timeUs: number): string {
   const micros = String(timeUs % 1_000_000).padStart(6, "0");
   return `${Math.floor(timeUs / 1_000_000)}.${micros}`;
 }

@@ -4,7 +4,7 @@
 import type { Storage } from "@raftarium/node";
 
 /** Wraps storage so that it reports writes as durable before they are. */
-export function hasty(storage: Storage, soon: (task: () => void) => void): Storage {
+export function acknowledgeEarly(storage: Storage, soon: (task: () => void) => void): Storage {
   return {
     recovered: storage.recovered,
     persist(write, done) {

@@ -8,12 +8,12 @@ const SLOW = { speed: 1 / 20, frozen: false };
 
 /** A session with a fake clock and a view built from its observations. */
 export class Person {
-  readonly heard: FromSession[] = [];
+  readonly received: FromSession[] = [];
   nowMs = 1000;
   #fold = createFold();
   readonly session = new Session(
     (message) => {
-      this.heard.push(message);
+      this.received.push(message);
       if (message.kind === "begun") this.#fold = createFold();
       if (message.kind !== "observations") return;
       for (const observation of message.observations) this.#fold.apply(observation);
@@ -26,7 +26,7 @@ export class Person {
   }
 
   get ready(): Extract<FromSession, { kind: "ready" }> {
-    const ready = this.heard.findLast((message) => message.kind === "ready");
+    const ready = this.received.findLast((message) => message.kind === "ready");
     if (ready === undefined) throw new Error("expected the run to be ready, but it is not");
     return ready;
   }
@@ -34,8 +34,10 @@ export class Person {
   /** Returns the shareable moment for a display time, or for the present by default. */
   moment(shownUs: number | null = null): Moment {
     this.says({ kind: "moment", id: -1, shownUs });
-    const answer = this.heard.findLast((message) => message.kind === "answer" && message.id === -1);
-    return (answer as unknown as { readonly answer: Moment }).answer;
+    const response = this.received.findLast(
+      (message) => message.kind === "answer" && message.id === -1,
+    );
+    return (response as unknown as { readonly response: Moment }).response;
   }
 
   says(message: ToSession): this {
@@ -58,6 +60,6 @@ export class Person {
   }
 
   answer(id: number): unknown {
-    return this.heard.find((message) => message.kind === "answer" && message.id === id);
+    return this.received.find((message) => message.kind === "answer" && message.id === id);
   }
 }

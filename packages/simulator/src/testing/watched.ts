@@ -21,7 +21,7 @@ export const PUT: ClientRequest = {
 };
 export const GET: ClientRequest = { ...PUT, operation: "get", value: "", requestId: "get" };
 
-export class Watched {
+export class ObservedCluster {
   readonly observations: Observation[] = [];
   readonly cluster: SimulatedCluster;
   readonly #fold = createFold();
@@ -55,16 +55,16 @@ export class Watched {
 
   /** Performs an action and returns its result, or undefined if it takes longer than 30 s. */
   act(action: ClusterAction): ActionAnswer | undefined {
-    const answers: ActionAnswer[] = [];
-    this.cluster.act(action, (answer) => void answers.push(answer));
-    for (let tenth = 0; tenth < 300 && answers.length === 0; tenth += 1) this.run(0.1);
-    return answers[0];
+    const results: ActionAnswer[] = [];
+    this.cluster.act(action, (result) => void results.push(result));
+    for (let tenth = 0; tenth < 300 && results.length === 0; tenth += 1) this.run(0.1);
+    return results[0];
   }
 
   ask(request: ClientRequest): RequestAnswer | undefined {
-    const answers: RequestAnswer[] = [];
-    this.cluster.ask(request, (answer) => void answers.push(answer));
-    for (let tenth = 0; tenth < 300 && answers.length === 0; tenth += 1) this.run(0.1);
-    return answers[0];
+    const results: RequestAnswer[] = [];
+    this.cluster.ask(request, (result) => void results.push(result));
+    for (let tenth = 0; tenth < 300 && results.length === 0; tenth += 1) this.run(0.1);
+    return results[0];
   }
 }
