@@ -4,8 +4,8 @@ import { createChance } from "./rng.ts";
 
 test("the RNG produces equal sequences for equal seeds and different ones for adjacent seeds", () => {
   const samples = (seed: number): number[] => {
-    const chance = createChance(seed);
-    return Array.from({ length: 20 }, () => chance.integer(0, 1_000_000));
+    const rng = createChance(seed);
+    return Array.from({ length: 20 }, () => rng.integer(0, 1_000_000));
   };
   for (const seed of [0, 1, -1, 2 ** 32, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER]) {
     expect(samples(seed)).toEqual(samples(seed));
@@ -15,15 +15,15 @@ test("the RNG produces equal sequences for equal seeds and different ones for ad
 });
 
 test("integer() is uniform over its range, including both bounds", () => {
-  const chance = createChance(3);
+  const rng = createChance(3);
   const counts = [0, 0, 0, 0, 0];
-  for (let round = 0; round < 10_000; round += 1) counts[chance.integer(0, 4)]! += 1;
+  for (let round = 0; round < 10_000; round += 1) counts[rng.integer(0, 4)]! += 1;
   for (const count of counts) expect(Math.abs(count - 2000)).toBeLessThan(200);
 });
 
 test("tail() is mostly below the mean, averages near the mean, and is capped at 20 times the mean", () => {
-  const chance = createChance(5);
-  const samples = Array.from({ length: 20_000 }, () => chance.tail(1000));
+  const rng = createChance(5);
+  const samples = Array.from({ length: 20_000 }, () => rng.tail(1000));
   const mean = samples.reduce((sum, value) => sum + value, 0) / samples.length;
   expect(mean).toBeGreaterThan(800);
   expect(mean).toBeLessThan(1100);

@@ -32,19 +32,19 @@ export function createChance(seed: number, label = 0): Chance {
   const next = sfc32(a, b, mix(label ^ b));
   for (let round = 0; round < 12; round += 1) next();
 
-  const chance: Chance = {
+  const rng: Chance = {
     fraction: () => next() / 0x1_0000_0000,
     integer: (min, max) => min + Math.floor((next() / 0x1_0000_0000) * (max - min + 1)),
     happens: (probability) => probability > 0 && next() / 0x1_0000_0000 < probability,
     pick(items) {
-      const item = items[chance.integer(0, items.length - 1)];
+      const item = items[rng.integer(0, items.length - 1)];
       if (item === undefined) throw new Error("cannot pick: expected at least one item, got none");
       return item;
     },
     shuffled(items) {
       const copy = [...items];
       for (let last = copy.length - 1; last > 0; last -= 1) {
-        const other = chance.integer(0, last);
+        const other = rng.integer(0, last);
         const kept = copy[last]!;
         copy[last] = copy[other]!;
         copy[other] = kept;
@@ -57,7 +57,7 @@ export function createChance(seed: number, label = 0): Chance {
     },
     fork: (forkLabel) => createChance(next() * 0x20_0000 + (next() >>> 11), forkLabel),
   };
-  return chance;
+  return rng;
 }
 
 /** Mixes each input bit into all 32 output bits, using the MurmurHash3 finalizer. */

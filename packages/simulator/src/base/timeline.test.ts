@@ -32,12 +32,12 @@ test("step() advances the clock to its limit without running tasks that are due 
 });
 
 test("the timeline orders thousands of tasks like a stable sort by due time", () => {
-  const chance = createChance(7);
+  const rng = createChance(7);
   const timeline = new Timeline();
   const expected: { time: number; name: number }[] = [];
   const ran: number[] = [];
   for (let name = 0; name < 5000; name += 1) {
-    const time = chance.integer(0, 300);
+    const time = rng.integer(0, 300);
     expected.push({ time, name });
     timeline.after(time, () => ran.push(name));
   }

@@ -8,19 +8,19 @@ import { isSessionNotice } from "@raftarium/node";
 import type { SessionNotice } from "@raftarium/node";
 
 /** Receives the results and states of every node's state machine. */
-export interface MachineWatch {
+export interface StateMachineObserver {
   onResult(nodeId: number, index: number, result: KvResult | SessionNotice): void;
   /**
    * Called with the state after applying `index`. Null disables the comparison, which is expensive.
    */
-  readonly stands: ((nodeId: number, index: number, snapshot: Iterable<Uint8Array>) => void) | null;
+  readonly onState: ((nodeId: number, index: number, snapshot: Iterable<Uint8Array>) => void) | null;
 }
 
-export function createAgreement(checker: InvariantChecker): MachineWatch {
+export function createAgreement(checker: InvariantChecker): StateMachineObserver {
   /** The first result reported for each index, and the node that reported it. */
   const first: (ResultSummary | undefined)[] = [];
   return {
-    stands: null,
+    onState: null,
     onResult(nodeId, index, result) {
       const summary = summarize(nodeId, result);
       const other = (first[index] ??= summary);

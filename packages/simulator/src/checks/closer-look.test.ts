@@ -17,7 +17,7 @@ const inSession = (session: number, sequence: number): Uint8Array =>
 function snapshotAfter(...commands: readonly Uint8Array[]): Uint8Array {
   const machine = withSessions(createKv(), { encode: encodeResult, decode: decodeResult });
   for (const [at, command] of commands.entries()) machine.apply(command, at + 1);
-  return Uint8Array.from([...machine.snapshot()].flatMap((piece) => [...piece]));
+  return Uint8Array.from([...machine.snapshot()].flatMap((chunk) => [...chunk]));
 }
 
 test.each([
@@ -68,7 +68,7 @@ function createCompactingKv(...options: Parameters<typeof createKv>): KvMachine 
   kv.restore = () => {
     const restoring = restore();
     return {
-      write: (piece) => restoring.write(piece),
+      write: (chunk) => restoring.write(chunk),
       end() {
         restoring.end();
         kv.apply(encodeCommand({ kind: "compact", revision: kv.stats().revision }), 0);

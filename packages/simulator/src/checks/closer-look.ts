@@ -4,7 +4,7 @@
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import { createAgreement } from "./agreement.ts";
-import type { MachineWatch } from "./agreement.ts";
+import type { StateMachineObserver } from "./agreement.ts";
 import { diffSnapshots } from "./state-difference.ts";
 
 interface State {
@@ -16,12 +16,12 @@ interface State {
 export function createDivergenceFinder(
   checker: InvariantChecker,
   nowUs: () => number,
-): MachineWatch {
+): StateMachineObserver {
   const first: (State | undefined)[] = [];
   let isFound = false;
   return {
     ...createAgreement(checker),
-    stands(nodeId, index, snapshot) {
+    onState(nodeId, index, snapshot) {
       const bytes = concatenate([...snapshot]);
       const other = (first[index] ??= { nodeId, bytes });
       const difference = isFound ? null : diffSnapshots(bytes, other.bytes);
@@ -36,12 +36,12 @@ export function createDivergenceFinder(
   };
 }
 
-function concatenate(pieces: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+function concatenate(chunks: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
+  for (const chunk of chunks) {
+    bytes.set(chunk, at);
+    at += chunk.length;
   }
   return bytes;
 }

@@ -9,13 +9,13 @@ import { sampleAction } from "../clients/workload.ts";
 
 test("the reference model and the real state machine return the same results for random commands", () => {
   for (let seed = 1; seed <= 20; seed += 1) {
-    const chance = createChance(seed);
+    const rng = createChance(seed);
     const kv = createKv();
     const model = new ReferenceModel();
     const lastSeen = new Map<string, string | null>();
     for (let index = 1; index <= 200; index += 1) {
       const action: Action = sampleAction(
-        chance,
+        rng,
         { keyCount: 3, valueBytesMax: 8, deleteShare: 0 },
         index,
         lastSeen,

@@ -22,7 +22,7 @@ beforeEach(() => {
 
 /** Simulates a step with an optional incoming message and the resulting outgoing messages. */
 function step(received: Message | null, sent: readonly Message[] = []): void {
-  if (received !== null) rules.heard(2, received);
+  if (received !== null) rules.onReceived(2, received);
   for (const message of sent) rules.sent(2, message);
   rules.stepped();
 }

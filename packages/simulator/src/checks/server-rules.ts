@@ -32,7 +32,7 @@ export function createServerInvariants(
   }
 
   /** Checks a step whose input was a message. */
-  function heard(from: NodeId, message: Message): void {
+  function onReceived(from: NodeId, message: Message): void {
     switch (message.type) {
       case "append-entries":
         checkTerm(from, message);
@@ -99,5 +99,5 @@ export function createServerInvariants(
     acknowledged.delete(from);
   }
 
-  return { afterStep, heard, ignored, sent };
+  return { afterStep, onReceived, ignored, sent };
 }

@@ -5,13 +5,13 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isWitness, type OrderedOperation } from "./witness.ts";
 
-function placed(
-  place: number | null,
+function ordered(
+  order: number | null,
   action: Action,
   [call, end]: readonly [number, number | null],
   outcome: Outcome = "ok",
 ): OrderedOperation {
-  return { operation: { client: 1, action, call, return: end, outcome }, place };
+  return { operation: { client: 1, action, call, return: end, outcome }, order };
 }
 
 const put = (value: string): Action => ({ kind: "put", key: "x", value });
@@ -20,25 +20,25 @@ const get = (value: string | null): Action => ({ kind: "get", key: "x", value })
 test("isWitness accepts an order that explains all results and respects real time", () => {
   expect(
     isWitness([
-      placed(2, put("b"), [5, 9]),
-      placed(1, put("a"), [1, 4]),
-      placed(1.5, get("a"), [2, 6]),
-      placed(2.5, get("b"), [6, 7]),
+      ordered(2, put("b"), [5, 9]),
+      ordered(1, put("a"), [1, 4]),
+      ordered(1.5, get("a"), [2, 6]),
+      ordered(2.5, get("b"), [6, 7]),
     ]),
   ).toBe(true);
 });
 
 test("isWitness rejects an order that yields a wrong value or violates real time", () => {
-  expect(isWitness([placed(1, put("a"), [1, 4]), placed(1.5, get("b"), [2, 6])])).toBe(false);
+  expect(isWitness([ordered(1, put("a"), [1, 4]), ordered(1.5, get("b"), [2, 6])])).toBe(false);
   // The read returned before the write that precedes it in the order was invoked.
-  expect(isWitness([placed(1, put("a"), [5, 6]), placed(1.5, get("a"), [2, 4])])).toBe(false);
+  expect(isWitness([ordered(1, put("a"), [5, 6]), ordered(1.5, get("a"), [2, 4])])).toBe(false);
 });
 
 test("isWitness requires successful operations to take effect and failed ones not to", () => {
-  expect(isWitness([placed(null, put("a"), [1, 4])])).toBe(false);
-  expect(isWitness([placed(1, put("a"), [1, 4], "fail")])).toBe(false);
-  expect(isWitness([placed(null, put("a"), [1, 4], "fail")])).toBe(true);
-  expect(isWitness([placed(null, put("a"), [1, null], "unknown")])).toBe(true);
+  expect(isWitness([ordered(null, put("a"), [1, 4])])).toBe(false);
+  expect(isWitness([ordered(1, put("a"), [1, 4], "fail")])).toBe(false);
+  expect(isWitness([ordered(null, put("a"), [1, 4], "fail")])).toBe(true);
+  expect(isWitness([ordered(null, put("a"), [1, null], "unknown")])).toBe(true);
 });
 
 const value = fc.constantFrom("1", "2");
@@ -86,13 +86,13 @@ test(
     let proven = 0;
     fc.assert(
       fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (samples) => {
-        const order = samples.map(([each, at]): OrderedOperation => {
+        const witness = samples.map(([each, at]): OrderedOperation => {
           const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);
-          return { operation: each, place: happens ? at : null };
+          return { operation: each, order: happens ? at : null };
         });
-        if (!isWitness(order)) return;
+        if (!isWitness(witness)) return;
         proven += 1;
-        expect(checkLinearizable(order.map((each) => each.operation)).verdict).toBe("ok");
+        expect(checkLinearizable(witness.map((each) => each.operation)).verdict).toBe("ok");
       }),
       { numRuns: 20_000 },
     );

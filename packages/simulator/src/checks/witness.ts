@@ -13,24 +13,24 @@ import { ReferenceModel } from "./model.ts";
  */
 export interface OrderedOperation {
   readonly operation: Operation;
-  readonly place: number | null;
+  readonly order: number | null;
 }
 
 /** Returns true if the proposed order respects real time and explains every response. */
-export function isWitness(placed: readonly OrderedOperation[]): boolean {
-  const happened = placed.filter(({ place }) => place !== null);
+export function isWitness(ordered: readonly OrderedOperation[]): boolean {
+  const happened = ordered.filter(({ order }) => order !== null);
   // Every successful operation must have a position, and no failed operation may have one.
-  const isComplete = placed.every(
-    ({ operation: { outcome }, place }) =>
-      outcome === "unknown" || (outcome === "ok") === (place !== null),
+  const isComplete = ordered.every(
+    ({ operation: { outcome }, order }) =>
+      outcome === "unknown" || (outcome === "ok") === (order !== null),
   );
   if (!isComplete) return false;
-  const order = happened.toSorted(
-    (left, right) => left.place! - right.place! || left.operation.call - right.operation.call,
+  const sorted = happened.toSorted(
+    (left, right) => left.order! - right.order! || left.operation.call - right.operation.call,
   );
   const model = new ReferenceModel();
   let now = Number.NEGATIVE_INFINITY;
-  for (const { operation } of order) {
+  for (const { operation } of sorted) {
     const { action, call, outcome } = operation;
     now = Math.max(now, call);
     if (operation.return !== null && operation.return < now) return false;

@@ -80,12 +80,12 @@ export class KvClients {
   #paused = false;
 
   constructor(run: RunContext) {
-    const { timeline, fleet, chance, sabotage, swarm } = run;
+    const { timeline, fleet, rng, sabotage, swarm } = run;
     this.#run = run;
     this.#client = new VirtualClient({
       timeline,
       fleet,
-      linkUs: createLinkLatency(chance),
+      linkUs: createLinkLatency(rng),
       Retries: sabotage.Retries ?? Retries,
     });
     for (let count = 0; count < swarm.clientCount; count += 1)
@@ -93,7 +93,7 @@ export class KvClients {
   }
 
   /** Returns the history, with each operation's position in the log order. */
-  placed(): readonly OrderedOperation[] {
+  ordered(): readonly OrderedOperation[] {
     // Requests that are still in flight have an unknown outcome.
     const inFlight = this.#workers.flatMap(({ request }) => {
       if (request === null) return [];
@@ -101,8 +101,8 @@ export class KvClients {
       return [{ operation, request, readIndex: null }];
     });
     return [...this.#completed, ...inFlight].map(({ operation, request, readIndex }) => {
-      if (readIndex !== null) return { operation, place: readIndex + READ_POSITION_OFFSET };
-      return { operation, place: request.proposed.committedIndex || null };
+      if (readIndex !== null) return { operation, order: readIndex + READ_POSITION_OFFSET };
+      return { operation, order: request.proposed.committedIndex || null };
     });
   }
 
@@ -146,7 +146,7 @@ export class KvClients {
   #createWorker(): Worker {
     const worker: Worker = {
       identity: this.#newIdentity(),
-      preferredId: this.#run.chance.pick(this.#run.fleet.all).nodeId,
+      preferredId: this.#run.rng.pick(this.#run.fleet.all).nodeId,
       lastSeen: new Map(),
       burstLeft: this.#run.swarm.burstOperations,
       failureCount: 0,
@@ -163,17 +163,17 @@ export class KvClients {
   }
 
   #shouldRetry(): boolean {
-    return !this.#stopped && !this.#paused && this.#run.chance.happens(this.#run.swarm.retryRate);
+    return !this.#stopped && !this.#paused && this.#run.rng.happens(this.#run.swarm.retryRate);
   }
 
   #scheduleNext(worker: Worker, pauseUs: number): void {
-    const { timeline, chance, swarm } = this.#run;
-    timeline.after(1 + pauseUs + chance.tail(swarm.thinkUs), () => {
+    const { timeline, rng, swarm } = this.#run;
+    timeline.after(1 + pauseUs + rng.tail(swarm.thinkUs), () => {
       if (this.#stopped) return;
       if (this.#paused) return this.#scheduleNext(worker, PAUSE_POLL_US);
       this.#requestCount += 1;
       if (swarm.sessions && worker.session === null) return this.#openSession(worker);
-      const action = sampleAction(chance, swarm, this.#requestCount, worker.lastSeen);
+      const action = sampleAction(rng, swarm, this.#requestCount, worker.lastSeen);
       this.#attempt(worker, action, false);
     });
   }
@@ -182,7 +182,7 @@ export class KvClients {
     const id = this.#requestCount;
     const call = {
       ...this.#defaultCall(worker, "write"),
-      asked: toNodeRequest(openSession(), null),
+      nodeRequest: toNodeRequest(openSession(), null),
     };
     this.#client.call(call, (reply) => {
       const opened = reply.outcome === "ok" ? reply.index : null;
@@ -225,7 +225,7 @@ export class KvClients {
    * Returns the default call options, which try the preferred node first and then the others in
    * turn.
    */
-  #defaultCall(worker: Worker, kind: Call["kind"]): Omit<Call, "asked"> {
+  #defaultCall(worker: Worker, kind: Call["kind"]): Omit<Call, "nodeRequest"> {
     const { fleet, swarm } = this.#run;
     const nodeIds = fleet.all.map(({ nodeId }) => nodeId);
     const first = nodeIds.indexOf(worker.preferredId);
@@ -252,7 +252,7 @@ export class KvClients {
     worker.burstLeft -= 1;
     if (worker.burstLeft > 0) return 0;
     worker.burstLeft = this.#run.swarm.burstOperations;
-    return this.#run.swarm.restUs === 0 ? 0 : this.#run.chance.tail(this.#run.swarm.restUs);
+    return this.#run.swarm.restUs === 0 ? 0 : this.#run.rng.tail(this.#run.swarm.restUs);
   }
 
   #send(
@@ -267,11 +267,11 @@ export class KvClients {
     const bare = encodeAction(action, id, isRetry);
     const command = bare === null ? null : loggedCommand(bare, position);
     const fingerprint = command === null ? 0 : fingerprintOf(command);
-    const proposed = this.#run.oracle.proposed(fingerprint, id, action, position);
+    const proposed = this.#run.responseChecker.proposed(fingerprint, id, action, position);
     const request = { worker, proposed, callUs: this.#run.timeline.nowUs() };
     worker.request = request;
-    const asked = toNodeRequest(command, action);
-    this.#client.call({ ...this.#defaultCall(worker, "write"), ...call, asked }, (reply, ended) => {
+    const nodeRequest = toNodeRequest(command, action);
+    this.#client.call({ ...this.#defaultCall(worker, "write"), ...call, nodeRequest }, (reply, ended) => {
       if (ended.attempts > 1) this.#run.counts.add("client asked again");
       this.#onReply(request, reply, ended.nodeId, onCompleted);
     });
@@ -285,7 +285,7 @@ export class KvClients {
   ): void {
     const { worker, proposed } = request;
     const { requestId } = proposed;
-    const { trace, oracle, chance, counts, fleet } = this.#run;
+    const { trace, responseChecker, rng, counts, fleet } = this.#run;
     const index = reply.outcome === "ok" ? reply.index : null;
     trace.record(TRACE_RESPONSE, requestId, reply.outcome.length, index ?? 0);
     let { action } = proposed;
@@ -294,21 +294,21 @@ export class KvClients {
       action = withResult(action, result);
       this.acknowledgedCount += 1;
       remember(worker, action);
-      oracle.checkResponse(proposed, reply.index, result);
+      responseChecker.checkResponse(proposed, reply.index, result);
       worker.preferredId = nodeId!;
     } else if (reply.notice !== undefined) {
       // The session layer rejected the command, for example after an eviction. Open a new session.
       const { session } = reply.notice;
       counts.add(`session ${session}`);
-      oracle.checkSessionRejection(proposed, reply.notice.index, session);
+      responseChecker.checkSessionRejection(proposed, reply.notice.index, session);
       worker.session = null;
-    } else worker.preferredId = chance.pick(fleet.all).nodeId;
-    if (reply.outcome === "failed") oracle.failed(proposed);
+    } else worker.preferredId = rng.pick(fleet.all).nodeId;
+    if (reply.outcome === "failed") responseChecker.failed(proposed);
     const outcome = reply.outcome === "failed" ? "fail" : reply.outcome;
     this.#record(request, action, outcome, index);
     if (outcome === "unknown") {
       worker.identity = this.#newIdentity();
-      if (worker.session !== null && chance.happens(NEW_SESSION_SHARE)) worker.session = null;
+      if (worker.session !== null && rng.happens(NEW_SESSION_SHARE)) worker.session = null;
     }
     onCompleted(outcome, index);
   }
@@ -328,7 +328,7 @@ export class KvClients {
   }
 }
 
-function toNodeRequest(command: Uint8Array | null, action: Action | null): Call["asked"] {
+function toNodeRequest(command: Uint8Array | null, action: Action | null): Call["nodeRequest"] {
   const keys = action === null ? null : keysRead(action);
   const range = keys === null ? null : rangeOf(...keys);
   return { command, range, serializable: false, requestId: null };

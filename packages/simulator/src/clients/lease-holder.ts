@@ -62,10 +62,10 @@ export class LeaseHolder {
   /**
    * Sends a grant or renewal. On success, the TTL is counted from the time the request was sent.
    */
-  #requestLease(asked: Call["asked"], callback: (isRenewed: boolean) => void): void {
+  #requestLease(nodeRequest: Call["nodeRequest"], callback: (isRenewed: boolean) => void): void {
     const sentUs = this.#ports.timeline.nowUs();
     const renewed = this.#listener.renewing();
-    this.call(asked, this.#ttlUs / 1000, (reply) => {
+    this.call(nodeRequest, this.#ttlUs / 1000, (reply) => {
       const isOver = reply.outcome !== "ok" || isExpired(reply);
       if (!isOver) {
         this.aliveUntilUs = sentUs + this.#ttlUs;
@@ -100,12 +100,12 @@ export class LeaseHolder {
     this.call(this.#write(command), this.#ttlUs / 1000, callback);
   }
 
-  #write(command: Command): Call["asked"] {
+  #write(command: Command): Call["nodeRequest"] {
     return { ...EMPTY_REQUEST, command: encodeCommand(command) };
   }
 
   call(
-    asked: Omit<NodeRequest, "patienceMs">,
+    nodeRequest: Omit<NodeRequest, "patienceMs">,
     timeoutMs: number,
     callback: (reply: Reply) => void,
   ): void {
@@ -113,7 +113,7 @@ export class LeaseHolder {
     const times = { timeoutMs, attemptMs: timeoutMs / 4, retryMs: RETRY_MS, attemptsMax: Infinity };
     const nodeCount = fleet.all.length;
     client.call(
-      { kind: "repeatable", asked: { ...asked, client: name }, nodeOf, nodeCount, ...times },
+      { kind: "repeatable", nodeRequest: { ...nodeRequest, client: name }, nodeOf, nodeCount, ...times },
       callback,
     );
   }
@@ -143,8 +143,8 @@ export class LeaseHolder {
       hangUp();
       process?.inside(() => leave?.());
     };
-    process?.inside(({ serving }) => {
-      if (!isOver) leave = serving.services.lock(name, this.id, end, client);
+    process?.inside(({ handler }) => {
+      if (!isOver) leave = handler.services.lock(name, this.id, end, client);
     });
   }
 

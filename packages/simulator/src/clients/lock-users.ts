@@ -38,15 +38,15 @@ export class LockWorkload {
   constructor(run: RunContext, leaseChecker: LeaseChecker) {
     this.#run = run;
     this.#leaseChecker = leaseChecker;
-    const { timeline, fleet, chance, sabotage, swarm } = run;
-    const linkUs = createLinkLatency(chance);
+    const { timeline, fleet, rng, sabotage, swarm } = run;
+    const linkUs = createLinkLatency(rng);
     const client = new VirtualClient({
       timeline,
       fleet,
       linkUs,
       Retries: sabotage.Retries ?? Retries,
     });
-    const nodeOf = (): number => chance.pick(fleet.all).nodeId;
+    const nodeOf = (): number => rng.pick(fleet.all).nodeId;
     this.#ports = { timeline, fleet, client, linkUs, nodeOf };
     for (let count = 0; count < swarm.lockUserCount; count += 1) this.#scheduleNext();
   }
@@ -61,8 +61,8 @@ export class LockWorkload {
   }
 
   #after(meanUs: number, task: () => void): void {
-    const { timeline, chance } = this.#run;
-    timeline.after(1 + chance.tail(meanUs), () => {
+    const { timeline, rng } = this.#run;
+    timeline.after(1 + rng.tail(meanUs), () => {
       if (!this.#isOver) task();
     });
   }
@@ -72,14 +72,14 @@ export class LockWorkload {
   }
 
   #begin(): void {
-    const { chance, oracle, counts } = this.#run;
+    const { rng, responseChecker, counts } = this.#run;
     const leaseChecker = this.#leaseChecker;
     this.#leaseCount += 1;
     const id = FIRST_ID + BigInt(this.#leaseCount);
-    const ttl = chance.integer(TTL_MIN, TTL_MAX);
+    const ttl = rng.integer(TTL_MIN, TTL_MAX);
     leaseChecker.begin(id, ttl);
-    oracle.expect({ kind: "lease-grant", id, ttl });
-    oracle.expect({ kind: "lease-revoke", id }, (term) => leaseChecker.ended(id, term));
+    responseChecker.expect({ kind: "lease-grant", id, ttl });
+    responseChecker.expect({ kind: "lease-revoke", id }, (term) => leaseChecker.ended(id, term));
     const holder = new LeaseHolder(this.#ports, id, ttl, {
       renewing: () => {
         const sent = leaseChecker.now();
@@ -91,7 +91,7 @@ export class LockWorkload {
       if (!isGranted) return this.#scheduleNext();
       counts.add("lease granted");
       this.#put(holder, `client/${this.#leaseCount}`);
-      if (chance.happens(LATE_RENEWAL_SHARE)) this.#renewLate(holder);
+      if (rng.happens(LATE_RENEWAL_SHARE)) this.#renewLate(holder);
       this.#lock(holder);
     });
   }
@@ -100,12 +100,12 @@ export class LockWorkload {
   #put(holder: LeaseHolder, key: string): void {
     const value = bytesOfAscii("here");
     const put: Command = { kind: "put", key: bytesOfAscii(key), value, lease: holder.id };
-    this.#run.oracle.expect(put);
+    this.#run.responseChecker.expect(put);
     holder.put(put, () => undefined);
   }
 
   #lock(holder: LeaseHolder): void {
-    const { chance, fleet, counts } = this.#run;
+    const { rng, fleet, counts } = this.#run;
     const isOver = this.#isOver || this.#isPaused;
     if (isOver || !holder.isHolding || !this.#leaseChecker.isHeld(holder.id)) {
       return this.#end(holder);
@@ -116,7 +116,7 @@ export class LockWorkload {
       isWaiting = false;
       this.#lock(holder);
     };
-    holder.lock(chance.pick(fleet.all).nodeId, bytesOfAscii(LOCK), (result) => {
+    holder.lock(rng.pick(fleet.all).nodeId, bytesOfAscii(LOCK), (result) => {
       if (!isWaiting) return;
       if (result?.outcome !== "ok") return this.#after(IDLE_US, retry);
       isWaiting = false;
@@ -125,27 +125,27 @@ export class LockWorkload {
       this.#leaseChecker.locked(LOCK, holder.id);
       this.#holdLock(holder, result.key);
     });
-    this.#run.timeline.after(LOCK_WAIT_US_MIN + chance.tail(LOCK_WAIT_US), () => {
+    this.#run.timeline.after(LOCK_WAIT_US_MIN + rng.tail(LOCK_WAIT_US), () => {
       if (isWaiting) holder.cancelLock();
       retry();
     });
   }
 
   #holdLock(holder: LeaseHolder, key: Uint8Array): void {
-    const { oracle } = this.#run;
+    const { responseChecker } = this.#run;
     this.#after(HOLD_US, () => {
       this.#leaseChecker.unlock(LOCK, holder.id);
       const unlock: Command = { kind: "delete-range", key };
-      oracle.expect(unlock);
+      responseChecker.expect(unlock);
       holder.put(unlock, () => this.#end(holder));
     });
   }
 
   /** Suspends renewals until about the time the lease expires, and then sends a burst of them. */
   #renewLate(holder: LeaseHolder): void {
-    const { chance, timeline } = this.#run;
+    const { rng, timeline } = this.#run;
     holder.isPaused = true;
-    const lateUs = holder.aliveUntilUs - timeline.nowUs() + chance.integer(0, 150_000);
+    const lateUs = holder.aliveUntilUs - timeline.nowUs() + rng.integer(0, 150_000);
     timeline.after(Math.max(0, lateUs), () => {
       holder.isPaused = false;
       for (let count = 0; count < LATE_RENEWAL_COUNT; count += 1) {
@@ -158,8 +158,8 @@ export class LockWorkload {
    * Ends a client's cycle. Half of the clients revoke their lease, and the others let it expire.
    */
   #end(holder: LeaseHolder): void {
-    const { chance } = this.#run;
-    if (chance.happens(0.5)) {
+    const { rng } = this.#run;
+    if (rng.happens(0.5)) {
       this.#leaseChecker.unlock(LOCK, holder.id);
       this.#leaseChecker.giveUp(holder.id);
       holder.put({ kind: "lease-revoke", id: holder.id }, () => undefined);

@@ -9,7 +9,7 @@ import type { ChangeResult } from "../environment/process.ts";
 import type { RunContext } from "./run.ts";
 
 interface Task {
-  readonly wish: MembershipRequest;
+  readonly changeRequest: MembershipRequest;
   /**
    * The full member list, computed on the first attempt. It is retried unchanged until it is
    * applied or permanently rejected, even if other changes make it stale.
@@ -28,7 +28,7 @@ const RETRY_INTERVAL_US = 100_000;
  */
 const RETIRE_AFTER_US = 300_000;
 
-export function createOperator(run: Omit<RunContext, "chance">) {
+export function createOperator(run: Omit<RunContext, "rng">) {
   const { timeline, checker, counts, fleet, swarm, log } = run;
   const tasks: Task[] = [];
   let stopped = false;
@@ -43,13 +43,13 @@ export function createOperator(run: Omit<RunContext, "chance">) {
   /** Attempts the next step of a task. Returns true if the task is finished or impossible. */
   function attempt(task: Task): boolean {
     const leader = leaderOf(fleet);
-    if (leader === null || !task.wish.joining.every(isReady)) return false;
+    if (leader === null || !task.changeRequest.joining.every(isReady)) return false;
     const { index, configuration } = leader.configuration;
-    const change = task.pinnedChange ?? nextChange(task.wish, configuration);
+    const change = task.pinnedChange ?? nextChange(task.changeRequest, configuration);
     if (change === "impossible") return true;
     if (change === null) {
       if (index > checker.commitIndex || configuration.votersOutgoing.length > 0) return false;
-      retireLeavers(task.wish);
+      retireLeavers(task.changeRequest);
       return true;
     }
     if (change.kind === "replace") task.pinnedChange = change;
@@ -62,7 +62,7 @@ export function createOperator(run: Omit<RunContext, "chance">) {
    */
   function isReady(nodeId: number): boolean {
     const joiner = fleet.find(nodeId);
-    return joiner === undefined || !joiner.stranger || joiner.appliedIndex() > 0;
+    return joiner === undefined || !joiner.isImpostor || joiner.appliedIndex() > 0;
   }
 
   function onResult(result: ChangeResult, change: ConfigurationChange, task: Task): void {
@@ -113,16 +113,16 @@ export function createOperator(run: Omit<RunContext, "chance">) {
     get busy(): boolean {
       return tasks.length >= swarm.operators;
     },
-    wish(wish: MembershipRequest): void {
-      for (const nodeId of wish.joining) fleet.join(nodeId).start();
-      tasks.push({ wish, pinnedChange: null });
+    requestChange(changeRequest: MembershipRequest): void {
+      for (const nodeId of changeRequest.joining) fleet.join(nodeId).start();
+      tasks.push({ changeRequest, pinnedChange: null });
       if (tasks.length === 1) timeline.after(1, work);
     },
     /** Replaces the pending request to add a node with a request to remove it. */
     cancelJoin(nodeId: number): void {
-      const at = tasks.findIndex(({ wish }) => wish.joining.includes(nodeId));
-      const wish = { joining: [], leaving: [nodeId], atOnce: false };
-      if (at >= 0) tasks[at] = { wish, pinnedChange: null };
+      const at = tasks.findIndex(({ changeRequest }) => changeRequest.joining.includes(nodeId));
+      const changeRequest = { joining: [], leaving: [nodeId], atOnce: false };
+      if (at >= 0) tasks[at] = { changeRequest, pinnedChange: null };
     },
     /** Permanently stops the operator. */
     stop(): void {

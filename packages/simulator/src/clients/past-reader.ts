@@ -12,31 +12,31 @@ const REVISIONS_BACK = [1, 3, 10, 50];
 
 /** Starts the client and returns a function that stops it. */
 export function startHistoryReader(run: RunContext): () => void {
-  const { timeline, chance, counts, oracle, fleet, swarm } = run;
+  const { timeline, rng, counts, responseChecker, fleet, swarm } = run;
   let stopped = swarm.pastReadUs === 0;
 
   function scheduleNext(): void {
-    if (!stopped) timeline.after(1 + chance.tail(swarm.pastReadUs), act);
+    if (!stopped) timeline.after(1 + rng.tail(swarm.pastReadUs), act);
   }
 
   function act(): void {
     if (stopped) return;
     scheduleNext();
-    const process = chance.pick(fleet.all);
-    const revision = oracle.revision() + 1 - chance.integer(0, chance.pick(REVISIONS_BACK));
+    const process = rng.pick(fleet.all);
+    const revision = responseChecker.revision() + 1 - rng.integer(0, rng.pick(REVISIONS_BACK));
     if (revision < 1) return;
-    if (process.isLeader() && chance.happens(COMPACTION_SHARE)) {
+    if (process.isLeader() && rng.happens(COMPACTION_SHARE)) {
       counts.add("client had revisions forgotten");
-      const isFull = chance.happens(FULL_COMPACTION_SHARE);
-      const command = encodeCompaction(isFull ? oracle.revision() : revision);
+      const isFull = rng.happens(FULL_COMPACTION_SHARE);
+      const command = encodeCompaction(isFull ? responseChecker.revision() : revision);
       process.inside(({ node }) => node.propose(command, () => undefined));
       return;
     }
-    const key = `k${chance.integer(1, swarm.keyCount)}`;
+    const key = `k${rng.integer(1, swarm.keyCount)}`;
     const result = process.readAtRevision(key, revision);
     if (result === null) return;
     counts.add("client read at an old revision");
-    oracle.checkHistoricalRead(process.nodeId, result.index, key, revision, result.text);
+    responseChecker.checkHistoricalRead(process.nodeId, result.index, key, revision, result.text);
   }
 
   scheduleNext();

@@ -4,13 +4,13 @@ import type { Fleet } from "../environment/fleet.ts";
 import type { Network } from "../environment/network.ts";
 import type { ResponseChecker } from "../checks/oracle.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
-import type { World } from "../base/environment.ts";
+import type { Environment } from "../base/environment.ts";
 
-export interface RunContext extends World {
+export interface RunContext extends Environment {
   readonly swarm: Swarm;
   /** The component's RNG. Components get separate forks so that they do not affect each other. */
-  readonly chance: Chance;
-  readonly oracle: ResponseChecker;
+  readonly rng: Chance;
+  readonly responseChecker: ResponseChecker;
   readonly network: Network;
   readonly fleet: Fleet;
   /** Logs an event for the trace. It is null without a listener, so callers can skip formatting. */

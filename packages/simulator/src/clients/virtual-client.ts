@@ -14,13 +14,13 @@ export interface ClientPorts {
 }
 
 /** Returns a latency sampler for a client that runs on the same host as the nodes. */
-export function createLinkLatency(chance: Chance): () => number {
-  return () => 20 + chance.tail(300);
+export function createLinkLatency(rng: Chance): () => number {
+  return () => 20 + rng.tail(300);
 }
 
 export interface Call {
   readonly kind: CallKind;
-  readonly asked: Omit<NodeRequest, "patienceMs">;
+  readonly nodeRequest: Omit<NodeRequest, "patienceMs">;
   /** Returns the node for the given 1-based attempt, or null if no node is available. */
   readonly nodeOf: (attempt: number) => number | null;
   /** Number of nodes that the attempts rotate through. */
@@ -64,7 +64,7 @@ export class VirtualClient {
       const { attempts } = retries;
       const nodeId = call.nodeOf(attempts);
       const patienceMs = Math.min(deadlineMs - nowMs(), retries.patienceMs);
-      this.#sendAttempt(nodeId, { ...call.asked, patienceMs }, (reply, isConnected) => {
+      this.#sendAttempt(nodeId, { ...call.nodeRequest, patienceMs }, (reply, isConnected) => {
         if (reply.outcome === "ok") return callback(reply, { nodeId, attempts });
         // A read has no side effects, so a read without a response has simply failed.
         const outcome = kind === "read" ? "failed" : reply.outcome;
@@ -82,7 +82,7 @@ export class VirtualClient {
   /** Sends one attempt to one node. */
   #sendAttempt(
     nodeId: number | null,
-    asked: NodeRequest,
+    nodeRequest: NodeRequest,
     end: (reply: Reply, isConnected: boolean) => void,
   ): void {
     const { timeline, fleet, linkUs } = this.#ports;
@@ -94,11 +94,11 @@ export class VirtualClient {
     };
     const refused = (message: string): void => settle(refusal("failed", message), false);
     if (nodeId === null) return refused(NO_NODE);
-    timeline.after(Math.round(asked.patienceMs * 1000), () =>
+    timeline.after(Math.round(nodeRequest.patienceMs * 1000), () =>
       settle(refusal("unknown", NO_RESPONSE)),
     );
     timeline.after(linkUs(), () => {
-      const isAccepted = fleet.find(nodeId)?.ask(asked, null, (reply) => {
+      const isAccepted = fleet.find(nodeId)?.ask(nodeRequest, null, (reply) => {
         const lost = `node ${nodeId} ended before it answered`;
         timeline.after(linkUs(), () => settle(reply ?? refusal("unknown", lost)));
       });

@@ -12,7 +12,7 @@ import type { Fleet } from "../environment/fleet.ts";
 import type { KvServices } from "../environment/kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
 
-export interface WatcherPorts {
+export interface WatchClientPorts {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
   /** Returns the latency of a response to the client. Responses stay in order. */
@@ -27,7 +27,7 @@ export interface WatcherPorts {
   readonly name?: string;
 }
 
-export interface WatcherListener {
+export interface WatchClientListener {
   /** Called for each connection, with the first revision that its watch must deliver. */
   created(firstRevision: number): void;
   /** Called for a progress response or a cancellation. */
@@ -69,12 +69,12 @@ export class WatchClient {
   next = 0;
   /** The node of the most recent connection, or 0 before the first one. */
   nodeId = 0;
-  readonly #ports: WatcherPorts;
+  readonly #ports: WatchClientPorts;
   readonly #creation: WatchCreation;
-  readonly #listener: WatcherListener;
+  readonly #listener: WatchClientListener;
   #connection: Connection | null = null;
 
-  constructor(ports: WatcherPorts, creation: WatchCreation, listener: WatcherListener) {
+  constructor(ports: WatchClientPorts, creation: WatchCreation, listener: WatchClientListener) {
     this.#ports = ports;
     this.#creation = creation;
     this.#listener = listener;
@@ -98,9 +98,9 @@ export class WatchClient {
       const hangUp = process?.connect(lost) ?? null;
       if (hangUp === null) return lost();
       connection.hangUp = hangUp;
-      process?.inside(({ serving }) => {
+      process?.inside(({ handler }) => {
         if (connection.isOver) return;
-        const stream = serving.services.watch(this.#senderTo(connection), lost, clientOf(name));
+        const stream = handler.services.watch(this.#senderTo(connection), lost, clientOf(name));
         connection.stream = stream;
         stream.create({ ...this.#creation, startRevision: this.next });
       });
@@ -125,7 +125,7 @@ export class WatchClient {
   }
 
   #inside(task: (services: KvServices) => void): void {
-    this.#ports.fleet.find(this.nodeId)?.inside(({ serving }) => task(serving.services));
+    this.#ports.fleet.find(this.nodeId)?.inside(({ handler }) => task(handler.services));
   }
 
   #lost(connection: Connection): void {

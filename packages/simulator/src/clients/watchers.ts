@@ -38,17 +38,17 @@ export class WatchWorkload {
   constructor(run: RunContext) {
     this.#run = run;
     this.#all = Array.from({ length: run.swarm.watcherCount }, () => this.#create());
-    for (const state of this.#all) this.#move(state, run.chance.tail(MOVE_US));
+    for (const state of this.#all) this.#move(state, run.rng.tail(MOVE_US));
   }
 
   #create(): WatchState {
-    const { timeline, fleet, chance, oracle, checker, counts } = this.#run;
+    const { timeline, fleet, rng, responseChecker, checker, counts } = this.#run;
     const { creation, matches } = this.#sampleWatch();
     const written = (revision: number): readonly Written[] => {
-      oracle.advance();
-      return oracle.writtenAt(revision);
+      responseChecker.advance();
+      return responseChecker.writtenAt(revision);
     };
-    const isSlow = chance.happens(0.3);
+    const isSlow = rng.happens(0.3);
     let firstRevision = 0;
     let watchChecker: WatchJudge | null = null;
     // The check starts at the first response after creation, because until then a reconnecting Go client
@@ -67,9 +67,9 @@ export class WatchWorkload {
     const ports = {
       timeline,
       fleet,
-      linkUs: createLinkLatency(chance),
-      readUs: () => (isSlow && !this.#isOver ? chance.tail(SLOW_READ_US) : 0),
-      eventBytes: chance.pick(EVENT_BYTES),
+      linkUs: createLinkLatency(rng),
+      readUs: () => (isSlow && !this.#isOver ? rng.tail(SLOW_READ_US) : 0),
+      eventBytes: rng.pick(EVENT_BYTES),
     };
     const noticed = ({ canceled = false, compactRevision = 0n, revision }: WatchNotice): void => {
       if (!canceled) return reportIfProblem(check().passed(revision));
@@ -104,14 +104,14 @@ export class WatchWorkload {
    * Samples a watch on all keys, the workload's keys or one key, sometimes with an event filter.
    */
   #sampleWatch(): { creation: WatchCreation; matches: (written: Written) => boolean } {
-    const { chance } = this.#run;
+    const { rng } = this.#run;
     const prefix = bytesOfAscii(KEY_PREFIX);
-    const [range, hasKey] = chance.pick([
+    const [range, hasKey] = rng.pick([
       [{ key: ALL, rangeEnd: ALL }, () => true],
       [{ key: prefix, rangeEnd: prefixEnd(prefix) }, (key: string) => key.startsWith(KEY_PREFIX)],
       [{ key: bytesOfAscii(`${KEY_PREFIX}1`) }, (key: string) => key === `${KEY_PREFIX}1`],
     ] as const);
-    const filter = chance.pick([{}, {}, { noPut: true }, { noDelete: true }]);
+    const filter = rng.pick([{}, {}, { noPut: true }, { noDelete: true }]);
     const { noPut = false, noDelete = false } = filter as { noPut?: boolean; noDelete?: boolean };
     return {
       creation: { ...range, ...filter },
@@ -120,19 +120,19 @@ export class WatchWorkload {
   }
 
   #move(state: WatchState, afterUs: number): void {
-    const { timeline, chance } = this.#run;
+    const { timeline, rng } = this.#run;
     timeline.after(1 + afterUs, () => {
       if (this.#isOver) return;
-      this.#connect(state, chance.pick(this.#run.fleet.all).nodeId);
-      this.#move(state, chance.tail(MOVE_US));
+      this.#connect(state, rng.pick(this.#run.fleet.all).nodeId);
+      this.#move(state, rng.tail(MOVE_US));
     });
   }
 
   #connect(state: WatchState, nodeId: number): void {
-    const { oracle, chance, counts } = this.#run;
+    const { responseChecker, rng, counts } = this.#run;
     const { watcher } = state;
-    if (watcher.nodeId === 0 && chance.happens(0.5)) {
-      watcher.next = Math.max(0, oracle.revision() - chance.pick(REVISIONS_BACK));
+    if (watcher.nodeId === 0 && rng.happens(0.5)) {
+      watcher.next = Math.max(0, responseChecker.revision() - rng.pick(REVISIONS_BACK));
     }
     if (watcher.next > 0) counts.add("watch went on at another node");
     state.isConnected = true;
@@ -141,24 +141,24 @@ export class WatchWorkload {
 
   #reconnect(state: WatchState): void {
     state.isConnected = false;
-    const { timeline, chance, fleet } = this.#run;
+    const { timeline, rng, fleet } = this.#run;
     timeline.after(RECONNECT_US, () => {
-      if (!state.isConnected && !this.#isOver) this.#connect(state, chance.pick(fleet.all).nodeId);
+      if (!state.isConnected && !this.#isOver) this.#connect(state, rng.pick(fleet.all).nodeId);
     });
   }
 
   /** Returns true once every watch has caught up. Moves lagging watches to one of `nodeIds`. */
   areCaughtUp(nodeIds: readonly number[]): boolean {
     this.#isOver = true;
-    const { timeline, oracle, chance } = this.#run;
-    const behind = this.#all.filter(({ watcher }) => watcher.next <= oracle.revision());
+    const { timeline, responseChecker, rng } = this.#run;
+    const behind = this.#all.filter(({ watcher }) => watcher.next <= responseChecker.revision());
     for (const state of behind) {
       const { watcher, isConnected, polledUs } = state;
       if (timeline.nowUs() - polledUs < PROGRESS_US) continue;
       state.polledUs = timeline.nowUs();
       // Reconnecting also discards a slow reader's backlog of unread responses.
       if (!isConnected || polledUs === 0 || !nodeIds.includes(watcher.nodeId))
-        this.#connect(state, chance.pick(nodeIds));
+        this.#connect(state, rng.pick(nodeIds));
       else watcher.requestProgress();
     }
     return behind.length === 0;

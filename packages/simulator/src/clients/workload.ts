@@ -18,64 +18,64 @@ export type LastSeen = Map<string, Value>;
 
 /** Samples a client's next operation. Its result fields are null or empty. */
 export function sampleAction(
-  chance: Chance,
+  rng: Chance,
   workload: Workload,
   requestId: number,
   lastSeen: LastSeen,
 ): Action {
-  const key = sampleKey(chance, workload);
-  const value = sampleValue(chance, workload, requestId);
+  const key = sampleKey(rng, workload);
+  const value = sampleValue(rng, workload, requestId);
   const { deleteShare } = workload;
-  if (deleteShare > 0 && chance.happens(deleteShare)) return { kind: "delete", key };
-  const dice = chance.integer(0, 99);
+  if (deleteShare > 0 && rng.happens(deleteShare)) return { kind: "delete", key };
+  const dice = rng.integer(0, 99);
   if (dice < 4)
-    return sampleAllKeysTxn(chance, workload, requestId % 2 === 0 ? { key, value } : null);
+    return sampleAllKeysTxn(rng, workload, requestId % 2 === 0 ? { key, value } : null);
   if (dice < 40) return { kind: "get", key, value: null };
   if (dice < 70) return { kind: "put", key, value };
   if (dice < 78) return { kind: "delete", key };
   if (dice < 92) {
-    return { kind: "cas", key, expected: expectation(chance, key, lastSeen), value, swapped: null };
+    return { kind: "cas", key, expected: expectation(rng, key, lastSeen), value, swapped: null };
   }
-  return sampleTxn(chance, workload, key, value, lastSeen);
+  return sampleTxn(rng, workload, key, value, lastSeen);
 }
 
 /** Samples a transaction that reads all keys, or deletes all keys and optionally puts one. */
-function sampleAllKeysTxn(chance: Chance, { keyCount }: Workload, put: KeyValue | null): Action {
+function sampleAllKeysTxn(rng: Chance, { keyCount }: Workload, put: KeyValue | null): Action {
   const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
-  const isRead = chance.happens(0.7);
+  const isRead = rng.happens(0.7);
   const written = all.map((each) => (each.key === put?.key ? put : each));
   const [writes, reads] = isRead ? [[], all] : [written, []];
   return { kind: "txn", compare: [], writes, reads, succeeded: null };
 }
 
 function sampleTxn(
-  chance: Chance,
+  rng: Chance,
   workload: Workload,
   key: string,
   value: string,
   lastSeen: LastSeen,
 ): Action {
-  const other = sampleKey(chance, workload);
+  const other = sampleKey(rng, workload);
   const writes: KeyValue[] = [{ key, value }];
-  if (other !== key) writes.push({ key: other, value: chance.happens(0.3) ? null : `${value}b` });
-  const compare = chance.happens(0.7) ? [{ key, value: expectation(chance, key, lastSeen) }] : [];
+  if (other !== key) writes.push({ key: other, value: rng.happens(0.3) ? null : `${value}b` });
+  const compare = rng.happens(0.7) ? [{ key, value: expectation(rng, key, lastSeen) }] : [];
   return { kind: "txn", compare, writes, reads: [{ key: other, value: null }], succeeded: null };
 }
 
-function expectation(chance: Chance, key: string, lastSeen: LastSeen): Value {
-  return chance.happens(0.1) ? null : (lastSeen.get(key) ?? null);
+function expectation(rng: Chance, key: string, lastSeen: LastSeen): Value {
+  return rng.happens(0.1) ? null : (lastSeen.get(key) ?? null);
 }
 
-function sampleKey(chance: Chance, workload: Workload): string {
-  return keyOf(chance.integer(1, workload.keyCount));
+function sampleKey(rng: Chance, workload: Workload): string {
+  return keyOf(rng.integer(1, workload.keyCount));
 }
 
 function keyOf(number: number): string {
   return `${KEY_PREFIX}${number}`;
 }
 
-function sampleValue(chance: Chance, workload: Workload, requestId: number): string {
+function sampleValue(rng: Chance, workload: Workload, requestId: number): string {
   const value = `v${requestId}`;
   if (workload.valueBytesMax <= 8) return value;
-  return value.padEnd(chance.integer(value.length, workload.valueBytesMax), ".");
+  return value.padEnd(rng.integer(value.length, workload.valueBytesMax), ".");
 }

@@ -49,7 +49,7 @@ export interface KvServicePorts {
   readonly timeline: Timeline;
   readonly enter: (task: () => void) => void;
   readonly turns: Turns;
-  readonly ask: (asked: NodeRequest, forwardedBy: null, heard: (reply: Reply) => void) => void;
+  readonly ask: (nodeRequest: NodeRequest, forwardedBy: null, callback: (reply: Reply) => void) => void;
   readonly tickUs: number;
   readonly ticks: TickCount;
   readonly requestMs: number;
@@ -68,7 +68,7 @@ interface LockWaiter {
   isOver: boolean;
   /** Interrupts the client's wait for a change in the queue. */
   wake: () => void;
-  readonly heard: (response: LockResult) => void;
+  readonly callback: (response: LockResult) => void;
   /** The client's name, if it has one. */
   readonly client: string | undefined;
 }
@@ -193,21 +193,21 @@ export class KvServices {
   lock(
     name: Uint8Array,
     lease: bigint,
-    heard: (response: LockResult) => void,
+    callback: (response: LockResult) => void,
     client?: string,
   ): () => void {
-    const waiting: LockWaiter = { isOver: false, wake: IGNORE, heard, client };
+    const waiting: LockWaiter = { isOver: false, wake: IGNORE, callback, client };
     let queueEntry: TakenPlace | null = null;
     const refused = (response: LockResult): void => {
-      if (!waiting.isOver) heard(response);
+      if (!waiting.isOver) callback(response);
     };
-    const taking: LockWaiter = { isOver: false, wake: IGNORE, heard: refused, client };
+    const taking: LockWaiter = { isOver: false, wake: IGNORE, callback: refused, client };
     this.#runLockSteps(takePlace(name, lease, new Uint8Array(0)), taking, (taken) => {
       if (waiting.isOver) return this.#leaveQueue(taken, false);
       queueEntry = taken;
       this.#runLockSteps(this.#ports.waitForTurn(name, taken), waiting, (isFirst) => {
         waiting.isOver = true;
-        heard(isFirst ? { outcome: "ok", ...taken } : EXPIRED);
+        callback(isFirst ? { outcome: "ok", ...taken } : EXPIRED);
       });
     });
     return () => {
@@ -235,32 +235,32 @@ export class KvServices {
       else if (step.value.kind === "change") this.#waitForChange(step.value, waiting, resume);
       else ask(step.value);
     };
-    const ask = (asked: LineTxn | RangeRequest): void =>
-      this.#send(asked, waiting.client, (reply) => {
+    const ask = (nodeRequest: LineTxn | RangeRequest): void =>
+      this.#send(nodeRequest, waiting.client, (reply) => {
         if (reply.outcome === "ok") return resume(reply.response as KvResponse);
         const { timeline, enter } = this.#ports;
         // Retry reads: they have no side effects, and the client may already have waited a long
         // time.
-        if (asked.kind === "range") {
-          return timeline.after(RETRY_US, () => enter(() => waiting.isOver || ask(asked)));
+        if (nodeRequest.kind === "range") {
+          return timeline.after(RETRY_US, () => enter(() => waiting.isOver || ask(nodeRequest)));
         }
         waiting.isOver = true;
-        waiting.heard(reply);
+        waiting.callback(reply);
       });
     resume();
   }
 
   #send(
-    asked: LineTxn | RangeRequest,
+    nodeRequest: LineTxn | RangeRequest,
     client: string | undefined,
-    heard: (reply: Reply) => void,
+    callback: (reply: Reply) => void,
   ): void {
     const { ask, requestMs, serviceObserver: watch } = this.#ports;
-    if (asked.kind === "txn") watch?.writes(asked);
-    const command = asked.kind === "txn" ? encodeCommand(asked) : null;
-    const range = asked.kind === "range" ? asked : null;
+    if (nodeRequest.kind === "txn") watch?.writes(nodeRequest);
+    const command = nodeRequest.kind === "txn" ? encodeCommand(nodeRequest) : null;
+    const range = nodeRequest.kind === "range" ? nodeRequest : null;
     const defaults = { serializable: false, requestId: null, patienceMs: requestMs };
-    ask({ command, range, client, ...defaults }, null, heard);
+    ask({ command, range, client, ...defaults }, null, callback);
   }
 
   #waitForChange(

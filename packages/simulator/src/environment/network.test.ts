@@ -10,7 +10,7 @@ import { Timeline } from "../base/timeline.ts";
 
 const CUT_LINK = { ...CUT, source: 1, target: 2 };
 const RELIABLE: NetworkRules = {
-  latencyUs: (chance) => 100 + chance.tail(1000),
+  latencyUs: (rng) => 100 + rng.tail(1000),
   requestUs: () => 100,
   queues: { messagesMax: 1000, bytesMax: 1 << 20 },
   unreadMax: 1000,
@@ -29,7 +29,7 @@ function createNetwork(rules: NetworkRules) {
   let reads = true;
   const network = new Network(rules, {
     timeline,
-    chance: createChance(1),
+    rng: createChance(1),
     counts,
     deliver(envelope, taken) {
       arrived.push(envelope.sequence);

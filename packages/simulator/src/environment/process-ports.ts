@@ -1,15 +1,15 @@
 /** Defines the dependencies and options of a virtual process. */
 import type { Envelope, RaftNodeOptions, SessionLimits } from "@raftarium/node";
 import type { Chance } from "../base/rng.ts";
-import type { ServingPorts } from "./serving.ts";
+import type { RequestHandlerPorts } from "./serving.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
-import type { World } from "../base/environment.ts";
+import type { Environment } from "../base/environment.ts";
 
-export interface ProcessPorts extends World {
-  readonly chance: Chance;
+export interface ProcessPorts extends Environment {
+  readonly rng: Chance;
   readonly makeDisk: () => VirtualDisk;
   readonly send: (envelope: Envelope) => void;
-  readonly passOn: ServingPorts["passOn"];
+  readonly forward: RequestHandlerPorts["forward"];
   /** Called when the code under test throws. */
   readonly failed: (error: unknown) => void;
 }
@@ -23,7 +23,7 @@ export type ProcessOptions = Omit<RaftNodeOptions, "incarnation"> & {
   /**
    * True if the process is not the member that its ID refers to. See `VirtualProcess.isImpostor`.
    */
-  readonly stranger: boolean;
+  readonly isImpostor: boolean;
   readonly address: string;
   /** If true, the node advertises its address to its peers. */
   readonly checksAddresses: boolean;

@@ -58,7 +58,7 @@ const REQUEST_MS_MAX = 5000;
 
 type Result = KvResult | SessionNotice;
 
-export interface ServingPorts extends Pick<
+export interface RequestHandlerPorts extends Pick<
   KvServicePorts,
   "tickUs" | "ticks" | "watch" | "Lessor" | "WatchStream" | "waitForTurn"
 > {
@@ -71,9 +71,9 @@ export interface ServingPorts extends Pick<
    * Forwards a request to the leader. The callback receives null if the connection breaks. Returns
    * false if the request could not be sent.
    */
-  readonly passOn: (
+  readonly forward: (
     leaderId: number,
-    asked: NodeRequest,
+    nodeRequest: NodeRequest,
     callback: (reply: Reply | null) => void,
   ) => boolean;
   /** Delay before a request that found no leader is retried. */
@@ -92,13 +92,13 @@ interface ReadResult {
 }
 
 interface SentWrite extends Write<Rejection> {
-  readonly asked: NodeRequest;
+  readonly nodeRequest: NodeRequest;
   readonly request: Request;
 }
 
 export class RequestHandler extends OpenRequests<Rejection> {
   readonly #served: ServedNode;
-  readonly #ports: ServingPorts;
+  readonly #ports: RequestHandlerPorts;
   readonly #attempts: Attempts<SentWrite, Rejection>;
   readonly #longReads: LongReads;
   readonly services: KvServices;
@@ -108,7 +108,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
   constructor(
     host: Pick<RequestHost, "nodeId" | "incarnation">,
     served: ServedNode,
-    ports: ServingPorts,
+    ports: RequestHandlerPorts,
   ) {
     const hostDefaults = {
       requestTimeoutMs: () => REQUEST_MS_MAX,
@@ -162,16 +162,16 @@ export class RequestHandler extends OpenRequests<Rejection> {
   }
 
   /** Handles a request. `forwardedBy` is the forwarding node, or null for a direct request. */
-  ask(asked: NodeRequest, forwardedBy: number | null, callback: (reply: Reply) => void): void {
-    const { requestId: name, patienceMs, command, range, renews } = asked;
+  ask(nodeRequest: NodeRequest, forwardedBy: number | null, callback: (reply: Reply) => void): void {
+    const { requestId: name, patienceMs, command, range, renews } = nodeRequest;
     const request = new Request(
       this,
       { forwardedBy, name, patienceMs, hasPatience: true },
       callback,
     );
-    request.start(() => this.#factsOf(asked));
+    request.start(() => this.#factsOf(nodeRequest));
     this.#sweepAt(Math.min(request.refuseMs, request.deadlineMs));
-    const write = { asked, request, ownCall: false, invalid: () => this.failed("invalid") };
+    const write = { nodeRequest, request, ownCall: false, invalid: () => this.failed("invalid") };
     const { node, kv } = this.#served;
     if (renews !== undefined) {
       return this.#attempts.write({
@@ -179,7 +179,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
         isIdempotent: true,
         propose: (done) => askAsLeader(node, done),
         answer: ({ index }) => {
-          const ttl = this.services.renew(renews, asked.client);
+          const ttl = this.services.renew(renews, nodeRequest.client);
           request.succeed(index, { kind: "renewed", revision: kv.stats().revision, ttl });
         },
       });
@@ -198,7 +198,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
         () => this.#executeRead(range!, readIndex),
         ({ index, result }) => request.respond(index, result),
       );
-    if (asked.serializable) read(0);
+    if (nodeRequest.serializable) read(0);
     else this.#attempts.read(request, read);
   }
 
@@ -247,13 +247,13 @@ export class RequestHandler extends OpenRequests<Rejection> {
   }
 
   #forward(
-    { asked, request }: SentWrite,
+    { nodeRequest, request }: SentWrite,
     leaderId: number,
     ended: (how: Unanswered<Rejection>) => void,
   ): void {
     const patienceMs = request.deadlineMs - this.nowMs();
-    const forwarded = { ...asked, requestId: request.name, patienceMs };
-    const isSent = this.#ports.passOn(leaderId, forwarded, (reply) =>
+    const forwarded = { ...nodeRequest, requestId: request.name, patienceMs };
+    const isSent = this.#ports.forward(leaderId, forwarded, (reply) =>
       this.#ports.enter(() => {
         if (request.finished) return;
         const answer = reply ?? this.unknown("connection-lost");
@@ -265,9 +265,9 @@ export class RequestHandler extends OpenRequests<Rejection> {
     else ended({ outcome: "failed", failure: this.failed("no-leader"), isPassing: true });
   }
 
-  #factsOf(asked: NodeRequest): RequestFacts {
-    const { client } = asked;
-    const facts = this.#describe(asked);
+  #factsOf(nodeRequest: NodeRequest): RequestFacts {
+    const { client } = nodeRequest;
+    const facts = this.#describe(nodeRequest);
     return client === undefined ? facts : { ...facts, client: clientOf(client) };
   }
 
@@ -291,8 +291,8 @@ export class RequestHandler extends OpenRequests<Rejection> {
 class Request extends OpenRequest<Rejection> {
   readonly #callback: (reply: Reply) => void;
 
-  constructor(serving: RequestHandler, terms: RequestTerms, callback: (reply: Reply) => void) {
-    super(serving, terms);
+  constructor(handler: RequestHandler, terms: RequestTerms, callback: (reply: Reply) => void) {
+    super(handler, terms);
     this.#callback = callback;
   }
 

@@ -15,7 +15,7 @@ type Pair = readonly [source: number, target: number];
 export function chooseAction(
   kind: FaultKind,
   targets: FaultTargets,
-  chance: Chance,
+  rng: Chance,
 ): FaultAction | null {
   const processes = targets.fleet.all.filter(({ retired }) => !retired);
   const nodeIds = processes.map(({ nodeId }) => nodeId);
@@ -23,76 +23,76 @@ export function chooseAction(
   const leaderId = leader?.health === "running" ? leader.nodeId : null;
   const anyId = (): number | null => {
     const running = processes.filter(({ health }) => health === "running");
-    return running.length === 0 ? null : chance.pick(running).nodeId;
+    return running.length === 0 ? null : rng.pick(running).nodeId;
   };
   switch (kind) {
     case "crash": {
       const victimId = anyId();
       return crash(
         processes.filter(({ nodeId }) => nodeId === victimId),
-        chance,
+        rng,
       );
     }
     case "crash leader":
       return crash(
         processes.filter((one) => one === leader),
-        chance,
+        rng,
       );
     case "crash followers":
       return leader === undefined
         ? null
         : crash(
             processes.filter((one) => one !== leader),
-            chance,
+            rng,
           );
     case "crash all":
-      return crash(processes, chance);
+      return crash(processes, rng);
     case "pause":
       return onNode({ kind }, anyId());
     case "pause leader":
       return onNode({ kind: "pause" }, leaderId);
     case "partition":
-      return cut(partition(nodeIds, chance));
+      return cut(partition(nodeIds, rng));
     case "isolate leader":
       return leaderId === null ? null : cut(isolate(leaderId, nodeIds));
     case "ring":
-      return cut(ring(nodeIds, chance));
+      return cut(ring(nodeIds, rng));
     case "bridge":
-      return cut(bridge(nodeIds, chance));
+      return cut(bridge(nodeIds, rng));
     case "one-way cut":
-      return cut(oneWay(nodeIds, chance));
+      return cut(oneWay(nodeIds, rng));
     case "slow link":
-      return slow(oneWay(nodeIds, chance), chance);
+      return slow(oneWay(nodeIds, rng), rng);
     case "leader hears late":
-      return leaderId === null ? null : slow(linksTo(leaderId, nodeIds), chance);
+      return leaderId === null ? null : slow(linksTo(leaderId, nodeIds), rng);
     case "slow disk":
-      return disk({ delayMs: chance.integer(1, chance.pick([20, 200, 1000])) }, anyId());
+      return disk({ delayMs: rng.integer(1, rng.pick([20, 200, 1000])) }, anyId());
     case "failing disk":
       return disk({ fail: true }, anyId());
     case "hung disk":
       return disk({ hangs: true }, anyId());
     case "full disk": {
-      const roomBytes = chance.integer(0, chance.pick([0, 0, 100, 10_000]));
+      const roomBytes = rng.integer(0, rng.pick([0, 0, 100, 10_000]));
       return disk({ full: true, roomBytes }, anyId());
     }
     case "campaign":
       return onNode({ kind }, anyId());
     case "clock rate":
-      return onNode({ kind: "clock", clock: { rate: chance.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
+      return onNode({ kind: "clock", clock: { rate: rng.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
     case "clock jump": {
-      const ticks = chance.happens(0.5) ? chance.integer(2, 60) : -chance.integer(2, 60);
+      const ticks = rng.happens(0.5) ? rng.integer(2, 60) : -rng.integer(2, 60);
       return onNode({ kind, ticks }, anyId());
     }
     case "partial cut": {
-      const rate = 0.1 + 0.6 * chance.fraction();
+      const rate = 0.1 + 0.6 * rng.fraction();
       return cut(
-        pairs(nodeIds, nodeIds).filter(([from, to]) => from !== to && chance.happens(rate)),
+        pairs(nodeIds, nodeIds).filter(([from, to]) => from !== to && rng.happens(rate)),
       );
     }
     case "snapshot interrupted":
     case "segment interrupted": {
-      const step = chance.integer(0, 9);
-      return onNode({ kind, step, restartUs: chance.integer(0, RESTART_US_MAX) }, anyId());
+      const step = rng.integer(0, 9);
+      return onNode({ kind, step, restartUs: rng.integer(0, RESTART_US_MAX) }, anyId());
     }
     case "bit rot":
     case "lost directory":
@@ -100,16 +100,16 @@ export function chooseAction(
     case "add member":
     case "remove member":
     case "swap members":
-      return chooseMembers(kind, targets, chance);
+      return chooseMembers(kind, targets, rng);
     case "copy":
     case "move":
-      return chooseMove(kind, targets, chance);
+      return chooseMove(kind, targets, rng);
     case "late handover":
-      return handOverLate(leaderId, nodeIds, chance);
+      return handOverLate(leaderId, nodeIds, rng);
     case "transfer":
       return leaderId === null
         ? null
-        : { kind: "transfer-leadership", nodeId: chance.pick(nodeIds) };
+        : { kind: "transfer-leadership", nodeId: rng.pick(nodeIds) };
   }
 }
 
@@ -130,11 +130,11 @@ function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAct
 function handOverLate(
   leaderId: number | null,
   nodeIds: readonly number[],
-  chance: Chance,
+  rng: Chance,
 ): FaultAction | null {
   const others = nodeIds.filter((nodeId) => nodeId !== leaderId);
   if (leaderId === null || others.length === 0) return null;
-  const [nodeId, delayMs] = [chance.pick(others), chance.integer(500, 1000)];
+  const [nodeId, delayMs] = [rng.pick(others), rng.integer(500, 1000)];
   const slow = { ...NO_LINK_FAULT, delayMs };
   const handover = {
     ...slow,
@@ -146,10 +146,10 @@ function handOverLate(
   return { kind: "late handover", nodeId, handover: [handover], afterwards };
 }
 
-function crash(victims: readonly VirtualProcess[], chance: Chance): FaultAction | null {
+function crash(victims: readonly VirtualProcess[], rng: Chance): FaultAction | null {
   const alive = victims.filter(({ health }) => health !== "crashed");
   if (alive.length === 0) return null;
-  const restartUs = (): number => chance.integer(0, RESTART_US_MAX);
+  const restartUs = (): number => rng.integer(0, RESTART_US_MAX);
   return {
     kind: "crash",
     victims: alive.map(({ nodeId }) => ({ nodeId, restartUs: restartUs() })),
@@ -166,14 +166,14 @@ function ends([source, target]: Pair) {
 }
 
 /** Splits the nodes into two sides. A quarter of the partitions block only one direction. */
-function partition(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
+function partition(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
   if (nodeIds.length < 2) return [];
-  const shuffled = chance.shuffled(nodeIds);
-  const size = chance.integer(1, nodeIds.length - 1);
+  const shuffled = rng.shuffled(nodeIds);
+  const size = rng.integer(1, nodeIds.length - 1);
   const left = shuffled.slice(0, size);
   const right = shuffled.slice(size);
   const links = pairs(left, right);
-  return chance.happens(0.25) ? links : [...links, ...pairs(right, left)];
+  return rng.happens(0.25) ? links : [...links, ...pairs(right, left)];
 }
 
 function isolate(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
@@ -192,8 +192,8 @@ function linksTo(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
  * Connects each node only to its two neighbors. With five nodes, each reaches a different majority;
  * with three, no link is cut.
  */
-function ring(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
-  const order = chance.shuffled(nodeIds);
+function ring(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+  const order = rng.shuffled(nodeIds);
   const count = order.length;
   return order.flatMap((source, at) =>
     order.flatMap((target, other): Pair[] => {
@@ -206,22 +206,22 @@ function ring(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
 /**
  * Splits the nodes into two halves that only the middle node connects, if the node count is odd.
  */
-function bridge(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
-  const order = chance.shuffled(nodeIds);
+function bridge(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+  const order = rng.shuffled(nodeIds);
   const half = Math.floor(order.length / 2);
   const left = order.slice(0, half);
   const right = order.slice(half + (order.length % 2));
   return [...pairs(left, right), ...pairs(right, left)];
 }
 
-function oneWay(nodeIds: readonly number[], chance: Chance): readonly Pair[] {
-  const [source, target] = chance.shuffled(nodeIds);
+function oneWay(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+  const [source, target] = rng.shuffled(nodeIds);
   return source === undefined || target === undefined ? [] : [[source, target]];
 }
 
-function slow(pairs: readonly Pair[], chance: Chance): FaultAction | null {
+function slow(pairs: readonly Pair[], rng: Chance): FaultAction | null {
   if (pairs.length === 0) return null;
-  const delayMs = chance.integer(1, chance.pick([50, 400, 2000]));
+  const delayMs = rng.integer(1, rng.pick([50, 400, 2000]));
   return {
     kind: "links",
     links: pairs.map((pair) => ({ ...NO_LINK_FAULT, delayMs, ...ends(pair) })),

@@ -20,7 +20,7 @@ const VOTERS_MAX = 9;
 export function chooseMembers(
   kind: MembersKind,
   targets: FaultTargets,
-  chance: Chance,
+  rng: Chance,
 ): FaultAction | null {
   const { fleet, operator } = targets;
   const { nextId } = fleet;
@@ -35,18 +35,18 @@ export function chooseMembers(
   switch (kind) {
     case "bit rot": {
       if (voters.length < VOTERS_MIN || nextId === null) return null;
-      const nodeId = chance.pick(voters);
-      const place = chance.fraction();
-      return { kind, nodeId, place, bit: chance.integer(0, 7), newId: nextId };
+      const nodeId = rng.pick(voters);
+      const place = rng.fraction();
+      return { kind, nodeId, place, bit: rng.integer(0, 7), newId: nextId };
     }
     case "lost directory": {
       if (voters.length < VOTERS_MIN || nextId === null) return null;
       // Peers can detect a lost directory only if they know its ID.
       const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
       if (!isGuarded) return null;
-      const [one = 0, other = 0] = chance.shuffled(voters);
+      const [one = 0, other = 0] = rng.shuffled(voters);
       // Only a minority may lose their data at the same time.
-      if (voters.length < 5 || !chance.happens(0.3)) return { kind, nodeId: one, newId: nextId };
+      if (voters.length < 5 || !rng.happens(0.3)) return { kind, nodeId: one, newId: nextId };
       const newIds = [nextId, nextId + 1] as const;
       return { kind: "swapped directories", nodeIds: [one, other], newIds };
     }
@@ -54,18 +54,18 @@ export function chooseMembers(
       return nextId === null ? null : { kind, nodeId: nextId };
     case "add member":
       if (voters.length >= VOTERS_MAX || nextId === null) return null;
-      return { kind: "members", joining: [nextId], leaving: [], atOnce: chance.happens(0.2) };
+      return { kind: "members", joining: [nextId], leaving: [], atOnce: rng.happens(0.2) };
     case "remove member": {
       if (voters.length <= VOTERS_MIN) return null;
-      const leaving = [chance.pick(voters)];
-      return { kind: "members", joining: [], leaving, atOnce: chance.happens(0.2) };
+      const leaving = [rng.pick(voters)];
+      return { kind: "members", joining: [], leaving, atOnce: rng.happens(0.2) };
     }
     case "swap members": {
       if (voters.length < VOTERS_MIN || nextId === null) return null;
-      const count = chance.integer(1, 2);
-      const leaving = chance.shuffled(voters).slice(0, count);
+      const count = rng.integer(1, 2);
+      const leaving = rng.shuffled(voters).slice(0, count);
       const joining = leaving.map((_, at) => nextId + at);
-      return { kind: "members", joining, leaving, atOnce: chance.happens(0.7) };
+      return { kind: "members", joining, leaving, atOnce: rng.happens(0.7) };
     }
   }
 }
@@ -77,16 +77,16 @@ export function chooseMembers(
 export function chooseMove(
   kind: "copy" | "move",
   { fleet }: FaultTargets,
-  chance: Chance,
+  rng: Chance,
 ): FaultAction | null {
   const { voters } = fleet.all[0]!.configuration.configuration;
   const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
   if (voters.length === 0 || !isGuarded) return null;
   if (kind === "copy") {
-    return { kind, nodeId: chance.pick(voters), laterUs: chance.integer(1, 2_000_000) };
+    return { kind, nodeId: rng.pick(voters), laterUs: rng.integer(1, 2_000_000) };
   }
-  const corrected = chance.pick(["own", "theirs", "all"] as const);
-  const count = corrected === "own" ? 1 : chance.integer(1, voters.length);
-  const nodeIds = corrected === "all" ? voters : chance.shuffled(voters).slice(0, count);
+  const corrected = rng.pick(["own", "theirs", "all"] as const);
+  const count = corrected === "own" ? 1 : rng.integer(1, voters.length);
+  const nodeIds = corrected === "all" ? voters : rng.shuffled(voters).slice(0, count);
   return { kind, nodeIds, corrected };
 }

@@ -12,10 +12,10 @@ export const RARE_COMBINATION_SHARE = 0.06;
 
 /** Applies a random preset for a combination of faults that sampling rarely produces. */ export function withRareCombinations(
   swarm: Swarm,
-  chance: Chance,
+  rng: Chance,
 ): Swarm {
-  const kind = chance.pick([withLeases, withRestarts, withLateHandovers]);
-  return kind(swarm, chance);
+  const kind = rng.pick([withLeases, withRestarts, withLateHandovers]);
+  return kind(swarm, rng);
 }
 
 /**
@@ -50,11 +50,11 @@ function withLateHandovers(swarm: Swarm): Swarm {
  * Preset in which leaders serve lease reads, transfer leadership and learn of their successors
  * late. Voters restart within a heartbeat and campaign early, mostly without pre-vote.
  */
-function withLeases(swarm: Swarm, chance: Chance): Swarm {
+function withLeases(swarm: Swarm, rng: Chance): Swarm {
   return {
     ...swarm,
     leaseReads: true,
-    preVote: chance.happens(0.3),
+    preVote: rng.happens(0.3),
     network: { ...UNORDERED, delayUsMin: 500, jitterUs: 2 * MS, cutsStopFlying: false },
     syncUsMin: 20,
     syncJitterUs: 0,
@@ -66,9 +66,9 @@ function withLeases(swarm: Swarm, chance: Chance): Swarm {
       { kind: "leader hears late", intervalUs: 300 * MS, durationUs: 400 * MS },
       { kind: "campaign", intervalUs: 150 * MS, durationUs: 5 * MS },
       // After a transfer, a leader has no lease for the rest of its term.
-      ...(chance.happens(0.5)
-        ? samplePlans(chance, 300, 5, "transfer", "isolate leader")
-        : samplePlans(chance, 300, 5, "crash", "crash followers")),
+      ...(rng.happens(0.5)
+        ? samplePlans(rng, 300, 5, "transfer", "isolate leader")
+        : samplePlans(rng, 300, 5, "crash", "crash followers")),
     ],
     clientCount: 4,
     keyCount: 1,
@@ -80,7 +80,7 @@ function withLeases(swarm: Swarm, chance: Chance): Swarm {
 }
 
 /** Preset with frequent snapshots, restarts from them, and session evictions. */
-function withRestarts(swarm: Swarm, chance: Chance): Swarm {
+function withRestarts(swarm: Swarm, rng: Chance): Swarm {
   return {
     ...swarm,
     snapshotEntries: 8,
@@ -88,16 +88,16 @@ function withRestarts(swarm: Swarm, chance: Chance): Swarm {
     valueBytesMax: 8,
     historyRevisionsMax: 40,
     snapshotChunkBytes: 64 * 1024,
-    sessions: chance.happens(0.7),
-    sessionsMax: chance.integer(2, 4),
+    sessions: rng.happens(0.7),
+    sessionsMax: rng.integer(2, 4),
     snapshotPieceBytes: 16,
-    snapshotWriteUs: chance.pick([0, 20 * MS]),
+    snapshotWriteUs: rng.pick([0, 20 * MS]),
     // With many deletes, the last change is often a tombstone, which compaction removes entirely.
-    deleteShare: chance.pick([0, 0.5]),
-    pastReadUs: chance.pick([0, 20 * MS]),
+    deleteShare: rng.pick([0, 0.5]),
+    pastReadUs: rng.pick([0, 20 * MS]),
     faults: [
-      ...samplePlans(chance, 1000, 100, "crash", "crash leader", "segment interrupted"),
-      ...samplePlans(chance, 1500, 300, "add member", "swap members", "isolate leader"),
+      ...samplePlans(rng, 1000, 100, "crash", "crash leader", "segment interrupted"),
+      ...samplePlans(rng, 1500, 300, "add member", "swap members", "isolate leader"),
     ],
     clientCount: 6,
     keyCount: 4,
@@ -110,14 +110,14 @@ function withRestarts(swarm: Swarm, chance: Chance): Swarm {
 
 /** Samples a fault plan for each kind, including each with a probability of 0.8. */
 function samplePlans(
-  chance: Chance,
+  rng: Chance,
   intervalMs: number,
   durationMs: number,
   ...kinds: readonly FaultKind[]
 ): FaultPlan[] {
   return kinds.flatMap((kind) => {
-    if (!chance.happens(0.8)) return [];
-    const intervalUs = chance.integer(intervalMs / 2, intervalMs * 2) * MS;
+    if (!rng.happens(0.8)) return [];
+    const intervalUs = rng.integer(intervalMs / 2, intervalMs * 2) * MS;
     return [{ kind, intervalUs, durationUs: durationMs * MS }];
   });
 }

@@ -44,7 +44,7 @@ const WRITES_MAX = 4 * WRITES_PER_SEGMENT;
 
 export interface LivenessPorts extends RunContext {
   readonly clients: KvClients;
-  readonly lockUsers: LockWorkload;
+  readonly lockWorkload: LockWorkload;
   /** Runs the simulation until `untilUs`. Returns false if an invariant violation ended the run. */
   readonly runUntil: (untilUs: number) => boolean;
 }
@@ -63,11 +63,11 @@ export class LivenessPhase {
    * permanently lost.
    */
   heal(): boolean {
-    const { fleet, chain, chance, network, log } = this.#ports;
-    const healed = chooseHealed(fleet.all, chain.committed, chance);
+    const { fleet, chain, rng, network, log } = this.#ports;
+    const healed = chooseHealed(fleet.all, chain.committed, rng);
     if (healed === null) return false;
     const healedIds = idsOf(healed);
-    for (const copy of fleet.places.copies) copy.retire();
+    for (const copy of fleet.router.copies) copy.retire();
     for (const process of healed) {
       process.disk.setFault(NO_DISK_FAULT);
       process.updateAddresses(fleet.addresses);
@@ -91,12 +91,12 @@ export class LivenessPhase {
    * case requires pre-vote.
    */
   #isolate(outsider: number, healedIds: readonly number[]): void {
-    const { swarm, chance, network, fleet, log } = this.#ports;
-    const canSend = chance.happens(0.3) && swarm.preVote;
+    const { swarm, rng, network, fleet, log } = this.#ports;
+    const canSend = rng.happens(0.3) && swarm.preVote;
     // Make the node campaign faster than the others time out. If its requests reset their election
     // timers, no election would ever start.
     if (canSend && !swarm.leaseReads) fleet.find(outsider)?.setClockRate(2);
-    const canReceive = !canSend && chance.happens(0.5);
+    const canReceive = !canSend && rng.happens(0.5);
     const description = canSend
       ? "can send but not receive"
       : canReceive
@@ -115,13 +115,13 @@ export class LivenessPhase {
    * leader notices. Returns false if there is no progress or another invariant is violated.
    */
   checkProgress(): boolean {
-    const { chain, chance, counts, log, swarm } = this.#ports;
+    const { chain, rng, counts, log, swarm } = this.#ports;
     const healed = this.healed;
     if (!this.#checkWrite("a new write to be acknowledged")) return false;
     const full = healed.find((process) => process.isLeader());
     const others = healed.filter((process) => process !== full);
     const hasSpareMajority = areMajority(others, requiredConfigurations(healed, chain.committed));
-    if (!chance.happens(FULL_DISK_SHARE) || full === undefined || !hasSpareMajority) return true;
+    if (!rng.happens(FULL_DISK_SHARE) || full === undefined || !hasSpareMajority) return true;
     log?.(`the disk of the leader, node ${full.nodeId}, is full`);
     full.disk.setFault({ ...NO_DISK_FAULT, full: true });
     this.#setPaused(true);
@@ -138,9 +138,9 @@ export class LivenessPhase {
   }
 
   #setPaused(paused: boolean): void {
-    const { clients, lockUsers } = this.#ports;
+    const { clients, lockWorkload } = this.#ports;
     clients.setPaused(paused);
-    lockUsers.setPaused(paused);
+    lockWorkload.setPaused(paused);
   }
 
   #checkWrite(description: string, valueBytes = 0): boolean {
@@ -163,10 +163,10 @@ export class LivenessPhase {
   }
 
   /** Checks that every watch catches up with the last revision. */
-  checkWatchesCatchUp(watchers: WatchWorkload): void {
+  checkWatchesCatchUp(watchWorkload: WatchWorkload): void {
     const members = membersAmong(this.healed, this.#ports.chain.committed);
     const description = "every watch to catch up";
-    this.#expectEventually("progress", description, () => watchers.areCaughtUp(idsOf(members)));
+    this.#expectEventually("progress", description, () => watchWorkload.areCaughtUp(idsOf(members)));
   }
 
   /** Restarts a removed node and checks that it learns of its removal. */
@@ -174,9 +174,9 @@ export class LivenessPhase {
     const { chain, counts, fleet, network, log } = this.#ports;
     const members = membersAmong(this.healed, chain.committed);
     const returning = fleet.all.findLast(
-      ({ nodeId, disk, stranger, configuration: { configuration } }) =>
+      ({ nodeId, disk, isImpostor, configuration: { configuration } }) =>
         chain.wasRemoved(nodeId) &&
-        !stranger &&
+        !isImpostor &&
         !disk.isCorrupted &&
         isMember(configuration, nodeId),
     );
@@ -204,8 +204,8 @@ export class LivenessPhase {
   }
 
   #checkSameState(healed: readonly VirtualProcess[]): void {
-    const { oracle, checker } = this.#ports;
-    const expected = oracle.stateText();
+    const { responseChecker, checker } = this.#ports;
+    const expected = responseChecker.stateText();
     const first = snapshotFingerprintOf(healed[0]?.running);
     for (const process of healed) {
       const found = formatState(process.running);
@@ -291,9 +291,9 @@ function formatState(running: RunningNode | null): string | null {
 function snapshotFingerprintOf(running: RunningNode | null | undefined): string {
   let total = 0;
   let hash = 0;
-  for (const piece of running?.machine.snapshot() ?? []) {
-    total += piece.length;
-    hash = (Math.imul(hash, 31) + fingerprintOf(piece)) | 0;
+  for (const chunk of running?.machine.snapshot() ?? []) {
+    total += chunk.length;
+    hash = (Math.imul(hash, 31) + fingerprintOf(chunk)) | 0;
   }
   return `${total} bytes, ${(hash >>> 0).toString(16)}`;
 }

@@ -48,104 +48,104 @@ const OPERATIONS_PER_SECOND_MAX = 6;
 /** Cap on the average crash rate, because each restart rereads and reapplies the node's log. */
 const CRASHES_PER_SECOND_MAX = 2;
 
-export function drawSwarm(chance: Chance, nodeCount: number): Swarm {
-  const swarm = sampleBase(chance, nodeCount);
-  const moves = sampleMoves(chance);
+export function drawSwarm(rng: Chance, nodeCount: number): Swarm {
+  const swarm = sampleBase(rng, nodeCount);
+  const moves = sampleMoves(rng);
   const faults = swarm.faults.length === 0 ? [] : [...swarm.faults, ...moves];
-  return withCrashRateCap({ ...swarm, faults, ...sampleServiceClients(chance) });
+  return withCrashRateCap({ ...swarm, faults, ...sampleServiceClients(rng) });
 }
 
 /** Samples the number of watch clients and lock clients. */
-function sampleServiceClients(chance: Chance): Pick<Swarm, "watcherCount" | "lockUserCount"> {
-  const areEnabled = chance.happens(0.2);
+function sampleServiceClients(rng: Chance): Pick<Swarm, "watcherCount" | "lockUserCount"> {
+  const areEnabled = rng.happens(0.2);
   return {
-    watcherCount: areEnabled ? chance.integer(0, 3) : 0,
-    lockUserCount: areEnabled ? chance.pick([0, 2, 3]) : 0,
+    watcherCount: areEnabled ? rng.integer(0, 3) : 0,
+    lockUserCount: areEnabled ? rng.pick([0, 2, 3]) : 0,
   };
 }
 
 /** Samples plans for faults that change node addresses or start copies of nodes. */
-function sampleMoves(chance: Chance): readonly FaultPlan[] {
-  if (!chance.happens(0.15)) return [];
-  const durationUs = chance.integer(200, 2000) * MS;
+function sampleMoves(rng: Chance): readonly FaultPlan[] {
+  if (!rng.happens(0.15)) return [];
+  const durationUs = rng.integer(200, 2000) * MS;
   return MOVE_KINDS.map((kind) => ({
     kind,
-    intervalUs: chance.integer(1500, 5000) * MS,
+    intervalUs: rng.integer(1500, 5000) * MS,
     durationUs,
   }));
 }
 
-function sampleBase(chance: Chance, nodeCount: number): Swarm {
-  const isFaultFree = chance.happens(0.05);
-  const tickUs = chance.pick([20, 50, 50, 50, 100, 100]) * MS;
+function sampleBase(rng: Chance, nodeCount: number): Swarm {
+  const isFaultFree = rng.happens(0.05);
+  const tickUs = rng.pick([20, 50, 50, 50, 100, 100]) * MS;
   const electionTicksMin = Math.ceil((300 * MS) / tickUs);
-  const valueBytesMax = chance.pick([8, 8, 8, 8, 8, 8, 8, 80, 80, 1000]);
+  const valueBytesMax = rng.pick([8, 8, 8, 8, 8, 8, 8, 80, 80, 1000]);
   // Snapshotting a growing state every few entries would take quadratic time.
-  const snapshotEntries = chance.pick([valueBytesMax > 80 ? 40 : 8, 40, 200, 100_000]);
-  const historyRevisionsMax = chance.pick([1, 4, 40, 40, snapshotEntries < 200 ? 400 : 10_000]);
+  const snapshotEntries = rng.pick([valueBytesMax > 80 ? 40 : 8, 40, 200, 100_000]);
+  const historyRevisionsMax = rng.pick([1, 4, 40, 40, snapshotEntries < 200 ? 400 : 10_000]);
   // Each chunk costs a round trip, so only small snapshots may use small chunks.
   const isSmall = valueBytesMax <= 8 && historyRevisionsMax <= 40;
-  const clientCount = chance.integer(1, 6);
-  const thinkUs = chance.pick([5, 40, 150]) * MS;
-  const burstOperations = chance.pick([1, 5, 20]);
-  const restUs = chance.pick([200, 1000, 2000, 4000]) * MS;
+  const clientCount = rng.integer(1, 6);
+  const thinkUs = rng.pick([5, 40, 150]) * MS;
+  const burstOperations = rng.pick([1, 5, 20]);
+  const restUs = rng.pick([200, 1000, 2000, 4000]) * MS;
   const swarm = {
     nodeCount,
     tickUs,
     electionTicksMin,
     electionTicksMax: electionTicksMin * 2,
-    priorities: chance.happens(0.2),
-    heartbeatTicks: Math.max(1, Math.floor((chance.pick([50, 100, 150]) * MS) / tickUs)),
-    entriesPerAppendMax: chance.pick([1, 2, 16, 256]),
-    bytesPerAppendMax: chance.pick([256, 4096, 1 << 20]),
-    inflightAppendsMax: chance.pick([2, 16, 64]),
-    snapshotChunkBytes: chance.pick(isSmall ? [64, 700, 64 * 1024] : [16 * 1024, 64 * 1024]),
-    trailingEntries: chance.pick([0, 1, 10, 100]),
+    priorities: rng.happens(0.2),
+    heartbeatTicks: Math.max(1, Math.floor((rng.pick([50, 100, 150]) * MS) / tickUs)),
+    entriesPerAppendMax: rng.pick([1, 2, 16, 256]),
+    bytesPerAppendMax: rng.pick([256, 4096, 1 << 20]),
+    inflightAppendsMax: rng.pick([2, 16, 64]),
+    snapshotChunkBytes: rng.pick(isSmall ? [64, 700, 64 * 1024] : [16 * 1024, 64 * 1024]),
+    trailingEntries: rng.pick([0, 1, 10, 100]),
     snapshotEntries,
     historyRevisionsMax,
-    network: sampleNetwork(chance, isFaultFree),
-    syncUsMin: chance.pick([20, 200, 2 * MS, 10 * MS]),
-    syncJitterUs: chance.pick([0, 200, 5 * MS, 20 * MS]),
-    segmentBytes: chance.pick([4 * 1024, 8 * 1024, 16 * 1024]),
-    faults: isFaultFree ? [] : sampleFaults(chance),
-    operators: chance.pick([1, 1, 1, 3]),
+    network: sampleNetwork(rng, isFaultFree),
+    syncUsMin: rng.pick([20, 200, 2 * MS, 10 * MS]),
+    syncJitterUs: rng.pick([0, 200, 5 * MS, 20 * MS]),
+    segmentBytes: rng.pick([4 * 1024, 8 * 1024, 16 * 1024]),
+    faults: isFaultFree ? [] : sampleFaults(rng),
+    operators: rng.pick([1, 1, 1, 3]),
     clientCount,
-    keyCount: chance.integer(1, 4),
+    keyCount: rng.integer(1, 4),
     thinkUs,
     burstOperations,
     restUs,
-    retryRate: chance.pick([0, 0.5, 1]),
-    requestTimeoutUs: chance.pick([100, 400, 1500, 5000]) * MS,
+    retryRate: rng.pick([0, 0.5, 1]),
+    requestTimeoutUs: rng.pick([100, 400, 1500, 5000]) * MS,
     valueBytesMax,
     deleteShare: 0,
     answerBytesMax: responseBytesMaxOf(valueBytesMax),
-    leaseReads: chance.happens(0.25),
-    sessions: chance.happens(0.4),
-    uncommittedBytesMax: chance.pick([200, 2000, 1 << 22, 1 << 22]),
+    leaseReads: rng.happens(0.25),
+    sessions: rng.happens(0.4),
+    uncommittedBytesMax: rng.pick([200, 2000, 1 << 22, 1 << 22]),
     watcherCount: 0,
     lockUserCount: 0,
     // These intervals are short enough for compaction to overlap with other events in a short run.
-    maintenanceEntries: chance.pick([8, 50, 200]),
-    preVote: chance.happens(0.9),
+    maintenanceEntries: rng.pick([8, 50, 200]),
+    preVote: rng.happens(0.9),
   };
   // Slow reads need large chunks, or a snapshot transfer would exceed the liveness bound.
-  const readsSlowly = chance.happens(0.2) && swarm.snapshotChunkBytes >= 16 * 1024;
+  const readsSlowly = rng.happens(0.2) && swarm.snapshotChunkBytes >= 16 * 1024;
   const snapshotReadUsMax = readsSlowly ? 500 * MS : 0;
   const faults = swarm.leaseReads ? swarm.faults.filter(keepsLeases) : swarm.faults;
   const sampled = withOperationRateCap({
     ...swarm,
-    ...sampleLimits(chance),
+    ...sampleLimits(rng),
     snapshotReadUsMax,
     faults,
   });
   if (isFaultFree) return sampled;
-  if (chance.happens(0.2)) return withShortTerms(sampled, chance);
-  if (chance.happens(RARE_COMBINATION_SHARE)) {
-    const rare = withRareCombinations(sampled, chance);
+  if (rng.happens(0.2)) return withShortTerms(sampled, rng);
+  if (rng.happens(RARE_COMBINATION_SHARE)) {
+    const rare = withRareCombinations(sampled, rng);
     return rare.restUs === 0 ? rare : withOperationRateCap(rare);
   }
-  if (chance.happens(0.08)) return withOperationRateCap(withLateResponses(sampled, chance));
-  return chance.happens(0.7) ? withEtcdTiming(sampled) : sampled;
+  if (rng.happens(0.08)) return withOperationRateCap(withLateResponses(sampled, rng));
+  return rng.happens(0.7) ? withEtcdTiming(sampled) : sampled;
 }
 
 /** Lengthens the pause between bursts to keep the rate within `OPERATIONS_PER_SECOND_MAX`. */
@@ -205,14 +205,14 @@ function withEtcdTiming(swarm: Swarm): Swarm {
  * Preset in which a deposed leader learns of its successor late and receives stale responses. Those
  * responses must not confirm newer reads (thesis, section 6.4).
  */
-function withLateResponses(swarm: Swarm, chance: Chance): Swarm {
-  const lateUs = chance.integer(400, 1000) * MS;
+function withLateResponses(swarm: Swarm, rng: Chance): Swarm {
+  const lateUs = rng.integer(400, 1000) * MS;
   return {
     ...swarm,
     network: { ...UNORDERED, delayUsMin: 500, jitterUs: 2 * MS, cutsStopFlying: false },
     faults: [
       { kind: "leader hears late", intervalUs: lateUs, durationUs: 1000 * MS },
-      { kind: "transfer", intervalUs: chance.integer(200, 400) * MS, durationUs: 100 * MS },
+      { kind: "transfer", intervalUs: rng.integer(200, 400) * MS, durationUs: 100 * MS },
     ],
     clientCount: 4,
     keyCount: 1,
@@ -228,7 +228,7 @@ function withLateResponses(swarm: Swarm, chance: Chance): Swarm {
  * Successive leaders leave entries partially replicated, as in Figure 8 of the paper, which needs
  * four of them.
  */
-function withShortTerms(swarm: Swarm, chance: Chance): Swarm {
+function withShortTerms(swarm: Swarm, rng: Chance): Swarm {
   const kinds = ["isolate leader", "campaign"] as const;
   return {
     ...swarm,
@@ -237,8 +237,8 @@ function withShortTerms(swarm: Swarm, chance: Chance): Swarm {
     network: { ...UNORDERED, delayUsMin: 5 * MS, jitterUs: 60 * MS, cutsStopFlying: true },
     faults: kinds.map((kind) => ({
       kind,
-      intervalUs: chance.integer(80, 160) * MS,
-      durationUs: chance.integer(400, 600) * MS,
+      intervalUs: rng.integer(80, 160) * MS,
+      durationUs: rng.integer(400, 600) * MS,
     })),
     clientCount: 1,
     thinkUs: 150 * MS,
@@ -274,15 +274,15 @@ function keepsLeases({ kind }: FaultPlan): boolean {
   return !LEASE_BREAKERS.has(kind);
 }
 
-function sampleNetwork(chance: Chance, isFaultFree: boolean): NetworkSettings {
+function sampleNetwork(rng: Chance, isFaultFree: boolean): NetworkSettings {
   return {
-    delayUsMin: chance.integer(50, chance.pick([500, 5 * MS])),
+    delayUsMin: rng.integer(50, rng.pick([500, 5 * MS])),
     // With the largest jitter, some messages are delayed for longer than an election.
-    jitterUs: chance.pick([0, 200, 2 * MS, 10 * MS, 60 * MS]),
-    dropRate: isFaultFree ? 0 : chance.pick([0, 0, 0.001, 0.02, 0.1, 0.3]),
-    duplicateRate: isFaultFree ? 0 : chance.pick([0, 0, 0.01, 0.1, 0.5]),
-    reorder: !isFaultFree && chance.happens(0.5),
-    cutsStopFlying: chance.happens(0.5),
+    jitterUs: rng.pick([0, 200, 2 * MS, 10 * MS, 60 * MS]),
+    dropRate: isFaultFree ? 0 : rng.pick([0, 0, 0.001, 0.02, 0.1, 0.3]),
+    duplicateRate: isFaultFree ? 0 : rng.pick([0, 0, 0.01, 0.1, 0.5]),
+    reorder: !isFaultFree && rng.happens(0.5),
+    cutsStopFlying: rng.happens(0.5),
   };
 }
 
@@ -290,22 +290,22 @@ function sampleNetwork(chance: Chance, isFaultFree: boolean): NetworkSettings {
  * Samples the fault plans. One run in five is a storm of leader faults, with overlapping elections
  * and late messages.
  */
-function sampleFaults(chance: Chance): readonly FaultPlan[] {
-  if (!chance.happens(0.2)) {
+function sampleFaults(rng: Chance): readonly FaultPlan[] {
+  if (!rng.happens(0.2)) {
     const usual = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
-    return usual.flatMap((kind) => sampleFault(chance, kind));
+    return usual.flatMap((kind) => sampleFault(rng, kind));
   }
-  return STORM_KINDS.filter(() => chance.happens(0.7)).map((kind) => ({
+  return STORM_KINDS.filter(() => rng.happens(0.7)).map((kind) => ({
     kind,
-    intervalUs: chance.integer(150, 800) * MS,
-    durationUs: chance.integer(50, 600) * MS,
+    intervalUs: rng.integer(150, 800) * MS,
+    durationUs: rng.integer(50, 600) * MS,
   }));
 }
 
-function sampleFault(chance: Chance, kind: FaultKind): FaultPlan[] {
-  if (!chance.happens(0.4)) return [];
-  const intervalUs = chance.integer(200, chance.pick([600, 4000])) * MS;
-  const durationUs = chance.integer(50, chance.pick([400, 1500, 3000])) * MS;
+function sampleFault(rng: Chance, kind: FaultKind): FaultPlan[] {
+  if (!rng.happens(0.4)) return [];
+  const intervalUs = rng.integer(200, rng.pick([600, 4000])) * MS;
+  const durationUs = rng.integer(50, rng.pick([400, 1500, 3000])) * MS;
   return [{ kind, intervalUs, durationUs }];
 }
 
@@ -313,19 +313,19 @@ function sampleFault(chance: Chance, kind: FaultKind): FaultPlan[] {
  * Samples limits that a short run would never reach with production values. Small limits force
  * constant eviction.
  */
-function sampleLimits(chance: Chance) {
-  const isSlow = chance.happens(0.3);
+function sampleLimits(rng: Chance) {
+  const isSlow = rng.happens(0.3);
   return {
-    sessionsMax: chance.pick([2, 3, 5, 1024]),
-    answersPerSessionMax: chance.pick([1, 2, 256]),
-    answersUnconfirmed: chance.pick([0, 0, 3]),
+    sessionsMax: rng.pick([2, 3, 5, 1024]),
+    answersPerSessionMax: rng.pick([1, 2, 256]),
+    answersUnconfirmed: rng.pick([0, 0, 3]),
     snapshotPieceBytes: isSlow ? 16 : 256 * 1024,
-    pastReadUs: chance.pick([0, 300 * MS]),
-    snapshotWriteUs: isSlow ? chance.pick([2 * MS, 20 * MS]) : 0,
-    unreadMax: chance.pick([8, 100, 10_000]),
-    queuedMax: chance.pick([8, 4096]),
+    pastReadUs: rng.pick([0, 300 * MS]),
+    snapshotWriteUs: isSlow ? rng.pick([2 * MS, 20 * MS]) : 0,
+    unreadMax: rng.pick([8, 100, 10_000]),
+    queuedMax: rng.pick([8, 4096]),
     // About half an election timeout. With faster retries, they would dominate the run's events.
     retryUs: 300 * MS,
-    wideSteps: chance.pick([0, 0, 3, 10]),
+    wideSteps: rng.pick([0, 0, 3, 10]),
   };
 }

@@ -43,14 +43,14 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
 
 describe("a copied cluster", () => {
   test("a copy equals its original under load, crashes and elections", { timeout: 60_000 }, () => {
-    const chance = createChance(1);
+    const rng = createChance(1);
     const { cluster, broken: violations } = createCluster();
     cluster.act({ kind: "load", requestsPerSecond: 60 });
     for (let round = 0; round < 6; round += 1) {
-      const nodeId = chance.integer(1, 5);
-      const kind = chance.happens(0.5) ? "crash" : "campaign";
+      const nodeId = rng.integer(1, 5);
+      const kind = rng.happens(0.5) ? "crash" : "campaign";
       cluster.act({ kind, nodeId });
-      cluster.run(cluster.nowUs + chance.integer(1000, 1_500_000));
+      cluster.run(cluster.nowUs + rng.integer(1000, 1_500_000));
       const copy = copyOf(cluster);
       const other = createCluster(copy);
       other.cluster.run(COPY_BEGINS_US);

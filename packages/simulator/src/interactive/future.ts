@@ -11,7 +11,7 @@ export class BranchState {
   readonly id: number;
   readonly parentId: number | null;
   readonly partedUs: number;
-  readonly pace: Pace;
+  readonly timeScale: Pace;
   readonly #run: SimulatedRun;
   /** All actions of the branch in order, including the inherited ones. */
   readonly #actions: TimedAction[];
@@ -27,7 +27,7 @@ export class BranchState {
     this.parentId = save.parentId;
     this.partedUs = save.partedUs;
     this.endUs = save.endUs;
-    this.pace = new Pace(save.stretches);
+    this.timeScale = new Pace(save.stretches);
     this.#run = save.run;
     this.#actions = [...save.run.actions];
     this.#seenUs = [...save.seenUs];
@@ -44,10 +44,10 @@ export class BranchState {
 
   /** Returns the serializable state from which the branch can be restored. */
   save(): SavedBranch {
-    const { id, parentId, partedUs, endUs, pace } = this;
+    const { id, parentId, partedUs, endUs, timeScale } = this;
     const run = { ...this.#run, actions: this.#actions };
     const [seenUs, inherited] = [this.#seenUs, this.#inherited];
-    return { id, parentId, partedUs, endUs, run, seenUs, inherited, stretches: pace.stretches };
+    return { id, parentId, partedUs, endUs, run, seenUs, inherited, stretches: timeScale.stretches };
   }
 
   record(atUs: number, action: ClusterAction, seenUs: number): void {
@@ -83,13 +83,13 @@ export class BranchState {
       run,
       seenUs: this.#seenUs.slice(0, inherited),
       inherited,
-      stretches: this.pace.upTo(atUs).stretches,
+      stretches: this.timeScale.upTo(atUs).stretches,
     });
   }
 
   /** Summarizes the branch for display. The root's fork time is that of its earliest child. */
   summary(others: readonly BranchState[]): Future {
-    const { id, parentId, pace } = this;
+    const { id, parentId, timeScale } = this;
     const isFirst = parentId === null;
     const children = others.filter((other) => other.parentId === id);
     const partedUs = isFirst
@@ -101,9 +101,9 @@ export class BranchState {
     return {
       id,
       parentId,
-      partedUs: pace.shown(partedUs),
+      partedUs: timeScale.shown(partedUs),
       begunBy: firstAction?.action ?? null,
-      endUs: pace.shown(this.endUs),
+      endUs: timeScale.shown(this.endUs),
     };
   }
 }
