@@ -9,7 +9,7 @@ import type {
   RangeRequest,
   RangeResponse,
 } from "@raftarium/kv";
-import { isDeleteAll, type ActionResult } from "../checks/model.ts";
+import { isDeleteAll, type ActionResult } from "../checks/reference-model.ts";
 import { asciiOf, bytesOfAscii } from "./text.ts";
 
 /**

@@ -2,7 +2,7 @@
 import type { LinkView } from "@raftarium/faults";
 import { normalizeFault } from "../fuzz/deprecated.ts";
 import type { ScheduledFault } from "../fuzz/deprecated.ts";
-import { isTruncation } from "../environment/disk-rot.ts";
+import { isTruncation } from "../environment/bit-rot.ts";
 
 /** Returns a one-line description of a fault, such as `isolate leader: cut 1→2 2→1`. */
 export function describeFault(injected: ScheduledFault): string {

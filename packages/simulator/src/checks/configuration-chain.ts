@@ -5,7 +5,7 @@
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import type { Configuration, LogIndex, RecoveredState } from "@raftarium/raft";
-import { createReporter } from "../base/node-report.ts";
+import { createReporter } from "../base/violation-reporter.ts";
 
 export interface ConfigurationAt {
   /** Index of the configuration's log entry, or 0 for the initial configuration. */

@@ -6,7 +6,7 @@ import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import type { MembershipRequest } from "../base/faults.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
 import type { ChangeResult } from "../environment/process.ts";
-import type { RunContext } from "./run.ts";
+import type { RunContext } from "./run-context.ts";
 
 interface Task {
   readonly changeRequest: MembershipRequest;

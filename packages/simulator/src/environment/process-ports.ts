@@ -1,7 +1,7 @@
 /** Defines the dependencies and options of a virtual process. */
 import type { Envelope, RaftNodeOptions, SessionLimits } from "@raftarium/node";
 import type { Chance } from "../base/rng.ts";
-import type { RequestHandlerPorts } from "./serving.ts";
+import type { RequestHandlerPorts } from "./request-handler.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import type { Environment } from "../base/environment.ts";
 

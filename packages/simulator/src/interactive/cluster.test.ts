@@ -6,7 +6,7 @@ import type { MessageFlight } from "@raftarium/observer";
 import { createRaft } from "@raftarium/raft";
 import type { Effect, Raft, RaftOptions } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
-import { GET, PUT, ObservedCluster } from "../testing/watched.ts";
+import { GET, PUT, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const SECOND = 1_000_000;
 const DONE = { ok: true, message: "" };

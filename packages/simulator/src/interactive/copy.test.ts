@@ -2,7 +2,7 @@
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createChance } from "../base/rng.ts";
-import { Person } from "../testing/person.ts";
+import { Person } from "../testing/session-driver.ts";
 import { SimulatedCluster } from "./cluster.ts";
 import { COPY_BEGINS_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";

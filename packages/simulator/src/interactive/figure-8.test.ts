@@ -13,7 +13,7 @@ import {
 } from "@raftarium/observer";
 import { whyText } from "@raftarium/words";
 import { expect, test } from "vitest";
-import { Person } from "../testing/person.ts";
+import { Person } from "../testing/session-driver.ts";
 
 const FROZEN = { speed: 1 / 20, frozen: true };
 

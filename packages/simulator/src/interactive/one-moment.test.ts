@@ -1,7 +1,7 @@
 /** Tests that reports which loaded nodes send at different times are aligned to one moment. */
 import { atOneMoment, leaderOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { ObservedCluster } from "../testing/watched.ts";
+import { ObservedCluster } from "../testing/observed-cluster.ts";
 
 /** Returns the nodes whose displayed state is impossible in Raft or implausibly far behind. */
 function impossible(view: ClusterView): readonly ClusterNode[] {

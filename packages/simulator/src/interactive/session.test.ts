@@ -2,8 +2,8 @@
 import { readActions } from "@raftarium/faults/read-actions";
 import { leaderOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { Person } from "../testing/person.ts";
-import { PUT } from "../testing/watched.ts";
+import { Person } from "../testing/session-driver.ts";
+import { PUT } from "../testing/observed-cluster.ts";
 import type { KeptSession, SimulatedRun } from "./messages.ts";
 
 const RUN: SimulatedRun = { seed: 5, nodeCount: 5, actions: [] };

@@ -1,7 +1,7 @@
 /** Tests elections when an fsync takes about as long as the election timeout (300 to 600 ms). */
 import { NO_DISK_FAULT } from "@raftarium/faults";
 import { describe, expect, test } from "vitest";
-import { PUT, ObservedCluster } from "../testing/watched.ts";
+import { PUT, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const ELECTION_SECONDS = 0.6;
 /**

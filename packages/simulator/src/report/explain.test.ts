@@ -6,7 +6,7 @@ import { describeFault } from "../base/describe-fault.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
-import { acknowledgeEarly } from "../testing/hasty.ts";
+import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
 
 const OPTIONS = { nodeCount: 5, seconds: 4, sabotage: { wrapStorage: acknowledgeEarly } };
 

@@ -2,8 +2,8 @@
 import { PROMISES } from "@raftarium/checker";
 import { capitalised } from "@raftarium/words";
 import type { SimulationOptions, SimulationResult } from "../fuzz/simulation.ts";
-import { EventTrace, formatSeconds } from "./story.ts";
-import { describeSettings } from "./story-world.ts";
+import { EventTrace, formatSeconds } from "./event-trace.ts";
+import { describeSettings } from "./describe-settings.ts";
 import { watchLife } from "./observed-run.ts";
 
 export interface ExplainOptions extends SimulationOptions {

@@ -2,7 +2,7 @@
 import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { simulate } from "../fuzz/simulation.ts";
-import { acknowledgeEarly } from "../testing/hasty.ts";
+import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
 import { watchLife } from "./observed-run.ts";
 
 test("an observed run has the same trace hash as an unobserved one, and emits its violation", () => {

@@ -4,7 +4,7 @@ import { describeFault } from "../base/describe-fault.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
-import { acknowledgeEarly } from "../testing/hasty.ts";
+import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
 
 test(
   "replaying the injected faults as a schedule reproduces the trace hash",

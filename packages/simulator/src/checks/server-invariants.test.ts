@@ -3,8 +3,8 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Message, Raft, Role } from "@raftarium/raft";
 import { append as appendAfter, appendResponse, requestVote } from "@raftarium/raft/testing";
 import { beforeEach, describe, expect, test } from "vitest";
-import { createReporter } from "../base/node-report.ts";
-import { createServerInvariants } from "./server-rules.ts";
+import { createReporter } from "../base/violation-reporter.ts";
+import { createServerInvariants } from "./server-invariants.ts";
 
 /** A stub with the parts of the core's status that the checks read. */
 const core = { term: 3, role: "follower" as Role };

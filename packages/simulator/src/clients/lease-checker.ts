@@ -7,7 +7,7 @@ import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
 import type { Fleet } from "../environment/fleet.ts";
 import type { ServiceObserver, TickCount } from "../environment/kv-services.ts";
-import { fingerprintOf } from "../base/trace.ts";
+import { fingerprintOf } from "../base/trace-hash.ts";
 
 type Revocation = Parameters<ServiceObserver["revokes"]>[1] & { readonly atTicks: number };
 

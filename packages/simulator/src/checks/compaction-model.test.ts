@@ -1,7 +1,7 @@
 /** Tests the reference model of MVCC compaction. */
 import { expect, test } from "vitest";
-import { encodeCompaction, CompactionModel } from "./compactions.ts";
-import { fingerprintOf } from "../base/trace.ts";
+import { encodeCompaction, CompactionModel } from "./compaction-model.ts";
+import { fingerprintOf } from "../base/trace-hash.ts";
 
 test("a compaction takes effect at its index unless its revision is compacted or in the future", () => {
   const compactions = new CompactionModel();

@@ -4,7 +4,7 @@
  * one immediately. Violations cause delays but do not affect safety.
  */
 import type { Effect, Input, LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
-import type { ViolationReporter } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/violation-reporter.ts";
 
 /** Time after which a lagging follower counts as stalled, in maximum election timeouts. */
 const STALL_ELECTIONS = 3;

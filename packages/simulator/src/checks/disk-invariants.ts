@@ -4,7 +4,7 @@
  */
 import { isBegun, provenRanges } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
-import type { ViolationReporter } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/violation-reporter.ts";
 
 export type DiskInvariants = ReturnType<typeof createDiskInvariants>;
 

@@ -4,9 +4,9 @@ import { createKv, decodeResult, encodeCommand, encodePut, encodeResult } from "
 import type { KvMachine } from "@raftarium/kv";
 import { loggedCommand, openSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { createAgreement } from "./agreement.ts";
+import { createAgreement } from "./state-machine-agreement.ts";
 import { simulate } from "../fuzz/simulation.ts";
-import { diffSnapshots } from "./state-difference.ts";
+import { diffSnapshots } from "./state-diff.ts";
 import { bytesOfAscii } from "../base/text.ts";
 
 const put = (key: string, value: string): Uint8Array =>

@@ -3,8 +3,8 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Effect, Input, Raft } from "@raftarium/raft";
 import { appendResponse } from "@raftarium/raft/testing";
 import { beforeEach, expect, test } from "vitest";
-import { LeaderInvariants } from "./leader-rules.ts";
-import { createReporter } from "../base/node-report.ts";
+import { LeaderInvariants } from "./leader-invariants.ts";
+import { createReporter } from "../base/violation-reporter.ts";
 
 const ELECTION_TICKS_MAX = 10;
 /** A stub with the parts of a leader's status that the checks read. */

@@ -5,7 +5,7 @@
  */
 import type { Operation } from "@raftarium/linearizability";
 import { withResult } from "../base/commands.ts";
-import { ReferenceModel } from "./model.ts";
+import { ReferenceModel } from "./reference-model.ts";
 
 /**
  * An operation and its position in the proposed order, or null if it never took effect. A read is

@@ -7,7 +7,7 @@ import type { ClusterAction } from "@raftarium/faults";
 import { weightOf, whyOfNode, whyOfRequest, type MessageKind } from "@raftarium/observer";
 import { headlineOf, whyText } from "@raftarium/words";
 import { describe, expect, test } from "vitest";
-import { GET, PUT, ObservedCluster } from "../testing/watched.ts";
+import { GET, PUT, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const SLOW = { ...NO_DISK_FAULT, delayMs: 60_000 };
 

@@ -3,8 +3,8 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Configuration, SnapshotMetadata } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { ConfigurationChain } from "./configuration-chain.ts";
-import { createReporter } from "../base/node-report.ts";
-import { createSnapshotInvariants } from "./snapshot-rules.ts";
+import { createReporter } from "../base/violation-reporter.ts";
+import { createSnapshotInvariants } from "./snapshot-invariants.ts";
 
 const three: Configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} };
 const four: Configuration = { ...three, learners: [4], addresses: { 4: "node-4" } };

@@ -3,7 +3,7 @@
  * the log, so every step of the core is inspected.
  */
 import type { LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
-import type { ViolationReporter } from "../base/node-report.ts";
+import type { ViolationReporter } from "../base/violation-reporter.ts";
 
 export function createServerInvariants(
   raft: Pick<Raft, "basicStatus" | "status">,

@@ -4,8 +4,8 @@ import { openStorage } from "@raftarium/storage";
 import { MemoryDisk } from "@raftarium/storage/testing";
 import type { StorageError } from "@raftarium/storage";
 import { expect, test } from "vitest";
-import { createDiskInvariants } from "./disk-rules.ts";
-import { createReporter } from "../base/node-report.ts";
+import { createDiskInvariants } from "./disk-invariants.ts";
+import { createReporter } from "../base/violation-reporter.ts";
 
 /** Creates a data directory with a short WAL, and a helper that runs a check on it. */
 function setUp(): {

@@ -4,7 +4,7 @@ import { createFold, leaderOf, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
 import type { RequestAnswer } from "../interactive/client.ts";
 import { SimulatedCluster } from "../interactive/cluster.ts";
-import type { ActionAnswer } from "../interactive/members.ts";
+import type { ActionAnswer } from "../interactive/membership.ts";
 import type { Sabotage } from "../base/environment.ts";
 
 const SECOND = 1_000_000;

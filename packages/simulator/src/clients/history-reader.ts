@@ -1,8 +1,8 @@
 /**
  * A simulated client that reads historical revisions from any node and occasionally compacts them.
  */
-import { encodeCompaction } from "../checks/compactions.ts";
-import type { RunContext } from "./run.ts";
+import { encodeCompaction } from "../checks/compaction-model.ts";
+import type { RunContext } from "./run-context.ts";
 
 const COMPACTION_SHARE = 0.1;
 /** Fraction of compactions at the current revision, which also discard the latest tombstones. */

@@ -33,7 +33,7 @@ import type { NodeResponse, NodeRequest, Rejection, Reply, ServedNode } from "./
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { KvServices, type KvServicePorts } from "./kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
-import { inSteps, isRangeScan } from "./work.ts";
+import { inSteps, isRangeScan } from "./cpu-cost.ts";
 
 const FAILURE_MESSAGES: Readonly<Record<FailureReason, string>> = {
   "no-leader": TEXT.noLeader,
@@ -162,7 +162,11 @@ export class RequestHandler extends OpenRequests<Rejection> {
   }
 
   /** Handles a request. `forwardedBy` is the forwarding node, or null for a direct request. */
-  ask(nodeRequest: NodeRequest, forwardedBy: number | null, callback: (reply: Reply) => void): void {
+  ask(
+    nodeRequest: NodeRequest,
+    forwardedBy: number | null,
+    callback: (reply: Reply) => void,
+  ): void {
     const { requestId: name, patienceMs, command, range, renews } = nodeRequest;
     const request = new Request(
       this,

@@ -2,7 +2,7 @@
 import type { Chance } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { Network } from "../environment/network.ts";
-import type { ResponseChecker } from "../checks/oracle.ts";
+import type { ResponseChecker } from "../checks/response-checker.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 import type { Environment } from "../base/environment.ts";
 

@@ -3,7 +3,7 @@ import type { Action, Operation, Outcome } from "@raftarium/linearizability";
 import { checkLinearizable } from "@raftarium/linearizability";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { isWitness, type OrderedOperation } from "./witness.ts";
+import { isWitness, type OrderedOperation } from "./linearization-witness.ts";
 
 function ordered(
   order: number | null,

@@ -4,7 +4,7 @@ import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
 import { createChance } from "../base/rng.ts";
 import { toActionResult, encodeAction } from "../base/commands.ts";
-import { ReferenceModel } from "./model.ts";
+import { ReferenceModel } from "./reference-model.ts";
 import { sampleAction } from "../clients/workload.ts";
 
 test("the reference model and the real state machine return the same results for random commands", () => {
