@@ -1,4 +1,5 @@
 /** Counts injected faults and other notable events by kind, for the summary. */
+
 export class FaultCounts {
   readonly #counts = new Map<string, number>();
 

@@ -3,6 +3,7 @@
  * Future tasks are in a heap stored in three arrays. Tasks that are due immediately are common, so
  * they have a separate FIFO queue.
  */
+
 export type Task = () => void;
 
 const INITIAL_CAPACITY = 256;

@@ -24,7 +24,7 @@ beforeEach(() => {
 function step(received: Message | null, sent: readonly Message[] = []): void {
   if (received !== null) rules.onReceived(2, received);
   for (const message of sent) rules.sent(2, message);
-  rules.stepped();
+  rules.afterStep();
 }
 
 const append = (term: number, prevLogIndex = 4) => appendAfter(term, [prevLogIndex, 1]);

@@ -35,7 +35,7 @@ export class SessionModel {
 
   /** Opens a session whose ID is the log index of its opening entry. */
   open(index: number): void {
-    const opened = { id: index, discardedThrough: 0, answered: [] };
+    const opened = { id: index, discardedThrough: 0, cached: [] };
     this.#sessions = [...this.#sessions, opened].slice(-this.#limits.sessionsMax);
   }
 

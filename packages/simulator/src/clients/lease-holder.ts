@@ -105,7 +105,7 @@ export class LeaseHolder {
   }
 
   call(
-    nodeRequest: Omit<NodeRequest, "patienceMs">,
+    nodeRequest: Omit<NodeRequest, "timeoutMs">,
     timeoutMs: number,
     callback: (reply: Reply) => void,
   ): void {
@@ -113,7 +113,13 @@ export class LeaseHolder {
     const times = { timeoutMs, attemptMs: timeoutMs / 4, retryMs: RETRY_MS, attemptsMax: Infinity };
     const nodeCount = fleet.all.length;
     client.call(
-      { kind: "repeatable", nodeRequest: { ...nodeRequest, client: name }, nodeOf, nodeCount, ...times },
+      {
+        kind: "repeatable",
+        nodeRequest: { ...nodeRequest, client: name },
+        nodeOf,
+        nodeCount,
+        ...times,
+      },
       callback,
     );
   }

@@ -20,7 +20,7 @@ export function createLinkLatency(rng: Chance): () => number {
 
 export interface Call {
   readonly kind: CallKind;
-  readonly nodeRequest: Omit<NodeRequest, "patienceMs">;
+  readonly nodeRequest: Omit<NodeRequest, "timeoutMs">;
   /** Returns the node for the given 1-based attempt, or null if no node is available. */
   readonly nodeOf: (attempt: number) => number | null;
   /** Number of nodes that the attempts rotate through. */
@@ -63,8 +63,8 @@ export class VirtualClient {
     const attempt = (): void => {
       const { attempts } = retries;
       const nodeId = call.nodeOf(attempts);
-      const patienceMs = Math.min(deadlineMs - nowMs(), retries.patienceMs);
-      this.#sendAttempt(nodeId, { ...call.nodeRequest, patienceMs }, (reply, isConnected) => {
+      const timeoutMs = Math.min(deadlineMs - nowMs(), retries.patienceMs);
+      this.#sendAttempt(nodeId, { ...call.nodeRequest, timeoutMs }, (reply, isConnected) => {
         if (reply.outcome === "ok") return callback(reply, { nodeId, attempts });
         // A read has no side effects, so a read without a response has simply failed.
         const outcome = kind === "read" ? "failed" : reply.outcome;
@@ -92,15 +92,15 @@ export class VirtualClient {
       isOver = true;
       end(reply, isConnected);
     };
-    const refused = (message: string): void => settle(refusal("failed", message), false);
+    const refused = (message: string): void => settle(retryableRejection("failed", message), false);
     if (nodeId === null) return refused(NO_NODE);
-    timeline.after(Math.round(nodeRequest.patienceMs * 1000), () =>
-      settle(refusal("unknown", NO_RESPONSE)),
+    timeline.after(Math.round(nodeRequest.timeoutMs * 1000), () =>
+      settle(retryableRejection("unknown", NO_RESPONSE)),
     );
     timeline.after(linkUs(), () => {
       const isAccepted = fleet.find(nodeId)?.ask(nodeRequest, null, (reply) => {
         const lost = `node ${nodeId} ended before it answered`;
-        timeline.after(linkUs(), () => settle(reply ?? refusal("unknown", lost)));
+        timeline.after(linkUs(), () => settle(reply ?? retryableRejection("unknown", lost)));
       });
       if (isAccepted !== true) {
         refused(`cannot ask node ${nodeId}: expected it to be running, but it is not`);
@@ -109,6 +109,6 @@ export class VirtualClient {
   }
 }
 
-function refusal(outcome: Rejection["outcome"], message: string): Rejection {
+function retryableRejection(outcome: Rejection["outcome"], message: string): Rejection {
   return { outcome, message, isPassing: true };
 }

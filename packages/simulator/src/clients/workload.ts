@@ -28,8 +28,7 @@ export function sampleAction(
   const { deleteShare } = workload;
   if (deleteShare > 0 && rng.happens(deleteShare)) return { kind: "delete", key };
   const dice = rng.integer(0, 99);
-  if (dice < 4)
-    return sampleAllKeysTxn(rng, workload, requestId % 2 === 0 ? { key, value } : null);
+  if (dice < 4) return sampleAllKeysTxn(rng, workload, requestId % 2 === 0 ? { key, value } : null);
   if (dice < 40) return { kind: "get", key, value: null };
   if (dice < 70) return { kind: "put", key, value };
   if (dice < 78) return { kind: "delete", key };

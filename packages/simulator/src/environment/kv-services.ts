@@ -49,7 +49,11 @@ export interface KvServicePorts {
   readonly timeline: Timeline;
   readonly enter: (task: () => void) => void;
   readonly turns: Turns;
-  readonly ask: (nodeRequest: NodeRequest, forwardedBy: null, callback: (reply: Reply) => void) => void;
+  readonly ask: (
+    nodeRequest: NodeRequest,
+    forwardedBy: null,
+    callback: (reply: Reply) => void,
+  ) => void;
   readonly tickUs: number;
   readonly ticks: TickCount;
   readonly requestMs: number;
@@ -259,7 +263,7 @@ export class KvServices {
     if (nodeRequest.kind === "txn") watch?.writes(nodeRequest);
     const command = nodeRequest.kind === "txn" ? encodeCommand(nodeRequest) : null;
     const range = nodeRequest.kind === "range" ? nodeRequest : null;
-    const defaults = { serializable: false, requestId: null, patienceMs: requestMs };
+    const defaults = { serializable: false, requestId: null, timeoutMs: requestMs };
     ask({ command, range, client, ...defaults }, null, callback);
   }
 

@@ -60,7 +60,7 @@ type Result = KvResult | SessionNotice;
 
 export interface RequestHandlerPorts extends Pick<
   KvServicePorts,
-  "tickUs" | "ticks" | "watch" | "Lessor" | "WatchStream" | "waitForTurn"
+  "tickUs" | "ticks" | "serviceObserver" | "Lessor" | "WatchStream" | "waitForTurn"
 > {
   readonly timeline: Timeline;
   readonly counts: FaultCounts;
@@ -167,10 +167,10 @@ export class RequestHandler extends OpenRequests<Rejection> {
     forwardedBy: number | null,
     callback: (reply: Reply) => void,
   ): void {
-    const { requestId: name, patienceMs, command, range, renews } = nodeRequest;
+    const { requestId: name, timeoutMs, command, range, renews } = nodeRequest;
     const request = new Request(
       this,
-      { forwardedBy, name, patienceMs, hasPatience: true },
+      { forwardedBy, name, patienceMs: timeoutMs, hasPatience: true },
       callback,
     );
     request.start(() => this.#factsOf(nodeRequest));
@@ -241,9 +241,9 @@ export class RequestHandler extends OpenRequests<Rejection> {
     request: Request,
     { result, index }: Extract<ProposalOutcome<unknown>, { kind: "applied" }>,
   ): void {
-    const answer = result as Result;
-    if (!isSessionNotice(answer)) return request.respond(index, answer);
-    const { session } = answer;
+    const applied = result as Result;
+    if (!isSessionNotice(applied)) return request.respond(index, applied);
+    const { session } = applied;
     if (session === "opened" || session === "closed") return request.succeed(index, null);
     const message = session === "forgotten" ? TEXT.answerForgotten : TEXT.sessionExpired;
     const notice = { index, session };
@@ -255,14 +255,14 @@ export class RequestHandler extends OpenRequests<Rejection> {
     leaderId: number,
     ended: (how: Unanswered<Rejection>) => void,
   ): void {
-    const patienceMs = request.deadlineMs - this.nowMs();
-    const forwarded = { ...nodeRequest, requestId: request.name, patienceMs };
+    const timeoutMs = request.deadlineMs - this.nowMs();
+    const forwarded = { ...nodeRequest, requestId: request.name, timeoutMs };
     const isSent = this.#ports.forward(leaderId, forwarded, (reply) =>
       this.#ports.enter(() => {
         if (request.finished) return;
-        const answer = reply ?? this.unknown("connection-lost");
-        if (answer.outcome === "ok") request.succeed(answer.index, answer.response);
-        else ended({ outcome: answer.outcome, failure: answer, isPassing: answer.isPassing });
+        const outcome = reply ?? this.unknown("connection-lost");
+        if (outcome.outcome === "ok") request.succeed(outcome.index, outcome.response);
+        else ended({ outcome: outcome.outcome, failure: outcome, isPassing: outcome.isPassing });
       }),
     );
     if (isSent) request.forwarded(leaderId);

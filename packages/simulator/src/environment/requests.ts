@@ -23,7 +23,7 @@ export interface NodeRequest {
   /** The ID that the client assigned to the request, if any. */
   readonly requestId: string | null;
   /** The client's timeout for this request. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** Response to a lease renewal. `ttl` is in seconds, and is 0 if the lease no longer exists. */

@@ -242,11 +242,7 @@ const VOTERS_MAX = 9;
  * Chooses a membership or data loss fault that the cluster can survive. Returns null while a change
  * is in progress or a voter is unusable, because a lost disk already counts as a failure.
  */
-export function chooseMembers(
-  kind: MembersKind,
-  targets: FaultTargets,
-  rng: Chance,
-): FaultAction | null {
+function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Chance): FaultAction | null {
   const { fleet, operator } = targets;
   const { nextId } = fleet;
   if (operator.busy) return null;
@@ -299,7 +295,7 @@ export function chooseMembers(
  * Chooses a copy or move fault. Returns null until the voters know each other's directory IDs,
  * because a copy would otherwise look like a new member.
  */
-export function chooseMove(
+function chooseMove(
   kind: "copy" | "move",
   { fleet }: FaultTargets,
   rng: Chance,

@@ -291,8 +291,8 @@ function sampleNetwork(rng: Chance, isFaultFree: boolean): NetworkSettings {
  */
 function sampleFaults(rng: Chance): readonly FaultPlan[] {
   if (!rng.happens(0.2)) {
-    const usual = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
-    return usual.flatMap((kind) => sampleFault(rng, kind));
+    const kinds = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
+    return kinds.flatMap((kind) => sampleFault(rng, kind));
   }
   return STORM_KINDS.filter(() => rng.happens(0.7)).map((kind) => ({
     kind,
@@ -329,18 +329,14 @@ function sampleLimits(rng: Chance) {
   };
 }
 
-const MS = 1000;
-
 /** Network settings that reorder messages without dropping or duplicating them. */
-export const UNORDERED = { dropRate: 0, duplicateRate: 0, reorder: true };
+const UNORDERED = { dropRate: 0, duplicateRate: 0, reorder: true };
 
 /** Fraction of the runs without short terms that use one of the rare combinations. */
-export const RARE_COMBINATION_SHARE = 0.06;
+const RARE_COMBINATION_SHARE = 0.06;
 
-/** Applies a random preset for a combination of faults that sampling rarely produces. */ export function withRareCombinations(
-  swarm: Swarm,
-  rng: Chance,
-): Swarm {
+/** Applies a random preset for a combination of faults that sampling rarely produces. */
+function withRareCombinations(swarm: Swarm, rng: Chance): Swarm {
   const kind = rng.pick([withLeases, withRestarts, withLateHandovers]);
   return kind(swarm, rng);
 }

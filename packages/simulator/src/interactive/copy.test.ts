@@ -44,7 +44,7 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
 describe("a copied cluster", () => {
   test("a copy equals its original under load, crashes and elections", { timeout: 60_000 }, () => {
     const rng = createChance(1);
-    const { cluster, broken: violations } = createCluster();
+    const { cluster, violations } = createCluster();
     cluster.act({ kind: "load", requestsPerSecond: 60 });
     for (let round = 0; round < 6; round += 1) {
       const nodeId = rng.integer(1, 5);
@@ -56,7 +56,7 @@ describe("a copied cluster", () => {
       other.cluster.run(COPY_BEGINS_US);
       expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
       other.cluster.run(1_500_000);
-      expect(other.broken).toEqual([]);
+      expect(other.violations).toEqual([]);
       if (kind === "crash") cluster.act({ kind: "restart", nodeId });
     }
     expect(violations).toEqual([]);

@@ -283,14 +283,14 @@ describe("logs", () => {
   };
 
   test("an old-term entry on a majority is diagnosed as waiting for a current-term entry (Figure 8)", () => {
-    const { world: sim, b, index } = leftBehind(2);
+    const { sim, b, index } = leftBehind(2);
     expect(sim.diagnoseNode(b)).toBe(
       `Index ${index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`,
     );
   });
 
   test("a new leader's first entry is diagnosed as committing the preceding entry", () => {
-    const { world: sim, b, index } = leftBehind(1);
+    const { sim, b, index } = leftBehind(1);
     expect(sim.diagnoseNode(b)).toBe(
       `Index ${index + 1}, of the leader's own term, commits ${index} with it`,
     );

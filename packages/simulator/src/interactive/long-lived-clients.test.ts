@@ -43,7 +43,7 @@ function createCluster() {
 }
 
 test("a watch resumes on another node after a crash without missing events", () => {
-  const { cluster, heard: notifications, run, client, put } = createCluster();
+  const { cluster, notifications, run, client, put } = createCluster();
   const nodeId = cluster.nodeIds.find((id) => id !== cluster.leaderId)!;
   client("reader", "watch", "fruit", nodeId);
   run(1);

@@ -161,10 +161,10 @@ test("follow() steps through events and passes the cluster view to the guide aft
 });
 
 /** Returns the ID, parent, fork time and first action of each branch. */
-function branchesOf({ received: heard }: Person) {
-  const count = heard.findLast((message) => message.kind === "futures");
-  if (count?.kind !== "futures") return [];
-  return count.futures.map(({ id, parentId, partedUs, begunBy }) => [
+function branchesOf({ received }: Person) {
+  const latest = received.findLast((message) => message.kind === "futures");
+  if (latest?.kind !== "futures") return [];
+  return latest.futures.map(({ id, parentId, partedUs, begunBy }) => [
     id,
     parentId,
     partedUs,
