@@ -96,7 +96,7 @@ export function createOperator(run: Omit<RunContext, "rng">) {
     const alive = next.filter((nodeId) => fleet.isUsable(nodeId)).length;
     if (alive * 2 <= next.length) return "impossible";
     // An ID cannot be reused after a concurrent request has removed it.
-    if (joining.some((nodeId) => isIdConsumed(nodeId, voters, learners, addresses)))
+    if (joining.some((nodeId) => isUsedId(nodeId, voters, learners, addresses)))
       return "impossible";
     if (atOnce) {
       const all = { ...addresses };
@@ -131,7 +131,7 @@ export function createOperator(run: Omit<RunContext, "rng">) {
   };
 }
 
-function isIdConsumed(
+function isUsedId(
   nodeId: number,
   voters: readonly number[],
   learners: readonly number[],

@@ -37,7 +37,7 @@ export class Person {
     const response = this.received.findLast(
       (message) => message.kind === "answer" && message.id === -1,
     );
-    return (response as unknown as { readonly response: Moment }).response;
+    return (response as Extract<FromSession, { kind: "answer" }>).answer as Moment;
   }
 
   says(message: ToSession): this {
