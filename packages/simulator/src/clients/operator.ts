@@ -9,7 +9,7 @@ import type { ChangeResult } from "../environment/process.ts";
 import type { RunContext } from "./run-context.ts";
 
 interface Task {
-  readonly changeRequest: MembershipRequest;
+  readonly request: MembershipRequest;
   /**
    * The full member list, computed on the first attempt. It is retried unchanged until it is
    * applied or permanently rejected, even if other changes make it stale.
@@ -43,13 +43,13 @@ export function createOperator(run: Omit<RunContext, "rng">) {
   /** Attempts the next step of a task. Returns true if the task is finished or impossible. */
   function attempt(task: Task): boolean {
     const leader = leaderOf(fleet);
-    if (leader === null || !task.changeRequest.joining.every(isReady)) return false;
+    if (leader === null || !task.request.joining.every(isReady)) return false;
     const { index, configuration } = leader.configuration;
-    const change = task.pinnedChange ?? nextChange(task.changeRequest, configuration);
+    const change = task.pinnedChange ?? nextChange(task.request, configuration);
     if (change === "impossible") return true;
     if (change === null) {
       if (index > checker.commitIndex || configuration.votersOutgoing.length > 0) return false;
-      retireLeavers(task.changeRequest);
+      retireLeavers(task.request);
       return true;
     }
     if (change.kind === "replace") task.pinnedChange = change;
@@ -57,9 +57,7 @@ export function createOperator(run: Omit<RunContext, "rng">) {
     return false;
   }
 
-  /**
-   * Returns false for a second founder that has not bootstrapped yet, which would join normally.
-   */
+  /** Returns false until a second founder has bootstrapped; before that it would join normally. */
   function isReady(nodeId: number): boolean {
     const joiner = fleet.find(nodeId);
     return joiner === undefined || !joiner.isImpostor || joiner.appliedIndex() > 0;
@@ -113,16 +111,16 @@ export function createOperator(run: Omit<RunContext, "rng">) {
     get busy(): boolean {
       return tasks.length >= swarm.operators;
     },
-    requestChange(changeRequest: MembershipRequest): void {
-      for (const nodeId of changeRequest.joining) fleet.join(nodeId).start();
-      tasks.push({ changeRequest, pinnedChange: null });
+    requestChange(request: MembershipRequest): void {
+      for (const nodeId of request.joining) fleet.join(nodeId).start();
+      tasks.push({ request, pinnedChange: null });
       if (tasks.length === 1) timeline.after(1, work);
     },
     /** Replaces the pending request to add a node with a request to remove it. */
     cancelJoin(nodeId: number): void {
-      const at = tasks.findIndex(({ changeRequest }) => changeRequest.joining.includes(nodeId));
-      const changeRequest = { joining: [], leaving: [nodeId], atOnce: false };
-      if (at >= 0) tasks[at] = { changeRequest, pinnedChange: null };
+      const at = tasks.findIndex(({ request }) => request.joining.includes(nodeId));
+      const request = { joining: [], leaving: [nodeId], atOnce: false };
+      if (at >= 0) tasks[at] = { request, pinnedChange: null };
     },
     /** Permanently stops the operator. */
     stop(): void {

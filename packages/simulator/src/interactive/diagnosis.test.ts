@@ -322,14 +322,18 @@ describe("requests", () => {
     const sim = new DiagnosedCluster();
     const [, b = 0] = sim.ids;
     sim.cut(b, sim.leaderId).put(b).run(0.1).begin({ kind: "pause", nodeId: b }).run(0.1);
-    expect(sim.diagnoseRequest()).toBe(`Node ${b} is paused: it hears nothing and answers nobody`);
+    expect(sim.diagnoseRequest()).toBe(
+      `Node ${b} is paused: it neither receives nor sends messages`,
+    );
   });
 
   test("the diagnosis of a forwarded request names the paused leader", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0] = sim.ids;
     sim.begin({ kind: "pause", nodeId: a }).put(b).run(0.1);
-    expect(sim.diagnoseRequest()).toBe(`Node ${a} is paused: it hears nothing and answers nobody`);
+    expect(sim.diagnoseRequest()).toBe(
+      `Node ${a} is paused: it neither receives nor sends messages`,
+    );
   });
 
   test("the diagnosis of a request that cannot reach the leader names the cut link", () => {
