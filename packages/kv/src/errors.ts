@@ -1,4 +1,7 @@
-/** Every refusal, with etcd's code and text (api/v3rpc/rpctypes): its clients compare the text. */
+/**
+ * The store's errors, with etcd's codes and messages (api/v3rpc/rpctypes). etcd clients compare the
+ * message text.
+ */
 import type { KvErrorCode, KvFailure } from "./types.ts";
 
 function failure(code: KvErrorCode, message: string): KvFailure {
@@ -43,12 +46,15 @@ export const ERRORS = {
 
 export function answerTooLarge(bytesMax: number): KvFailure {
   const text =
-    "raftarium: the answer, or what must be sorted for it, is too large: " +
-    `expected at most ${bytesMax} bytes; ask for fewer keys at a time`;
+    "raftarium: the response, or the data that must be sorted for it, is too large: " +
+    `expected at most ${bytesMax} bytes; request fewer keys at a time`;
   return failure("resource-exhausted", text);
 }
 
-/** Why a request was not answered by the store: no leader, no time, no room. */
+/**
+ * Messages for requests that fail outside the store, for example on a timeout, a full disk or a
+ * missing leader.
+ */
 export const REFUSALS = {
   noLeader: "etcdserver: no leader",
   notLeader: "etcdserver: not leader",
@@ -60,20 +66,23 @@ export const REFUSALS = {
   noSpace: "etcdserver: mvcc: database space exceeded",
   changing: "etcdserver: unhealthy cluster",
   stopped: "etcdserver: server stopped",
-  sessionExpired: "raftarium: the session is not open; it was closed, or made room for others",
-  answerForgotten: "raftarium: the answer to this write of the session is not kept any more",
+  sessionExpired: "raftarium: the session is not open; it was closed or evicted",
+  answerForgotten: "raftarium: the response to this write is no longer cached in the session",
 } as const;
 
-/** By refusal: why, and what to do. For people; the text stays etcd's. */
+/**
+ * Human-readable advice by error message. It is separate because the messages themselves must match
+ * etcd's.
+ */
 export const ADVICE: Readonly<Partial<Record<string, string>>> = {
   [ERRORS.emptyUser.message]:
-    "users have rights here; say who you are (raft-client and etcdctl: --user name:password)",
-  [REFUSALS.noSpace]: "the disks are full; free some space there, or delete keys and compact",
+    "authentication is enabled; pass your credentials (raft-client and etcdctl: --user name:password)",
+  [REFUSALS.noSpace]: "the disks are full; free some disk space, or delete keys and compact",
   [REFUSALS.changing]:
-    "another change of the members is under way, or the leader is new; try again in a moment",
+    "another membership change is in progress, or the leader was just elected; try again in a moment",
 };
 
-/** For bytes that `encodeCommand` cannot have written. */
+/** Returns the error for bytes that the encoder cannot have produced. */
 export function malformed(what: string, bytes: Uint8Array): KvFailure {
   const start = Array.from(bytes.subarray(0, 8), (byte) => byte.toString(16).padStart(2, "0"));
   return failure(

@@ -1,9 +1,12 @@
-/** What etcd's ranges of keys amount to. */
+/**
+ * Helpers for etcd's key ranges. A "name" is a key as a string with one character per byte (see
+ * `nameOf`).
+ */
 import { nameOf } from "@raftarium/bytes";
 import { countOf } from "./mvcc/search.ts";
 import type { KeyRange } from "./types.ts";
 
-/** From the lowest key on, without an end. */
+/** Returns true if the range covers every possible key. */
 export function isWholeStore({ key, rangeEnd }: KeyRange): boolean {
   return isEndless(rangeEnd) && key.length === 1 && key[0] === 0;
 }
@@ -12,12 +15,14 @@ export function isOneKey({ rangeEnd }: KeyRange): boolean {
   return rangeEnd === undefined || rangeEnd.length === 0;
 }
 
-/** One zero byte: no end. */
+/**
+ * Returns true if `rangeEnd` is a single zero byte, which means that the range has no upper bound.
+ */
 export function isEndless(rangeEnd: Uint8Array | undefined): boolean {
   return rangeEnd?.length === 1 && rangeEnd[0] === 0;
 }
 
-/** All keys that begin with `key`. */
+/** Returns true if the range covers exactly the keys with the prefix `key`. */
 export function isPrefixRange({ key, rangeEnd }: KeyRange): boolean {
   const last = key.length - 1;
   return (
@@ -31,8 +36,8 @@ export function isPrefixRange({ key, rangeEnd }: KeyRange): boolean {
 const SUCCESSOR = "\0";
 
 /**
- * The end of a range as a name (see `nameOf`), not itself in the range; null: no end.
- * `rangeEnd` as in `KeyRange`.
+ * Returns the exclusive end of a range as a name (see `nameOf`), or null if the range is unbounded.
+ * `rangeEnd` has the same meaning as in `KeyRange`.
  */
 export function endNameOf(startName: string, rangeEnd: Uint8Array | undefined): string | null {
   if (rangeEnd === undefined || rangeEnd.length === 0) return startName + SUCCESSOR;
@@ -41,14 +46,17 @@ export function endNameOf(startName: string, rangeEnd: Uint8Array | undefined): 
 
 interface NameRange {
   readonly start: string;
-  /** null: no end. */
+  /** The exclusive end, or null if the range is unbounded. */
   readonly end: string | null;
 }
 
-/** A set of names given by ranges. Asking is a binary search, however many overlap. */
+/**
+ * A set of key names, stored as ranges. A lookup is one binary search, even if the added ranges
+ * overlap.
+ */
 export class NameRanges {
   #ranges: NameRange[] = [];
-  /** True: sorted and disjoint. */
+  /** True if `#ranges` is sorted and disjoint. */
   #tidy = true;
 
   add(start: string, end: string | null): void {
@@ -65,14 +73,14 @@ export class NameRanges {
     return before !== undefined && (before.end === null || name < before.end);
   }
 
-  /** All names from `start` up to `end`. */
+  /** Returns true if the set contains every name in [start, end). */
   hasAll(start: string, end: string | null): boolean {
     const before = this.#lastFrom(start);
     if (before === undefined || before.end === null) return before !== undefined;
     return start < before.end && end !== null && end <= before.end;
   }
 
-  /** The last range that begins at or before `name`. */
+  /** Returns the last range that starts at or before `name`. */
   #lastFrom(name: string): NameRange | undefined {
     if (!this.#tidy) this.#tidyUp();
     return this.#ranges[countOf(this.#ranges, ({ start }) => start <= name) - 1];

@@ -1,4 +1,7 @@
-/** etcd's rules, one test each. Revisions: a fresh store is at 1, so the first write makes 2. */
+/**
+ * Tests of etcd's semantics for revisions, Put, Range and Txn. A new store is at revision 1, so the
+ * first write creates revision 2.
+ */
 import { describe, expect, test } from "vitest";
 import { bytesOf, prefixEnd } from "@raftarium/bytes";
 import { encodePut } from "./codec/command.ts";
@@ -22,23 +25,23 @@ import {
 } from "./testing/requests.ts";
 
 describe("revisions", () => {
-  test("a fresh store is at revision 1, and all of it can be read", () => {
+  test("a new store is at revision 1 and has no compacted revision", () => {
     const kv = createKv();
     expect(numbersOf(kv, "a")).toEqual([1]);
     expect(kv.stats()).toMatchObject({ revision: 1, compactedRevision: -1, versionCount: 0 });
   });
 
-  test("a put makes a revision; the key keeps its create revision and counts its versions", () => {
+  test("a put creates a revision, keeps the key's create revision and increments its version", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     expect(numbersOf(kv, "a")).toEqual([2, 2, 2, 1]);
     apply(kv, put("b", "1"));
     apply(kv, put("a", "1"));
-    // The same value counts all the same.
+    // A put of an unchanged value still creates a version.
     expect(numbersOf(kv, "a")).toEqual([4, 2, 4, 2]);
   });
 
-  test("a key that is put after its deletion starts over", () => {
+  test("a put after a delete resets the key's create revision and version", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     apply(kv, put("a", "2"));
@@ -47,7 +50,7 @@ describe("revisions", () => {
     expect(numbersOf(kv, "a")).toEqual([5, 5, 5, 1]);
   });
 
-  test("a deletion of nothing makes no revision, a deletion of many makes one", () => {
+  test("a delete creates no revision if no key matches, and one revision if several do", () => {
     const kv = createKv();
     expect(apply(kv, del("a"))).toEqual({
       ok: true,
@@ -58,7 +61,7 @@ describe("revisions", () => {
     expect(all(kv)).toEqual(["c=1"]);
   });
 
-  test("a txn makes one revision for all of its writes, and none if it writes nothing", () => {
+  test("a txn creates one revision for all its writes, and none if it writes nothing", () => {
     const kv = createKv();
     const written = apply(kv, txn({ success: [put("a", "1"), put("b", "2"), range("a")] }));
     expect(written).toMatchObject({
@@ -74,7 +77,7 @@ describe("revisions", () => {
 });
 
 describe("put", () => {
-  test("answers with what was there before, if asked", () => {
+  test("a put with prev_kv returns the previous key-value pair", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     expect(responseOf(apply(kv, put("a", "2"))).kind === "put").toBe(true);
@@ -86,7 +89,7 @@ describe("put", () => {
     });
   });
 
-  test("ignore_value keeps the value and makes a new version; the key must exist", () => {
+  test("a put with ignore_value keeps the value, creates a version and requires the key to exist", () => {
     const kv = createKv();
     expect(apply(kv, put("a", "", { ignoreValue: true }))).toEqual(ERRORS.keyNotFound);
     apply(kv, put("a", "1"));
@@ -97,7 +100,7 @@ describe("put", () => {
     expect(apply(kv, put("zz", "2", { ignoreLease: true }))).toEqual(ERRORS.keyNotFound);
   });
 
-  test("keeps its own copy of key and value", () => {
+  test("a put stores its own copy of the key and value", () => {
     const kv = createKv();
     const command = encodePut(bytesOf("a"), bytesOf("1"));
     kv.apply(command, 1);
@@ -121,7 +124,7 @@ describe("range", () => {
     return kv;
   }
 
-  test("no end: one key; a zero byte: all keys from here on; else up to the end", () => {
+  test("range_end selects one key if empty, all later keys if a zero byte, and otherwise is exclusive", () => {
     const kv = filled();
     const keys = (key: string, rangeEnd: Uint8Array): string[] =>
       all(kv, { key: bytesOf(key), rangeEnd }).map((row) => row.split("=")[0] ?? "");
@@ -132,14 +135,14 @@ describe("range", () => {
     expect(keys("a", prefixEnd(bytesOf("a")))).toEqual(["a", "ab"]);
   });
 
-  test("the end of a prefix: the last byte below 0xff is raised, what follows is dropped", () => {
+  test("prefixEnd increments the last byte below 0xff and drops the bytes after it", () => {
     expect(prefixEnd(Uint8Array.of(97))).toEqual(Uint8Array.of(98));
     expect(prefixEnd(Uint8Array.of(97, 255, 255))).toEqual(Uint8Array.of(98));
     expect(prefixEnd(Uint8Array.of(255, 255))).toEqual(NO_END);
     expect(prefixEnd(new Uint8Array(0))).toEqual(NO_END);
   });
 
-  test("count is that of all keys in the range, more says that a limit cut something off", () => {
+  test("a range counts all its keys despite limit and filters, and sets more if the limit truncates it", () => {
     const kv = filled();
     const limited = responseOf(kv.range({ kind: "range", ...ALL, limit: 3 }));
     expect([limited.kvs.length, limited.count, limited.more]).toEqual([3, 4, true]);
@@ -151,7 +154,7 @@ describe("range", () => {
     expect([filtered.kvs.length, filtered.count]).toEqual([1, 4]);
   });
 
-  test("sorts by key, version, create, mod or value; then the limit applies", () => {
+  test("a range sorts by key, version, create, mod or value before it applies the limit", () => {
     const kv = filled();
     const sorted = (sortTarget: string, sortOrder: string, limit = 0): string =>
       all(kv, { sortTarget, sortOrder, limit })
@@ -163,22 +166,22 @@ describe("range", () => {
     expect(sorted("version", "descend", 1)).toBe("b");
     expect(sorted("mod", "descend")).toBe("c b ab a");
     expect(sorted("create", "descend", 1)).toBe("c");
-    // Another target without an order is ascending.
+    // A sort target other than the key defaults to ascending order.
     expect(sorted("value", "none", 1)).toBe("c");
   });
 
-  test("filters by create and mod revision", () => {
+  test("a range filters keys by create revision and mod revision", () => {
     const kv = filled();
     expect(all(kv, { minModRevision: 3, maxModRevision: 5 })).toEqual(["ab=1", "b=2"]);
     expect(all(kv, { minCreateRevision: 4 })).toEqual(["b=2", "c=0"]);
     expect(all(kv, { maxCreateRevision: 2 })).toEqual(["a=3"]);
   });
 
-  test("keys only leaves the values out", () => {
+  test("a range with keys_only omits the values", () => {
     expect(all(filled(), { keysOnly: true })).toEqual(["a=", "ab=", "b=", "c="]);
   });
 
-  test("an old revision shows what was there then; the header has the newest revision", () => {
+  test("a range at a past revision returns the old values, with the current revision in the header", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     apply(kv, del("a"));
@@ -208,7 +211,7 @@ describe("txn", () => {
     return response.kind === "txn" && response.succeeded;
   };
 
-  test("all compares must hold; a missing key compares as zeros", () => {
+  test("a txn succeeds only if all compares hold, and a missing key compares as zero", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     expect(succeeds(kv)).toBe(true);
@@ -222,14 +225,14 @@ describe("txn", () => {
     expect(succeeds(kv, compare("a", "lease", "equal", 0))).toBe(true);
   });
 
-  test("a compare with the value of a missing key never holds, not even not-equal", () => {
+  test("a value compare on a missing key always fails, even with not-equal", () => {
     const kv = createKv();
     for (const result of ["equal", "not-equal", "less", "greater"]) {
       expect(succeeds(kv, compare("a", "value", result, "x"))).toBe(false);
     }
   });
 
-  test("a compare of a range must hold for every key in it", () => {
+  test("a compare over a range must hold for every key in the range", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     apply(kv, put("b", "2"));
@@ -243,7 +246,7 @@ describe("txn", () => {
     expect(succeeds(kv, over(3))).toBe(false);
   });
 
-  test("operations see what earlier ones wrote; compares of nested txns do not", () => {
+  test("txn operations see earlier writes of the same txn, but nested compares do not", () => {
     const kv = createKv();
     const nested = txn({
       compare: [compare("a", "version", "equal", 0)],
@@ -257,7 +260,7 @@ describe("txn", () => {
     });
   });
 
-  test("all or nothing: what can't be done is refused before anything is written", () => {
+  test("a txn with a failing operation is rejected before anything is written", () => {
     const kv = createKv();
     const refusals = [
       [put("b", "", { ignoreValue: true }), ERRORS.keyNotFound],
@@ -268,7 +271,7 @@ describe("txn", () => {
       expect(apply(kv, txn({ success: [put("a", "1"), txn({ success: [operation] })] }))).toEqual(
         error,
       );
-      // The branch that is not taken is not held against it.
+      // Operations in the branch that is not taken cannot fail the txn.
       const other = { compare: [compare("x", "version", "greater", 0)], success: [operation] };
       expect(apply(kv, txn(other))).toMatchObject({ ok: true });
     }
@@ -276,7 +279,7 @@ describe("txn", () => {
     expect(kv.stats().revision).toBe(1);
   });
 
-  test("a key may be put once, and not together with its deletion", () => {
+  test("a txn is rejected if it puts a key twice, or both puts and deletes it", () => {
     const fromA: Operation = { kind: "delete-range", key: bytesOf("a"), rangeEnd: NO_END };
     const refused = [
       [put("a", "1"), put("a", "2")],
@@ -310,7 +313,7 @@ describe("txn", () => {
     expect(validate(txn({ success: [put("a", "1")], failure: [put("a", "2")] }))).toBeNull();
   });
 
-  test("a key that is deleted and put at one revision is a new one", () => {
+  test("a key that is deleted and put in the same revision gets a new create revision", () => {
     const kv = createKv();
     apply(kv, put("b", "1"));
     apply(kv, put("b", "2"));
@@ -323,14 +326,14 @@ describe("txn", () => {
     apply(kv, txn({ success: [fromA, put("b", "4"), range("b"), fromA] }));
     expect(all(kv)).toEqual([]);
     expect(all(kv, { revision: 4 })).toEqual(["b=3"]);
-    // etcd ends itself on this one.
+    // This txn crashes etcd.
     apply(kv, put("b", "5"));
     const kept = txn({ success: [fromA, put("b", "", { ignoreValue: true })] });
     expect(apply(kv, kept)).toEqual(ERRORS.keyNotFound);
     expect(all(kv)).toEqual(["b=5"]);
   });
 
-  test("at most 128 operations, those around a nested txn counted in", () => {
+  test("a txn is limited to 128 operations, and a nested txn shares the limit with its parent", () => {
     const many = (count: number): Operation[] =>
       Array.from({ length: count }, (_, index) => range(`k${index}`));
     expect(validate(txn({ success: many(128) }))).toBeNull();
@@ -344,7 +347,7 @@ describe("txn", () => {
     );
   });
 
-  test("a revision below 0 is the newest for a range alone, and a compacted one in a txn", () => {
+  test("a negative revision means the latest in a plain range, but is reported as compacted in a txn", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     const strange = range("a", { revision: -2 });
@@ -352,7 +355,7 @@ describe("txn", () => {
     expect(kv.readTxn(txn({ success: [strange] }))).toEqual(ERRORS.compacted);
   });
 
-  test("a txn of ranges can be answered without the log, one with a write can't", () => {
+  test("readTxn serves a read-only txn and throws on a txn that writes", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     expect(kv.readTxn(txn({ success: [range("a")] }))).toMatchObject({

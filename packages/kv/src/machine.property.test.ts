@@ -1,3 +1,7 @@
+/**
+ * Property tests that compare the key-value state machine with the reference model and check its
+ * codecs.
+ */
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { decodeResult } from "./codec/result.ts";
@@ -14,7 +18,7 @@ import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitr
 import { Model, plain, textOfBytes } from "./testing/model.ts";
 import { validate } from "./validate.ts";
 
-// Thousands of runs each: seconds on a machine that is busy with other things.
+// Each test has thousands of runs, which take many seconds on a busy host.
 vi.setConfig({ testTimeout: 60_000 });
 
 const stepsArbitrary = fc.array(
@@ -40,7 +44,7 @@ function bytesOfSnapshot(machine: KvMachine): Buffer {
   return Buffer.concat([...machine.snapshot()]);
 }
 
-test("does what the naive model does, before and after being restored from its snapshot", () => {
+test("the store matches the reference model, before and after a restore from its snapshot", () => {
   let compared = 0;
   fc.assert(
     fc.property(stepsArbitrary, (steps) => {
@@ -65,7 +69,7 @@ test("does what the naive model does, before and after being restored from its s
           const before = model.newest;
           expect(plain(result)).toEqual(model.apply(step.command));
           compared += 1;
-          // The changes, in their order, lead from the state before to the state after.
+          // Replaying the reported changes on the old state must produce the new state.
           const state = new Map([...before].map(([key, { value }]) => [key, value]));
           for (const { key, value } of changes) {
             if (value === null) state.delete(textOfBytes(key));
@@ -84,7 +88,7 @@ test("does what the naive model does, before and after being restored from its s
   expect(compared).toBeGreaterThan(5000);
 });
 
-test("machines with the same commands write the same snapshot, whatever they still hold", () => {
+test("stores that applied the same commands write identical snapshots, even if pruning differs", () => {
   fc.assert(
     fc.property(fc.array(commandArbitrary, { maxLength: 30 }), (commands) => {
       const straight = createKv();
@@ -106,14 +110,14 @@ test("machines with the same commands write the same snapshot, whatever they sti
   );
 });
 
-test("a snapshot is of the moment of the call, whatever is applied while it is drawn", () => {
+test("a snapshot captures the state at the time of the call, despite later writes", () => {
   fc.assert(
     fc.property(
       fc.array(commandArbitrary, { maxLength: 30 }),
       fc.array(commandArbitrary, { maxLength: 60 }),
       (before, during) => {
         const machine = createKv();
-        // Enough for several pieces.
+        // Write enough data for several chunks.
         for (let key = 0; key < 40; key += 1) {
           machine.apply(encodePut(Uint8Array.of(97, key), new Uint8Array(8000)), 1);
         }
@@ -133,10 +137,10 @@ test("a snapshot is of the moment of the call, whatever is applied while it is d
   );
 });
 
-test("commands and questions survive their encoding", () => {
+test("commands and range queries round-trip through their encoding", () => {
   fc.assert(
     fc.property(commandArbitrary, (command) => {
-      // What is left out and what is false mean the same.
+      // An omitted flag decodes as false, so compare after the first round trip.
       const once = decodeCommand(encodeCommand(command));
       if ("ok" in once) throw new Error(once.message);
       expect(decodeCommand(encodeCommand(once))).toEqual(once);
@@ -155,7 +159,7 @@ function plainObject(command: object): object {
   return rest;
 }
 
-test("bytes that are no command give an error result, and change nothing", () => {
+test("a malformed command returns an error result and leaves the state unchanged", () => {
   const damage = fc.record({
     command: commandArbitrary,
     at: fc.nat(),
@@ -188,7 +192,7 @@ test("bytes that are no command give an error result, and change nothing", () =>
   expect(unreadable).toBeGreaterThan(1000);
 });
 
-test("bytes that are no snapshot are refused, and the state stays as it was", () => {
+test("restoring a truncated or overlong snapshot throws and leaves the state unchanged", () => {
   const machine = createKv();
   machine.apply(encodePut(Uint8Array.of(97), Uint8Array.of(1)), 1);
   machine.apply(encodePut(Uint8Array.of(98), Uint8Array.of(2)), 1);
@@ -207,7 +211,7 @@ test("bytes that are no snapshot are refused, and the state stays as it was", ()
   }).toThrow(/expected nothing after the end/);
 });
 
-test("finds keys in order among thousands, as they come and go", () => {
+test("a range returns keys in order after thousands of puts and deletes", () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 3000 })), {
@@ -243,7 +247,7 @@ test("finds keys in order among thousands, as they come and go", () => {
   );
 });
 
-test("keys are told apart by all of their bytes", () => {
+test("keys that differ in any byte are stored separately", () => {
   fc.assert(
     fc.property(fc.uniqueArray(keyArbitrary, { selector: textOfBytes }), (keys) => {
       const machine = createKv();

@@ -1,4 +1,7 @@
-/** The parts of the machine that a client can't see by itself. */
+/**
+ * Tests of internals that clients cannot observe: pruning, key names, and the command and result
+ * codecs.
+ */
 import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { bytesOf, compareBytes, decodedText, nameOf } from "@raftarium/bytes";
@@ -21,7 +24,7 @@ function compactNow(machine: KvMachine): void {
   machine.apply(encodeCommand({ kind: "compact", revision }), 1);
 }
 
-/** So many ticks pass that all is freed that can be. */
+/** Simulates enough ticks to prune everything that can be freed. */
 function settle(machine: KvMachine): void {
   for (let count = 0; count < 200; count += 1) machine.snapshotBytes();
 }
@@ -40,8 +43,8 @@ function keysOf(machine: KvMachine): string[] {
   return found.response.kvs.map(({ key }) => nameOf(key));
 }
 
-describe("memory", () => {
-  test("what a restored machine holds is freed as on the one that wrote the snapshot", () => {
+describe("pruning", () => {
+  test("a restored store frees the same versions as the store that wrote the snapshot", () => {
     fc.assert(
       fc.property(fc.array(commandArbitrary, { maxLength: 25 }), (commands) => {
         const machine = createKv();
@@ -58,7 +61,7 @@ describe("memory", () => {
     );
   });
 
-  test("a compaction comes to its end after a restore with thousands of revisions", () => {
+  test("pruning completes after restoring a snapshot with thousands of revisions", () => {
     const machine = createKv();
     for (let count = 0; count < 5000; count += 1) {
       machine.apply(encodePut(bytesOf(`key ${count % 500}`), bytesOf(`${count}`)), 1);
@@ -69,7 +72,7 @@ describe("memory", () => {
     expect(restored.stats().versionCount).toBe(500);
   });
 
-  test("a long history of one key comes in pieces, as it was when the snapshot began", () => {
+  test("a snapshot splits a key's long history into chunks and ignores later writes", () => {
     const [machine, copy] = [createKv(), createKv()];
     const put = (key: string, fill: number) =>
       machine.apply(encodePut(bytesOf(key), new Uint8Array(40_000).fill(fill)), 1);
@@ -89,7 +92,7 @@ describe("memory", () => {
     expect(bytesIn(copy.snapshot()) === before).toBe(true);
   });
 
-  test("a snapshot that is abandoned before its first piece holds nothing back", () => {
+  test("a snapshot that is abandoned before its first chunk no longer blocks pruning", () => {
     const machine = createKv();
     const abandoned = machine.snapshot();
     for (let count = 0; count < 10; count += 1) {
@@ -103,7 +106,7 @@ describe("memory", () => {
     expect(machine.stats().versionCount).toBe(1);
   });
 
-  test("a snapshot doesn't hold back what was gone before it began", () => {
+  test("an open snapshot does not block pruning of versions that were compacted before it started", () => {
     const machine = createKv();
     const everything = { key: NO_END, rangeEnd: NO_END };
     for (let round = 0; round < 2; round += 1) {
@@ -113,13 +116,13 @@ describe("memory", () => {
       if (round > 0) break;
       machine.apply(encodeCommand({ kind: "delete-range", ...everything }), 1);
       compactNow(machine);
-      // It is never drawn.
+      // This snapshot is never consumed.
       machine.snapshot();
     }
     expect(machine.stats().versionCount).toBe(1000);
   });
 
-  test("a snapshot that was drawn to its end holds nothing back", () => {
+  test("a fully consumed snapshot no longer blocks pruning", () => {
     const machine = createKv();
     machine.apply(encodePut(bytesOf("a"), bytesOf("1")), 1);
     const drawn = [...machine.snapshot()];
@@ -130,7 +133,7 @@ describe("memory", () => {
     expect(machine.stats().versionCount).toBe(1);
   });
 
-  test("a deletion that nobody can read any more is in no snapshot", () => {
+  test("a snapshot omits a compacted tombstone even if it is still in memory", () => {
     const held = createKv();
     const plain = createKv();
     const holding = held.snapshot();
@@ -147,7 +150,7 @@ describe("memory", () => {
     holding.return?.();
   });
 
-  test("thousands of keys come in order, all go, and come again", () => {
+  test("thousands of keys can be put, deleted, fully pruned and put again", () => {
     const machine = createKv();
     const keys = Array.from({ length: 3000 }, (_, index) => String(index).padStart(5, "0"));
     for (let round = 0; round < 2; round += 1) {
@@ -163,10 +166,10 @@ describe("memory", () => {
   });
 });
 
-describe("names", () => {
+describe("key names", () => {
   const bytesArbitrary = fc.uint8Array({ maxLength: 600, size: "max" });
 
-  test("identify byte strings of any length, and sort as they do", () => {
+  test("key names are unique and sort like the byte strings they represent", () => {
     fc.assert(
       fc.property(bytesArbitrary, bytesArbitrary, (left, right) => {
         expect(nameOf(left).length).toBe(left.length);
@@ -179,7 +182,7 @@ describe("names", () => {
     expect(nameOf(long, 300, 900)).toBe(nameOf(long.slice(300, 900)));
   });
 
-  test("a set of ranges has what any of its ranges has", () => {
+  test("NameRanges contains exactly the names that one of its ranges contains", () => {
     const name = fc.string({ maxLength: 2, unit: fc.constantFrom("a", "b", "c", "d") });
     const ranges = fc.array(fc.tuple(name, fc.option(name)), { maxLength: 6 });
     const found = new Set<boolean>();
@@ -197,7 +200,7 @@ describe("names", () => {
           );
           expect(set.has(asked)).toBe(expected);
         }
-        // A gap begins where something ends, or where what is asked for begins.
+        // A gap can start only at the end of a range or at the start of the queried interval.
         const borders = [...first, ...second].flatMap(([, end]) => end ?? []);
         for (const [at, start] of names.entries()) {
           const end = names[at + 1] ?? null;
@@ -214,7 +217,7 @@ describe("names", () => {
     expect(found.size).toBe(2);
   });
 
-  test("the end of a range", () => {
+  test("endNameOf returns the exclusive end of single-key, unbounded and bounded ranges", () => {
     expect(endNameOf("a", undefined)).toBe("a\0");
     expect(endNameOf("a", new Uint8Array(0))).toBe("a\0");
     expect(endNameOf("a", NO_END)).toBeNull();
@@ -222,22 +225,22 @@ describe("names", () => {
   });
 });
 
-describe("commands as bytes", () => {
+describe("command codec", () => {
   const put = encodePut(bytesOf("k"), bytesOf("v"));
 
   test.each([
     ["nothing", []],
-    ["an operation that nobody knows", [9]],
-    ["a flag that nobody knows", put.with(1, 8)],
-    ["bytes after the end", [...put, 0]],
+    ["an unknown operation", [9]],
+    ["an unknown flag", put.with(1, 8)],
+    ["trailing bytes", [...put, 0]],
     ["a length beyond the end", put.with(2, 100)],
-    ["a length that is not written in its shortest form", [1, 0, 0x81, 0, 107, 1, 118]],
-    ["a length beyond all numbers", [1, 0, 255, 255, 255, 255, 255, 255, 255, 255, 255]],
-    ["a range, which is no command", [5, 0, 1, 107, 0, 0, 0]],
-    ["a compaction at a fraction", [4, 0x3f, 0xe0, 0, 0, 0, 0, 0, 0]],
-    ["a txn that counts more than there is", [3, 200, 1]],
-    ["a txn inside of a thousand others", Array.from({ length: 3000 }, () => 3)],
-  ])("%s is an error that shows what was found", (_title, bytes) => {
+    ["a length with a non-minimal varint encoding", [1, 0, 0x81, 0, 107, 1, 118]],
+    ["a length that overflows", [1, 0, 255, 255, 255, 255, 255, 255, 255, 255, 255]],
+    ["a range request", [5, 0, 1, 107, 0, 0, 0]],
+    ["a compaction at a fractional revision", [4, 0x3f, 0xe0, 0, 0, 0, 0, 0, 0]],
+    ["a txn whose count exceeds its contents", [3, 200, 1]],
+    ["a txn nested a thousand levels deep", Array.from({ length: 3000 }, () => 3)],
+  ])("decoding %s as a command returns an error that describes the input", (_title, bytes) => {
     const given = Uint8Array.from(bytes);
     const decoded = decodeCommand(given);
     expect(decoded).toMatchObject({ ok: false, code: "invalid-argument" });
@@ -248,7 +251,7 @@ describe("commands as bytes", () => {
     );
   });
 
-  test("what is small enough for the limit is a command that is", () => {
+  test("validate rejects a command whose encoding exceeds the size limit", () => {
     fc.assert(
       fc.property(commandArbitrary, (command) => {
         const requestBytesMax = encodeCommand(command).length - 1;
@@ -258,15 +261,15 @@ describe("commands as bytes", () => {
     );
   });
 
-  test("nested a hundred deep is still a command", () => {
+  test("a txn nested a hundred levels deep decodes successfully", () => {
     let nested = Uint8Array.of(3, 0, 0, 0);
     for (let depth = 0; depth < 100; depth += 1) nested = Uint8Array.of(3, 0, 1, ...nested, 0);
     expect(decodeCommand(nested)).toMatchObject({ kind: "txn" });
   });
 });
 
-describe("results as bytes", () => {
-  test("there and back, whatever was asked", () => {
+describe("result codec", () => {
+  test("the result of any command round-trips through its encoding", () => {
     fc.assert(
       fc.property(fc.array(commandArbitrary, { minLength: 1, maxLength: 25 }), (commands) => {
         const machine = createKv();
@@ -278,14 +281,14 @@ describe("results as bytes", () => {
     );
   });
 
-  test("bytes that are none give a failure, and never a throw", () => {
+  test("decoding a malformed result returns a failure and never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const result = decodeResult(bytes);
         if (result.ok) expect(encodeResult(result)).toEqual(bytes);
       }),
     );
-    // No kind, a flag that is neither 0 nor 1, and a put with two earlier values.
+    // An unknown kind, a flag that is neither 0 nor 1, and a put with two previous values.
     const twoValues = [1, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     for (const bytes of [[9], [5, 0, 2, 0, 0], twoValues]) {
       const failure = { ok: false, code: "invalid-argument" };
@@ -293,14 +296,14 @@ describe("results as bytes", () => {
     }
   });
 
-  test("a long refusal comes back whole", () => {
+  test("a long error message round-trips without truncation", () => {
     const refused = createKv().apply(Uint8Array.of(99), 1).result;
     expect(refused).toMatchObject({ ok: false, message: expect.stringMatching(/^.{65,}$/) });
     expect(decodeResult(encodeResult(refused))).toEqual(refused);
   });
 });
 
-test("text that was stored comes back as it was, with whatever else is in it", () => {
+test("decodedText decodes stored bytes like TextDecoder, including invalid UTF-8", () => {
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {

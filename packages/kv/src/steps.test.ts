@@ -1,4 +1,4 @@
-/** What may take long is done in steps, between which anything else may happen. */
+/** Tests of incremental reads and writes, with other operations interleaved between their steps. */
 import { bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -16,7 +16,7 @@ const nameOfKey = (at: number): string => `k${String(at).padStart(5, "0")}`;
 function filled(): KvMachine {
   const machine = createKv();
   for (let at = 0; at < KEYS; at += 1) put(machine, at, `${at % 7}`);
-  // Some have a history.
+  // Give some keys a second version.
   for (let at = 0; at < KEYS; at += 10) put(machine, at, "again");
   return machine;
 }
@@ -34,7 +34,7 @@ function answerOf(machine: KvMachine, request: RangeRequest) {
 const shown = ({ key, value, modRevision, version }: KeyValue): string =>
   [nameOf(key), nameOf(value), modRevision, version].join();
 
-/** Draws all steps, with something else after each. Returns how many there were. */
+/** Runs all steps and calls `between` after each. Returns the result and the number of steps. */
 function draw<Result>(steps: Steps<Result>, between: (step: number) => void): [Result, number] {
   for (let count = 1; ; count += 1) {
     const step = steps.next();
@@ -51,7 +51,7 @@ const requests: RangeRequest[] = [
   { ...RANGE, revision: 3000 },
 ];
 
-test.for(requests)("%o is about the moment at which it began", (request) => {
+test.for(requests)("the incremental range %o reads the revision at which it started", (request) => {
   const machine = filled();
   const { kvs: expected, ...rest } = answerOf(machine, request);
   const kvs: string[] = [];
@@ -70,7 +70,7 @@ test.for(requests)("%o is about the moment at which it began", (request) => {
   expect(kvs).toEqual(expected.map(shown));
 });
 
-test("an answer past its limit is refused before it is made", () => {
+test("a range whose response would exceed the size limit fails before the response is built", () => {
   const limits = { ...DEFAULT_LIMITS, answerBytesMax: 1000 };
   const machine = createKv({ limits });
   for (let at = 0; at < KEYS; at += 1) put(machine, at, "1");
@@ -87,9 +87,9 @@ test("an answer past its limit is refused before it is made", () => {
   }
 });
 
-test("a few of very many, from the end on: in descending order, with the rest counted", () => {
+test("a descending range with a small limit returns the last keys and counts all of them", () => {
   const machine = createKv();
-  // The last of them are the last to be dropped from, if any are.
+  // With this count, the last key fills the sort buffer and triggers a trim.
   const many = 4096 + 4093;
   for (let at = 0; at < many; at += 1) put(machine, at, "1");
   const { kvs, count, more } = answerOf(machine, { ...RANGE, sortOrder: "descend", limit: 3 });
@@ -113,26 +113,29 @@ const commands: Command[] = [
   },
 ];
 
-test.for(commands)("nobody sees a part of %o", (command) => {
-  const [atOnce, inSteps] = [filled(), filled()];
-  const before = answerOf(inSteps, RANGE);
-  const rows = inSteps.rows(20);
-  const drawn = inSteps.applyInSteps(encodeCommand(command), 1);
-  if (drawn === null) throw new Error("expected steps");
-  const [applied, steps] = draw(drawn, () => {
-    expect(answerOf(inSteps, { ...RANGE, countOnly: true }).count).toBe(before.count);
-    const { kvs } = answerOf(inSteps, { ...RANGE, limit: 5 });
-    expect(kvs.map(shown)).toEqual(before.kvs.slice(0, 5).map(shown));
-    expect(inSteps.rows(20)).toEqual(rows);
-    inSteps.snapshotBytes();
-  });
-  expect(steps).toBeGreaterThan(3);
-  expect(plain(applied.result)).toEqual(plain(atOnce.apply(encodeCommand(command), 1).result));
-  expect(answerOf(inSteps, { ...RANGE, revision: before.revision }).kvs).toHaveLength(KEYS);
-  expect(Buffer.concat([...inSteps.snapshot()])).toEqual(Buffer.concat([...atOnce.snapshot()]));
-});
+test.for(commands)(
+  "readers never see a partial result while %o is applied incrementally",
+  (command) => {
+    const [atOnce, inSteps] = [filled(), filled()];
+    const before = answerOf(inSteps, RANGE);
+    const rows = inSteps.rows(20);
+    const drawn = inSteps.applyInSteps(encodeCommand(command), 1);
+    if (drawn === null) throw new Error("expected steps");
+    const [applied, steps] = draw(drawn, () => {
+      expect(answerOf(inSteps, { ...RANGE, countOnly: true }).count).toBe(before.count);
+      const { kvs } = answerOf(inSteps, { ...RANGE, limit: 5 });
+      expect(kvs.map(shown)).toEqual(before.kvs.slice(0, 5).map(shown));
+      expect(inSteps.rows(20)).toEqual(rows);
+      inSteps.snapshotBytes();
+    });
+    expect(steps).toBeGreaterThan(3);
+    expect(plain(applied.result)).toEqual(plain(atOnce.apply(encodeCommand(command), 1).result));
+    expect(answerOf(inSteps, { ...RANGE, revision: before.revision }).kvs).toHaveLength(KEYS);
+    expect(Buffer.concat([...inSteps.snapshot()])).toEqual(Buffer.concat([...atOnce.snapshot()]));
+  },
+);
 
-test("sorted in steps as at once", () => {
+test("the incremental sort gives the same order as a stable synchronous sort", () => {
   const items = fc.array(fc.nat(50), { maxLength: 3000, size: "max" });
   fc.assert(
     fc.property(items, (given) => {
@@ -144,7 +147,7 @@ test("sorted in steps as at once", () => {
   );
 });
 
-test("a hash is of the keys as they were at a revision, whatever was compacted since", () => {
+test("the hash at a revision is unaffected by later writes and compaction", () => {
   const machine = filled();
   const hashOf = (revision: number, between: (step: number) => void = () => {}) => {
     const [found] = draw(machine.hashInSteps(revision), between);
@@ -161,7 +164,7 @@ test("a hash is of the keys as they were at a revision, whatever was compacted s
   expect(() => hashOf(revision - 1)).toThrow("compacted");
 });
 
-test("a snapshot passes over keys that are newer than it in steps, too", () => {
+test("a snapshot yields between chunks while it skips keys that are newer than the snapshot", () => {
   const machine = createKv();
   const before = [...machine.snapshot()];
   const pieces = machine.snapshot();

@@ -1,24 +1,27 @@
 /**
- * Work that may take long, in steps: whoever draws them lets others have their turn in between. How
- * much a step does is counted, not timed: this package knows no clock.
+ * Long work runs as a generator, so that the caller can yield to the event loop between steps. The
+ * work in a step is counted rather than timed, because this package has no clock.
  */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
 
-/** What one step does at most, about a millisecond. The unit is a key that is only counted. */
+/** The work budget of one step, about a millisecond. One unit is the cost of counting a key. */
 export const STEP_WORK = 8192;
-/** A key that is read, and so many bytes of it that are copied. */
+/** Work units for reading one key. Copying `BYTES_PER_WORK` bytes costs one more unit. */
 export const READ_WORK = 8;
 export const BYTES_PER_WORK = 64;
-/** A key that is written. */
+/** Work units for writing one key. */
 export const WRITE_WORK = 32;
 
-/** Two that are compared. */
+/** Work units for one comparison during a merge. */
 const MERGED_WORK = 4;
 
-/** Counts what was done since the last pause. Shared by all that one request does. */
+/**
+ * Tracks the work done in the current step and the size of the response. One request uses one
+ * budget throughout.
+ */
 export class Pace {
   #left = STEP_WORK;
-  /** Keys and values that the answer has so far, and how many it may have. */
+  /** Bytes of keys and values in the response so far. */
   answerBytes = 0;
   readonly answerBytesMax: number;
 
@@ -38,14 +41,16 @@ export class Pace {
     this.#left -= work;
   }
 
-  /** Ends a step: `if (pace.isDue) yield* pace.rest()`. */
+  /**
+   * Ends the current step and refills the budget: `if (budget.isExhausted) yield* budget.pause()`.
+   */
   *rest(): Steps<void> {
     yield;
     this.#left = STEP_WORK;
   }
 }
 
-/** All steps at once. */
+/** Runs all steps synchronously and returns the result. */
 export function finish<Result>(steps: Steps<Result>): Result {
   let step = steps.next();
   while (step.done !== true) step = steps.next();
@@ -55,8 +60,8 @@ export function finish<Result>(steps: Steps<Result>): Result {
 const RUN_LENGTH = 512;
 
 /**
- * The numbers from 0 to before `count` in an order; of equal ones the lower comes first. In typed arrays,
- * which the collector needs not look through, however long they are.
+ * Returns the indexes 0 to `count - 1` in sorted order, using an incremental stable merge sort. It
+ * uses typed arrays because the garbage collector does not scan them.
  */
 export function* orderOf(
   count: number,
@@ -82,7 +87,7 @@ export function* orderOf(
   return from;
 }
 
-/** Two runs next to each other, of `length` or what is left. */
+/** Merges two adjacent sorted runs of at most `length` items each. */
 function* merge(
   from: Uint32Array,
   to: Uint32Array,

@@ -1,20 +1,22 @@
-/** What can be asked of the key-value machine, and what it answers. The words are etcd's. */
+/** Request and response types of the key-value state machine. The names follow etcd's API. */
 
-/** One key as it was at one revision. Byte arrays belong to the store: read, never write. */
+/**
+ * A key-value pair at one revision. The byte arrays belong to the store and must not be modified.
+ */
 export interface KeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** The revision at which the key came to life; kept while it lives. */
+  /** The revision at which the key was created. It stays the same until the key is deleted. */
   readonly createRevision: number;
-  /** The revision of this very value. */
+  /** The revision at which this value was written. */
   readonly modRevision: number;
-  /** Puts since the key came to life, this one included; from 1 up. */
+  /** The number of puts since the key was created, starting at 1. */
   readonly version: number;
-  /** The lease that it ends with. Left out: none. */
+  /** The id of the lease that the key is attached to, if any. */
   readonly lease?: bigint | undefined;
 }
 
-/** As many as an array may have, one by one. */
+/** An iterable of key-value pairs with a known length. */
 export interface Listed extends Iterable<KeyValue> {
   readonly length: number;
 }
@@ -23,8 +25,8 @@ export type SortOrder = "none" | "ascend" | "descend";
 export type SortTarget = "key" | "version" | "create" | "mod" | "value";
 
 /**
- * Keys from `key` on. `rangeEnd` empty: this one key. One zero byte: all keys from `key` on.
- * Otherwise: up to, and without, `rangeEnd`. See `prefixEnd` for all keys with a prefix.
+ * The range [key, rangeEnd). An empty `rangeEnd` selects only `key`, and a single zero byte selects
+ * all keys from `key` on. Use `prefixEnd` to select a prefix.
  */
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -33,15 +35,18 @@ export interface KeyRange {
 
 export interface RangeRequest extends KeyRange {
   readonly kind: "range";
-  /** 0 or less: no limit. Applies after filters and sorting. */
+  /**
+   * Maximum number of keys to return, applied after filtering and sorting. 0 or less means no
+   * limit.
+   */
   readonly limit?: number;
-  /** 0 or less: the newest. */
+  /** The revision to read at. 0 or less means the latest revision. */
   readonly revision?: number;
   readonly sortOrder?: SortOrder;
   readonly sortTarget?: SortTarget;
   readonly keysOnly?: boolean;
   readonly countOnly?: boolean;
-  /** Filters on the revisions of the keys found; 0: none. */
+  /** Filters on the mod and create revisions of the returned keys. 0 disables a filter. */
   readonly minModRevision?: number;
   readonly maxModRevision?: number;
   readonly minCreateRevision?: number;
@@ -52,72 +57,82 @@ export interface PutRequest {
   readonly kind: "put";
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** Answer with what was there before. */
+  /** If true, the response includes the previous key-value pair. */
   readonly prevKv?: boolean;
-  /** Keep the value (a new revision all the same). The key must exist. */
+  /** If true, the put keeps the current value but still creates a revision. The key must exist. */
   readonly ignoreValue?: boolean;
-  /** Keep the lease. The key must exist. */
+  /** If true, the put keeps the current lease. The key must exist. */
   readonly ignoreLease?: boolean;
-  /** The key is deleted when this lease ends. 0 or left out: none. */
+  /**
+   * The lease to attach the key to; the key is deleted when the lease ends. 0 or omitted means no
+   * lease.
+   */
   readonly lease?: bigint;
 }
 
 export interface DeleteRangeRequest extends KeyRange {
   readonly kind: "delete-range";
-  /** Answer with what was deleted. */
+  /** If true, the response includes the deleted key-value pairs. */
   readonly prevKv?: boolean;
 }
 
 export type CompareResult = "equal" | "greater" | "less" | "not-equal";
 
-/** Holds if it holds for every key in the range. A missing key compares as all zeros. */
+/**
+ * A txn condition, which must hold for every key in the range. A missing key compares as all zeros.
+ */
 export type Compare = KeyRange & { readonly result: CompareResult } & (
     | { readonly target: "version" | "create" | "mod"; readonly operand: number }
     | { readonly target: "lease"; readonly operand: bigint }
-    /** Never holds for a missing key, whatever the result asked for. */
+    /** A value compare on a missing key is always false, regardless of the operator. */
     | { readonly target: "value"; readonly operand: Uint8Array }
   );
 
 export type Operation = RangeRequest | PutRequest | DeleteRangeRequest | TxnRequest;
 
-/** All compares of a txn, nested ones too, see the state before any of its writes. */
+/**
+ * A transaction. All its compares, including nested ones, see the state before any of its writes.
+ */
 export interface TxnRequest {
   readonly kind: "txn";
   readonly compare: readonly Compare[];
-  /** Carried out, in order, if all compares hold. */
+  /** Operations that are executed in order if all compares hold. */
   readonly success: readonly Operation[];
-  /** Carried out, in order, otherwise. */
+  /** Operations that are executed in order if any compare fails. */
   readonly failure: readonly Operation[];
 }
 
-/** Forgets what was overwritten or deleted before `revision`: older reads are refused. */
+/**
+ * Discards versions that were overwritten or deleted before `revision`. Reads at older revisions
+ * then fail.
+ */
 export interface CompactRequest {
   readonly kind: "compact";
   readonly revision: number;
 }
 
-/** Ids have 63 bits. */
+/** Creates a lease. The id is a signed 64-bit integer. */
 export interface LeaseGrantRequest {
   readonly kind: "lease-grant";
   readonly id: bigint;
-  /** Seconds that it lives without being renewed. */
+  /** Seconds until the lease expires unless it is renewed. */
   readonly ttl: number;
 }
 
-/** Deletes its keys, at one revision. */
+/** Revokes a lease and deletes its keys in a single revision. */
 export interface LeaseRevokeRequest {
   readonly kind: "lease-revoke";
   readonly id: bigint;
 }
 
-/** What a role allows: some keys, given as in `KeyRange`. */
+/** A role's access to a key range. `key` and `rangeEnd` have the same meaning as in `KeyRange`. */
 export interface Permission {
   readonly access: "read" | "write" | "readwrite";
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-/** A change of users, their roles and rights. */
+/** A change to the auth store: users, roles, permissions, or whether auth is enabled. */
 export interface UsersRequest {
   readonly kind: "users";
   readonly action:
@@ -134,13 +149,13 @@ export interface UsersRequest {
     | "revoke-permission";
   readonly user?: string;
   readonly role?: string;
-  /** A hash of the user's password, "" for none; to enable: what tokens are signed with. */
+  /** The user's password hash, or "" for no password. For `enable`, the key that signs tokens. */
   readonly secret?: string;
-  /** To revoke one, its keys are enough. */
+  /** The permission to grant or revoke. Revoking uses only its key range. */
   readonly permission?: Permission;
 }
 
-/** What goes through the log and is about keys. */
+/** A replicated command that concerns keys or leases. */
 export type KeyCommand =
   | PutRequest
   | DeleteRangeRequest
@@ -149,18 +164,18 @@ export type KeyCommand =
   | LeaseGrantRequest
   | LeaseRevokeRequest;
 
-/** What goes through the log. */
+/** Any command that is replicated through the log. */
 export type Command = KeyCommand | UsersRequest;
 
 export interface RangeResponse {
   readonly kind: "range";
   readonly revision: number;
   readonly kvs: readonly KeyValue[];
-  /** The same, where they are many: `kvs` is then made when it is asked for. */
+  /** The packed form of `kvs`, set for large responses. `kvs` is then built on access. */
   readonly packed?: Listed;
-  /** The limit cut something off. */
+  /** True if the limit truncated the result. */
   readonly more: boolean;
-  /** All keys in the range, whatever the limit and the filters. */
+  /** The number of keys in the range, ignoring the limit and the filters. */
   readonly count: number;
 }
 
@@ -174,9 +189,9 @@ export interface DeleteRangeResponse {
   readonly kind: "delete-range";
   readonly revision: number;
   readonly deleted: number;
-  /** Empty unless asked for. */
+  /** The deleted key-value pairs. Empty unless the request set `prevKv`. */
   readonly prevKvs: readonly KeyValue[];
-  /** The same, where they are many: `prevKvs` is then made when it is asked for. */
+  /** The packed form of `prevKvs`, set for large responses. `prevKvs` is then built on access. */
   readonly packed?: Listed;
 }
 
@@ -184,7 +199,7 @@ export interface TxnResponse {
   readonly kind: "txn";
   readonly revision: number;
   readonly succeeded: boolean;
-  /** One for each operation of the branch taken. */
+  /** One response for each operation of the executed branch. */
   readonly responses: readonly OperationResponse[];
 }
 
@@ -227,7 +242,7 @@ export type KvErrorCode =
 export interface KvFailure {
   readonly ok: false;
   readonly code: KvErrorCode;
-  /** etcd's own text: its clients compare it. */
+  /** etcd's exact error message, which its clients compare. */
   readonly message: string;
   readonly askedBy?: string;
 }
@@ -236,17 +251,23 @@ export type KvResult<Response extends KvResponse = KvResponse> =
   | {
       readonly ok: true;
       readonly response: Response;
-      /** The user whose command it was: nobody else may have it. Left out: anybody may. */
+      /**
+       * The user who sent the command and who alone may receive this result. If omitted, any client
+       * may receive it.
+       */
       readonly askedBy?: string;
     }
   | KvFailure;
 
 export interface KvLimits {
-  /** Of a request's encoded command. etcd's default: 1.5 MiB. */
+  /** Maximum size of an encoded command. etcd's default is 1.5 MiB. */
   readonly requestBytesMax: number;
-  /** Of each list of a txn, the lists of nested txns counted on top. etcd's default: 128. */
+  /**
+   * Maximum length of each list in a txn; nested txns add to their parent's count. etcd's default
+   * is 128.
+   */
   readonly txnOperationsMax: number;
-  /** Of the keys and values in the answer to a question. Left out: 2 GiB, as in etcd. */
+  /** Maximum bytes of keys and values in the response to a read. Defaults to 2 GiB, as in etcd. */
   readonly answerBytesMax?: number;
 }
 

@@ -1,4 +1,6 @@
-/** etcd's rules, one test each. Revisions: a fresh store is at 1, so the first write makes 2. */
+/**
+ * Tests of MVCC compaction. A new store is at revision 1, so the first write creates revision 2.
+ */
 import { describe, expect, test } from "vitest";
 import { bytesOf, nameOf, textOf } from "@raftarium/bytes";
 import { encodeCommand, encodePut } from "./codec/command.ts";
@@ -11,7 +13,7 @@ import { validate } from "./validate.ts";
 import { NO_END, ALL, put, del, range, txn, apply, all, numbersOf } from "./testing/requests.ts";
 
 describe("validate", () => {
-  test("a key must be given, everywhere", () => {
+  test("validate rejects an empty key in any operation or compare", () => {
     const empty = [
       put("", "1"),
       del(""),
@@ -23,7 +25,7 @@ describe("validate", () => {
     for (const request of empty) expect(validate(request)).toEqual(ERRORS.emptyKey);
   });
 
-  test("a request may have 1.5 MiB", () => {
+  test("validate limits a request to 1.5 MiB", () => {
     const value = (bytes: number): Operation => ({
       kind: "put",
       key: bytesOf("k"),
@@ -39,7 +41,7 @@ describe("validate", () => {
     );
   });
 
-  test("a lease is given or kept, and lives for a number of seconds", () => {
+  test("validate rejects a TTL above the maximum, and a put that both sets and ignores the lease", () => {
     expect(validate(put("a", "1", { lease: 7n }))).toBeNull();
     const grant = { kind: "lease-grant", id: 1n } as const;
     expect(validate({ ...grant, ttl: 9e9 })).toBeNull();
@@ -57,7 +59,7 @@ describe("compaction", () => {
     return kv;
   }
 
-  test("refuses what is older; the compacted revision itself can be read", () => {
+  test("compaction rejects reads below the compacted revision, but not at it", () => {
     const kv = filled();
     expect(apply(kv, { kind: "compact", revision: 3 })).toEqual({
       ok: true,
@@ -69,7 +71,7 @@ describe("compaction", () => {
     expect(all(kv)).toEqual(["a=3"]);
   });
 
-  test("goes forward only, and never beyond the newest revision", () => {
+  test("compaction fails at an already compacted or a future revision", () => {
     const kv = filled();
     expect(apply(kv, { kind: "compact", revision: 7 })).toEqual(ERRORS.futureRevision);
     apply(kv, { kind: "compact", revision: 4 });
@@ -77,10 +79,10 @@ describe("compaction", () => {
     expect(apply(kv, { kind: "compact", revision: 3 })).toEqual(ERRORS.compacted);
   });
 
-  test("frees what nobody can read any more, and keeps the newest version of a live key", () => {
+  test("compaction frees unreadable versions and keeps the latest version of a live key", () => {
     const kv = filled();
     apply(kv, { kind: "compact", revision: 6 });
-    // Memory is freed by the next writes, and at ticks.
+    // Pruning happens on later writes and on ticks.
     kv.snapshotBytes();
     expect(kv.stats()).toMatchObject({ versionCount: 1, revision: 6 });
     expect(numbersOf(kv, "a")).toEqual([6, 2, 4, 3]);
@@ -88,7 +90,7 @@ describe("compaction", () => {
     expect(numbersOf(kv, "b")).toEqual([7, 7, 7, 1]);
   });
 
-  test("frees once what a revision deleted and put anew", () => {
+  test("pruning frees each version once when a revision deletes and recreates a key", () => {
     const kv = createKv();
     apply(kv, { kind: "lease-grant", id: 7n, ttl: 10 });
     const fromA: Operation = { kind: "delete-range", key: bytesOf("a"), rangeEnd: NO_END };
@@ -101,7 +103,7 @@ describe("compaction", () => {
     expect(kv.stats()).toMatchObject({ versionCount: 1, historyBytes: 0 });
   });
 
-  test("no command waits while all is freed that a compaction let go", () => {
+  test("pruning after a compaction is spread over many commands", () => {
     const kv = createKv();
     for (let count = 0; count < 5000; count += 1) apply(kv, put("a", "1"));
     apply(kv, { kind: "compact", revision: 5001 });
@@ -115,7 +117,7 @@ describe("compaction", () => {
     expect(before).toBeLessThan(3002);
   });
 
-  test("is proposed once the history is half as long again as it may be", () => {
+  test("automatic compaction is proposed once the history exceeds its limit by half", () => {
     const kv = createKv({ historyRevisionsMax: 10 });
     for (let count = 0; count < 15; count += 1) apply(kv, put("a", "1"));
     expect(kv.maintenance()).toBeNull();
@@ -128,7 +130,7 @@ describe("compaction", () => {
     expect(kv.range(range("a", { revision: 7 }))).toMatchObject({ ok: true });
   });
 
-  test("200,000 puts over ten thousand keys leave a history of bounded size", () => {
+  test("the history stays bounded during 200,000 puts to 10,000 keys", () => {
     const kv = createKv({ historyRevisionsMax: 1000 });
     const commands = Array.from({ length: 10_000 }, (_, index) =>
       encodePut(bytesOf(`key-${index}`), new Uint8Array(16)),
@@ -147,11 +149,11 @@ describe("compaction", () => {
   }, 120_000);
 });
 
-describe("for people", () => {
+describe("display", () => {
   const describe_ = (command: Operation | Command): string =>
     createKv().describe(encodeCommand(command as Command));
 
-  test("commands in a few words", () => {
+  test("describe summarizes each kind of command in one line", () => {
     expect(describe_(put("fruit", "pear"))).toBe("fruit=pear");
     expect(describe_(put("fruit", "", { ignoreValue: true }))).toBe("fruit=(same)");
     expect(describe_(del("fruit"))).toBe("del fruit");
@@ -174,19 +176,19 @@ describe("for people", () => {
     expect(createKv().describe(Uint8Array.of(99))).toBe("unreadable command, 1 bytes");
   });
 
-  test("descriptions stay short", () => {
+  test("describe truncates long keys and values", () => {
     const long = describe_(put("k".repeat(500), "v".repeat(500)));
     expect(long.length).toBeLessThan(140);
     expect(long.startsWith("kkk")).toBe(true);
   });
 
-  test("text is text, everything else hexadecimal", () => {
+  test("textOf shows printable UTF-8 as text and other bytes as hexadecimal", () => {
     expect(textOf(bytesOf("früchte 🍐"))).toBe("früchte 🍐");
     expect(textOf(bytesOf('{\n\t"a": 1\r\n}'))).toBe('{\\n\\t"a": 1\\r\\n}');
     expect(textOf(bytesOf("a\u001B[31m"))).toBe("0x611b5b33316d");
     expect(textOf(bytesOf("a\u0085"))).toMatch(/^0x/);
     expect(textOf(Uint8Array.of(0xc3))).toBe("0xc3");
-    // An overlong zero, a surrogate, beyond the last code point.
+    // An overlong zero, a surrogate, and a value above the last code point.
     expect(textOf(Uint8Array.of(0xc0, 0x80))).toBe("0xc080");
     expect(textOf(Uint8Array.of(0xed, 0xa0, 0x80))).toBe("0xeda080");
     expect(textOf(Uint8Array.of(0xf4, 0x90, 0x80, 0x80))).toBe("0xf4908080");
@@ -194,14 +196,14 @@ describe("for people", () => {
     expect(textOf(new Uint8Array(33))).toBe(`0x${"00".repeat(32)}…`);
   });
 
-  test("text from code points and back", () => {
+  test("bytesOf encodes UTF-8 and replaces a lone surrogate", () => {
     for (const text of ["", "pear", "ä€🍐", "\u{10FFFF}"]) {
       expect(bytesOf(text)).toEqual(new Uint8Array(new TextEncoder().encode(text)));
     }
     expect(bytesOf("\uD800")).toEqual(bytesOf("\uFFFD"));
   });
 
-  test("the first rows of the state", () => {
+  test("rows returns the first live keys in order", () => {
     const kv = createKv();
     for (const key of ["c", "a", "b"]) apply(kv, put(key, key.toUpperCase()));
     apply(kv, del("b"));
@@ -213,7 +215,7 @@ describe("for people", () => {
     expect(kv.rows(0)).toEqual([]);
   });
 
-  test("changes name what a command did, in order", () => {
+  test("apply lists the changes of a command in order", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
     const both = txn({ success: [del("a"), put("b", "2")] });

@@ -1,6 +1,6 @@
 /**
- * What can be refused before it is proposed: the shape of a request, whatever the state. These are
- * etcd's rules (server/etcdserver/api/v3rpc/key.go), with its codes and texts.
+ * Stateless request validation, which can run before a command is proposed. The rules, codes and
+ * messages are etcd's (server/etcdserver/api/v3rpc/key.go).
  */
 import { nameOf } from "@raftarium/bytes";
 import { NUMBERS, isNumbered } from "./codec/command.ts";
@@ -17,10 +17,10 @@ import type {
 } from "./types.ts";
 import { DEFAULT_LIMITS } from "./types.ts";
 
-/** Seconds, as of etcd. */
+/** Maximum lease TTL in seconds, as in etcd. */
 const LEASE_TTL_MAX = 9_000_000_000;
 
-/** null: nothing to object to. */
+/** Returns the error for an invalid request, or null if the request is valid. */
 export function validate(
   request: Command | RangeRequest,
   limits: KvLimits = DEFAULT_LIMITS,
@@ -65,11 +65,17 @@ function validateBranch(branch: readonly Operation[], operationsMax: number): Kv
   return null;
 }
 
-/** What an operation takes beside its keys and values, and what a number takes, in a command. */
+/**
+ * Encoded size of an operation without its keys and values. `NUMBER_BYTES` is the encoded size of a
+ * number.
+ */
 const OPERATION_BYTES = 6;
 const NUMBER_BYTES = 8;
 
-/** About the bytes that the command will have: an entry that follows from it must fit a message. */
+/**
+ * Estimates the encoded size of an operation. The size is limited because the log entry must fit in
+ * a message.
+ */
 function sizeOf(operation: Operation): number {
   switch (operation.kind) {
     case "put":
@@ -95,18 +101,23 @@ function rangeSizeOf({ key, rangeEnd }: KeyRange): number {
   return OPERATION_BYTES + key.length + (rangeEnd?.length ?? 0);
 }
 
-/** What a branch puts and deletes, nested txns included. */
+/** The keys that a txn branch puts and deletes, including those of nested txns. */
 interface Touched {
   readonly puts: Set<string>;
   readonly deletes: NameRanges;
 }
 
-/** Those of a txn in it were looked for before. */
+/**
+ * Returns true if a branch writes a key twice. Nested txns have already been checked individually.
+ */
 function hasDuplicates(branch: readonly Operation[]): boolean {
   return branch.length > 1 && touchedBy(branch, false) === null;
 }
 
-/** A txn that is fine may put keys in a range without an end that it deletes. */
+/**
+ * Returns true if a valid txn puts a key inside an unbounded range that it also deletes, which etcd
+ * allows.
+ */
 export function putsDeletedKey({ success, failure }: TxnRequest): boolean {
   return [success, failure].some(
     (branch) => branch.some(deletesEndless) && touchedBy(branch, true) === null,
@@ -120,10 +131,10 @@ function deletesEndless(operation: Operation): boolean {
 }
 
 /**
- * null if the branch puts a key twice, or puts a key that it deletes. The two branches of one
- * nested txn exclude each other, so both may put a key.
+ * Returns the write set of a branch, or null if the branch puts a key twice or puts a key that it
+ * deletes. The two branches of a nested txn are mutually exclusive, so both may put the same key.
  *
- * @param endless ranges without an end count, too; in etcd they don't
+ * @param includeUnbounded whether to count deletes of unbounded ranges, which etcd ignores
  */
 function touchedBy(branch: readonly Operation[], endless: boolean): Touched | null {
   const puts = new Set<string>();

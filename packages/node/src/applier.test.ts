@@ -1,4 +1,7 @@
-/** In how many turns entries reach the state machine, and what a snapshot does to those that wait. */
+/**
+ * Tests of how the applier spreads entries over event loop turns, and how restores affect queued
+ * entries.
+ */
 import type { Entry, SnapshotMetadata } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { Applier } from "./applier.ts";
@@ -15,7 +18,7 @@ function entriesFrom(first: number, count: number): Entry[] {
   }));
 }
 
-/** Applies these batches, all handed over at once; the indexes applied in each turn. */
+/** Submits batches of the given sizes all at once and returns the indexes applied in each turn. */
 function turnsOf(...batches: readonly number[]): number[][] {
   const tasks: (() => void)[] = [];
   const turns: number[][] = [[]];
@@ -51,7 +54,7 @@ function turnsOf(...batches: readonly number[]): number[][] {
 
 const lengths = (turns: number[][]): number[] => turns.map((turn) => turn.length);
 
-test("a small batch takes one turn, a large one four, so that its first clients need not wait", () => {
+test("the applier applies a small batch in one turn and spreads a large batch over four", () => {
   expect(lengths(turnsOf(1))).toEqual([1]);
   expect(lengths(turnsOf(16))).toEqual([16]);
   expect(lengths(turnsOf(40))).toEqual([16, 16, 8]);
@@ -59,14 +62,14 @@ test("a small batch takes one turn, a large one four, so that its first clients 
   expect(lengths(turnsOf(402))).toEqual([101, 101, 101, 99]);
 });
 
-test("no turn is longer than 256 entries, however many wait", () => {
+test("the applier applies at most 256 entries per turn", () => {
   const replay = turnsOf(5000);
   expect(Math.max(...lengths(replay))).toBe(256);
   const many = turnsOf(1000, ...Array.from({ length: 100 }, () => 15));
   expect(Math.max(...lengths(many))).toBeLessThanOrEqual(256);
 });
 
-test("a snapshot that was replaced before its turn takes the entries after it along", () => {
+test("the applier skips a replaced snapshot and the entries queued after it", () => {
   const tasks: (() => void)[] = [];
   const defer = (task: () => void): void => void tasks.push(task);
   let storedIndex = 0;
@@ -99,7 +102,7 @@ test("a snapshot that was replaced before its turn takes the entries after it al
   applier.apply(entriesFrom(1, 20));
   install(100);
   applier.apply(entriesFrom(101, 10));
-  // Storage has the third already, but the core has not said so yet.
+  // Storage already has the newer snapshot, but the core has not requested its restore yet.
   storedIndex = 200;
   run();
   applier.apply(entriesFrom(111, 10));

@@ -1,10 +1,11 @@
+/** Tests of the descriptions of log entries. */
 import { encodeConfiguration } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { entryViewOf } from "./core-observations.ts";
 
 const machine = { describe: () => "" };
 
-test("an entry with members says in short who comes, who goes, or how many vote", () => {
+test("the description of a configuration entry lists added and removed members, or the voter count", () => {
   const describe = (voters: number[], votersOutgoing: number[] = [], learners: number[] = []) => {
     const configuration = { voters, votersOutgoing, learners, addresses: {} };
     const data = encodeConfiguration(configuration);

@@ -1,10 +1,13 @@
-/** What the core saw, in the vocabulary of observations, with what only the node around it knows. */
+/**
+ * Converts the core's observations and messages to the observer's format, adding data that only the
+ * node has.
+ */
 import { reasonText, type EntryView, type ObservationBody } from "@raftarium/observer";
 import { decodeConfiguration, type CoreObservation, type Entry } from "@raftarium/raft";
 import type { NodeId } from "@raftarium/raft";
 import type { StateMachine, StorageStats } from "./ports.ts";
 
-/** Who can say in words, and as data, what a command does. */
+/** The state machine methods that describe a command as text and as structured data. */
 export type Describing = Pick<StateMachine<unknown>, "describe" | "intent">;
 
 export interface NodeAround {
@@ -13,7 +16,9 @@ export interface NodeAround {
   readonly nowUs: () => number;
   readonly tickUs: () => number;
   readonly stats: () => Pick<StorageStats, "lastSyncUs" | "diskBytes">;
-  /** Since when the disk keeps people waiting; null, or left out: it does not. */
+  /**
+   * Returns the time since which a slow write has been pending, or null if the disk is not slow.
+   */
   readonly waitingSinceUs?: () => number | null;
 }
 
@@ -47,7 +52,10 @@ export function bodyFromCore(observation: CoreObservation, node: NodeAround): Ob
   }
 }
 
-/** "+6", "−1", "+6 −1" in joint consensus; else "+6 learns", "5 voters". */
+/**
+ * Describes a configuration entry: "+6", "−1" or "+6 −1" in joint consensus, and otherwise "+6
+ * learns" or "5 voters".
+ */
 function membersWords(data: Uint8Array): string {
   const configuration = decodeConfiguration(data);
   if (configuration === null) return "members";
@@ -62,7 +70,10 @@ function membersWords(data: Uint8Array): string {
   return voters.length === 1 ? "1 voter" : `${voters.length} voters`;
 }
 
-/** Each status shows the newest entries; to read them takes longer than to keep what was read. */
+/**
+ * Cache of entry views. Every node view includes the newest entries, and decoding them again would
+ * be slower.
+ */
 const views = new WeakMap<Entry, EntryView>();
 
 export function entryViewOf(entry: Entry, machine: Describing): EntryView {

@@ -1,15 +1,15 @@
-/** Since when the disk has had something to do and finished nothing, for people to see. */
+/** Detects that writes are pending while none completes, so that observers can show a slow disk. */
 
-/** Shorter waits are what a disk takes. */
+/** A disk is slow after this many ticks without a completed write. Shorter waits are normal. */
 const LONG_TICKS = 10;
 
 export class DiskWatch {
-  /** Since when, on the scheduler's clock; null: nothing is being written. */
+  /** The scheduler time at which the current wait began, or null if no write is pending. */
   #sinceUs: number | null = null;
   #ticks = 0;
   #lastTicket = 0;
 
-  /** As observed: null while it is not long. */
+  /** The time at which the current wait began, or null if the disk is not slow. */
   get waitingSinceUs(): number | null {
     return this.#ticks >= LONG_TICKS ? this.#sinceUs : null;
   }
@@ -19,7 +19,7 @@ export class DiskWatch {
     this.#sinceUs ??= nowUs();
   }
 
-  /** True: it had been reported that it takes long. */
+  /** Records a completed write. Returns true if the disk had been reported as slow. */
   done(ticket: number, nowUs: () => number): boolean {
     const wasLong = this.waitingSinceUs !== null;
     this.#sinceUs = ticket >= this.#lastTicket ? null : nowUs();
@@ -27,7 +27,7 @@ export class DiskWatch {
     return wasLong;
   }
 
-  /** True: it takes long by now, which is news. */
+  /** Advances the clock. Returns true if the disk has just become slow. */
   tick(count = 1): boolean {
     if (this.#sinceUs === null) return false;
     const before = this.#ticks;

@@ -1,7 +1,7 @@
 import { summarize, type BodyOf } from "@raftarium/observer";
 import type { Envelope } from "./ports.ts";
 
-/** The fields that all observations of a message in flight share. */
+/** Returns the fields that all observations of one in-flight message share. */
 export function flightOf(envelope: Envelope): Omit<BodyOf<"message-received">, "kind"> {
   const { source, incarnation, sequence, target, sentAtUs, message } = envelope;
   return {

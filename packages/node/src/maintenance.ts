@@ -1,16 +1,20 @@
+/** Periodically proposes the state machine's maintenance command, such as an MVCC compaction. */
 import type { LogIndex } from "@raftarium/raft";
 import type { NodeApi } from "./api.ts";
 import type { StateMachine } from "./ports.ts";
 
 /** The default of `maintenanceEntries`. */
 const MAINTENANCE_ENTRIES = 500;
-/** Or after so many bytes of commands: so many large ones would fill the memory. */
+/**
+ * Maintenance is also checked after this many bytes of commands, because 500 large commands could
+ * exhaust memory.
+ */
 const MAINTENANCE_BYTES = 8 * 1024 * 1024;
 
 /**
- * The leader proposes its machine's maintenance command, so that all machines carry it out alike.
- * Returns what is to be called with each index at which the machine stands, and the bytes of all
- * entries that were applied so far.
+ * Makes the leader propose its state machine's maintenance command, so that all replicas apply it
+ * identically. Returns a callback to invoke with each new applied index and the total bytes applied
+ * so far.
  */
 export function createMaintenance(
   node: Pick<NodeApi<unknown>, "basicStatus" | "propose">,
@@ -29,7 +33,7 @@ export function createMaintenance(
     const command = machine.maintenance?.() ?? null;
     if (command === null) return;
     proposed = true;
-    // The outcome doesn't matter: if maintenance is still wanted, it will be asked for again.
+    // The outcome is ignored. If maintenance is still needed, the next check proposes it again.
     node.propose(command, () => {
       proposed = false;
     });

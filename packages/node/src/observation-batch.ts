@@ -1,12 +1,12 @@
-/** Core observations that are not emitted one by one, because a later one of the same kind replaces them. */
+/** Coalesces core observations in which a later one supersedes an earlier one of the same kind. */
 import type { CoreObservation, Entry, LogIndex, NodeId } from "@raftarium/raft";
 import { ENTRIES_IN_VIEW_MAX, type EntryRun, type ProgressView } from "@raftarium/observer";
 
-/** From this many entries on, those that no view shows are reduced to runs. */
+/** Above this many buffered entries, those too old to appear in a view are reduced to runs. */
 const COMPACT_AT_ENTRIES = 4 * ENTRIES_IN_VIEW_MAX;
 
 export class ObservationBatch {
-  /** How many observations it stands for, each entry by itself. */
+  /** The number of observations in the batch, plus the number of appended entries. */
   count = 0;
   timerReset = false;
   durableIndex: LogIndex | null = null;
@@ -16,7 +16,10 @@ export class ObservationBatch {
   #runs: EntryRun[] = [];
   #entries: Entry[] = [];
 
-  /** False: it must be emitted by itself, after this batch. */
+  /**
+   * Adds an observation. Returns false if it cannot be batched and must be emitted separately after
+   * this batch.
+   */
   add(observation: CoreObservation): boolean {
     switch (observation.kind) {
       case "log-appended":
@@ -45,7 +48,9 @@ export class ObservationBatch {
     return true;
   }
 
-  /** As many of the newest entries as can be seen, and runs of those before them. */
+  /**
+   * Returns the newest appended entries that fit in a view, and runs that summarize the older ones.
+   */
   appended(): { readonly runs: readonly EntryRun[]; readonly entries: readonly Entry[] } {
     this.#compact();
     return { runs: this.#runs, entries: this.#entries };
@@ -59,7 +64,7 @@ export class ObservationBatch {
   }
 }
 
-/** Entries that follow each other, and `before` them: as few runs as there are terms. */
+/** Summarizes consecutive entries as one run per term, continuing the runs in `before`. */
 export function runsOf(entries: readonly Entry[], before: readonly EntryRun[] = []): EntryRun[] {
   const runs = [...before];
   for (let from = 0; from < entries.length;) {

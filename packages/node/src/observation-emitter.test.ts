@@ -1,4 +1,4 @@
-/** Emitted one by one or in batches, observations lead to the same view. */
+/** Tests that observations produce the same view with and without batching. */
 import type { CoreObservation, Entry, Raft } from "@raftarium/raft";
 import { createFold, whyOfNode, type ClusterNode, type Observation } from "@raftarium/observer";
 import { nodeLabel, whyText } from "@raftarium/words";
@@ -50,7 +50,7 @@ function observedNode() {
     status: status as { expectedAt?: string },
     cluster: () => fold.snapshot(),
     kinds: () => emitted.map(({ body }) => body.kind),
-    /** Without what depends on when, and in how many pieces, it was emitted. */
+    /** Returns the folded view without the fields that depend on timing or batching. */
     view: () => {
       const node = fold.snapshot().nodes[0] as ClusterNode;
       const { commitAtUs: _, ...known } = node;
@@ -73,7 +73,7 @@ const appended = (firstIndex: number, count: number, term: number): CoreObservat
   entries: entriesOf(firstIndex, count, term),
 });
 
-test("what adds up is emitted together, in the order in which it depends on each other", () => {
+test("the emitter flushes batched observations in dependency order", () => {
   const { emitter: node, emitted, kinds } = observedNode();
   node.setBatching(true);
   for (let index = 1; index <= 9; index += 3) {
@@ -83,7 +83,7 @@ test("what adds up is emitted together, in the order in which it depends on each
     node.appliedAdvanced(index + 2);
   }
   expect(emitted).toEqual([]);
-  // Three of each of the four kinds, and nine entries.
+  // Three observations of each of the four kinds, plus nine entries.
   expect(node.flush()).toBe(21);
   expect(kinds()).toEqual(["log-appended", "durable-advanced", "commit-advanced", "applied"]);
   const [log] = emitted.map(({ body }) => (body.kind === "log-appended" ? body.entries : []));
@@ -91,7 +91,7 @@ test("what adds up is emitted together, in the order in which it depends on each
   expect(node.flush()).toBe(0);
 });
 
-test("entries that nobody can see are reported by their terms", () => {
+test("the emitter summarizes entries that do not fit in a view as runs by term", () => {
   const { emitter: node, emitted } = observedNode();
   node.setBatching(true);
   node.emitFromCore(appended(1, 900, 2));
@@ -111,7 +111,7 @@ test("entries that nobody can see are reported by their terms", () => {
   );
 });
 
-test("a role is emitted at once, after the batch before it", () => {
+test("a role change flushes the batch and is emitted immediately", () => {
   const { emitter: node, kinds } = observedNode();
   node.setBatching(true);
   node.emitFromCore(appended(1, 2, 1));
@@ -121,7 +121,7 @@ test("a role is emitted at once, after the batch before it", () => {
   expect(kinds()).toEqual(["log-appended", "role-changed", "log-truncated"]);
 });
 
-test("no longer batching: the batch is emitted, and what follows at once", () => {
+test("turning batching off flushes the batch and emits later observations immediately", () => {
   const { emitter: node, kinds } = observedNode();
   node.setBatching(true);
   node.emitFromCore({ kind: "commit-advanced", commitIndex: 1 });
@@ -130,7 +130,7 @@ test("no longer batching: the batch is emitted, and what follows at once", () =>
   expect(kinds()).toEqual(["commit-advanced", "commit-advanced"]);
 });
 
-test("in batches or not, the view is the same", () => {
+test("random observations fold to the same view with and without batching", () => {
   const random = createRandom(11);
   const upTo = (bound: number): number => random.integer(0, Math.max(bound, 1) - 1);
   const single = observedNode();
@@ -199,7 +199,7 @@ test("in batches or not, the view is the same", () => {
   expect(batching.emitted.length).toBeLessThan(single.emitted.length);
 });
 
-test("viewers hear that the others look for a node elsewhere, and when that is over", () => {
+test("observers are notified when peers expect a node at another address, and when that ends", () => {
   const { emitter, emitted, status, cluster } = observedNode();
   const running = { health: "running", pid: 1, address: "", cause: "", lastWords: "" } as const;
   emitter.emit({ kind: "health-changed", ...running });

@@ -1,3 +1,4 @@
+/** Emits a node's observations and builds its views. */
 import type { CoreObservation, LogIndex, Raft, RaftStatus } from "@raftarium/raft";
 import {
   ENTRIES_IN_VIEW_MAX,
@@ -15,11 +16,17 @@ import type { Ports, RaftNodeOptions } from "./options.ts";
 import type { Applied } from "./ports.ts";
 import { RowWindow } from "./row-window.ts";
 
-/** A view has a lot to say: of what changes all the time, some changes make one, then one in 25 ticks. */
+/**
+ * Token bucket that limits full views, which are large: a burst of this many, then one every
+ * `TICKS_PER_VIEW` ticks.
+ */
 const VIEWS_AT_ONCE = 4;
 const TICKS_PER_VIEW = 25;
 
-/** What has no observation of its own: when it changes, there is a new view. */
+/**
+ * Returns the status fields that have no observation of their own. A change to any of them triggers
+ * a new view.
+ */
 function quietOf(status: RaftStatus): object {
   const { role, term, votedFor, leaderId, votesGranted, votesRejected, ...log } =
     reportedOf(status);
@@ -30,7 +37,10 @@ function quietOf(status: RaftStatus): object {
 
 export type Observer = (observation: Observation) => void;
 
-/** Emits what happens in a node as stamped observations. Does nothing, and costs nothing, without an observer. */
+/**
+ * Emits a node's events as timestamped, sequenced observations. It does no work while there is no
+ * observer.
+ */
 export class ObservationEmitter<Result> {
   readonly #options: RaftNodeOptions;
   readonly #ports: Ports<Result>;
@@ -41,10 +51,10 @@ export class ObservationEmitter<Result> {
   #tickUs: number;
   readonly #rows = new RowWindow();
   readonly #disk = new DiskWatch();
-  /** What only a view has, as it was sent last. */
+  /** The JSON of the view-only status fields, as last sent. */
   #quiet = "{}";
   #viewsLeft = VIEWS_AT_ONCE;
-  /** null: everything is emitted at once. */
+  /** The current batch, or null if batching is off. */
   #batch: ObservationBatch | null = null;
 
   constructor(options: RaftNodeOptions, ports: Ports<Result>, raft: Raft) {
@@ -125,14 +135,14 @@ export class ObservationEmitter<Result> {
     if (this.#disk.done(ticket, this.#around.nowUs)) this.#emitWaiting();
   }
 
-  /** Reports whether the disk keeps people waiting. */
+  /** Reports that the disk has become slow or has recovered. */
   #emitWaiting(): void {
     if (this.#observer === null) return;
     const { durableIndex } = this.#raft.status();
     this.#emitCore({ kind: "durable-advanced", durableIndex });
   }
 
-  /** Adds an observation made elsewhere to this node's sequence. */
+  /** Adds an observation from another component to this node's sequence. */
   observe(body: ObservationBody): void {
     if (body.kind === "node-view") {
       this.flush();
@@ -153,7 +163,7 @@ export class ObservationEmitter<Result> {
     });
   }
 
-  /** Turns the core's observations into those that viewers get. */
+  /** Converts an observation from the core and emits it, or adds it to the current batch. */
   emitFromCore(observation: CoreObservation): void {
     if (this.#batch !== null) {
       if (this.#batch.add(observation)) return;

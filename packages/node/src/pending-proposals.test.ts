@@ -1,4 +1,6 @@
-/** Whose command an applied entry was (paper, section 8): index and term together say it. */
+/**
+ * Tests that applied entries are matched to proposals by both index and term (paper, section 8).
+ */
 import type { Entry, Input } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import type { ProposalOutcome } from "./api.ts";
@@ -12,7 +14,7 @@ function entryOf(index: number, term: number): Entry {
 
 class Subject {
   readonly inputs: Input[] = [];
-  /** By caller, what it was answered; once, or the test fails. */
+  /** The outcome that each caller received. A second outcome for a caller fails the test. */
   readonly outcomes = new Map<string, ProposalOutcome<string>>();
   readonly pending: PendingProposals<string>;
   #turn: (() => void)[] = [];
@@ -25,7 +27,7 @@ class Subject {
     });
   }
 
-  /** Returns the id under which the core knows it. */
+  /** Proposes a command and returns its request id. */
   propose(caller: string): number {
     this.pending.add(nothing, (outcome) => this.#settled(caller, outcome), undefined);
     this.#ids += 1;
@@ -39,13 +41,13 @@ class Subject {
   }
 
   #settled(caller: string, outcome: ProposalOutcome<string>): void {
-    expect(this.outcomes.has(caller), `${caller} is answered twice`).toBe(false);
+    expect(this.outcomes.has(caller), `${caller} received two outcomes`).toBe(false);
     this.outcomes.set(caller, outcome);
   }
 }
 
-describe("§8 a client is answered for its own command", () => {
-  test("[21] not by the index alone: an entry of another term there is another's command", () => {
+describe("§8 a client receives the outcome of its own command", () => {
+  test("[21] a proposal is superseded if the entry applied at its index has a different term", () => {
     const subject = new Subject();
     subject.pending.accepted(subject.propose("mine"), 7, 2);
     subject.pending.accepted(subject.propose("next"), 8, 4);
@@ -57,7 +59,7 @@ describe("§8 a client is answered for its own command", () => {
     ]);
   });
 
-  test("§5.4 what is committed in a later term leaves no place for earlier terms' entries after it", () => {
+  test("§5.4 committing an entry of a later term supersedes all pending proposals of earlier terms", () => {
     const subject = new Subject();
     for (const index of [7, 8, 9]) subject.pending.accepted(subject.propose(`${index}`), index, 2);
     subject.pending.accepted(subject.propose("of a later term"), 10, 4);
@@ -68,7 +70,7 @@ describe("§8 a client is answered for its own command", () => {
     expect(Object.fromEntries(subject.outcomes)).toEqual({ 7: lost, 8: lost, 9: lost });
   });
 
-  test("so does a snapshot, after its last entry", () => {
+  test("a snapshot of a later term supersedes pending proposals after its last index", () => {
     const subject = new Subject();
     for (const index of [5, 6, 7]) subject.pending.accepted(subject.propose(`${index}`), index, 2);
     subject.pending.restored(5, 3);
@@ -79,7 +81,7 @@ describe("§8 a client is answered for its own command", () => {
     ]);
   });
 
-  test("[21] an index that was lost and is this node's again answers each for its own entry", () => {
+  test("[21] two proposals at the same index in different terms each receive their own outcome", () => {
     const subject = new Subject();
     subject.pending.accepted(subject.propose("first"), 7, 2);
     subject.pending.accepted(subject.propose("second"), 7, 4);
@@ -88,7 +90,7 @@ describe("§8 a client is answered for its own command", () => {
     expect(subject.outcomes.get("second")).toMatchObject({ result: "of the second", term: 4 });
   });
 
-  test("a snapshot in place of the entries leaves it unknown; what comes after is answered", () => {
+  test("proposals covered by a restored snapshot end as unknown, and later ones are still applied", () => {
     const subject = new Subject();
     for (const index of [5, 6, 7]) subject.pending.accepted(subject.propose(`${index}`), index, 2);
     subject.pending.restored(6, 2);
@@ -100,7 +102,7 @@ describe("§8 a client is answered for its own command", () => {
     ]);
   });
 
-  test("a refusal says why, and who leads; at the end the rest hear what is known", () => {
+  test("a rejection carries its reason and the leader, and stop ends the remaining proposals", () => {
     const subject = new Subject();
     const [refused, taken] = [subject.propose("refused"), subject.propose("taken")];
     subject.propose("asked");
@@ -114,7 +116,7 @@ describe("§8 a client is answered for its own command", () => {
     });
   });
 
-  test("commands of one turn reach the core together", () => {
+  test("proposals from one event loop turn reach the core in one batch", () => {
     const subject = new Subject();
     for (const caller of ["a", "b", "c"]) subject.propose(caller);
     expect(subject.inputs).toEqual([]);

@@ -1,7 +1,8 @@
+/** Tests of the seeded RNG. */
 import { expect, test } from "vitest";
 import { createRandom } from "./random.ts";
 
-test("the same seed gives the same numbers, another seed others", () => {
+test("the RNG repeats its sequence for the same seed and differs for another seed", () => {
   const draw = (seed: number) => {
     const random = createRandom(seed);
     return Array.from({ length: 8 }, () => random.integer(0, 1_000_000));
@@ -23,7 +24,7 @@ test("the same seed gives the same numbers, another seed others", () => {
   `);
 });
 
-test("both ends are drawn, and all between about equally often", () => {
+test("random integers are uniformly distributed and include both bounds", () => {
   const random = createRandom(1);
   const counts = new Map<number, number>();
   for (let i = 0; i < 60_000; i++) {
@@ -34,7 +35,7 @@ test("both ends are drawn, and all between about equally often", () => {
   for (const count of counts.values()) expect(Math.abs(count - 10_000)).toBeLessThan(500);
 });
 
-test("ranges beyond 32 bits, and ranges of one", () => {
+test("the RNG supports single-value ranges and ranges above 32 bits, and rejects an empty range", () => {
   const random = createRandom(9);
   expect(random.integer(3, 3)).toBe(3);
   let highest = 0;

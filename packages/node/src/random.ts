@@ -1,8 +1,9 @@
+/** A seeded pseudorandom number generator. */
 import type { Random } from "@raftarium/raft";
 
 /**
- * A small fast counter-based generator (sfc32 by Chris Doty-Humphrey): whole numbers from 0 to
- * before 2^32, the same for the same state on every engine. Not for secrets.
+ * Creates an sfc32 generator (by Chris Doty-Humphrey) of unsigned 32-bit integers. The same state
+ * gives the same sequence on every JavaScript engine. It is not cryptographically secure.
  */
 export function sfc32(stateA: number, stateB: number, stateC: number): () => number {
   let a = stateA | 0;
@@ -20,18 +21,19 @@ export function sfc32(stateA: number, stateB: number, stateC: number): () => num
 }
 
 /**
- * Chance for the core's election timers, and for whoever needs numbers that can be repeated.
+ * Creates a seeded RNG for the core's election timeouts and other reproducible randomness.
  *
  * @param seed Any safe integer.
  */
 export function createRandom(seed: number): Random {
   const next = sfc32(seed % 0x1_0000_0000, Math.floor(seed / 0x1_0000_0000), 0x9e37_79b9);
-  // Neighbouring seeds start alike; a few rounds pull them apart.
+  // Similar seeds give similar first outputs, so discard a few rounds.
   for (let round = 0; round < 15; round++) next();
 
   function below(range: number): number {
     if (range <= 0x1_0000_0000) {
-      // Values from the last, incomplete stretch would favour small results: draw again.
+      // Rejection sampling: values in the last, incomplete interval would bias the result toward
+      // small numbers.
       const limit = 0x1_0000_0000 - (0x1_0000_0000 % range);
       let value = next();
       while (value >= limit) value = next();
@@ -44,7 +46,7 @@ export function createRandom(seed: number): Random {
     integer(min, max) {
       if (!Number.isSafeInteger(min) || !Number.isSafeInteger(max) || max < min) {
         throw new RangeError(
-          `cannot draw a number: expected whole numbers min <= max, got ${min} and ${max}`,
+          `cannot generate a random integer: expected integers min <= max, got ${min} and ${max}`,
         );
       }
       return min + below(max - min + 1);

@@ -1,13 +1,15 @@
+/** Restores the state machine from a snapshot in storage. */
 import type { LogIndex } from "@raftarium/raft";
 import type { StateMachine, Storage } from "./ports.ts";
 
-/** Bytes asked of storage at a time while a snapshot is read back. */
+/** The size of each read from storage during a restore. */
 const PIECE_BYTES = 256 * 1024;
 
 /**
  * Streams the durable snapshot at `index` into the state machine.
  *
- * @param done hears whether there was such a snapshot; if not, the machine is as before.
+ * @param done receives whether the snapshot was found. If it was not, the state machine is
+ *   unchanged.
  */
 export function restoreMachine<Result>(
   storage: Storage,

@@ -1,4 +1,4 @@
-/** The rows that people see, against a machine that is asked for them anew each time. */
+/** Tests that compare the rows reported by the row window with the actual first rows of a state. */
 import { ROWS_IN_VIEW_MAX, createFold, type RowView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import type { StateRow } from "./ports.ts";
@@ -7,7 +7,7 @@ import { RowWindow } from "./row-window.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** A machine, its window, and a fold that knows only what the window reports. */
+/** Creates a state, its row window, and a fold that sees only what the window reports. */
 function watched(keyCount: number) {
   const state = new Map<string, string>();
   const window = new RowWindow();
@@ -42,14 +42,14 @@ function watched(keyCount: number) {
 
 const keyOf = (at: number): string => `key-${String(at).padStart(4, "0")}`;
 
-test("of many changes of one key the last is reported", () => {
+test("the row window reports only the last of several changes to a key", () => {
   const { set, take } = watched(3);
   set(keyOf(1), "one");
   set(keyOf(1), "two");
   expect(take()).toEqual([{ key: keyOf(1), value: "two" }]);
 });
 
-test("what nobody can see is not reported", () => {
+test("the row window does not report changes to rows outside the window", () => {
   const { set, take, asked } = watched(500);
   for (let at = 200; at < 400; at += 1) set(keyOf(at), "new");
   set(keyOf(450), null);
@@ -57,7 +57,7 @@ test("what nobody can see is not reported", () => {
   expect(asked()).toBe(0);
 });
 
-test("when a row goes the next one moves up", () => {
+test("the row window reports the next row when a visible row is deleted", () => {
   const { set, take } = watched(500);
   set(keyOf(7), null);
   expect(take()).toEqual([
@@ -66,13 +66,13 @@ test("when a row goes the next one moves up", () => {
   ]);
 });
 
-test("whatever changes, the fold shows the first rows as they are", () => {
+test("the folded rows match the first rows of the state after random changes", () => {
   const random = createRandom(7);
   const upTo = (bound: number): number => random.integer(0, Math.max(bound, 1) - 1);
   const { set, take, first, shown } = watched(150);
   for (let round = 0; round < 300; round += 1) {
     const changes = upTo(30);
-    // Now mostly away, now mostly new: the window is filled and emptied again and again.
+    // Vary the share of deletes, so that the window repeatedly fills and empties.
     const bias = upTo(3);
     for (let change = 0; change < changes; change += 1) {
       set(keyOf(upTo(220)), upTo(3) < bias ? null : `v${round}`);
@@ -82,7 +82,7 @@ test("whatever changes, the fold shows the first rows as they are", () => {
   }
 });
 
-test("where more changed than is listed, all rows are reported anew", () => {
+test("the row window reports all rows again after an incomplete change list", () => {
   const window = new RowWindow();
   window.reset([keyOf(1), keyOf(2)].map((key) => ({ key, value: "old" })));
   window.note([{ key: bytes(keyOf(1)), value: null }], true);

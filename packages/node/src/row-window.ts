@@ -1,20 +1,20 @@
 /**
- * Which rows of the state machine viewers see, and what changed in them since the last observation.
- * A change to any other row costs only a look at its key.
+ * Tracks the state machine rows that observers see, and their changes since the last observation. A
+ * change to any other row costs only a key comparison.
  */
 import { ROWS_IN_VIEW_MAX, type RowView } from "@raftarium/observer";
 import type { Change, StateRow } from "./ports.ts";
 import { textOf } from "@raftarium/bytes";
 
 export class RowWindow {
-  /** The keys that are shown, in ascending order (of code units), as of the last observation. */
+  /** The visible keys as of the last observation, sorted by UTF-16 code units. */
   #keys: string[] = [];
-  /** The newest change of each key. */
+  /** The latest unreported value of each changed key, or null if the key was deleted. */
   #pending = new Map<string, Uint8Array | null>();
-  /** More changed than was listed: all rows are to be looked at. */
+  /** True if a change list was incomplete, so that all visible rows must be reloaded. */
   #isStale = false;
 
-  /** Starts anew with these rows. */
+  /** Replaces the visible rows and discards pending changes. */
   reset(rows: readonly RowView[]): void {
     this.#keys = rows.map(({ key }) => key);
     this.#pending.clear();
@@ -36,10 +36,10 @@ export class RowWindow {
   }
 
   /**
-   * What changed since the last time.
+   * Returns the rows that changed since the last call.
    *
-   * @param firstRows the first rows of the machine as it is now; asked only when rows that were
-   *   beyond the window have moved up.
+   * @param firstRows returns the state machine's first rows. It is called only if the window is
+   *   stale or must be refilled after deletes.
    */
   take(firstRows: () => readonly StateRow[]): readonly RowView[] {
     if (this.#isStale) return this.#renew(firstRows());
@@ -64,7 +64,10 @@ export class RowWindow {
     return rows;
   }
 
-  /** All that are there now, and the keys that are gone. */
+  /**
+   * Resets the window and returns all current rows, plus a deletion for each key that is no longer
+   * visible.
+   */
   #renew(rows: readonly StateRow[]): readonly RowView[] {
     const there = new Set(rows.map(({ key }) => key));
     const gone = this.#keys.filter((key) => !there.has(key)).map((key) => ({ key, value: null }));

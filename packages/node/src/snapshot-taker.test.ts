@@ -1,4 +1,4 @@
-/** The order between a snapshot of the state machine and the log that it stands for (section 7). */
+/** Tests of when snapshots are taken, abandoned and reported to the core (paper, section 7). */
 import type { Entry } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import type { Ports, RaftNodeOptions } from "./options.ts";
@@ -49,13 +49,13 @@ function rig(pieces: readonly number[]) {
   return { taker, written, completions, saved, dropped, apply, wait };
 }
 
-test("[23] §7 the core hears of a snapshot only when storage has all of it", () => {
+test("[23] §7 a snapshot is reported to the core only after storage has written all of it", () => {
   const { written, completions, saved, apply } = rig([200 * KIB, 200 * KIB, 5]);
   for (const index of [1, 2]) apply(index);
   expect(written).toEqual([]);
   apply(3);
   expect(written).toEqual([{ offset: 0, length: 400 * KIB, done: false }]);
-  // What is applied meanwhile belongs to the next one.
+  // Entries applied during a snapshot belong to the next snapshot.
   apply(4);
   completions.shift()!();
   expect(written[1]).toEqual({ offset: 400 * KIB, length: 5, done: true });
@@ -70,7 +70,7 @@ test.each([
   [32, 512 * KIB, [2, 4, 6, 8, 10]],
   [256, 2 * KIB * KIB, [1, 5, 9]],
 ])(
-  "snapshots of %i MiB, with entries of %i bytes, are taken at %j",
+  "snapshots of %i MiB with entries of %i bytes are taken at indexes %j",
   (mebibytes, bytes, indexes) => {
     const { completions, saved, apply } = rig(Array.from({ length: mebibytes }, () => KIB * KIB));
     for (let index = 1; index <= 10; index += 1) {
@@ -81,7 +81,7 @@ test.each([
   },
 );
 
-test("an empty piece ends a turn: others get theirs while the machine looks for more", () => {
+test("an empty snapshot chunk ends the current turn", () => {
   const { written, completions, saved, apply } = rig([10, 0, 0, 5]);
   for (const index of [1, 2, 3]) apply(index);
   while (completions.length > 0) completions.shift()!();
@@ -93,7 +93,7 @@ test("an empty piece ends a turn: others get theirs while the machine looks for 
   expect(saved).toEqual([3]);
 });
 
-test("one that is given up when storage has all of it is reported: it took the place of the last", () => {
+test("a snapshot abandoned after its last chunk is still reported, since it replaced the previous one", () => {
   const { taker, completions, saved, apply } = rig([1]);
   for (const index of [1, 2, 3]) apply(index);
   taker.abandon();
@@ -101,7 +101,7 @@ test("one that is given up when storage has all of it is reported: it took the p
   expect(saved).toEqual([3]);
 });
 
-test("one that is given up half-way is never reported, and is due again", () => {
+test("a snapshot abandoned halfway is not reported and is started again", () => {
   const { taker, written, completions, saved, apply } = rig([300 * KIB, 5]);
   for (const index of [1, 2, 3]) apply(index);
   taker.abandon();
@@ -114,7 +114,7 @@ test("one that is given up half-way is never reported, and is due again", () => 
   expect(saved).toEqual([4]);
 });
 
-test("one that is abandoned leaves nothing on the disk", () => {
+test("abandoning a snapshot removes it from storage exactly once", () => {
   const { taker, dropped, apply } = rig([300 * KIB, 5]);
   taker.abandon();
   expect(dropped).toEqual([]);
@@ -124,7 +124,7 @@ test("one that is abandoned leaves nothing on the disk", () => {
   expect(dropped).toEqual(["local"]);
 });
 
-test("where space is short one is taken whenever something was applied, not all the time", () => {
+test("with low disk space, a snapshot is taken only if entries were applied since the last one", () => {
   const { written, completions, saved, apply, wait } = rig([1]);
   apply(1);
   wait(20, false);
@@ -140,7 +140,7 @@ test("where space is short one is taken whenever something was applied, not all 
   expect(written).toHaveLength(2);
 });
 
-test("one that did not fit is tried again when something was applied, or there is space", () => {
+test("a snapshot that did not fit is retried after more entries are applied or space is freed", () => {
   const { written, completions, saved, apply, wait } = rig([1]);
   for (const index of [1, 2, 3]) apply(index);
   const fails = (): void => completions.shift()!(false);

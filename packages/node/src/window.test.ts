@@ -1,8 +1,9 @@
+/** Tests that compare `SequenceMap` with a `Map`. */
 import { expect, test } from "vitest";
 import { createRandom } from "./random.ts";
 import { Window } from "./window.ts";
 
-test("gives back what was set, once", () => {
+test("SequenceMap returns a stored value until it is taken", () => {
   const window = new Window<string>();
   window.set(7, "seven");
   window.set(9, "nine");
@@ -17,7 +18,7 @@ test("gives back what was set, once", () => {
   expect([window.take(5), window.take(9), window.size]).toEqual(["five", "nine", 0]);
 });
 
-test("is like a Map under whatever comes and goes", () => {
+test("SequenceMap behaves like a Map under random inserts and removals", () => {
   const source = createRandom(11);
   const random = (): number => source.integer(0, 999_999) / 1_000_000;
   const window = new Window<number>();
@@ -35,7 +36,7 @@ test("is like a Map under whatever comes and goes", () => {
       expect(window.take(key)).toBe(model.get(key));
       model.delete(key);
     } else if (draw < 0.985) {
-      // As after a truncation: a key that was here before, or is here still.
+      // Reuse an earlier key, which may still be present, as happens after a log truncation.
       next = Math.max(1, next - Math.floor(random() * 100));
       window.set(next, step);
       model.set(next, step);

@@ -1,21 +1,27 @@
-/** How many places at the front may be empty before the rest moves up. */
+/** An array-backed map for mostly ascending integer keys. */
+
+/**
+ * The array is compacted once at least this many leading slots, and half of all slots, are empty.
+ */
 const EMPTY_MAX = 64;
 
 /**
- * Values by whole numbers that are added and removed in about ascending order: callers that wait
- * for an answer.
+ * A map for integer keys that are added and removed in roughly ascending order, such as the ids of
+ * pending requests.
  *
- * Not a Map, on purpose. When a Map is added to and deleted from a lot, V8 builds new tables again
- * and again, and the old ones keep their contents and a link to the next. Once one of them has
- * lived long enough to be promoted to the old generation, all later tables stay reachable from it
- * until the next full collection: under load that was every request with its call, its stream and
- * its buffers.
+ * A `Map` is avoided on purpose. Under frequent inserts and deletes, V8 keeps rebuilding a Map's
+ * table, and each old table retains its contents and a link to its successor. Once one is promoted
+ * to the old generation, all later tables stay reachable until the next full collection. Under
+ * load, that retained every request with its call, stream and buffers.
  */
 export class Window<Value> {
-  /** The value of key `#base + at` is at `at`; undefined: none. */
+  /** Slot `i` holds the value of key `#base + i`, or undefined if that key is absent. */
   #values: (Value | undefined)[] = [];
   #base = 0;
-  /** The first used place. Invariant: all before it are empty, and it is not, unless all are. */
+  /**
+   * The first occupied slot. Invariant: all earlier slots are empty, and this one is occupied
+   * unless the map is empty.
+   */
   #start = 0;
   #size = 0;
 
@@ -45,7 +51,7 @@ export class Window<Value> {
     this.#start = Math.min(this.#start, at);
   }
 
-  /** Removes it, and returns what was there. */
+  /** Removes a key and returns its value. */
   take(key: number): Value | undefined {
     const at = key - this.#base;
     const value = this.#values[at];
@@ -56,12 +62,12 @@ export class Window<Value> {
     return value;
   }
 
-  /** Removes all values with keys up to `key`, and returns them in the order of their keys. */
+  /** Removes all keys up to and including `key`, and returns their values in key order. */
   takeThrough(key: number): Value[] {
     return this.#takeBefore(Math.min(this.#values.length, key - this.#base + 1), () => true);
   }
 
-  /** Removes all values that match, and returns them in the order of their keys. */
+  /** Removes all matching values and returns them in key order. */
   takeWhere(isMeant: (value: Value) => boolean): Value[] {
     return this.#takeBefore(this.#values.length, isMeant);
   }

@@ -1,14 +1,17 @@
 /**
- * Who a command is from, written before it where users have rights:
+ * Encodes the principal of a command, which precedes the command when auth is enabled:
  *
- *     8  user  since  command     as in `users.ts`
- *     9  command                  the cluster itself: a lease is over, history is too long
+ *     8  user  since  command     an authenticated user (see `User`)
+ *     9  command                  the cluster itself: lease expiry or automatic compaction
  *
- * Without either nobody said who asks.
+ * A command without a prefix is anonymous.
  */
 import { ByteReader, ByteWriter } from "@raftarium/bytes";
 
-/** A user who logged in, with the password that was set at that revision of the users. */
+/**
+ * An authenticated user. `since` is the auth revision at which the password used for the login was
+ * set.
+ */
 export interface LoggedIn {
   readonly name: string;
   readonly since: number;
@@ -27,7 +30,7 @@ export function askedBy(asker: Asker, command: Uint8Array): Uint8Array {
   return writer.raw(command).take();
 }
 
-/** @param unsaid who it is if nobody said it */
+/** Returns the principal of an encoded command, or `fallback` if the command has none. */
 export function askerOf(bytes: Uint8Array, unsaid: Asker = "nobody"): Asker {
   if (bytes[0] === CLUSTER) return "cluster";
   if (bytes[0] !== USER) return unsaid;
@@ -35,7 +38,7 @@ export function askerOf(bytes: Uint8Array, unsaid: Asker = "nobody"): Asker {
   return { name: reader.text(), since: reader.varint() };
 }
 
-/** Where the command itself begins. */
+/** Returns the offset of the command after its principal prefix. */
 export function startOf(bytes: Uint8Array): number {
   if (bytes[0] === CLUSTER) return 1;
   if (bytes[0] !== USER) return 0;

@@ -1,4 +1,7 @@
-/** The rules are etcd's: test/e2e/parity/users.test.ts holds them against it. */
+/**
+ * Tests of RBAC in the state machine. test/e2e/parity/users.test.ts compares the same rules with
+ * etcd.
+ */
 import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import type { Asker } from "./principal.ts";
@@ -24,7 +27,10 @@ function permission(access: Access, key: string, rangeEnd: Uint8Array | string =
   return { access, key: bytesOf(key), rangeEnd: end };
 }
 
-/** ann may read b to d, and write c; root may do everything. */
+/**
+ * Creates a store with auth enabled, in which ann may read [b, d) and write c, and root has all
+ * permissions.
+ */
 function guarded(): { kv: KvMachine; ann: Asker; root: Asker } {
   const kv = createKv();
   for (const user of ["root", "ann"]) change(kv, "add-user", { user, secret: `hash of ${user}` });
@@ -43,7 +49,7 @@ function guarded(): { kv: KvMachine; ann: Asker; root: Asker } {
   return { kv, ann: asker("ann"), root: asker("root") };
 }
 
-test("a user may do what the roles allow, and nothing beside it", () => {
+test("a user is allowed exactly the operations that the user's roles permit", () => {
   const { kv, ann, root } = guarded();
   const lease = { kind: "lease-grant", id: 7n, ttl: 100 } as const;
   expect(ask(kv, ann, lease).ok).toBe(true);
@@ -71,7 +77,7 @@ test("a user may do what the roles allow, and nothing beside it", () => {
     put("b", "2"),
     del("b", "d"),
     del("c", "d"),
-    // What is read only, or not taken this time, needs rights as well.
+    // Compares and the branch that is not taken also require permissions.
     txn({ compare: [compare("a")] }),
     txn({ success: [txn({ failure: [put("b", "3")] })] }),
     txn({ success: [txn({ compare: [compare("d")] })] }),
@@ -89,7 +95,8 @@ test("a user may do what the roles allow, and nothing beside it", () => {
     expect(kv.refusal(root, asked)).toBe(null);
     expect(kv.refusal("nobody", asked)).toBe(ERRORS.emptyUser);
   }
-  // A put answers with what was there only to those who may read it; one more key makes the lease another's.
+  // prev_kv requires read permission. Using a lease requires permission on every key attached to
+  // it.
   change(kv, "revoke-permission", { role: "some", permission: permission("read", "c", "d") });
   expect(kv.refusal(ann, put("c", "1"))).toBe(null);
   expect(kv.refusal(ann, put("c", "1", { prevKv: true }))).toBe(ERRORS.permissionDenied);
@@ -104,22 +111,22 @@ test("a user may do what the roles allow, and nothing beside it", () => {
   }
 });
 
-test("rights are those of the place in the log, whatever held when the command was proposed", () => {
+test("permissions are checked when a command is applied, not when it is proposed", () => {
   const { kv, ann } = guarded();
   const written = kv.from(ann, encodeCommand(put("c", "late") as Command));
   change(kv, "revoke-role", { user: "ann", role: "some" });
   expect(kv.apply(written, 1).result).toMatchObject(ERRORS.permissionDenied);
-  // Another ann of the same name is not the one who asked.
+  // A recreated user with the same name is a different principal.
   change(kv, "delete-user", { user: "ann" });
   change(kv, "add-user", { user: "ann", secret: "another" });
   change(kv, "grant-role", { user: "ann", role: "root" });
   expect(kv.apply(written, 1).result).toMatchObject(ERRORS.oldLogin);
-  // It was proposed by a node that didn't know yet that there are rights.
+  // A node that did not yet know that auth is enabled proposes the command without a principal.
   expect(kv.apply(encodeCommand(put("c", "late") as Command), 1).result).toBe(ERRORS.emptyUser);
   expect(kv.rows(9)).toEqual([]);
 });
 
-test("in a copy whoever doesn't say who they are may do everything; others may what they might", () => {
+test("a store that trusts anonymous commands still checks the permissions of authenticated users", () => {
   const { kv, ann } = guarded();
   const copy = createKv({ trustsStrangers: true });
   const restore = copy.restore();
@@ -129,7 +136,7 @@ test("in a copy whoever doesn't say who they are may do everything; others may w
   expect(ask(copy, ann, put("a", "1"))).toMatchObject(ERRORS.permissionDenied);
 });
 
-test("users, roles and rights are in the snapshot; without them it is as it always was", () => {
+test("a snapshot includes the auth store, and keeps format 1 if auth was never used", () => {
   const { kv, ann } = guarded();
   const copy = createKv();
   const restore = copy.restore();
@@ -143,7 +150,7 @@ test("users, roles and rights are in the snapshot; without them it is as it alwa
   expect(plain?.[3]).toBe(1);
 });
 
-test("an answer says whose it is, also when it is given again; what is secret is not described", () => {
+test("a result records its user through encoding, and a description omits the password hash", () => {
   const { kv, ann } = guarded();
   const { result } = kv.apply(kv.from(ann, encodeCommand(put("c", "1") as Command)), 1);
   expect(result.askedBy).toBe("ann");

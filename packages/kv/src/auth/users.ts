@@ -1,6 +1,7 @@
 /**
- * Who may do what: users have roles, and roles have permissions for ranges of keys. Rules, order of checks
- * and words are etcd's (server/auth). A user with the role `root` may do everything.
+ * The RBAC store: users have roles, and roles have permissions on key ranges. The rules, the order
+ * of checks and the errors are etcd's (server/auth). A user with the role `root` has all
+ * permissions.
  */
 import { compareBytes, bytesOf, nameOf, type ByteReader, type ByteWriter } from "@raftarium/bytes";
 import type { LoggedIn } from "./principal.ts";
@@ -8,22 +9,27 @@ import { ERRORS } from "../errors.ts";
 import { NameRanges, endNameOf, isEndless } from "../key-range.ts";
 import type { KvFailure, Permission, UsersRequest } from "../types.ts";
 
-/** The user that there must be, and the role that may do everything. */
+/**
+ * The name of the user that must exist before auth is enabled, and of the role that has all
+ * permissions.
+ */
 export const ROOT = "root";
 
 export const ACCESSES = ["read", "write", "readwrite"] as const;
 
 export interface User {
   readonly name: string;
-  /** A hash of the password; "": there is none to log in with. */
+  /** The password hash, or "" if the user cannot log in with a password. */
   readonly password: string;
-  /** The revision of the users at which this user got that password: a login of before is over. */
+  /**
+   * The auth revision at which the password was set. Logins with an earlier password are invalid.
+   */
   readonly since: number;
-  /** In the order of their names. */
+  /** The user's roles, sorted by name. */
   readonly roles: readonly string[];
 }
 
-/** What all roles of a user allow together. */
+/** The union of the permissions of a user's roles. */
 export interface Rights {
   readonly isRoot: boolean;
   readonly read: NameRanges;
@@ -31,17 +37,20 @@ export interface Rights {
 }
 
 export class Users {
-  /** Without it everybody may do everything. */
+  /** True if auth is enabled. Otherwise every request is allowed. */
   isEnabled = false;
-  /** Goes up with every change of users and roles. */
+  /** The auth revision, incremented on every change to users or roles. */
   revision = 1;
-  /** What all nodes sign tokens with; another one each time that rights are turned on. */
+  /** The key with which all nodes sign tokens. It is replaced each time auth is enabled. */
   secret = "";
-  /** There has been one. From then on snapshots have them, which versions before them can't read. */
+  /**
+   * True once an auth command has succeeded. Snapshots then include the auth store, which pre-auth
+   * versions cannot read.
+   */
   wereUsed = false;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, readonly Permission[]>();
-  /** By user; what was asked for since the last change. */
+  /** Cache of effective permissions by user name, cleared on every change. */
   readonly #rights = new Map<string, Rights>();
   /**
    * The `since` of the earliest password that this node has seen for each user who has changed it. It is
@@ -64,7 +73,7 @@ export class Users {
     return this.#users.get(name);
   }
 
-  /** Undefined: there is no such role. */
+  /** Returns the permissions of a role, or undefined if the role does not exist. */
   permissionsOf(role: string): readonly Permission[] | undefined {
     const permissions = this.#roles.get(role);
     return permissions !== undefined && role === ROOT ? [ALL_KEYS] : permissions;
@@ -99,7 +108,7 @@ export class Users {
     return rights;
   }
 
-  /** null: done. */
+  /** Applies an auth command. Returns null on success and the error otherwise. */
   change(request: UsersRequest): KvFailure | null {
     const changed = this.#change(request);
     if (typeof changed !== "boolean") return changed;
@@ -127,7 +136,7 @@ export class Users {
     }
   }
 
-  /** Whatever was written, or nothing: see `reader.failed`. */
+  /** Decodes what `write` encoded. The result is valid only if `reader.failed` is false. */
   static read(reader: ByteReader): Users {
     const users = new Users();
     users.wereUsed = true;
@@ -194,7 +203,7 @@ export class Users {
   #changeUser(request: UsersRequest, name: string, role: string): KvFailure | boolean {
     const { action } = request;
     const isRoot = this.isEnabled && name === ROOT;
-    // Nobody would be left who may undo it.
+    // Removing root would leave no user who could undo the change.
     if (isRoot && (action === "delete-user" || (action === "revoke-role" && role === ROOT))) {
       return ERRORS.invalidManagement;
     }
@@ -208,7 +217,7 @@ export class Users {
         return true;
       case "set-password":
         if (!this.#firstSince.has(name)) this.#firstSince.set(name, user.since);
-        // A user who was made without one gets none.
+        // A user who was created without a password cannot be given one.
         return this.#setPassword(user, user.password === "" ? {} : request);
       case "grant-role":
         if (role !== ROOT && !this.#roles.has(role)) return ERRORS.roleNotFound;

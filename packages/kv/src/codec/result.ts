@@ -1,6 +1,6 @@
 /**
- * What `apply` answers, as bytes: for those who keep an answer to give it again. First which
- * response it is, then its fields; a failure begins with zero.
+ * The binary encoding of results, used for query responses and for the responses that sessions
+ * cache. A result starts with the response kind, or zero for a failure, followed by its fields.
  */
 import { ByteReader, ByteWriter, bytesOf, textOf } from "@raftarium/bytes";
 import { readId, writeId } from "../mvcc/entry-bytes.ts";
@@ -26,9 +26,15 @@ const KINDS = [
   "lease-revoke",
   "users",
 ] as const;
-/** Added to the kind: each key has the id of its lease, or 0. */
+/**
+ * Flag in the kind byte: each key-value pair is followed by its lease id, or by 0 if it has no
+ * lease.
+ */
 const WITH_LEASES = 0x40;
-/** In place of the kind: a user's name follows, and then the result, which is for them alone. */
+/**
+ * Prefix of a result that only one user may receive. It is followed by the user name and then the
+ * result.
+ */
 const FOR_USER = 0x80;
 const CODES: readonly KvErrorCode[] = [
   "invalid-argument",
@@ -39,7 +45,7 @@ const CODES: readonly KvErrorCode[] = [
   "permission-denied",
 ];
 
-/** null: it would take more than `bytesMax`. */
+/** Encodes a result, or returns null if its key-value pairs make it larger than `bytesMax`. */
 export function encodeResultWithin(result: KvResult, bytesMax: number): Uint8Array | null {
   const writer = new ByteWriter();
   if (result.askedBy !== undefined) writer.byte(FOR_USER).text(result.askedBy);
@@ -55,7 +61,7 @@ export function encodeResult(result: KvResult): Uint8Array {
   return encodeResultWithin(result, Infinity)!;
 }
 
-/** Bytes that are no result give a failure, not a throw. */
+/** Decodes a result. Malformed input returns a failure and never throws. */
 export function decodeResult(bytes: Uint8Array): KvResult {
   const reader = new ByteReader(bytes);
   const first = reader.byte();
@@ -75,7 +81,7 @@ function readFailure(reader: ByteReader): KvFailure {
   return { ok: false, code: code ?? "invalid-argument", message: textOf(message, message.length) };
 }
 
-/** False: it gave up, as there is more than `bytesMax`. */
+/** Writes a response. Returns false, leaving it incomplete, if the output exceeds `bytesMax`. */
 function writeResponse(writer: ByteWriter, response: KvResponse, bytesMax: number): boolean {
   const listed = listOf(response);
   const isLeased = hasLeases(listed);
@@ -124,7 +130,7 @@ function hasLeases(kvs: Listed): boolean {
 function readResponse(reader: ByteReader, kindByte: number): KvResponse {
   const isLeased = (kindByte & WITH_LEASES) !== 0;
   const response = readKind(reader, KINDS[(kindByte & ~WITH_LEASES) - 1], isLeased);
-  // There is one way to write each.
+  // The encoding is canonical, so the lease flag is invalid if no key has a lease.
   if (isLeased && !hasLeases(listOf(response))) reader.fail();
   return response;
 }

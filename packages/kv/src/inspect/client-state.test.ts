@@ -1,4 +1,4 @@
-/** What viewers are sent about watches and leases: all that is there, once, and nothing while nobody views. */
+/** Tests of the reports about watches and leases that observers receive. */
 import type { ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import {
@@ -50,7 +50,7 @@ function started() {
       streams.add(stream);
       return stream;
     },
-    /** What is sent after so much cluster time. */
+    /** Advances cluster time, polls, and returns the new observations. */
     after: (ms: number): ObservationBody[] => {
       nowMs += ms;
       lessor.look(nowMs, 1);
@@ -63,7 +63,7 @@ function started() {
 const lock = (lease: bigint, key: string) =>
   encodeCommand({ kind: "put", key: bytesOf(key), value: bytesOf("pg1"), lease });
 
-test("it wants another look for as long as there is a stream or a lease", () => {
+test("the reporter asks to be polled again while a stream or a lease exists", () => {
   const { standing, streams, watch, apply } = started();
   expect(standing.look()).toBe(false);
   const stream = watch("order/");
@@ -76,7 +76,7 @@ test("it wants another look for as long as there is a stream or a lease", () => 
   expect(standing.look()).toBe(false);
 });
 
-test("watches are reported by client, with what they heard, and once", () => {
+test("watches and their events are reported once, grouped by client", () => {
   const { viewers, watch, apply, after } = started();
   const stream = watch("order/");
   watch("bill/");
@@ -101,7 +101,7 @@ test("watches are reported by client, with what they heard, and once", () => {
   expect(many).toMatchObject({ otherCount: 969 });
 });
 
-test("a lease is reported when it changes, is renewed, and ends", () => {
+test("a lease is reported when it changes, is renewed or expires", () => {
   const { lessor, apply, after } = started();
   expect(after(100)).toEqual([]);
   apply(encodeCommand({ kind: "lease-grant", id: 0xabcn, ttl: 10 }));
@@ -121,7 +121,7 @@ test("a lease is reported when it changes, is renewed, and ends", () => {
   expect(after(100)).toEqual([{ ...changed, leases: [], expired: ["abc"] }]);
 });
 
-test("of many leases those who have a lock or wait for it are reported first", () => {
+test("leases that hold or wait for a lock are reported first when the list is truncated", () => {
   const { apply, after } = started();
   for (let id = 1n; id <= 40n; id += 1n) {
     apply(encodeCommand({ kind: "lease-grant", id, ttl: 10 }));

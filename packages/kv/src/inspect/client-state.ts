@@ -1,7 +1,7 @@
 /**
- * Sends viewers what clients have here that stays: their watches, and the leases that this node counts.
- * It is looked up now and then while somebody views, and sent if it has changed: the first of many,
- * whatever goes on.
+ * Reports this node's active watches and leases to observers. The state is polled while an observer
+ * is attached and sent when it changes. Long lists are truncated, so the cost is bounded under any
+ * load.
  */
 import type { LeaseView, ObservationBody, WatcherView } from "@raftarium/observer";
 import { describeRequest } from "./describe.ts";
@@ -11,11 +11,14 @@ import type { Lessor } from "../lease/lessor.ts";
 import type { KvMachine } from "../machine.ts";
 import type { WatchStream } from "../watch/watch-stream.ts";
 
-/** Leases are sent again after so many looks: their time may pass at another speed than before. */
+/**
+ * Unchanged leases are reported again after this many polls, because the speed of cluster time may
+ * have changed.
+ */
 const LOOKS_PER_REPEAT = 20;
 const WATCHERS_MAX = 32;
 const RANGES_MAX = 3;
-/** Of the clients that heard of changes since the last look. */
+/** Maximum number of `watcher-notified` observations per poll. */
 const NOTIFIED_MAX = 4;
 
 type Stream = Pick<WatchStream, "client" | "ranges" | "size" | "sent">;
@@ -29,7 +32,10 @@ export interface StandingParts {
     observe(body: ObservationBody): void;
   };
   readonly observing: () => boolean;
-  /** How often viewers were sent a full view: they know nothing yet of what was sent before. */
+  /**
+   * Returns how many full views were sent. A new view means that an observer has missed the earlier
+   * reports.
+   */
   readonly viewsSent: () => number;
 }
 
@@ -39,7 +45,7 @@ export class Standing {
   #viewsSent = 0;
   #watchers = "";
   #leases = "";
-  /** What was left of each lease at the last look. */
+  /** The remaining TTL of each lease at the last poll, in milliseconds. */
   #left = new Map<string, number>();
   #known: readonly Lease[] = [];
   #looks = 0;
@@ -49,8 +55,8 @@ export class Standing {
   }
 
   /**
-   * To be called about ten times a second. False: there is neither a stream nor a lease to look at,
-   * until a stream is opened, or the node does something.
+   * Reports changes; call it about ten times a second. Returns false if polling can pause until a
+   * stream is opened or the node becomes active.
    */
   look(): boolean {
     const { observing, streams } = this.#parts;
@@ -125,7 +131,7 @@ function describeEvent({ key, kv }: KvEvent): string {
   return describeRequest({ kind: "put", key, value: kv.value });
 }
 
-/** By client, whatever number of streams it has. */
+/** Groups watches by client, across all of a client's streams. */
 function watchersOf(streams: Iterable<Stream>) {
   const byAddress = new Map<string, WatcherView>();
   let otherCount = 0;

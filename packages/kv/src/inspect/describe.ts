@@ -1,4 +1,4 @@
-/** Commands in a few words, for the log table. */
+/** Formats commands as short descriptions for the log table. */
 import { bytesOf, textOf } from "@raftarium/bytes";
 import { decodeCommand } from "../codec/command.ts";
 import { isEndless, isPrefixRange, isWholeStore } from "../key-range.ts";
@@ -6,14 +6,17 @@ import type { Command, Compare, KeyRange, Operation, TxnRequest, UsersRequest } 
 
 const TEXT_LENGTH_MAX = 96;
 
-/** `fruit=pear`, `del fruit`, `txn if fruit=pear: …`: never longer than about 100 characters. */
+/**
+ * Describes an encoded command in at most about 100 characters, such as `fruit=pear` or `del
+ * fruit`.
+ */
 export function describeCommand(bytes: Uint8Array): string {
   const command = decodeCommand(bytes);
   if ("ok" in command) return `unreadable command, ${bytes.length} bytes`;
   return describeRequest(command);
 }
 
-/** The same for a request that is not bytes yet, or never will be: `get fruit`. */
+/** Describes a decoded request in at most about 100 characters, such as `get fruit`. */
 export function describeRequest(request: Command | Operation): string {
   return shorten(describe(request));
 }
@@ -41,7 +44,7 @@ function describe(command: Command | Operation): string {
   }
 }
 
-/** Never what is secret. */
+/** Describes an auth command without its password hash or signing key. */
 function describeUsers(request: UsersRequest): string {
   const { action, permission } = request;
   const user = textOf(bytesOf(request.user ?? ""));
@@ -49,9 +52,9 @@ function describeUsers(request: UsersRequest): string {
   const keys = permission === undefined ? "" : describeRange(permission);
   switch (action) {
     case "enable":
-      return "turn rights on";
+      return "enable auth";
     case "disable":
-      return "turn rights off";
+      return "disable auth";
     case "grant-role":
       return `grant role ${role} to ${user}`;
     case "revoke-role":
@@ -75,7 +78,10 @@ function describeTxn({ compare, success, failure }: TxnRequest): string {
   return `txn if ${condition}: ${then || "·"}${otherwise === "" ? "" : `; else ${otherwise}`}`;
 }
 
-/** Whoever is shortened anyway is not described to the end: a transaction may do thousands of things. */
+/**
+ * Joins item descriptions, and stops once the text will be truncated anyway. A txn may have
+ * thousands of operations.
+ */
 function joined<Item>(
   items: readonly Item[],
   text: (item: Item) => string,
@@ -83,7 +89,7 @@ function joined<Item>(
 ): string {
   let all = "";
   for (const item of items) {
-    // A character takes two code units at most.
+    // A character takes at most two UTF-16 code units.
     if (all.length > 2 * TEXT_LENGTH_MAX) break;
     all += all === "" ? text(item) : separator + text(item);
   }
@@ -99,7 +105,7 @@ function describeCompare(compare: Compare): string {
   return `${compare.target}(${what})${sign}${compare.operand}`;
 }
 
-/** `fruit`, `order/*`: never longer than about 100 characters. */
+/** Describes a key range in at most about 100 characters, such as `fruit` or `order/*`. */
 export function describeKeys(range: KeyRange): string {
   return shorten(describeRange(range));
 }

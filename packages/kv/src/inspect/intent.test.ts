@@ -1,3 +1,4 @@
+/** Tests of the intents that are extracted from commands. */
 import { expect, test } from "vitest";
 import { bytesOf, encodeCommand, prefixEnd } from "../index.ts";
 import type { Command, Compare, Operation } from "../index.ts";
@@ -24,7 +25,7 @@ const isThere: Compare = { key: bytesOf("a"), result: "greater", target: "versio
 const txn = (compare: readonly Compare[], success: Operation[], failure: Operation[] = []) =>
   intentOf({ kind: "txn", compare, success, failure });
 
-test("a put and a delete say which key, and what it will hold", () => {
+test("the intent of a put or a delete names the key and its new value", () => {
   expect(intentOf(put("a=b", "c"))).toEqual({
     writes: [one("a=b", "c")],
     conditional: false,
@@ -33,7 +34,7 @@ test("a put and a delete say which key, and what it will hold", () => {
   expect(intentOf(del("a"))?.writes).toEqual([one("a", null, true)]);
 });
 
-test("a delete of many keys says which, as far as that can be said", () => {
+test("the intent of a range delete distinguishes a prefix from other ranges", () => {
   const scopes = [
     del("ab", prefixEnd(bytesOf("ab"))),
     del("\0", new Uint8Array(1)),
@@ -48,7 +49,7 @@ test("a delete of many keys says which, as far as that can be said", () => {
   ]);
 });
 
-test("the intent of a transaction has all that it may do, and whether it depends", () => {
+test("the intent of a txn lists the writes of both branches and whether they are conditional", () => {
   const [x, y] = [one("x", "1"), one("y", "2")];
   expect(txn([], [put("x", "1"), put("y", "2")])).toEqual({ writes: [x, y], conditional: false });
   expect(txn([isThere], [put("x", "1")], [put("y", "2")])).toEqual({
@@ -66,7 +67,7 @@ test("the intent of a transaction has all that it may do, and whether it depends
   expect(txn([], many)).toBe(undefined);
 });
 
-test("what can't be read has no intent; what writes nothing says so", () => {
+test("a malformed command has no intent, and a compaction has an intent without writes", () => {
   expect(intentOfCommand(Uint8Array.of(255))).toBe(undefined);
   const compact: Command = { kind: "compact", revision: 7 };
   expect(intentOfCommand(encodeCommand(compact))).toEqual({ writes: [], conditional: false });

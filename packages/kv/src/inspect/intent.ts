@@ -1,20 +1,25 @@
-/** What a command is to do to keys, as data, for whoever shows or judges the log. */
+/**
+ * Extracts the intent of a command: the writes it would make, as structured data for the web UI and
+ * the checkers.
+ */
 import { textOf } from "@raftarium/bytes";
 import type { CommandIntent, KeyWrite } from "@raftarium/observer";
 import { decodeCommand } from "../codec/command.ts";
 import { isPrefixRange, isWholeStore } from "../key-range.ts";
 import type { Command, KeyRange, Operation } from "../types.ts";
 
-/** Of a transaction with more writes than this nothing is reported. */
+/** No intent is reported for a txn with more writes than this. */
 const WRITES_MAX = 16;
 
-/** @returns undefined: it can't be read, or does too much to be listed. */
+/**
+ * Returns the intent of an encoded command, or undefined if it is malformed or has too many writes.
+ */
 export function intentOfCommand(bytes: Uint8Array): CommandIntent | undefined {
   const command = decodeCommand(bytes);
   return "ok" in command ? undefined : intentOf(command);
 }
 
-/** The same for a request that is not bytes yet. */
+/** Returns the intent of a decoded request, or undefined if it has too many writes. */
 export function intentOf(request: Command | Operation): CommandIntent | undefined {
   if (writeCount(request) > WRITES_MAX) return undefined;
   const intent = { writes: writesOf(request), conditional: isConditional(request) };
@@ -22,7 +27,7 @@ export function intentOf(request: Command | Operation): CommandIntent | undefine
   return lease === undefined ? intent : { ...intent, leaseId: lease.toString(16) };
 }
 
-/** The first, of several. */
+/** Returns the first lease id that a request refers to. */
 function leaseOf(request: Command | Operation): bigint | undefined {
   switch (request.kind) {
     case "lease-grant":
@@ -60,7 +65,7 @@ function writesOf(request: Command | Operation): readonly KeyWrite[] {
     case "compact":
     case "users":
     case "lease-grant":
-    // Which keys it has is known only when it ends.
+    // The keys of a lease are known only when the revocation is applied.
     case "lease-revoke":
       return [];
   }

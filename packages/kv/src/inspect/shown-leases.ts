@@ -1,4 +1,4 @@
-/** Leases and their keys, as people are shown them. */
+/** Builds the views of leases and their keys that observers display. */
 import { textOf } from "@raftarium/bytes";
 import type { BodyOf, LeasedKey, LeaseView } from "@raftarium/observer";
 import type { Lease } from "../lease/leases.ts";
@@ -6,19 +6,25 @@ import type { Lessor } from "../lease/lessor.ts";
 import type { Store } from "../mvcc/store.ts";
 
 const LEASES_MAX = 32;
-/** So many are looked at. */
+/** At most this many leases are scanned when choosing which ones to display. */
 const LOOKED_AT_MAX = 1000;
 const KEYS_MAX = 4;
 
 export type ShownLeases = Pick<BodyOf<"leases-changed">, "leases" | "otherCount">;
 
-/** Its key says so, as etcd's clients name them: a lock's or an election's name, and the lease's id. */
+/**
+ * Returns true if a lease holds or waits for a lock or an election. etcd clients name such a key
+ * `<name>/<lease id>`.
+ */
 function isInLine({ id, keys }: Lease): boolean {
   const [name = ""] = keys;
   return name.endsWith(`/${id.toString(16)}`);
 }
 
-/** Of many those who have a lock or wait for one, before others; both in the order in which they were granted. */
+/**
+ * Selects the leases to display, in grant order. If there are too many, those in a wait queue come
+ * first.
+ */
 function firstOf(leases: Store["leases"]): readonly Lease[] {
   if (leases.size <= LEASES_MAX) return [...leases.all()];
   const [inLine, others]: [Lease[], Lease[]] = [[], []];
@@ -31,7 +37,10 @@ function firstOf(leases: Store["leases"]): readonly Lease[] {
   return [...inLine, ...others].slice(0, LEASES_MAX);
 }
 
-/** The first of them; how many there are costs nothing. */
+/**
+ * Returns views of at most `LEASES_MAX` leases. The cost is bounded regardless of the number of
+ * leases.
+ */
 export function shownLeases(store: Store, lessor: Lessor): ShownLeases {
   const leases: LeaseView[] = [];
   for (const lease of firstOf(store.leases)) {

@@ -1,3 +1,4 @@
+/** Tests of the wait queue when a client disconnects or retries on another node. */
 import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { encodeCommand } from "../codec/command.ts";
@@ -16,7 +17,7 @@ function cluster() {
     if (!result.ok) throw new Error(result.message);
     return result.response;
   };
-  /** Goes on until it ends, or waits for a change. */
+  /** Runs a queue procedure until it returns or has to wait for a change. */
   const walk = <Result>(line: Line<Result>): Result | "waits" => {
     let answer: KvResponse | undefined;
     for (;;) {
@@ -34,27 +35,27 @@ function cluster() {
   };
   const take = (lease: bigint) => {
     const place = walk(takePlace(NAME, lease, new Uint8Array(0)));
-    if (place === "waits") throw new Error("expected a place at once");
+    if (place === "waits") throw new Error("expected enqueue to complete without waiting");
     return place;
   };
   for (const id of [1n, 2n]) write({ kind: "lease-grant", id, ttl: 10 });
   return { write, walk, take };
 }
 
-test("a node that a client has left does not take the lock away that another node gave it", () => {
+test("cleanup on the node that a client left does not release a lock acquired through another node", () => {
   const { write, walk, take } = cluster();
   const before = take(1n);
-  // It got no answer from the first node, and asks another.
+  // The client gets no response from the first node and retries on another.
   const now = take(1n);
   expect(now.createRevision).toBe(before.createRevision);
   expect(walk(waitForTurn(NAME, now))).toBe(true);
-  // By now the first node knows that it is gone. Another request of it may even come only now.
+  // The first node now notices the disconnect. A delayed request from the client may also arrive.
   write(giveUpPlace(before, true) as LineTxn);
   expect(giveUpPlace(take(1n), false)).toBeNull();
   expect(walk(waitForTurn(NAME, take(2n)))).toBe("waits");
 });
 
-test("who goes for good leaves the line", () => {
+test("a client that disconnects without retrying is removed from the wait queue", () => {
   const { write, walk, take } = cluster();
   write(giveUpPlace(take(1n), true) as LineTxn);
   write(giveUpPlace(take(1n), false) as LineTxn);

@@ -1,9 +1,9 @@
 /**
- * What locks and elections rest on: a client that waits has a key below a common name, and the one whose key
- * was created first is the first in line. Each watches only the one before. Keys and their order are those of
- * etcd's clients, so that both can wait in the same line.
+ * The wait queue behind locks and elections. Each waiter owns a key under a common prefix, and the
+ * key with the lowest create revision is at the head. A waiter watches only its predecessor. The
+ * keys and their order match etcd's client library, so both kinds of client can share a queue.
  *
- * Whoever runs a `Line` carries out what it yields, and gives it the answer.
+ * The caller of a `QueueProcedure` executes each yielded request and passes the response back in.
  */
 import { ByteWriter, bytesOf, prefixEnd } from "@raftarium/bytes";
 import type {
@@ -18,7 +18,7 @@ import type {
 } from "../types.ts";
 import type { WatchRequest } from "../watch/watches.ts";
 
-/** A part of what a txn may do. */
+/** The subset of txns that the wait queue uses. */
 export interface LineTxn {
   readonly kind: "txn";
   readonly compare: readonly (Compare & { readonly target: "create" | "mod" })[];
@@ -26,14 +26,17 @@ export interface LineTxn {
   readonly failure: readonly (PutRequest | RangeRequest)[];
 }
 
-/** To wait until one of these was written from that revision on, or may have been. */
+/**
+ * A request to wait until a watched key has changed, or may have changed, at or after
+ * `fromRevision`.
+ */
 export interface LineChange {
   readonly kind: "change";
   readonly watched: readonly WatchRequest[];
   readonly fromRevision: number;
 }
 
-/** A change has no answer. */
+/** A generator that yields requests and receives their responses. A `QueueWait` has no response. */
 export type Line<Result> = Generator<
   LineTxn | RangeRequest | LineChange,
   Result,
@@ -47,7 +50,7 @@ export interface LinePlace {
 }
 
 export interface TakenPlace extends LinePlace {
-  /** Another one if the client has asked again since, at whichever node. */
+  /** The key's mod revision, which changes if the client repeats its request on any node. */
   readonly modRevision: number;
 }
 
@@ -59,8 +62,9 @@ export function lineOf(name: Uint8Array): Required<KeyRange> {
 }
 
 /**
- * A key that is there already keeps its place: the caller may ask again, at any node. It is put all the same, so
- * that the node that was asked before does not take it away.
+ * Adds a client to the queue. An existing key keeps its position, so the client may retry on any
+ * node. The key is put again in that case, so that the node that served the earlier attempt does
+ * not delete it.
  */
 export function* takePlace(name: Uint8Array, lease: bigint, value: Uint8Array): Line<TakenPlace> {
   const key = new ByteWriter()
@@ -80,10 +84,10 @@ export function* takePlace(name: Uint8Array, lease: bigint, value: Uint8Array): 
 }
 
 /**
- * For a client that has gone. It may have asked another node by now, and have the lock there: then its place is
- * left alone. null: nothing is to be done.
+ * Returns the txn that removes a disconnected client from the queue, or null if none is needed. The
+ * key is kept if the client has since retried on another node, where it may hold the lock.
  *
- * @param wasThere it waited when it got its place
+ * @param wasConnected whether the client was still waiting when its entry was written
  */
 export function giveUpPlace(place: TakenPlace, wasThere: boolean): LineTxn | null {
   const { key, createRevision, modRevision } = place;
@@ -91,7 +95,10 @@ export function giveUpPlace(place: TakenPlace, wasThere: boolean): LineTxn | nul
   return changeOf(isAt("mod", key, modRevision), { kind: "delete-range", key });
 }
 
-/** Ends when the place is the first in line. False: it is gone, with its lease. */
+/**
+ * Waits until the entry is at the head of the queue. Returns false if the entry was deleted, as
+ * when its lease ends.
+ */
 export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlace): Line<boolean> {
   for (;;) {
     const { kvs, revision } = (yield {
@@ -110,12 +117,15 @@ export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlac
   }
 }
 
-/** Another value, if the key is still the same one: see `succeeded`. */
+/**
+ * Returns a txn that updates the entry's value. It succeeds only if the key has not been deleted or
+ * recreated.
+ */
 export function putAt({ key, createRevision, lease }: LinePlace, value: Uint8Array): LineTxn {
   return changeOf(isAt("create", key, createRevision), { kind: "put", key, value, lease });
 }
 
-/** Deletes the key, if it is still the same one. */
+/** Returns a txn that deletes the entry's key, unless the key has been recreated. */
 export function leaveLine({ key, createRevision }: Omit<LinePlace, "lease">): LineTxn {
   return changeOf(isAt("create", key, createRevision), { kind: "delete-range", key });
 }

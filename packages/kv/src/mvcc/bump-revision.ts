@@ -2,7 +2,7 @@
 import type { KvMachine } from "../machine.ts";
 import { readSnapshot, writeSnapshot } from "../codec/snapshot.ts";
 
-/** Half of the exact integers, which leaves the other half for later writes. */
+/** Half of the safe integer range, which leaves the other half for later writes. */
 const REVISION_MAX = 2 ** 52;
 
 /**
@@ -21,7 +21,8 @@ export function restoreWithBumpedRevision(
           `${REVISION_MAX - store.revision}, got ${amount}`,
       );
     }
-    // A store indexes its history by consecutive revisions, so this one is only written out again.
+    // A store indexes its history by consecutive revisions, so the bumped store is only used to
+    // write a new snapshot.
     store.revision = revision;
     // A restored store serves watches from the revision after the compacted one. As in etcd, the first
     // such revision has to be the new revision itself.

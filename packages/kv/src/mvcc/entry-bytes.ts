@@ -1,5 +1,5 @@
 /**
- * A key with its versions as bytes, in snapshots and in the pages of `settled-keys.ts`:
+ * The binary encoding of a key and its versions, used in snapshots and in the pages of `packed-keys.ts`:
  *
  *     1  key  (versions, oldest first: kind  mod revision  order [create revision  version  value [lease]]) 0
  */
@@ -7,7 +7,7 @@ import { ByteReader, nameOf, type ByteWriter } from "@raftarium/bytes";
 import type { KeyValue } from "../types.ts";
 import { addVersion, type KeyEntry, type VersionFacts } from "./version.ts";
 
-/** The id of a lease, in eight bytes. */
+/** Writes a lease id as eight bytes. */
 export function writeId(writer: ByteWriter, id: bigint): void {
   writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));
 }
@@ -22,7 +22,7 @@ const PUT = 1;
 const DELETION = 2;
 const LEASED_PUT = 3;
 
-/** `versions`: newest first. */
+/** Writes a key and its versions, which must be given newest first. */
 export function writeEntry(
   writer: ByteWriter,
   key: Uint8Array,
@@ -43,14 +43,17 @@ export function writeVersion(writer: ByteWriter, facts: VersionFacts): void {
   if (lease !== undefined) writeId(writer, lease);
 }
 
-/** The same entry with one version more. */
+/** Writes a copy of an encoded entry with one more version appended. */
 export function writeNewer(writer: ByteWriter, entry: Uint8Array, facts: VersionFacts): void {
   writer.raw(entry.subarray(0, -1));
   writeVersion(writer, facts);
   writer.byte(END);
 }
 
-/** The next version, with a value of its own; null: there is none; a number: no kind of version. */
+/**
+ * Reads the next version and copies its value. Returns null at the end of the entry, or the kind
+ * byte if it is invalid.
+ */
 export function readVersion(reader: ByteReader): VersionFacts | number | null {
   const kind = reader.byte();
   if (kind === END) return null;
@@ -67,7 +70,9 @@ export function readVersion(reader: ByteReader): VersionFacts | number | null {
   return { value, createRevision, modRevision, version, order, lease };
 }
 
-/** What deletes a key. Versions have the rest of it in common. */
+/**
+ * The fields that distinguish one tombstone from another. All other version fields are constant.
+ */
 export interface Deletion {
   readonly revision: number;
   readonly order: number;
@@ -77,15 +82,18 @@ export function factsOfDeletion({ revision: modRevision, order }: Deletion): Ver
   return { value: null, createRevision: 0, modRevision, version: 0, order, lease: undefined };
 }
 
-/** Goes through the versions of an entry without a lease, oldest first, and makes no objects of them. */
+/**
+ * A cursor over the versions of an encoded entry, oldest first, that allocates no object per
+ * version. The entry must have no lease.
+ */
 export class VersionReader {
-  /** With all versions. */
+  /** The whole encoded entry. */
   readonly entry: Uint8Array;
   readonly #reader: ByteReader;
   readonly keyLength: number;
-  /** How many it has passed, the present one included. */
+  /** The number of versions read so far, including the current one. */
   count = 0;
-  /** Where the present one begins. */
+  /** The offset at which the current version starts. */
   start: number;
   isDeletion = false;
   modRevision = 0;
@@ -93,9 +101,9 @@ export class VersionReader {
   createRevision = 0;
   version = 0;
   valueLength = 0;
-  /** Of all that it has passed. */
+  /** The total size of the values read so far. */
   valueBytes = 0;
-  /** Of its length. */
+  /** The offset of the current value's length prefix. */
   #valueStart = 0;
 
   constructor(entry: Uint8Array) {
@@ -105,12 +113,12 @@ export class VersionReader {
     this.start = this.#reader.position;
   }
 
-  /** Where the present one ends. */
+  /** The offset at which the current version ends. */
   get end(): number {
     return this.#reader.position;
   }
 
-  /** Of the next one; Infinity: there is none. */
+  /** The mod revision of the next version, or Infinity if there is none. */
   get nextRevision(): number {
     const at = this.end;
     if (this.#reader.byte() === END) {
@@ -122,7 +130,7 @@ export class VersionReader {
     return revision;
   }
 
-  /** False: there is no other. */
+  /** Advances to the next version. Returns false if there is none. */
   next(): boolean {
     const reader = this.#reader;
     if (this.entry[reader.position] === END) return false;
@@ -139,7 +147,7 @@ export class VersionReader {
     return true;
   }
 
-  /** The present version, to be read at once: its arrays may be views. */
+  /** Returns the current version. Its arrays may be views and must be used immediately. */
   read(): KeyValue {
     const { createRevision, modRevision, version } = this;
     const reader = new ByteReader(this.entry, 1);
@@ -149,36 +157,42 @@ export class VersionReader {
   }
 }
 
-/** At the newest version. */
+/** Returns a reader positioned at the newest version of an entry. */
 export function newestOf(entry: Uint8Array): VersionReader {
   const versions = new VersionReader(entry);
   while (versions.next());
   return versions;
 }
 
-/** At the version that a reader at a revision sees; null: the key did not live. */
+/**
+ * Returns a reader positioned at the version visible at `revision`, or null if the key did not
+ * exist then.
+ */
 export function versionAt(entry: Uint8Array, revision: number): VersionReader | null {
   const versions = new VersionReader(entry);
   while (versions.nextRevision <= revision && versions.next());
   return versions.count === 0 || versions.isDeletion ? null : versions;
 }
 
-/** Versions of an entry, which follow each other. */
+/** A contiguous run of versions within an encoded entry. */
 export interface Part {
   readonly start: number;
   readonly end: number;
   readonly count: number;
-  /** Of their values. */
+  /** The total size of the values in the run. */
   readonly valueBytes: number;
-  /** The next compaction that lets some of it go. Infinity: none. */
+  /**
+   * The lowest compaction revision that would free one of these versions, or Infinity if none
+   * would.
+   */
   readonly dueRevision: number;
-  /** At the last version that was looked at. */
+  /** A reader positioned at the last version that was examined. */
   readonly passed: VersionReader;
 }
 
 /**
- * What somebody may read up to a revision: what is newer than the compacted revision, and what was there
- * at that one.
+ * Returns the versions that are readable up to `revision`: the one visible at the compacted
+ * revision and all newer ones.
  */
 export function readablePart(entry: Uint8Array, compacted: number, revision = Infinity): Part {
   let [start, end, count, valueBytes, dueRevision] = [0, 0, 0, 0, Infinity];
@@ -189,7 +203,7 @@ export function readablePart(entry: Uint8Array, compacted: number, revision = In
       if (versions.isDeletion) continue;
     }
     if (count === 0) start = versions.start;
-    // With the second one the first goes, with a deletion the key.
+    // Compacting at the second version frees the first. Compacting at a tombstone frees the key.
     if (count > 0 || versions.isDeletion) dueRevision = Math.min(dueRevision, versions.modRevision);
     end = versions.end;
     count += 1;
@@ -198,7 +212,7 @@ export function readablePart(entry: Uint8Array, compacted: number, revision = In
   return { start, end, count, valueBytes, dueRevision, passed: versions };
 }
 
-/** Writes an entry with a part of its versions. */
+/** Writes an entry with only the given run of versions. */
 export function writePart(
   writer: ByteWriter,
   entry: Uint8Array,
@@ -210,7 +224,7 @@ export function writePart(
   else writer.raw(entry.subarray(0, first)).raw(entry.subarray(start, end)).byte(END);
 }
 
-/** Goes behind an entry. False: there is not all of it, or one of its versions has a lease. */
+/** Skips one entry. Returns false if the entry is incomplete or one of its versions has a lease. */
 export function skipEntry(reader: ByteReader): boolean {
   if (reader.byte() !== KEY) return false;
   reader.skipBytes();
@@ -223,19 +237,19 @@ export function skipEntry(reader: ByteReader): boolean {
   }
 }
 
-/** The key of an entry's bytes, to be read at once. */
+/** Returns the key of an encoded entry. The array may be a view and must be used immediately. */
 export function keyOfEntry(bytes: Uint8Array): Uint8Array {
   return new ByteReader(bytes, 1).bytes();
 }
 
-/** The key of an entry's bytes. */
+/** Returns the key of an encoded entry as a name (see `nameOf`). */
 export function nameOfEntry(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes, 1);
   const length = reader.skipBytes();
   return nameOf(bytes, reader.position - length, reader.position);
 }
 
-/** A key with all its versions. */
+/** Decodes an entry into objects for the key and all its versions. */
 export function readEntry(bytes: Uint8Array): KeyEntry {
   const reader = new ByteReader(bytes, 1);
   const key = reader.bytes(true);
@@ -247,13 +261,16 @@ export function readEntry(bytes: Uint8Array): KeyEntry {
   }
 }
 
-/** Of the key of the entry that begins at `start`: a settled one's never takes more than two bytes. */
+/**
+ * Returns the key length of the entry at `start`. In a packed entry, this varint has at most two
+ * bytes.
+ */
 function keyLengthAt(bytes: Uint8Array, start: number): number {
   const low = bytes[start + 1]!;
   return low < 0x80 ? low : low - 0x80 + bytes[start + 2]! * 0x80;
 }
 
-/** Whether the entry that begins at `start` has this key. */
+/** Returns true if the entry at `start` has the key `name`. */
 export function hasName(bytes: Uint8Array, start: number, name: string): boolean {
   const { length } = name;
   if (keyLengthAt(bytes, start) !== length) return false;
@@ -263,7 +280,10 @@ export function hasName(bytes: Uint8Array, start: number, name: string): boolean
   return left === 0;
 }
 
-/** How the key of the entry that begins at `start` compares with `name`: below, at or above 0. */
+/**
+ * Compares the key of the entry at `start` with `name`. Returns a negative number, zero or a
+ * positive number.
+ */
 export function compareName(bytes: Uint8Array, start: number, name: string): number {
   const length = keyLengthAt(bytes, start);
   const at = start + (length < 0x80 ? 2 : 3);

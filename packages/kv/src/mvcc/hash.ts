@@ -1,4 +1,4 @@
-/** A checksum of the keys, by which nodes can be compared. */
+/** Computes a checksum of the store at a revision, for comparing replicas (etcd's HashKV). */
 import { ByteWriter, crc32c } from "@raftarium/bytes";
 import { writeId } from "./entry-bytes.ts";
 import { checkRevision, visitRange } from "./range.ts";
@@ -7,19 +7,19 @@ import type { Store } from "./store.ts";
 import type { KeyValue, KvFailure } from "../types.ts";
 
 const ALL = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-/** Keys are gathered up to so many bytes. */
+/** Encoded keys are buffered up to this size before they are hashed. */
 const PIECE_BYTES = 64 * 1024;
 
 export interface KvHash {
   readonly ok: true;
   readonly hash: number;
   readonly revision: number;
-  /** The newest, and the compacted one, when it began. */
+  /** The store's revision when hashing started. `compactedRevision` is from the same moment. */
   readonly currentRevision: number;
   readonly compactedRevision: number;
 }
 
-/** @param asked 0 or less: the newest revision */
+/** Hashes the store at the requested revision. 0 or less means the latest revision. */
 export function* hashAt(store: Store, asked: number): Steps<KvHash | KvFailure> {
   const refused = checkRevision(store, asked);
   if (refused !== null) return refused;
@@ -34,7 +34,10 @@ export function* hashAt(store: Store, asked: number): Steps<KvHash | KvFailure> 
   }
 }
 
-/** CRC-32C of all keys that lived at a revision, whatever was compacted since. */
+/**
+ * Returns the CRC-32C of all keys that existed at `revision`. Compaction does not change the
+ * result.
+ */
 function* hashKeys(store: Store, revision: number): Steps<number> {
   const pace = new Pace();
   const writer = new ByteWriter(PIECE_BYTES);

@@ -1,18 +1,21 @@
 /**
- * The versions that are to be looked at when their revision is compacted: one place for each revision,
- * so that they are in order however they come. Those of one revision come in any order.
+ * The queue of versions to prune once their revision is compacted. It has one slot per revision, so
+ * versions leave in revision order regardless of insertion order. Versions of the same revision are
+ * unordered.
  */
 import type { Version } from "./version.ts";
 
 type Slot = Version | Version[] | undefined;
 
 export class RevisionHistory {
-  /** Of the revisions from `#firstRevision` on. */
+  /** One slot for each revision from `#firstRevision` on. */
   #slots: Slot[] = [];
   #firstRevision = 0;
-  /** Slots that were taken. */
+  /** The number of leading slots that have been consumed. */
   #start = 0;
-  /** Of revisions that came before the first one. */
+  /**
+   * Versions that were added after their slot had been consumed, or that precede the first slot.
+   */
   readonly #early: Version[] = [];
   #length = 0;
 
@@ -20,7 +23,7 @@ export class RevisionHistory {
     return this.#length;
   }
 
-  /** Before anything is added: versions from this revision on will come, in any order. */
+  /** Sets the revision of the first slot. Must be called before any version is added. */
   beginAt(firstRevision: number): void {
     this.#firstRevision = firstRevision;
   }
@@ -32,7 +35,7 @@ export class RevisionHistory {
       this.#early.push(version);
       return;
     }
-    // Each revision wrote something, but for the first ones.
+    // Pad with empty slots for revisions that have no queued version.
     while (this.#slots.length < at) this.#slots.push(undefined);
     const slot = this.#slots[at];
     if (slot === undefined) this.#slots[at] = version;
@@ -40,7 +43,10 @@ export class RevisionHistory {
     else this.#slots[at] = [slot, version];
   }
 
-  /** The next one up to this revision, never to be seen again; undefined: there is none. */
+  /**
+   * Removes and returns the next version at or below `throughRevision`, or undefined if there is
+   * none.
+   */
   take(throughRevision: number): Version | undefined {
     const version = this.#early.pop() ?? this.#next(throughRevision);
     if (version !== undefined) this.#length -= 1;
@@ -48,7 +54,7 @@ export class RevisionHistory {
   }
 
   #next(throughRevision: number): Version | undefined {
-    // Both change on the way: what is left behind goes.
+    // `#start` and `#firstRevision` both change inside the loop when consumed slots are dropped.
     while (
       this.#start < this.#slots.length &&
       this.#firstRevision + this.#start <= throughRevision

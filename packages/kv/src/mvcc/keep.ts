@@ -1,12 +1,13 @@
+/** Decides when byte arrays must be copied as they enter or leave the store. */
 import { SMALL_BYTES } from "@raftarium/bytes";
 
 /**
- * Part of a command, to be stored. It is copied if it would keep much more than itself in memory.
- * Otherwise it is stored as it is: the copy would cost more than all the rest of a put.
+ * Returns a slice of a command in a form that can be stored. The slice is copied only if it would
+ * retain a much larger buffer, because the copy costs more than the rest of a put.
  */
 export function keep(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
-  // Short arrays come first: asking one for its buffer would allocate one.
+  // Test the length first, because reading `buffer` of a short array allocates one.
   return length <= SMALL_BYTES || bytes.buffer.byteLength - length <= SMALL_BYTES + length / 4
     ? bytes
     : bytes.slice();
@@ -17,8 +18,9 @@ let block = new Uint8Array(BLOCK_BYTES);
 let used = 0;
 
 /**
- * What a `ByteReader` gave, for an answer, which is soon gone: views are copied. The copies share blocks, as memory of
- * its own costs an array far more than the copy. Short arrays are no views.
+ * Copies a view from a `ByteReader` for use in a short-lived response. Copies share blocks, because
+ * allocating a buffer costs far more than copying. Short arrays are never views and are returned
+ * unchanged.
  */
 export function lend(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;

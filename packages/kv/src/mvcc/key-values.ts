@@ -1,6 +1,6 @@
 /**
- * The keys and values of an answer. As objects, a million of them would keep the collector busy for
- * seconds; so the small ones, which are nearly all, lie in a few blocks as bytes:
+ * A compact list of key-value pairs for a response. A million objects would cost seconds of garbage
+ * collection, so small pairs (nearly all of them) are encoded into a few blocks:
  *
  *     key  value  create revision  mod revision  version
  */
@@ -10,25 +10,27 @@ import { READ_WORK, orderOf, type Pace, type Steps } from "../steps.ts";
 import type { KeyValue, SortTarget } from "../types.ts";
 
 const BLOCK_BYTES = 64 * 1024;
-/** More than one entry has. */
+/** Upper bound on the encoded size of one pair. */
 const ENTRY_BYTES_MAX = 2 * SETTLED_BYTES_MAX;
-/** So many are given as an array that is made at once. */
+/** A response with at most this many pairs gets a plain array instead of a lazy one. */
 const LISTED_MAX = 1024;
 
-/** Places in one list. */
+/** The length of each inner array of `#positions`. */
 const PLACES = 4096;
 
 export class KeyValues implements Iterable<KeyValue> {
-  /** Where in the blocks each begins; below 0: -1 - its place in `#large`. In lists of `PLACES`. */
+  /**
+   * The position of each pair in the blocks. A negative position `p` refers to `#large[-p - 1]`.
+   */
   readonly #places: number[][] = [];
   readonly #blocks: ByteWriter[] = [];
-  /** The store's own objects, which are there anyway. */
+  /** Large or leased pairs, kept as references to the objects that the store already has. */
   readonly #large: KeyValue[] = [];
   length = 0;
-  /** Of keys and values. */
+  /** The total size of the keys and values. */
   byteCount = 0;
 
-  /** Small ones are copied: their arrays may be views. */
+  /** Appends a pair. Small pairs are copied, so their arrays may be temporary views. */
   readonly add = (kv: KeyValue): void => {
     const { key, value, createRevision, modRevision, version, lease } = kv;
     this.byteCount += key.length + value.length;
@@ -45,7 +47,7 @@ export class KeyValues implements Iterable<KeyValue> {
     block.bytes(key).bytes(value).varint(createRevision).varint(modRevision).varint(version);
   };
 
-  /** Its arrays may be views of a block, which stays as it is. */
+  /** Returns the pair at `index`. Its arrays may be views of a block, and they stay valid. */
   at(index: number): KeyValue {
     const place = this.#placeOf(index);
     if (place < 0) return this.#large[-place - 1]!;
@@ -70,8 +72,8 @@ export class KeyValues implements Iterable<KeyValue> {
   }
 
   /**
-   * Which the first `limit` are in this order. What compares equal stays in the order of keys, in which
-   * they were added.
+   * Returns the indexes of the first `limit` pairs in sorted order. Ties stay in key order, which
+   * is the insertion order.
    */
   *order(limit: number, target: SortTarget, direction: 1 | -1, pace: Pace): Steps<Uint32Array> {
     const ranks = new Float64Array(this.length);
@@ -91,7 +93,7 @@ export class KeyValues implements Iterable<KeyValue> {
     return (yield* orderOf(this.length, compare, pace)).subarray(0, limit);
   }
 
-  /** The same ones, in the order of keys. */
+  /** Returns a new list with the first `limit` pairs of the sorted order, arranged in key order. */
   *first(limit: number, target: SortTarget, direction: 1 | -1, pace: Pace): Steps<KeyValues> {
     const kept = new KeyValues();
     const numbers = yield* this.order(limit, target, direction, pace);
@@ -125,7 +127,10 @@ export class KeyValues implements Iterable<KeyValue> {
 
 const RANK_BYTES = 6;
 
-/** Orders them, but for values that begin alike. */
+/**
+ * Returns a numeric sort key. Values with the same first `RANK_BYTES` bytes tie and need a full
+ * comparison.
+ */
 function rankOf(kv: KeyValue, target: Exclude<SortTarget, "key">): number {
   switch (target) {
     case "version":
@@ -142,20 +147,23 @@ function rankOf(kv: KeyValue, target: Exclude<SortTarget, "key">): number {
   }
 }
 
-/** Adds them to an answer: as an array, or as one that is made only for those who ask for it. */
+/**
+ * Adds the pairs to a response as the property `name`: a plain array if there are few, and a lazy
+ * getter otherwise.
+ */
 export function withList<Answer extends object, Name extends string>(
   answer: Answer,
   name: Name,
   found: KeyValues,
 ): Answer & { readonly [name in Name]: readonly KeyValue[] } {
-  // Most answers are short, and to define a property takes longer than to find a key.
+  // Fast path for short responses, because defining a property takes longer than finding a key.
   if (found.length <= LISTED_MAX) {
     (answer as Record<string, unknown>)[name] = found.list();
     return answer as never;
   }
   const list = {
     [name]: { get: () => found.list(), enumerable: true },
-    // Not counted among its fields: answers compare and print alike.
+    // Not enumerable, so that packed and plain responses compare and print the same.
     packed: { value: found },
   };
   return Object.defineProperties(answer, list as PropertyDescriptorMap) as never;

@@ -1,6 +1,6 @@
 /**
- * Items in the order of their names: a sorted array cut into chunks, so that an insertion moves at
- * most one chunk. Finding costs two binary searches.
+ * An index of items sorted by name. It is a sorted array split into chunks, so an insertion shifts
+ * at most one chunk and a lookup takes two binary searches.
  */
 import { countOf } from "./search.ts";
 
@@ -11,10 +11,12 @@ export interface Named {
 const CHUNK_LENGTH_MAX = 512;
 
 export class OrderedIndex<Item extends Named> {
-  /** None of them empty; all names of one before all names of the next. */
+  /** Invariant: no chunk is empty, and all names in a chunk sort before those in the next chunk. */
   #chunks: Item[][] = [];
   #length = 0;
-  /** What was asked for last: whoever writes an item has looked at it before. */
+  /**
+   * The result of the last lookup, cached because a write usually follows a lookup of the same key.
+   */
   #found: Item | undefined;
 
   get length(): number {
@@ -29,7 +31,7 @@ export class OrderedIndex<Item extends Named> {
     return this.#found;
   }
 
-  /** The name must not be in the index. */
+  /** Inserts an item whose name is not yet in the index. */
   insert(item: Item): void {
     this.#length += 1;
     if (this.#chunks.length === 0) {
@@ -40,13 +42,13 @@ export class OrderedIndex<Item extends Named> {
     const chunk = this.#chunks[at] as Item[];
     chunk.splice(lowerBound(chunk, item.name), 0, item);
     if (chunk.length <= CHUNK_LENGTH_MAX) return;
-    // Names that come in ascending order leave full chunks behind, not half-full ones.
+    // For ascending inserts, split at the end so that chunks stay full rather than half full.
     const ascending = at === this.#chunks.length - 1 && chunk.at(-1) === item;
     const kept = ascending ? CHUNK_LENGTH_MAX : CHUNK_LENGTH_MAX / 2;
     this.#chunks.splice(at + 1, 0, chunk.splice(kept));
   }
 
-  /** The name must be in the index. */
+  /** Removes an item, which must be in the index. */
   remove(name: string): void {
     const at = this.#chunkOf(name);
     const chunk = this.#chunks[at] as Item[];
@@ -57,8 +59,8 @@ export class OrderedIndex<Item extends Named> {
   }
 
   /**
-   * Visits items from `start` up to, and without, `end` (null: no end), in order, until `visit`
-   * returns false. The index must not change meanwhile.
+   * Visits the items in [start, end) in order until `visit` returns false. A null `end` means no
+   * upper bound. The index must not change during the scan.
    */
   scan(start: string, end: string | null, visit: (item: Item) => boolean): void {
     let at = Math.max(0, this.#chunkOf(start));
@@ -77,13 +79,15 @@ export class OrderedIndex<Item extends Named> {
     }
   }
 
-  /** The last chunk whose first name is not after `name`; -1 if there is none. */
+  /**
+   * Returns the index of the last chunk whose first name is at most `name`, or -1 if there is none.
+   */
   #chunkOf(name: string): number {
     return countOf(this.#chunks, (chunk) => (chunk[0] as Item).name <= name) - 1;
   }
 }
 
-/** The first position whose name is not before `name`. */
+/** Returns the first position whose name is at least `name`. */
 function lowerBound(chunk: readonly Named[], name: string): number {
   return countOf(chunk, (item) => item.name < name);
 }

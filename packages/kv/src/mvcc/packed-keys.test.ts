@@ -1,4 +1,4 @@
-/** Pages of keys, beside a map that is sorted whenever it is read. */
+/** A property test that compares the packed index with a sorted map. */
 import { ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -25,7 +25,7 @@ function allFrom(keys: SettledKeys, start: string, end: string | null): string[]
 }
 
 const step = fc.record({
-  // Few different beginnings, and names of more than one byte's length.
+  // Use few prefixes, including one that makes the key's length prefix two bytes long.
   name: fc
     .tuple(fc.constantFrom("a", "b", "x".repeat(200)), fc.nat(400))
     .map(([prefix, number]) => `${prefix}${number}`),
@@ -34,7 +34,7 @@ const step = fc.record({
 
 const someSteps = fc.array(step, { maxLength: 400 });
 
-test("keys are found, and come in order, however they were restored, added and removed", () => {
+test("packed keys can be found and scanned in order after any restores, puts and removals", () => {
   fc.assert(
     fc.property(someSteps, someSteps, step, step, (restored, steps, from, to) => {
       const keys = new SettledKeys();
@@ -43,12 +43,12 @@ test("keys are found, and come in order, however they were restored, added and r
         model.set(name, nameOf(entryOf(name, valueLength)));
       for (const name of [...model.keys()].toSorted()) {
         const entry = bytesOfName(model.get(name)!);
-        // A snapshot's pieces cut some keys in two, which are put together by themselves.
+        // During a restore, an entry that spans two chunks is added with `put` instead of `append`.
         if (entry.length % 4 === 0) keys.put(name, entry, Infinity);
         else keys.append(entry, newestOf(entry), Infinity);
       }
       for (const { name, valueLength } of steps) {
-        // Some that are there already get another value.
+        // Existing keys are sometimes overwritten instead of removed.
         if (valueLength % 3 > 0 && model.delete(name)) keys.remove(name);
         else {
           const entry = entryOf(name, valueLength);

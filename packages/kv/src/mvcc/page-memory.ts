@@ -1,6 +1,7 @@
 /**
- * Memory for pages of different sizes, cut from large blocks: it stays whole beside the many short
- * arrays that come and go. What one page leaves serves another of its size.
+ * A slab allocator for pages of different sizes. Pages are carved from large blocks, so that
+ * short-lived arrays do not fragment their memory. A freed allocation is reused for another page of
+ * the same size.
  */
 export interface Allocation {
   block: Uint8Array;
@@ -8,24 +9,27 @@ export interface Allocation {
   size: number;
 }
 
-/** All sizes are multiples of it. */
+/** Every allocation size is a multiple of this. */
 const STEP_BYTES = 1024;
 const BLOCK_BYTES_MAX = 1024 * 1024;
 
-/** Places of one size. */
+/** The free list for allocations of one size. */
 interface Shelf {
   free: Allocation[];
-  /** How many places the next block has: more each time. */
+  /**
+   * The number of allocations in the next block. It doubles with each block, up to
+   * `BLOCK_BYTES_MAX`.
+   */
   placesPerBlock: number;
 }
 
 export class PageMemory {
-  /** By size, in steps. */
+  /** The size classes, indexed by size divided by `STEP_BYTES`. */
   readonly #shelves: Shelf[] = [];
-  /** How many places of each block are taken. */
+  /** The number of live allocations in each block. */
   readonly #taken = new Map<Uint8Array, number>();
 
-  /** Of at least `length` bytes. Has whatever was there before. */
+  /** Allocates at least `length` bytes. The memory is not zeroed. */
   take(length: number): Allocation {
     const steps = Math.ceil(length / STEP_BYTES);
     const shelf = (this.#shelves[steps] ??= { free: [], placesPerBlock: 1 });
@@ -40,7 +44,7 @@ export class PageMemory {
     shelf.free.push({ block, start, size });
     const taken = this.#taken.get(block)! - 1;
     this.#taken.set(block, taken);
-    // One free block is kept: the next page may want it.
+    // Keep one empty block in reserve for the next allocation.
     if (taken > 0 || shelf.free.length * size < block.length * 2) return;
     this.#taken.delete(block);
     shelf.free = shelf.free.filter((place) => place.block !== block);

@@ -1,4 +1,7 @@
-/** Binary search: how many items fulfil `holds`, if all that do come before all others. */
+/**
+ * Binary search: returns the number of leading items for which `holds` is true. Those items must
+ * precede all others.
+ */
 export function countOf<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
   let low = 0;
   let high = items.length;

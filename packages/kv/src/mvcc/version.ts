@@ -1,38 +1,44 @@
-/** The versions of a key, as the store links them. */
+/** The object form of a key's history: a linked list of versions, newest first. */
 import type { KeyValue } from "../types.ts";
 
 export interface VersionFacts {
-  /** null: a deletion. */
+  /** The value, or null for a tombstone. */
   readonly value: Uint8Array | null;
-  /** 0 for a deletion; `version` too. */
+  /** The create revision. This field and `version` are 0 for a tombstone. */
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;
-  /** Orders the versions made at one revision, from 0 up. */
+  /** The position of this write within its revision, starting at 0 (etcd's sub-revision). */
   readonly order: number;
-  /** undefined: none. */
+  /** The id of the attached lease, if any. */
   readonly lease?: bigint | undefined;
 }
 
-/** One version of one key. Serves as `KeyValue` and as a change. */
+/** One version of one key. It is also used directly as a `KeyValue` and as a change. */
 export interface Version extends VersionFacts {
   readonly entry: KeyEntry;
   readonly key: Uint8Array;
-  /** null: none, or none that anybody may still ask for. Invariant: not newer than this one. */
+  /**
+   * The previous version, or null if there is none or it was pruned. Invariant: it is not newer
+   * than this version.
+   */
   older: Version | null;
 }
 
 export type LiveVersion = Version & KeyValue;
 
 export interface KeyEntry {
-  /** `nameOf(key)`. */
+  /** The key as a string: `nameOf(key)`. */
   readonly name: string;
   readonly key: Uint8Array;
-  /** null only until the first version is there. */
+  /** The newest version. It is null only until the first version is added. */
   newest: Version | null;
 }
 
-/** Adds the newest of a key, with a value that may be kept. All versions are made here: equal objects are read fast. */
+/**
+ * Adds the newest version of a key and retains `value`. All versions are created here, so they
+ * share one V8 shape and are fast to read.
+ */
 export function addVersion(
   entry: KeyEntry,
   { createRevision, modRevision, version, order, lease }: VersionFacts,

@@ -1,4 +1,7 @@
-/** Requests at random, over few enough keys that they meet. */
+/**
+ * fast-check generators for requests. The key space is small so that requests often touch the same
+ * keys.
+ */
 import * as fc from "fast-check";
 import type { KeyCommand, Compare, Operation, RangeRequest, TxnRequest } from "../types.ts";
 
@@ -44,7 +47,9 @@ export const rangeArbitrary: fc.Arbitrary<RangeRequest> = fc.record({
   maxCreateRevision: fc.oneof(fc.constant(0), smallArbitrary),
 });
 
-/** Some have no other number next to them that is safe. */
+/**
+ * Lease ids, including negative ones and ones that a JavaScript number cannot represent exactly.
+ */
 const leaseArbitrary = fc.constantFrom(5n, 2n ** 60n + 1n, 2n ** 63n - 1n, -5n, -(2n ** 63n));
 
 const putArbitrary: fc.Arbitrary<Operation> = fc

@@ -1,6 +1,7 @@
 /**
- * The key-value machine as one would write it with no thought of speed: a copy of everything for
- * every revision. Written from etcd's documentation, not from the machine it is held against.
+ * A naive reference model of the key-value store, which keeps a full copy of the state for every
+ * revision. It was written from etcd's documentation, independently of the implementation that it
+ * checks.
  */
 import { ERRORS } from "../errors.ts";
 import type {
@@ -39,7 +40,7 @@ export function textOfBytes(bytes: Uint8Array): string {
 }
 
 export class Model {
-  /** By revision; the fresh store is at 1. */
+  /** The state at each revision. A new store is at revision 1. */
   #states: State[] = [new Map(), new Map()];
   compacted = -1;
   readonly #leases = new Set<bigint>();
@@ -99,7 +100,10 @@ export class Model {
     return response;
   }
 
-  /** Replaces each txn by the branch that its compares choose, by the state before the command. */
+  /**
+   * Replaces each txn with the branch that its compares select, evaluated on the state before the
+   * command.
+   */
   #choose(operation: Operation): Chosen {
     if (operation.kind !== "txn") return operation;
     const succeeded = operation.compare.every((compare) => this.#holds(compare));
@@ -183,7 +187,7 @@ export class Model {
         return { kind: "txn", revision: current(), succeeded: operation.succeeded, responses };
       }
       case "txn":
-        throw new Error("every txn was chosen before");
+        throw new Error("expected every txn to have been replaced by its chosen branch");
     }
   }
 
@@ -255,7 +259,7 @@ function within(
     .toSorted((left, right) => (left.key < right.key ? -1 : 1));
 }
 
-/** A response with its bytes as text and nothing that is not part of it, to be compared. */
+/** Normalizes a result for comparison: bytes become strings, and internal fields are dropped. */
 export function plain(result: KvResult): unknown {
   return result.ok ? { ok: true, response: plainResponse(result.response) } : result;
 }

@@ -1,4 +1,4 @@
-/** Requests and answers as tests write and read them. */
+/** Test helpers that build requests and unpack responses. */
 import { bytesOf, nameOf } from "@raftarium/bytes";
 import { encodeCommand } from "../codec/command.ts";
 import type { KvMachine } from "../machine.ts";
@@ -48,7 +48,10 @@ export function all(machine: KvMachine, options: object = {}): string[] {
   return responseOf(found).kvs.map(({ key, value }) => `${nameOf(key)}=${nameOf(value)}`);
 }
 
-/** revision, create, mod, version of a key. */
+/**
+ * Returns the store's revision, followed by the key's create revision, mod revision and version if
+ * it exists.
+ */
 export function numbersOf(machine: KvMachine, key: string): number[] {
   const { revision, kvs } = responseOf(machine.range(range(key)));
   const [kv] = kvs;

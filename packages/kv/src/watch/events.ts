@@ -1,4 +1,4 @@
-/** What revisions wrote, from the store's own history, in the order in which it was written. */
+/** Derives watch events from the MVCC history, in write order. */
 import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
 import { endNameOf } from "../key-range.ts";
 import { KeyValues } from "../mvcc/key-values.ts";
@@ -8,17 +8,23 @@ import type { Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";
 import type { LiveVersion, Version } from "../mvcc/version.ts";
 
-/** One key that a revision wrote. */
+/** A put or delete of one key at one revision. */
 export interface KvEvent {
   readonly key: Uint8Array;
   readonly revision: number;
-  /** null: it was deleted. */
+  /** The new key-value pair, or null for a delete. */
   readonly kv: KeyValue | null;
-  /** What was there before the revision. null: nothing, it was compacted, or the key was created anew. */
+  /**
+   * The pair before this revision. Null if there was none, if it was compacted, or if this revision
+   * created the key.
+   */
   readonly prevKv: KeyValue | null;
 }
 
-/** Whether a key is in a range, without a name for it. */
+/**
+ * Returns a predicate that tests whether a key is in the range, without converting the key to a
+ * string.
+ */
 export function containsKey({ key, rangeEnd }: KeyRange): (candidate: Uint8Array) => boolean {
   if (rangeEnd === undefined || rangeEnd.length === 0) {
     return (candidate) => candidate.length === key.length && compareBytes(candidate, key) === 0;
@@ -40,12 +46,17 @@ function liveOf(version: Version | null): LiveVersion | null {
   return version === null || version.value === null ? null : (version as LiveVersion);
 }
 
-/** Of a deletion at the compacted revision nothing more may be left. */
+/**
+ * Builds the event for a delete at the compacted revision, whose tombstone may already be pruned.
+ */
 function deletionOf(key: Uint8Array, revision: number): KvEvent {
   return { key, revision, kv: null, prevKv: null };
 }
 
-/** Of one key from a revision through another, oldest first. A revision may delete a key and put it anew. */
+/**
+ * Returns a key's versions in [from, through], oldest first. One revision may both delete and put
+ * the key.
+ */
 function versionsOf(store: Store, name: string, from: number, through: number): Version[] {
   const versions: Version[] = [];
   let version = store.find(name)?.newest ?? null;
@@ -55,27 +66,27 @@ function versionsOf(store: Store, name: string, from: number, through: number): 
   return versions.toReversed();
 }
 
-/** A key with more later versions than this is not gone through again. */
+/** `HistoryReader` caches the versions of a key that has more later versions than this. */
 const LATER_VERSIONS_MAX = 64;
 
 /**
- * Finds what revisions wrote, for one that reads them in their order while the store is held. A key's
- * versions are linked from the newest on: to begin there for each of them would take time with the square
- * of their number.
+ * Looks up versions for a caller that reads revisions in ascending order while holding the store.
+ * Versions are linked newest first, so walking the list for each revision would take quadratic
+ * time.
  */
 export class HistoryReader {
   readonly store: Store;
-  /** Oldest first. */
+  /** The cached versions of keys with long histories, oldest first. */
   readonly #longHistories = new Map<string, readonly Version[]>();
 
   constructor(store: Store) {
     this.store = store;
   }
 
-  /** Oldest first. */
+  /** Returns the versions of a key that `revision` wrote, oldest first. */
   versionsAt(name: string, revision: number): Version[] {
     let versions = this.#longHistories.get(name);
-    // Of its last revision there may be more by now.
+    // Reload at the last cached revision, which may have gained versions since it was cached.
     if (versions === undefined || versions.at(-1)!.modRevision <= revision) {
       versions = versionsOf(this.store, name, revision, Infinity);
       if (versions.length > LATER_VERSIONS_MAX) this.#longHistories.set(name, versions);
@@ -86,7 +97,7 @@ export class HistoryReader {
   }
 }
 
-/** All of one key from a revision through another, which must be newer than the compacted one. */
+/** Yields the events of one key in [from, through]. `from` must be above the compacted revision. */
 export function* eventsOfKey(
   store: Store,
   name: string,
@@ -98,7 +109,9 @@ export function* eventsOfKey(
 
 const NO_EVENTS: readonly KvEvent[] = [];
 
-/** All of a revision that wrote few keys. */
+/**
+ * Returns all events of a revision synchronously. Use it only for a revision that wrote few keys.
+ */
 export function eventsAt(store: Store, revision: number): readonly KvEvent[] {
   const keys = [...store.changed.keysAt(revision)];
   if (keys.length === 0) return NO_EVENTS;
@@ -116,8 +129,8 @@ export function eventsAt(store: Store, revision: number): readonly KvEvent[] {
 const ORDER_BYTES = 4;
 
 /**
- * Those of any revision, one by one, if `wants` their key. In steps, between which other revisions may come:
- * what this one wrote must be held.
+ * Incrementally passes `take` each event of a revision whose key matches `wants`. Other revisions
+ * may be written between steps, so the caller must hold the store.
  */
 export function* visitEvents(
   history: HistoryReader,
@@ -126,7 +139,7 @@ export function* visitEvents(
   pace: Pace,
   take: (event: KvEvent) => void,
 ): Steps<void> {
-  // As values that sort as the events do.
+  // Encode (order, key) as a value, so that sorting by value gives the event order.
   const places = new KeyValues();
   const writer = new ByteWriter();
   for (const key of history.store.changed.keysAt(revision)) {

@@ -1,4 +1,4 @@
-/** What watches hear, beside what the store says that was written. */
+/** Tests that compare the events that watches receive with the changes that the store reports. */
 import { bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -12,7 +12,7 @@ import { ALL, apply, del, put, txn } from "../testing/requests.ts";
 import type { Command, KeyValue } from "../types.ts";
 import type { Watch, WatchListener, WatchRequest, Watches } from "./watches.ts";
 
-/** Steps that wait for somebody to draw them. */
+/** A scheduler that queues incremental tasks until the test runs them. */
 class Later {
   readonly waiting: Steps<void>[] = [];
   readonly run = (steps: Steps<void>): void => {
@@ -37,7 +37,7 @@ class Ear implements WatchListener {
   #flushed = 0;
 
   add(event: KvEvent): void {
-    // Events of one revision come together, and no revision comes again.
+    // The events of a revision arrive in one batch, and no revision is repeated.
     expect(event.revision).toBeGreaterThan(this.#flushed);
     expect(event.revision).toBeGreaterThanOrEqual(this.heard.at(-1)?.revision ?? 0);
     this.heard.push({ ...event, key: event.key.slice() });
@@ -67,7 +67,10 @@ function rowsOf(kv: KvMachine): Map<string, KeyValue> {
   return new Map(found.response.kvs.map((row) => [nameOf(row.key), row]));
 }
 
-/** What a command wrote, in order: the store's list of changes, with numbers counted here. */
+/**
+ * Returns the expected events of a command, from the store's change list and independently computed
+ * versions.
+ */
 function written(before: Map<string, KeyValue>, changes: readonly KvChange[], revision: number) {
   const now = new Map(before);
   return changes.map(({ key, value }) => {
@@ -84,7 +87,7 @@ function written(before: Map<string, KeyValue>, changes: readonly KvChange[], re
   });
 }
 
-/** What a range's deletion did is listed in any order; what happened to one key stays in its own. */
+/** Sorts events by key with a stable sort, because a range delete lists its keys in any order. */
 function byKey(lines: readonly string[]): string[] {
   const keyOf = (line: string): string => line.split(":")[0]!;
   return lines.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : keyOf(a) > keyOf(b) ? 1 : 0));
@@ -112,11 +115,11 @@ const stepArbitrary = fc.oneof(
     weight: 2,
     arbitrary: fc.record({ do: fc.constant("block" as const), which: fc.nat(5) }),
   },
-  { weight: 4, arbitrary: fc.constant({ do: "draw" as const }) },
+  { weight: 4, arbitrary: fc.constant({ do: "step" as const }) },
   { weight: 1, arbitrary: fc.constant({ do: "restore" as const }) },
 );
 
-test("every watch hears each revision once, whole and in order, or that it is gone", () => {
+test("every watch receives each revision once, complete and in order, or is told that it was compacted", () => {
   fc.assert(
     fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
       const kv = createKv();
@@ -134,7 +137,7 @@ test("every watch hears each revision once, whole and in order, or that it is go
       };
       for (const step of steps) {
         if (step.do === "apply") carryOut(step.command);
-        else if (step.do === "draw") later.draw();
+        else if (step.do === "step") later.draw();
         else if (step.do === "open") {
           const ear = new Ear();
           const from = step.startRevision || kv.stats().revision + 1;
@@ -167,7 +170,7 @@ test("every watch hears each revision once, whole and in order, or that it is go
           const all = (lines.get(revision) ?? []).filter(({ name }) => isWanted(name));
           const expected = all.map(({ line }) => line);
           const found = ear.heard.filter((event) => event.revision === revision).map(lineOf);
-          // What was there before the compacted revision may be gone.
+          // Previous values from before the compacted revision may have been pruned.
           const bare = (line: string): string => line.replace(/: .* > /, ": ");
           const isOld = revision <= compactedRevision + 1;
           expect(byKey(isOld ? found.map(bare) : found)).toEqual(
@@ -182,10 +185,10 @@ test("every watch hears each revision once, whole and in order, or that it is go
   );
 });
 
-test("events of a transaction come in the order of its operations, a range's in that of its keys", () => {
+test("a txn's events follow its operation order, and a range delete's events follow key order", () => {
   const kv = createKv();
   for (const key of ["a", "b", "c", "d", "z"]) apply(kv, put(key, "1"));
-  // Some of them have a history.
+  // Give one key a second version.
   apply(kv, put("b", "2"));
   const later = new Later();
   const watches = kv.watches(later.run);
@@ -200,7 +203,7 @@ test("events of a transaction come in the order of its operations, a range's in 
   expect(late.heard).toEqual(live.heard);
 });
 
-test("what a revision deletes and puts anew is sent in that order, however it is watched", () => {
+test("a delete and a put of one key in one revision arrive in order on live, late and single-key watches", () => {
   const kv = createKv();
   apply(kv, put("a", "1"));
   apply(kv, put("b", "1"));
@@ -222,7 +225,7 @@ test("what a revision deletes and puts anew is sent in that order, however it is
   expect(one.heard.map(lineOf)).toEqual(ofA);
 });
 
-test("what is deleted at the compacted revision is sent, or reported as gone", () => {
+test("a delete at the compacted revision is delivered, or reported as compacted after a restore", () => {
   const kv = createKv();
   apply(kv, put("a", "1"));
   apply(kv, put("b", "1"));
@@ -242,31 +245,31 @@ test("what is deleted at the compacted revision is sent, or reported as gone", (
   const restoring = kv.restore();
   for (const piece of pieces) restoring.write(piece);
   restoring.end();
-  // A snapshot doesn't have it.
+  // The snapshot does not contain the delete at the compacted revision.
   expect(hear(4)).toMatchObject({ compactedAt: 5, heard: [] });
   expect(hear(5)).toMatchObject({ compactedAt: 0, heard: [] });
 });
 
-test("a watch that is up to date hears of what is compacted in the same breath", () => {
+test("a synced watch receives events that were written and compacted before the next advance", () => {
   const kv = createKv();
   const watches = kv.watches(new Later().run);
   const [one, all] = [new Ear(), new Ear()];
   watches.open({ key: bytesOf("a") }, one);
   watches.open(ALL, all);
-  // A node applies many commands in one turn, and sends them to its watches at the end.
+  // A node applies many commands in one turn and notifies its watches at the end.
   for (const request of [put("a", "1"), put("b", "1"), del("a"), put("b", "2")]) apply(kv, request);
   apply(kv, { kind: "compact", revision: 5 });
   for (let count = 0; count < 3000; count += 1) kv.snapshotBytes();
   watches.advance();
   expect(one.heard.map(lineOf)).toEqual(["2 a: - > 1@2/1", "4 a: 1@2/1 > -"]);
   expect(all.heard.map(({ revision }) => revision)).toEqual([2, 3, 4, 5]);
-  // Then it goes, as ever.
+  // After delivery, the versions are pruned as usual.
   watches.advance();
   kv.snapshotBytes();
   expect(kv.stats().versionCount).toBe(1);
 });
 
-test("who wants a revision that is still to come hears nothing earlier, though a snapshot comes first", () => {
+test("a watch with a future start revision receives no earlier events after a snapshot is restored", () => {
   const kv = createKv();
   const later = new Later();
   const watches = kv.watches(later.run);
@@ -287,7 +290,7 @@ test("who wants a revision that is still to come hears nothing earlier, though a
   expect(ear.heard.map(({ revision }) => revision)).toEqual([8, 9]);
 });
 
-test("a revision that wrote very many keys is sent in steps, and whole, while others are written", () => {
+test("a very large revision is delivered incrementally and completely during concurrent writes", () => {
   const kv = createKv();
   const keys = Array.from({ length: 9000 }, (_, at) => `k${String(at).padStart(5, "0")}`);
   for (const key of keys) apply(kv, put(key, "1"));
@@ -315,7 +318,7 @@ test("a revision that wrote very many keys is sent in steps, and whole, while ot
   expect(patient.heard.map(({ key }) => nameOf(key))).toEqual(after.slice(1));
 });
 
-test("a range catches up with a key that was written very often, and does not go through it each time", () => {
+test("a range watch catches up on a frequently written key without rescanning it for each revision", () => {
   const kv = createKv();
   const values: string[] = [];
   const write = (): void => {
@@ -339,7 +342,7 @@ test("a range catches up with a key that was written very often, and does not go
   expect(find.mock.calls.length).toBeLessThan(500);
 });
 
-test("a watch that catches up while a snapshot comes misses nothing of it", () => {
+test("a watch that is catching up misses no events when a snapshot is restored", () => {
   const leader = createKv();
   const follower = createKv();
   const write = (command: ReturnType<typeof put>, ...machines: KvMachine[]): void => {
@@ -364,7 +367,7 @@ test("a watch that catches up while a snapshot comes misses nothing of it", () =
   expect(ear.heard.map(({ key }) => nameOf(key))).toEqual([...keys, "k1", "k2", "k3"]);
 });
 
-test("whoever is up to date hears of a large revision that was compacted in the same turn", () => {
+test("a synced watch receives a large revision that was compacted before the next advance", () => {
   const kv = createKv();
   for (let key = 100; key < 400; key += 1) apply(kv, put(`k${key}`, "1"));
   const later = new Later();

@@ -1,22 +1,28 @@
 /**
- * All that a core knows at one moment, as plain data, so that another one can go on from there. What
- * is on disk anyway is left out: whoever goes on has that from its own storage. The requests of the
- * node's own clients are left out, too: nobody would hear the answers.
+ * Dumps a core's in-memory state as plain data, so that another core can resume from it. Data that
+ * is on disk is omitted, because the resuming node reads it from its own storage. Requests of the
+ * node's own clients are also omitted, because no one would receive the responses.
  */
 import type { Entry, LogIndex, Raft, RaftOptions, Term } from "@raftarium/raft";
 import type { Core, PendingRead } from "@raftarium/raft/core";
 import { Progress } from "@raftarium/raft/progress";
 import { plainCopy } from "./plain-copy.ts";
 
-/** Plain data, maps and bytes included. Only the version that made it understands all of it. */
+/**
+ * A core's state as plain data, including maps and byte arrays. Only the version that created it
+ * can fully interpret it.
+ */
 export interface CoreImage {
-  /** Of the core's options, those that are data. */
+  /** The core's options, without those that are not plain data. */
   readonly options: Omit<RaftOptions, "recovered" | "random" | "observing">;
   readonly log: {
     readonly baseIndex: LogIndex;
     readonly baseTerm: Term;
     readonly lastIndex: LogIndex;
-    /** Entries up to the snapshot: storage finds only those after it again. */
+    /**
+     * The retained entries that the snapshot covers. Storage recovers only the entries after the
+     * snapshot.
+     */
     readonly trailing: readonly Entry[];
   };
   readonly state: CoreState;
@@ -24,13 +30,13 @@ export interface CoreImage {
 
 type IfData<Value, Name> = Value extends (...given: never[]) => unknown ? never : Name;
 
-/** What a core has, without what it does. */
+/** The core's data fields, without its methods. */
 type CoreState = Omit<
   { readonly [Name in keyof Core as IfData<Core[Name], Name>]: Core[Name] },
   "options" | "log" | "effects" | "observing"
 >;
 
-/** null: something that it gave to storage or the state machine is not done yet. */
+/** Returns a dump of the core, or null while storage or the state machine has pending work. */
 export function imageOfCore(raft: Raft): CoreImage | null {
   const core = raft.inside() as Core;
   if (raft.waitsFor().writes || core.unwritten || core.withheld.length > 0) return null;
@@ -56,24 +62,24 @@ export function imageOfCore(raft: Raft): CoreImage | null {
         asked: asked.filter(isOthers),
         confirmed: confirmed.filter(isOthers),
       },
-      // A leader's snapshot that was coming in begins anew: storage removes an unfinished one.
+      // An incoming snapshot has to restart, because storage removes unfinished snapshots.
       receiving: null,
       peers: new Map([...state.peers].map(([nodeId, peer]) => [nodeId, withoutOptions(peer)])),
     },
   }) as CoreImage;
 }
 
-/** They are the core's own. */
+/** Removes a peer's reference to the core's options, which the resuming core supplies itself. */
 function withoutOptions(peer: Progress): Partial<Progress> {
   return Object.fromEntries(Object.entries(peer).filter(([name]) => name !== "options"));
 }
 
-/** Makes a new core, with what storage found, go on as the one that the image is of. */
+/** Loads a dump into a new core that was created from the dumped node's storage. */
 export function resumeCore(raft: Raft, { log, state }: CoreImage): void {
   const core = raft.inside() as Core;
   if (core.log.lastIndex !== log.lastIndex) {
     throw new Error(
-      `cannot go on as node ${core.id}: expected a disk with a log that ends at index ` +
+      `cannot resume node ${core.id}: expected a disk with a log that ends at index ` +
         `${log.lastIndex}, got one that ends at ${core.log.lastIndex}`,
     );
   }

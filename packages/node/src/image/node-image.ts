@@ -1,10 +1,13 @@
-/** A node at one moment, as plain data. With its disk, another node can go on from there. */
+/**
+ * Dumps a node's in-memory state as plain data. Another node can resume from the dump and a copy of
+ * the disk.
+ */
 import { crc32c } from "@raftarium/bytes";
 import type { Entry, Raft } from "@raftarium/raft";
 import type { StateMachine } from "../ports.ts";
 import { imageOfCore, resumeCore, type CoreImage } from "./core-image.ts";
 
-/** As in `RaftNodeOptions`. */
+/** The snapshot thresholds of `RaftNodeOptions`. */
 interface SnapshotLimits {
   readonly snapshotEntries: number;
   readonly snapshotBytes: number;
@@ -12,16 +15,19 @@ interface SnapshotLimits {
 
 export interface NodeImage {
   readonly core: CoreImage;
-  /** How many messages it has sent: those to come need other numbers. */
+  /** The number of messages sent so far, so that later messages get new sequence numbers. */
   readonly messageSequence: number;
   readonly options: SnapshotLimits;
-  /** The state machine is not copied: it is the snapshot on disk and the entries after it. */
+  /**
+   * The size and checksum of the state machine, which is rebuilt from the snapshot and the log
+   * rather than copied.
+   */
   readonly machine: { readonly bytes: number; readonly crc: number };
 }
 
 type Machine = Pick<StateMachine<unknown>, "apply" | "snapshot">;
 
-/** null: something that it gave to storage or the state machine is not done yet. */
+/** Returns a dump of the node, or null while storage or the state machine has pending work. */
 export function imageOf(
   raft: Raft,
   machine: Machine,
@@ -35,9 +41,10 @@ export function imageOf(
 }
 
 /**
- * Puts core and state machine where the image has them. The machine must stand at the snapshot.
+ * Brings the core and the state machine to the dumped state. The state machine must have been
+ * restored from the snapshot.
  *
- * @returns the entries after it that were applied.
+ * @returns the entries that were replayed after the snapshot.
  */
 export function resume(raft: Raft, machine: Machine, image: NodeImage): readonly Entry[] {
   resumeCore(raft, image.core);
@@ -47,7 +54,7 @@ export function resume(raft: Raft, machine: Machine, image: NodeImage): readonly
   const { bytes, crc } = checksumOf(machine);
   if (bytes !== image.machine.bytes || crc !== image.machine.crc) {
     throw new Error(
-      `cannot go on as node ${raft.status().id}: expected a state machine of ` +
+      `cannot resume node ${raft.status().id}: expected a state machine of ` +
         `${image.machine.bytes} bytes with checksum ${image.machine.crc}, got ${bytes} and ${crc}`,
     );
   }

@@ -1,6 +1,9 @@
+/** Deep copying for state dumps. */
+
 /**
- * A deep copy as plain data: of objects their own fields, of maps and sets the same, of bytes only
- * these, not the memory around them. What two places share, they share in the copy, too.
+ * Returns a deep copy as plain data. Objects keep only their own fields, maps and sets keep their
+ * types, and byte arrays are copied without the rest of their buffer. Shared references stay shared
+ * in the copy.
  */
 export function plainCopy<Value>(value: Value, known = new Map<unknown, unknown>()): Value {
   return copy(value, known) as Value;

@@ -1,9 +1,9 @@
-/** What only the leader knows, and is not in the log. */
+/** Confirms leadership for requests that read leader-only state, which is not in the log. */
 import type { NodeApi, ProposalOutcome } from "../api.ts";
 
 /**
- * Asks whether this node leads, and goes on leading while the others confirm it: what it says then, no later
- * leader has made untrue. Like a proposal that changes nothing.
+ * Confirms through a read round that this node is still the leader, so that its leader-only state
+ * is not stale. The outcome has the form of a proposal that changes nothing.
  */
 export function askAsLeader(
   node: Pick<NodeApi<unknown>, "basicStatus" | "read">,

@@ -1,32 +1,35 @@
 /**
- * What a node does with a client's request until there is an answer: it reads or proposes here, sends a
- * write on to the leader, tries again while nobody leads, or gives up. A write is tried again only if
- * nothing can have come of the last attempt, or if it is idempotent.
+ * Dispatches a client request until it has a response: reads or proposes locally, forwards a write
+ * to the leader, retries while there is no leader, or fails. A write is retried only if the last
+ * attempt cannot have taken effect, or if the write is idempotent.
  */
 import type { LogIndex, NodeId, ProposalRefusal } from "@raftarium/raft";
 import type { NodeApi, ProposalOutcome } from "../api.ts";
 import type { OpenRequest, RequestEnd } from "./open-request.ts";
 
-/** How long to wait before asking again for a leader, milliseconds. */
+/** The delay before a request is retried, in milliseconds. */
 export const RETRY_MS = 20;
 
 export interface Write<Failure> {
   readonly request: OpenRequest<Failure>;
-  /** Sent on only if this node can't propose it, as a call of its own. */
+  /**
+   * If true, the write is first proposed locally, and forwarded as a separate call only if that is
+   * rejected.
+   */
   readonly ownCall: boolean;
   /** True if the request may be forwarded again after an unknown outcome, as a lease renewal may. */
   readonly isIdempotent?: boolean;
   propose(done: (outcome: ProposalOutcome<unknown>) => void): void;
   answer(outcome: Extract<ProposalOutcome<unknown>, { readonly kind: "applied" }>): void;
-  /** The answer if the core finds that it makes no sense now. */
+  /** Returns the error to send if the core rejects the proposal as invalid. */
   invalid(): Failure;
 }
 
-/** A write that was sent on, or should have been, has no answer. */
+/** The failure of a write that was forwarded to the leader, or that could not be forwarded. */
 export interface Unanswered<Failure> {
   readonly outcome: Exclude<RequestEnd["outcome"], "ok">;
   readonly failure: Failure;
-  /** Another node, or the same in a moment, may carry it out. */
+  /** True if a retry may succeed, on another node or on the same node later. */
   readonly isPassing: boolean;
 }
 
@@ -34,15 +37,15 @@ export interface AttemptPorts<Sent, Failure> {
   /** Runs `task` after RETRY_MS. */
   later(task: () => void): void;
   /**
-   * Sends a write on to the leader, once at most, and its answer to its client. `ended` is called, once
-   * at most, if there is none.
+   * Forwards a write to the leader at most once and relays the response to the client. If there is
+   * no response, `onFailure` is called at most once.
    */
   forward(write: Sent, leaderId: NodeId, ended: (how: Unanswered<Failure>) => void): void;
-  /** Why this node can't serve anybody; null: it may in a moment. */
+  /** Returns the error to send if this node is excluded from the cluster, and null otherwise. */
   exclusion(): Failure | null;
 }
 
-/** Refusals after which another leader, or the same in a moment, may take it. */
+/** Rejections after which a retry may succeed, on another leader or on the same one later. */
 const PASSING: ReadonlySet<ProposalRefusal> = new Set(["not-leader", "transferring"]);
 
 export class Attempts<Sent extends Write<Failure>, Failure> {
@@ -69,13 +72,13 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
     write.propose((outcome) => this.#proposed(write, outcome));
   }
 
-  /** `look` is called once this node's state is new enough. */
+  /** Calls `execute` once this node's state is recent enough for a linearizable read. */
   read(request: OpenRequest<Failure>, look: (index: LogIndex) => void): void {
     this.#node.read((outcome) => {
       if (outcome.kind === "ready") return look(outcome.index);
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) return request.fail(exclusion);
-      // A read changes nothing: asking again is always safe.
+      // A read has no side effects, so it is always safe to retry.
       const reason = outcome.reason === "leader-changed" ? "leader-changed" : "no-leader";
       this.#again(request, request.requests.failed(reason), () => this.read(request, look));
     });
@@ -92,7 +95,7 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
     if (refusal !== null && !PASSING.has(refusal)) {
       return request.fail(refusal === "invalid" ? write.invalid() : requests.failed(refusal));
     }
-    // The node that forwarded it looks for the leader again, not this one.
+    // A forwarded write is retried by the node that forwarded it, not by this one.
     if (forwardedBy !== null) return request.fail(requests.failed("not-leader"));
     const exclusion = leaderId === null ? this.#ports.exclusion() : null;
     if (exclusion !== null) return request.fail(exclusion);
@@ -106,11 +109,12 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
   #forward(write: Sent, leaderId: NodeId): void {
     const { request } = write;
     const ended = ({ outcome, failure, isPassing }: Unanswered<Failure>): void => {
-      // It may be in the leader's log: to send it once more could carry it out twice.
+      // The write may be in the leader's log, so sending it again could apply it twice.
       if (outcome === "unknown") return request.fail(failure);
       request.underWay = false;
       if (!isPassing) return request.fail(failure);
-      // Who was removed believes in its last leader for a while, which takes nothing from it.
+      // A removed node still knows its last leader for a while, but that leader rejects its
+      // requests.
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) request.fail(exclusion);
       else this.#again(request, failure, () => this.write(write));

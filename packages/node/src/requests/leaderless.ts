@@ -1,13 +1,15 @@
-/** Who would rather go elsewhere than wait while a node knows no leader, and when. */
+/**
+ * Tracks how long the node has had no leader, to end streams opened with etcd's `hasleader` header.
+ */
 import type { NodeId } from "@raftarium/raft";
 
 export class Leaderless {
   #forMs = 0;
 
   /**
-   * True: there has been no leader for as long as a request may take.
+   * Updates the timer. Returns true if there has been no leader for a whole request timeout.
    *
-   * @param passedMs since the last look
+   * @param elapsedMs the time since the last call
    */
   look(leaderId: NodeId | null, passedMs: number, requestTimeoutMs: number): boolean {
     this.#forMs = leaderId === null ? this.#forMs + passedMs : 0;

@@ -1,3 +1,4 @@
+/** Tests of the concurrency limit for long reads. */
 import { expect, test } from "vitest";
 import type { Steps } from "../steps.ts";
 import { LongReads } from "./long-reads.ts";
@@ -10,7 +11,9 @@ const request = {
   whenRoom: (task: () => void): void => task(),
 };
 
-/** Each step takes a millisecond; `run` gives everybody turns until all is done. */
+/**
+ * Creates reads whose steps take one millisecond each. `run` executes turns until no work is left.
+ */
 function rig() {
   let nowMs = 0;
   const later: (() => void)[] = [];
@@ -34,7 +37,7 @@ function rig() {
   return { reads: new LongReads(new Turns({ nowMs: () => nowMs, soon })), steps, run };
 }
 
-test("however many wait for a place, a turn begins only those that find one", () => {
+test("a turn starts only the waiting reads that have a free slot", () => {
   const { reads, steps, run } = rig();
   const answered = new Set<string>();
   for (let reader = 0; reader < 100; reader += 1) {
@@ -49,7 +52,7 @@ test("however many wait for a place, a turn begins only those that find one", ()
   expect(answered.size).toBe(100);
 });
 
-test("what nobody waits for any more is not begun, however much of it there is", () => {
+test("waiting reads whose requests have ended are never started", () => {
   const { reads, steps, run } = rig();
   let begun = 0;
   let answered = 0;
@@ -70,10 +73,10 @@ test("what nobody waits for any more is not begun, however much of it there is",
   expect({ begun, answered }).toEqual({ begun: 1, answered: 2 });
 });
 
-test("many that end soon after their beginning have their turns, too", () => {
+test("many short waiting reads are spread over several turns", () => {
   const { reads, steps, run } = rig();
   let answered = 0;
-  // The first one makes the others wait.
+  // The first read makes the others wait.
   for (let count = 0; count < 10_000; count += 1) {
     const look = (): Steps<string> => steps(count === 0 ? 10 : 1);
     reads.read(request, look, () => (answered += 1));

@@ -1,6 +1,6 @@
 /**
- * Reads whose answer takes more than a moment to make. Until it is made nobody knows how large it gets, so
- * each client has one made at a time, and all together a few: more would take memory without a limit.
+ * Limits the concurrency of reads that take more than one step. The size of a response is unknown
+ * until it is built, so memory is bounded by running one such read per client and a few in total.
  */
 import type { Steps } from "../steps.ts";
 import { isSteps, type Turns } from "./turns.ts";
@@ -8,59 +8,62 @@ import { isSteps, type Turns } from "./turns.ts";
 const MADE_AT_A_TIME = 4;
 
 interface Reader {
-  /** Its connection. */
+  /** Identifies the client's connection. */
   readonly client: string;
   readonly over: boolean;
   deadlineMs: number;
-  /** Continues once this client has read enough of its earlier answers. */
+  /** Calls back once the client has read enough of its earlier responses (backpressure). */
   whenRoom(go: () => void): void;
 }
 
 export class LongReads {
   readonly #turns: Turns;
-  /** The clients whose answers are made now. */
+  /** The clients that have a long read in progress. */
   readonly #clients = new Set<string>();
   readonly #waiting: { readonly client: string; readonly goOn: () => void }[] = [];
-  /** The next of them is about to begin. */
+  /** True while the start of the next waiting read is scheduled. */
   #isGoingOn = false;
 
   constructor(turns: Turns) {
     this.#turns = turns;
   }
 
-  /** `look` may be called again: what was begun is dropped rather than kept while others come first. */
+  /**
+   * Runs a read. `execute` may be called more than once, because a read that has to wait discards
+   * its partial work.
+   */
   read<Answer>(
     request: Reader,
     look: () => Answer | Steps<Answer>,
-    answer: (answer: Answer) => void,
+    respond: (response: Answer) => void,
   ): void {
     if (request.over) return;
     const steps = look();
-    if (!isSteps<Answer>(steps)) return answer(steps);
+    if (!isSteps<Answer>(steps)) return respond(steps);
     const first = steps.next();
-    if (first.done === true) return answer(first.value);
+    if (first.done === true) return respond(first.value);
     const { client } = request;
     const isFree = this.#clients.size < MADE_AT_A_TIME && !this.#clients.has(client);
-    // It is worked on, or waits for others: only the client's own deadline counts.
+    // The read is running or queued, so from now on only the client's own deadline applies.
     request.deadlineMs = Infinity;
     if (!isFree) {
       steps.return(undefined as never);
-      const goOn = (): void => request.whenRoom(() => this.read(request, look, answer));
+      const goOn = (): void => request.whenRoom(() => this.read(request, look, respond));
       this.#waiting.push({ client, goOn });
       return;
     }
     this.#clients.add(client);
     const isOver = (): boolean => request.over;
     this.#turns.run(steps, isOver, (made) => {
-      if (made !== null) answer(made);
+      if (made !== null) respond(made);
       this.#clients.delete(client);
       this.#goOn();
     });
   }
 
   /**
-   * Each that goes on begins with a step: of all that wait, only those that find a place may. One after the
-   * other: those that end soon would begin inside of one another, and all in one turn.
+   * Starts waiting reads for which a slot is free, one per scheduler task. Each start runs a step,
+   * so starting them directly would nest short reads recursively within a single turn.
    */
   #goOn(): void {
     if (this.#isGoingOn || this.#next() < 0) return;
@@ -74,7 +77,7 @@ export class LongReads {
     });
   }
 
-  /** Where the first is that finds a place; -1: there is none. */
+  /** Returns the index of the first waiting read that can start, or -1 if there is none. */
   #next(): number {
     if (this.#clients.size >= MADE_AT_A_TIME) return -1;
     return this.#waiting.findIndex(({ client }) => !this.#clients.has(client));

@@ -1,78 +1,84 @@
 /**
- * Clients' requests at one node, each from its arrival to its one answer, as far as that is decided
- * without I/O: how long it may take, what its client hears if nothing comes of it, and what is
- * observed. How requests come and answers leave is added by the node (apps/node) and by the simulator.
+ * The lifecycle of client requests on one node, without I/O: deadlines, the error that a failed
+ * request gets, and observations. The server (packages/server) and the simulator subclass it to
+ * receive requests and send responses.
  */
 import type { BodyOf, ClientView, ObservationBody } from "@raftarium/observer";
 import type { LogIndex, NodeId, ProposalRefusal, Term } from "@raftarium/raft";
 
-/** Why a request has not taken effect, and never will. */
+/** The reason why a request has definitely not taken effect and never will. */
 export type FailureReason =
   | ProposalRefusal
   | "no-leader"
-  /** Another leader's entry took its place. */
+  /** Another leader's entry replaced the request's entry. */
   | "leader-changed"
   | "timed-out"
   | "stopped";
 
-/** Why nobody knows whether it has. */
+/** The reason why the outcome of a request is indeterminate. */
 export type DoubtReason = "leader-failed" | "connection-lost" | "timed-out" | "stopped";
 
-/** How a request has ended, as viewers hear of it. */
+/** The outcome of a request as reported to observers. */
 export type RequestEnd = Pick<BodyOf<"request-finished">, "outcome" | "detail">;
 
-/** What viewers hear of a request. */
+/** The description of a request as reported to observers. */
 export type RequestFacts = Omit<BodyOf<"request-started">, "kind" | "requestId">;
 
-/** The node that requests come to. */
+/** The node that receives the requests. */
 export interface RequestHost {
   readonly nodeId: NodeId;
-  /** How often the node was started; keeps request ids apart. */
+  /** The number of times the node has been started. It keeps request ids unique across restarts. */
   readonly incarnation: number;
-  /** How long a request may wait for its outcome now, milliseconds (the speed counted in). */
+  /** Returns the current request timeout in milliseconds, scaled by the speed of cluster time. */
   readonly requestTimeoutMs: () => number;
-  /** Time stands still, and nobody's request runs out of it. Left out: it never does. */
+  /**
+   * Returns true while cluster time is frozen, during which requests do not time out. Defaults to
+   * never.
+   */
   readonly frozen?: () => boolean;
-  /** Whether anybody watches: only then are requests observed. */
+  /** Returns true if an observer is attached. Requests are reported only then. */
   readonly observing: () => boolean;
   /**
-   * Whether this request is shown, or only counted because there are too many. `named`: its client,
-   * or the node that forwarded it, gave it a name.
+   * Returns true if a request is reported individually, and false if it is only counted because of
+   * sampling. `named` is true if the client or the forwarding node gave the request a name.
    */
   readonly showsRequest: (named: boolean) => boolean;
 }
 
-/** What comes with a request. */
+/** The metadata that arrives with a request. */
 export interface RequestTerms {
-  /** null: it came from a client. */
+  /** The node that forwarded the request, or null if it came directly from a client. */
   readonly forwardedBy: NodeId | null;
-  /** What its client, or who forwarded it, calls it; null: it has no name. */
+  /** The name that the client or the forwarding node gave the request, or null if it has none. */
   readonly name: string | null;
-  /** How long its client waits, milliseconds; infinite: it did not say. */
+  /** The client's timeout in milliseconds, or Infinity if it set none. */
   readonly patienceMs: number;
-  /** The client said so itself, and does not count frozen time. */
+  /** True if the client stated its timeout explicitly and does not count frozen time against it. */
   readonly hasPatience: boolean;
 }
 
 /**
- * How long before the client gives up a request that is not under way is refused: the error says
- * "failed", while a client that gave up knows nothing about the outcome. Milliseconds, and at most this
- * share of the time that the client gives.
+ * A request that is not in flight is rejected this many milliseconds before its client's timeout,
+ * or `REJECT_EARLY_FRACTION` of the timeout if that is less. The client then gets a definite
+ * failure instead of an unknown outcome.
  */
 const REFUSE_EARLY_MS_MAX = 300;
 const REFUSE_EARLY_PART = 0.25;
 
-/** The requests under way. `close` ends them all: those that may have taken effect as unknown. */
+/**
+ * The set of open requests. `close` ends them all, with an unknown outcome for those that may have
+ * taken effect.
+ */
 export abstract class OpenRequests<Failure> {
   readonly host: RequestHost;
   /**
-   * In no order. Not a Set: one that much is added to and deleted from keeps what it held in memory
-   * until the next full collection (see Window).
+   * The open requests, unordered. A Set is avoided because frequent inserts and deletes retain its
+   * old contents until the next full garbage collection (see `SequenceMap`).
    */
   readonly #open: OpenRequest<Failure>[] = [];
   #sweptMs: number;
   #count = 0;
-  /** What comes now is refused. */
+  /** True after `close`. New requests are then rejected. */
   closed = false;
 
   constructor(host: RequestHost, nowMs: number) {
@@ -82,13 +88,13 @@ export abstract class OpenRequests<Failure> {
 
   abstract nowMs(): number;
   abstract observe(body: ObservationBody): void;
-  /** In the words of whoever answers. */
+  /** Converts a failure reason to the subclass's error type. */
   abstract failed(reason: FailureReason): Failure;
   abstract unknown(reason: DoubtReason): Failure;
   abstract endOf(failure: Failure): RequestEnd;
 
   add(request: OpenRequest<Failure>): void {
-    // While there is none, nobody needs to sweep.
+    // No sweeps run while the list is empty, so restart the sweep clock.
     if (this.#open.length === 0) this.#sweptMs = request.startedMs;
     request.place = this.#open.length;
     this.#open.push(request);
@@ -97,7 +103,7 @@ export abstract class OpenRequests<Failure> {
   delete(request: OpenRequest<Failure>): void {
     const last = this.#open.pop();
     if (last === undefined || last === request) return;
-    // The last request takes its place in the list.
+    // Move the last request into the freed slot.
     last.place = request.place;
     this.#open[last.place] = last;
   }
@@ -117,7 +123,10 @@ export abstract class OpenRequests<Failure> {
     for (const request of this.#open.slice()) request.expire("stopped");
   }
 
-  /** To be called now and then: ends those whose time is up. Gives when the next is; infinite: none. */
+  /**
+   * Expires the requests that are past their deadline; call it periodically. Returns the next
+   * deadline, or Infinity if there is none.
+   */
   sweep(nowMs: number): number {
     let nextMs = Infinity;
     const stoodMs = this.host.frozen?.() === true ? nowMs - this.#sweptMs : 0;
@@ -136,22 +145,28 @@ export abstract class OpenRequest<Failure> {
   readonly requests: OpenRequests<Failure>;
   readonly startedMs: number;
   deadlineMs: number;
-  /** When its client is about to give up: a request that is not under way is refused then. */
+  /**
+   * The time shortly before the client's timeout at which the request is rejected unless it is in
+   * flight.
+   */
   refuseMs: number;
   readonly hasPatience: boolean;
-  /** null: it came from a client. */
+  /** The node that forwarded the request, or null if it came directly from a client. */
   readonly forwardedBy: NodeId | null;
   readonly #name: string | null;
-  /** null: nobody watches. */
+  /** The id under which the request is reported, or null if it is not observed. */
   protected observedId: string | null = null;
   finished = false;
   /** True once the node has tried to propose the request or to forward it to the leader. */
   isWrite = false;
-  /** It is in a log, or was sent to another node: without an answer its outcome is unknown. */
+  /**
+   * True if the request was proposed or forwarded, so that its outcome is unknown until a response
+   * arrives.
+   */
   underWay = false;
-  /** Why the last attempt came to nothing: the answer if time runs out before the next. */
+  /** The error of the last attempt. It is sent if the request times out before the next attempt. */
   lastFailure: Failure | null = null;
-  /** Its place in the list of open requests, kept by `OpenRequests`. */
+  /** The request's index in the list of open requests, maintained by `OpenRequests`. */
   place = -1;
 
   constructor(requests: OpenRequests<Failure>, terms: RequestTerms) {
@@ -167,21 +182,24 @@ export abstract class OpenRequest<Failure> {
     requests.add(this);
   }
 
-  /** Finished, or given up by the client: no further attempt makes sense. */
+  /**
+   * True if the request has finished or the client has canceled it, so that no further attempt is
+   * useful.
+   */
   abstract get over(): boolean;
-  /** Its client hears this instead of an answer. */
+  /** Sends an error to the client. */
   protected abstract refuse(failure: Failure): void;
-  /** For people: who asks. Left out: nobody knows. */
+  /** Returns the client that sent the request, if known. Used only for display. */
   protected askedBy?(): ClientView | undefined;
 
-  /** When it expires, as things are. */
+  /** The time at which the request expires in its current state. */
   get dueMs(): number {
     return this.underWay ? this.deadlineMs : Math.min(this.deadlineMs, this.refuseMs);
   }
 
   /**
-   * Reports the request if somebody watches. A forwarded one was reported where it came in, or it
-   * has no name.
+   * Reports the request if an observer is attached. A forwarded request is not reported again:
+   * either the first node reported it, or it has no name.
    */
   start(describe: () => RequestFacts): void {
     const { requests } = this;
@@ -197,7 +215,7 @@ export abstract class OpenRequest<Failure> {
     requests.observe({ kind: "request-started", requestId, ...facts });
   }
 
-  /** It is on its way to the leader. */
+  /** Records that the request was forwarded to the leader. */
   forwarded(leaderId: NodeId): void {
     this.underWay = true;
     if (this.observedId === null) return;
@@ -209,7 +227,7 @@ export abstract class OpenRequest<Failure> {
     this.requests.observe({ kind: "request-proposed", requestId: this.observedId, index, term });
   }
 
-  /** The time is up, or the node stops. */
+  /** Fails the request because it timed out or the node is stopping. */
   expire(reason: "timed-out" | "stopped"): void {
     const { requests } = this;
     if (this.underWay) this.fail(requests.unknown(reason));
@@ -222,7 +240,7 @@ export abstract class OpenRequest<Failure> {
     this.observeEnd(this.requests.endOf(failure));
   }
 
-  /** False: it had its answer before. */
+  /** Marks the request as finished. Returns false if it had already finished. */
   protected finish(): boolean {
     if (this.finished) return false;
     this.finished = true;

@@ -1,3 +1,4 @@
+/** Tests of how client requests are retried, forwarded and timed out. */
 import type { ObservationBody } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import type { ProposalOutcome, ReadOutcome } from "../api.ts";
@@ -31,7 +32,10 @@ class Request extends OpenRequest<string> {
   }
 }
 
-/** Node 1, whose proposals and forwarded writes end as told, one after the other. */
+/**
+ * Dispatches a write on node 1, whose proposals and forwarded attempts end with the given outcomes
+ * in order.
+ */
 function nodeOf(
   leaderId: number | null,
   proposals: ProposalOutcome<unknown>[],
@@ -74,7 +78,7 @@ function nodeOf(
       if (outcome !== undefined) done(outcome);
     },
     answer: ({ index }) => void request.heard.push(`applied at ${index}`),
-    invalid: () => "makes no sense",
+    invalid: () => "invalid",
   });
   return { requests, request, tried };
 }
@@ -82,15 +86,15 @@ function nodeOf(
 const APPLIED = { kind: "applied", index: 7, term: 1, result: null } as const;
 const NOT_LEADER = { kind: "refused", reason: "not-leader", leaderId: null } as const;
 
-describe("a write", () => {
-  test("is proposed again once nothing can have come of it", () => {
+describe("write dispatch", () => {
+  test("a write is proposed again if the earlier attempt cannot have taken effect", () => {
     const outcomes = [NOT_LEADER, { kind: "superseded", leaderId: null } as const, APPLIED];
     const { tried, request } = nodeOf(1, outcomes);
     expect(tried).toEqual(["propose", "propose", "propose"]);
     expect(request.heard).toEqual(["applied at 7"]);
   });
 
-  test("is never sent again if the leader may have it in its log", () => {
+  test("a write is not retried if it may be in the leader's log", () => {
     const lost = { outcome: "unknown", failure: "lost", isPassing: true } as const;
     const { tried, request } = nodeOf(2, [APPLIED], [lost]);
     expect([tried, request.heard]).toEqual([["forward to 2"], ["lost"]]);
@@ -101,25 +105,25 @@ describe("a write", () => {
     ]);
   });
 
-  test("goes to the leader once it is known to have been refused there", () => {
+  test("a write is forwarded again after the leader has definitely rejected it", () => {
     const refused = { outcome: "failed", failure: "not leader", isPassing: true } as const;
     const { tried } = nodeOf(2, [], [refused]);
     expect(tried).toEqual(["forward to 2", "forward to 2"]);
   });
 
-  test("at a node that was removed is refused so, though it still believes in a leader", () => {
+  test("a removed node rejects a write with its exclusion error, although it still knows a leader", () => {
     const refused = { outcome: "failed", failure: "not leader", isPassing: true } as const;
     const { tried, request } = nodeOf(2, [], [refused], {}, "was removed");
     expect([tried, request.heard]).toEqual([["forward to 2"], ["was removed"]]);
   });
 
-  test("that another node forwarded is not forwarded again", () => {
+  test("a write that another node forwarded is not forwarded again", () => {
     const refusal = { ...NOT_LEADER, leaderId: 3 };
     const { tried, request } = nodeOf(3, [refusal], [], { forwardedBy: 2 });
     expect([tried, request.heard]).toEqual([["propose"], ["failed: not-leader"]]);
   });
 
-  test("is unknown when its time is up, if it is under way anywhere", () => {
+  test("a write that times out while in flight has an unknown outcome", () => {
     for (const leaderId of [1, 2]) {
       const { requests, request } = nodeOf(leaderId, []);
       requests.sweep(999);
@@ -130,7 +134,7 @@ describe("a write", () => {
   });
 });
 
-test("a request that is not under way is refused shortly before its client gives up", () => {
+test("a request that is not in flight is rejected shortly before its client's timeout", () => {
   const { requests } = nodeOf(1, [APPLIED]);
   const request = new Request(requests, { ...CLIENTS, patienceMs: 400 });
   requests.sweep(299);

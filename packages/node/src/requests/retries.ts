@@ -1,65 +1,72 @@
 /**
- * What a client does when an attempt has no good answer. A write is sent again only if none of its
- * attempts can have done anything; a read, or a write that the cluster recognises, as long as there is
- * time.
+ * The client's retry policy. A write is retried only if none of its attempts can have taken effect.
+ * A read, or a write that the cluster deduplicates, is retried until its deadline.
  */
 
-/** `repeatable`: a write that may safely be sent twice. */
+/** The kind of a call. A `repeatable` call is a write that is safe to send twice. */
 export type CallKind = "read" | "write" | "repeatable";
 
 export interface RetryRules {
   readonly kind: CallKind;
-  /** How many nodes take turns; 1 if one was chosen. */
+  /** The number of endpoints tried in rotation. It is 1 if the caller chose a node. */
   readonly endpointCount: number;
   readonly startedMs: number;
   readonly deadlineMs: number;
-  /** Between two rounds of the nodes. */
+  /** The pause after each round over all endpoints. */
   readonly retryMs: number;
-  /** A read that a node does not answer for so long goes to the next one; longer each round. */
+  /**
+   * A read moves to the next endpoint after this long without a response. The timeout doubles with
+   * each round.
+   */
   readonly readAttemptMs: number;
-  /** Gives up once no node could be connected to for this long. */
+  /** The call fails if no node could be reached within this time. */
   readonly connectMs: number;
   readonly attemptsMax: number;
 }
 
-/** An attempt without a good answer. */
+/** An attempt that did not succeed. */
 export interface FailedAttempt {
-  /** `failed`: it has done nothing, and never will. */
+  /** `failed` means that the attempt has not taken effect and never will. */
   readonly outcome: "failed" | "unknown";
-  /** There was a connection. */
+  /** True if a connection to the node was established. */
   readonly isConnected: boolean;
-  /** The node is no longer a member. */
+  /** True if the node is no longer a member. */
   readonly isRemoved: boolean;
 }
 
 export class Retries {
   readonly #rules: RetryRules;
-  /** The present one included. */
+  /** The number of attempts so far, including the current one. */
   attempts = 1;
-  /** An attempt may have taken effect, whatever later ones come to. */
+  /** True if some attempt may have taken effect, regardless of the outcome of later ones. */
   isDoubtful = false;
   #isConnected = false;
-  /** Consecutive answers from nodes that are no longer members. */
+  /** The number of consecutive responses from nodes that are no longer members. */
   #removedCount = 0;
 
   constructor(rules: RetryRules) {
     this.#rules = rules;
   }
 
-  /** How long this attempt may take, as long as others could do better. */
+  /**
+   * The timeout of the current attempt. It is Infinity if the call cannot move to another endpoint.
+   */
   get patienceMs(): number {
     const { kind, endpointCount, readAttemptMs } = this.#rules;
     if (kind === "write" || endpointCount === 1) return Infinity;
     return readAttemptMs * 2 ** Math.floor((this.attempts - 1) / endpointCount);
   }
 
-  /** The pause before the next attempt, milliseconds; null: there is none. */
+  /**
+   * Records a failed attempt. Returns the pause before the next attempt in milliseconds, or null to
+   * give up.
+   */
   next({ outcome, isConnected, isRemoved }: FailedAttempt, nowMs: number): number | null {
     const { kind, endpointCount, startedMs, deadlineMs, connectMs } = this.#rules;
     this.isDoubtful ||= outcome === "unknown";
     this.#isConnected ||= isConnected;
     this.#removedCount = isRemoved ? this.#removedCount + 1 : 0;
-    // All were asked: give the cluster a moment.
+    // Pause once every endpoint has been tried.
     const pauseMs = this.attempts % endpointCount === 0 ? this.#rules.retryMs : 0;
     const isOver =
       nowMs + pauseMs >= deadlineMs ||

@@ -1,8 +1,9 @@
+/** Tests of the cooperative scheduler's time budget, fairness and cancellation. */
 import { beforeEach, expect, test, vi } from "vitest";
 import type { Steps } from "../steps.ts";
 import { Turns } from "./turns.ts";
 
-/** Each step takes so long by the clock that is asked. */
+/** Creates a task with `count` steps, each of which advances the fake clock by `stepMs`. */
 function steps(count: number, stepMs: number, onStep: () => void): Steps<number> {
   return (function* () {
     for (let step = 1; ; step += 1) {
@@ -24,7 +25,7 @@ const PORTS = { nowMs: () => nowMs, soon: (task: () => void) => void setImmediat
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 const never = (): boolean => false;
 
-test("however many are at work, a turn has no more time for them than for one, and all go on", async () => {
+test("many tasks share one time budget per turn, and all make progress", async () => {
   const turns = new Turns(PORTS);
   const drawn = Array.from({ length: 50 }, () => 0);
   const done = vi.fn();
@@ -41,7 +42,7 @@ test("however many are at work, a turn has no more time for them than for one, a
     const beforeMs = nowMs;
     await turn();
     longestMs = Math.max(longestMs, nowMs - beforeMs);
-    // Nobody is ahead of others by more than a step.
+    // Round-robin scheduling keeps all tasks within two steps of each other.
     if (count > 20 && done.mock.calls.length === 0) {
       expect(Math.max(...drawn) - Math.min(...drawn)).toBeLessThanOrEqual(2);
     }
@@ -50,7 +51,7 @@ test("however many are at work, a turn has no more time for them than for one, a
   expect(drawn.every((count) => count === 10)).toBe(true);
 });
 
-test("what is short is done at once; what nobody waits for is given up", async () => {
+test("a one-step task completes synchronously, and a canceled task runs no further steps", async () => {
   const turns = new Turns(PORTS);
   const short = vi.fn();
   turns.run(steps(1, 1, vi.fn()), never, short);

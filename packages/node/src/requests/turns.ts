@@ -1,29 +1,32 @@
 /**
- * Draws what is done in steps (a large range, a large answer), so that time, peers and other clients get
- * their turn in between. However many of them there are, a turn of the event loop has only so much time
- * for all, and each gets its share.
+ * A cooperative scheduler for incremental tasks, such as a large range read. All tasks share one
+ * time budget per event loop turn in round-robin order, so that timers, peers and other clients are
+ * served in between.
  */
 import type { Steps } from "../steps.ts";
 
-/** For all steps of one turn, milliseconds. A single step takes about one. */
+/**
+ * The time budget for all steps in one event loop turn, in milliseconds. A single step takes about
+ * 1 ms.
+ */
 const TURN_MS_MAX = 4;
 
 export function isSteps<Result = unknown>(given: unknown): given is Steps<Result> {
   return typeof (given as Partial<Steps<Result>> | null)?.next === "function";
 }
 
-/** Draws one step. False: there are no more. */
+/** Runs one step of a task. Returns false when the task has finished. */
 type Draw = () => boolean;
 
 export interface TurnPorts {
   nowMs(): number;
-  /** Runs `task` once others have had their turn. */
+  /** Runs `task` in a later event loop turn, after other pending work. */
   soon(task: () => void): void;
 }
 
 export class Turns {
   readonly #ports: TurnPorts;
-  /** Who had a step last comes last. */
+  /** The round-robin queue. A task moves to the back after each step. */
   #waiting: Draw[] = [];
   #isDue = false;
   #usedMs = 0;
@@ -33,10 +36,10 @@ export class Turns {
   }
 
   /**
-   * Work that is short is done at once.
+   * Runs a task. The first step runs synchronously if the turn's budget allows.
    *
-   * @param isOver nobody waits for it any more
-   * @param done null: it was given up for that
+   * @param isCanceled returns true once the result is no longer needed
+   * @param done receives the result, or null if the task was canceled
    */
   run<Result>(
     steps: Steps<Result>,
@@ -53,12 +56,12 @@ export class Turns {
       if (step.done === true) done(step.value);
       return step.done !== true;
     };
-    // Others are before it.
+    // Queue the task if this turn's budget is spent, or if it needs more than one step.
     if (this.#usedMs >= TURN_MS_MAX || this.#drawTimed(draw)) this.#waiting.push(draw);
     if (this.#usedMs > 0 || this.#waiting.length > 0) this.#goOnSoon();
   }
 
-  /** Not before whoever calls this is done. */
+  /** Queues a function to run in a later turn, never synchronously. */
   later(task: () => void): void {
     this.#waiting.push(() => {
       task();

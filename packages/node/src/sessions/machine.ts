@@ -1,14 +1,14 @@
 /**
- * Exactly-once for clients that ask for it (thesis, section 6.3), around any state machine. A
- * client opens a session and numbers its commands; a command that comes again, because the client
- * could not know what became of it, is not carried out again: it gets the answer of the first time.
+ * Adds client sessions to any state machine, for exactly-once semantics (thesis, section 6.3). A
+ * client opens a session and numbers its commands. If it retries a command after an unknown outcome,
+ * the duplicate is not applied again and receives the cached response.
  *
  *     const machine = withSessions(createKv(), { encode: encodeResult, decode: decodeResult });
  *     node.propose(openSession(), …)                                 // { session: "opened", id: 7 }
  *     node.propose(loggedCommand(command, { session: 7, sequence: 1, answeredThrough: 0 }), …)
  *
- * Sessions and answers are part of the replicated state and of its snapshot. No clock is asked: a
- * session ends when it is closed, or when too many others were used since.
+ * Sessions and cached responses are part of the replicated state and its snapshot. No clock is
+ * involved: a session ends when it is closed or evicted as the least recently used.
  */
 import { keepsLatest } from "@raftarium/bytes";
 import type { StateMachine } from "../ports.ts";
@@ -20,7 +20,10 @@ const MAGIC = [0x52, 0x53, 0x53, 1] as const;
 const HEADER_BYTES = 8;
 const NOTHING_WRITTEN = { writes: [], conditional: false } as const;
 
-/** @param limits for tests: all nodes of a cluster must have the same. */
+/**
+ * Wraps a state machine with sessions. Override `limits` only in tests, because all nodes must use
+ * the same limits.
+ */
 export function withSessions<Result>(
   machine: StateMachine<Result>,
   codec: ResultCodec<Result>,
@@ -30,7 +33,10 @@ export function withSessions<Result>(
 
   const once = createOnce(machine, codec, limits.bytesPerSessionMax, () => table);
 
-  /** `apply` gets what `applyInSteps` has just looked at. */
+  /**
+   * Caches the last result, because `apply` receives the command that `applyInSteps` has just
+   * decoded.
+   */
   const readOnce = keepsLatest(readCommand);
 
   return {
@@ -117,7 +123,10 @@ export function machineOffsetIn(start: Uint8Array): number | null {
   return HEADER_BYTES + new DataView(start.buffer, start.byteOffset).getUint32(MAGIC.length);
 }
 
-/** A header, the sessions, then the machine's own pieces; all of the moment of the call. */
+/**
+ * Returns the snapshot chunks: a header with the session table, followed by the wrapped state
+ * machine's chunks.
+ */
 function snapshotOf(
   sessions: Uint8Array,
   pieces: IterableIterator<Uint8Array>,
@@ -140,7 +149,7 @@ function snapshotOf(
   };
 }
 
-/** Gathers the sessions from the beginning of a snapshot, whose pieces may be cut anywhere. */
+/** Reads the session table from the start of a snapshot whose chunks may be split at any byte. */
 class HeadReader {
   readonly #limits: SessionLimits;
   #bytes: Uint8Array = new Uint8Array(0);
@@ -151,9 +160,9 @@ class HeadReader {
   }
 
   /**
-   * Gives back what belongs to the machine.
+   * Consumes a chunk and returns the part that belongs to the wrapped state machine.
    *
-   * @throws Error if the bytes are not a snapshot's.
+   * @throws Error if the bytes are not part of a valid snapshot.
    */
   write(piece: Uint8Array): Uint8Array {
     if (this.#table !== null) return piece;
@@ -181,6 +190,6 @@ class HeadReader {
 function damaged(expected: string, found: string): Error {
   return new Error(
     `cannot restore the sessions: expected ${expected}, found ${found}; ` +
-      "the snapshot is damaged or of another version",
+      "the snapshot is corrupt or was written by a different version",
   );
 }

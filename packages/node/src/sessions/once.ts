@@ -1,21 +1,33 @@
-/** What a command of a session does: the first time its work, after that nothing but its answer. */
+/**
+ * Deduplicates the commands of a session: the first copy is applied, and later copies get the
+ * cached response.
+ */
 import type { Applied, StateMachine } from "../ports.ts";
 import type { Steps } from "../steps.ts";
 import type { SessionPosition } from "./commands.ts";
 import type { Remembered, SessionTable } from "./table.ts";
 
-/** Answers from the session layer instead of the machine. */
+/** A result that comes from the session layer instead of the state machine. */
 export type SessionNotice =
   | { readonly session: "opened"; readonly id: number }
   | { readonly session: "closed" }
-  /** No such session: nothing was done now. An earlier attempt may have been carried out. */
+  /**
+   * The session does not exist, so the command was not applied now. An earlier attempt may have
+   * been applied.
+   */
   | { readonly session: "expired" }
-  /** Not carried out now. It may have been earlier, but its answer is gone. */
+  /**
+   * The command was not applied now. It may have been applied earlier, but its response is no
+   * longer cached.
+   */
   | { readonly session: "forgotten" }
   | { readonly session: "malformed" };
 
 export interface ResultCodec<Result> {
-  /** May give null for a result that takes more bytes than `bytesMax`: it would not be kept. */
+  /**
+   * Encodes a result for the cache. May return null if it exceeds `bytesMax`, since it would not be
+   * cached anyway.
+   */
   encode(result: Result, bytesMax: number): Uint8Array | null;
   decode(bytes: Uint8Array): Result;
 }
@@ -32,7 +44,10 @@ export function notice(answer: SessionNotice): Applied<SessionNotice> {
   return { result: answer, changes: NO_CHANGES };
 }
 
-/** @param tableOf the sessions as they are now: a restored snapshot brings others */
+/**
+ * Creates the deduplicator. `tableOf` returns the current session table, which is replaced when a
+ * snapshot is restored.
+ */
 export function createOnce<Result>(
   machine: Pick<StateMachine<Result>, "apply">,
   codec: ResultCodec<Result>,

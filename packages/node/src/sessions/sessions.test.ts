@@ -1,4 +1,4 @@
-/** Thesis, section 6.3: a command that is sent again is carried out once. */
+/** Tests that sessions apply a retried command exactly once (thesis, section 6.3). */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "../ports.ts";
@@ -8,7 +8,7 @@ import type { SessionNotice } from "./once.ts";
 import { SESSION_LIMITS } from "./table.ts";
 import type { SessionLimits } from "./table.ts";
 
-/** Adds bytes up; the answer is the sum so far. */
+/** Creates a state machine that adds up command bytes and returns the running sum. */
 function adder(): StateMachine & { readonly sum: () => number } {
   let sum = 0;
   return {
@@ -56,7 +56,8 @@ class Subject {
 
   open(): number {
     const opened = this.apply(openSession());
-    if (!("session" in opened) || opened.session !== "opened") throw new Error("did not open");
+    if (!("session" in opened) || opened.session !== "opened")
+      throw new Error("expected the session to open");
     return opened.id;
   }
 
@@ -80,8 +81,8 @@ class Subject {
   }
 }
 
-describe("a session (thesis §6.3)", () => {
-  test("[22] the same command again is not carried out again, and has the same answer", () => {
+describe("session deduplication (thesis §6.3)", () => {
+  test("[22] a duplicate command is not applied again and gets the original response", () => {
     const subject = new Subject();
     const session = subject.open();
     expect(subject.add(session, 1, 5)).toBe(5);
@@ -91,7 +92,7 @@ describe("a session (thesis §6.3)", () => {
     expect(subject.inner.sum()).toBe(15);
   });
 
-  test("what is not carried out changes nothing for those who watch", () => {
+  test("a duplicate command reports no changes to observers", () => {
     const subject = new Subject();
     const session = subject.open();
     const command = loggedCommand(Uint8Array.of(5), { session, sequence: 1, answeredThrough: 0 });
@@ -99,7 +100,7 @@ describe("a session (thesis §6.3)", () => {
     expect(subject.machine.apply(command, 3).changes).toEqual([]);
   });
 
-  test("commands may arrive in any order: each is carried out once", () => {
+  test("commands of a session that arrive out of order are each applied once", () => {
     const subject = new Subject();
     const session = subject.open();
     expect(subject.add(session, 3, 3)).toBe(3);
@@ -109,7 +110,7 @@ describe("a session (thesis §6.3)", () => {
     expect(subject.inner.sum()).toBe(6);
   });
 
-  test("its id is the index that opened it: no two sessions have the same", () => {
+  test("sessions have distinct ids and independent sequence numbers", () => {
     const subject = new Subject();
     const [first, second] = [subject.open(), subject.open()];
     expect(first).not.toBe(second);
@@ -117,7 +118,7 @@ describe("a session (thesis §6.3)", () => {
     expect(subject.add(second, 1, 1)).toBe(2);
   });
 
-  test("commands of no session are carried out as ever, whatever byte they begin with", () => {
+  test("a command without a session is applied unchanged, even if it starts with a zero byte", () => {
     const subject = new Subject();
     subject.apply(loggedCommand(Uint8Array.of(1, 2), null));
     subject.apply(loggedCommand(Uint8Array.of(0, 1), null));
@@ -126,12 +127,12 @@ describe("a session (thesis §6.3)", () => {
     expect(loggedCommand(plain, null)).toBe(plain);
   });
 
-  test("a machine's own maintenance is a command of no session", () => {
+  test("a maintenance command is encoded as a command without a session", () => {
     const command = new Subject().machine.maintenance?.();
     expect(readCommand(command!)).toEqual({ kind: "plain", command: Uint8Array.of(0, 9) });
   });
 
-  test("what begins with a zero byte and is nothing of ours is refused, not thrown", () => {
+  test("a malformed session command returns an error result instead of throwing", () => {
     const subject = new Subject();
     for (const bytes of [[0], [0, 9], [0, 1, 1], [0, 2, 1], [0, 3, 1, 2, 3]]) {
       expect(subject.apply(Uint8Array.from(bytes))).toEqual({ session: "malformed" });
@@ -140,7 +141,7 @@ describe("a session (thesis §6.3)", () => {
     expect(subject.apply(negative)).toEqual({ session: "malformed" });
   });
 
-  test("who has an owner is used and closed by them alone, also after a snapshot", () => {
+  test("only its owner can use or close an owned session, even after a restore", () => {
     const subject = new Subject();
     expect(subject.apply(ownedBy("ann", openSession()))).toEqual({ session: "opened", id: 1 });
     const position = { session: 1, sequence: 1, answeredThrough: 0 };
@@ -160,7 +161,7 @@ describe("a session (thesis §6.3)", () => {
     }
   });
 
-  test("people read what a command is", () => {
+  test("describe shows the session and sequence number of a command", () => {
     const { machine } = new Subject();
     const position = { session: 7, sequence: 3, answeredThrough: 0 };
     expect(machine.describe(loggedCommand(Uint8Array.of(5), position))).toBe(
@@ -172,8 +173,8 @@ describe("a session (thesis §6.3)", () => {
   });
 });
 
-describe("what is forgotten", () => {
-  test("answers that the client has; an old command is not carried out for it", () => {
+describe("session eviction", () => {
+  test("an acknowledged response is discarded, and its command is still not applied again", () => {
     const subject = new Subject();
     const session = subject.open();
     subject.add(session, 1, 1);
@@ -183,7 +184,7 @@ describe("what is forgotten", () => {
     expect(subject.inner.sum()).toBe(3);
   });
 
-  test("a command never forgets its own answer, whatever the client says", () => {
+  test("a command cannot acknowledge its own response", () => {
     const subject = new Subject();
     const session = subject.open();
     expect(subject.add(session, 1, 1, 9)).toBe(1);
@@ -191,7 +192,7 @@ describe("what is forgotten", () => {
     expect(subject.inner.sum()).toBe(1);
   });
 
-  test("a session that was closed", () => {
+  test("a command in a closed session is rejected as expired", () => {
     const subject = new Subject();
     const session = subject.open();
     expect(subject.apply(closeSession(session))).toEqual({ session: "closed" });
@@ -200,7 +201,7 @@ describe("what is forgotten", () => {
     expect(subject.inner.sum()).toBe(0);
   });
 
-  test("the session that was silent longest makes room for a new one", () => {
+  test("opening a session beyond the limit evicts the least recently used one", () => {
     const subject = new Subject({ sessionsMax: 2 });
     const [first, second] = [subject.open(), subject.open()];
     subject.add(first, 1, 1);
@@ -210,7 +211,7 @@ describe("what is forgotten", () => {
     expect(subject.add(third, 1, 1)).toBe(2);
   });
 
-  test("so it does when all answers take too much; the one in use stays", () => {
+  test("exceeding the total response size evicts other sessions but not the one in use", () => {
     const subject = new Subject({ bytesMax: 100 });
     const [first, second] = [subject.open(), subject.open()];
     for (const sequence of [1, 2, 3]) subject.add(first, sequence, 1);
@@ -219,7 +220,7 @@ describe("what is forgotten", () => {
     expect(subject.add(second, 1, 1)).toBe(4);
   });
 
-  test("the oldest answers of a session that never says which it has", () => {
+  test("a session that never acknowledges responses loses its oldest ones", () => {
     const subject = new Subject({ answersPerSessionMax: 2 });
     const session = subject.open();
     for (const sequence of [1, 2, 3]) subject.add(session, sequence, 1);
@@ -228,7 +229,7 @@ describe("what is forgotten", () => {
     expect(subject.inner.sum()).toBe(3);
   });
 
-  test("an answer that is too large, but not that its command was carried out", () => {
+  test("an oversized response is not cached, but its command is still deduplicated", () => {
     const subject = new Subject({ bytesPerSessionMax: 32 });
     const session = subject.open();
     expect(subject.add(session, 1, 5)).toBe(5);
@@ -237,8 +238,8 @@ describe("what is forgotten", () => {
   });
 });
 
-describe("the snapshot", () => {
-  test("holds sessions and answers: a replica that starts from it answers alike", () => {
+describe("session snapshots", () => {
+  test("a replica restored from a snapshot returns the same cached responses", () => {
     for (const pieceLength of [1, 3, 1000]) {
       const subject = new Subject();
       const session = subject.open();
@@ -253,7 +254,7 @@ describe("the snapshot", () => {
     }
   });
 
-  test("is of the moment of the call", () => {
+  test("a snapshot captures the sessions at the time of the call", () => {
     const subject = new Subject();
     const session = subject.open();
     subject.add(session, 1, 5);
@@ -264,7 +265,7 @@ describe("the snapshot", () => {
     expect(other.add(session, 1, 5)).toBe(5);
   });
 
-  test("what is none is refused, and changes nothing", () => {
+  test("restoring an invalid snapshot throws and leaves the sessions unchanged", () => {
     const subject = new Subject();
     const session = subject.open();
     subject.add(session, 1, 5);
@@ -277,7 +278,7 @@ describe("the snapshot", () => {
     expect(subject.add(session, 1, 5)).toBe(5);
   });
 
-  test("replicas agree, one that applied the whole log and one that began in the middle", () => {
+  test("a replica restored in the middle of the log agrees with one that applied the whole log", () => {
     const step = fc.oneof(
       fc.constant(openSession()),
       fc.integer({ min: 1, max: 12 }).map(closeSession),

@@ -1,13 +1,16 @@
 /**
- * Writes a bounded queue of messages to one peer into a stream, as fast as the stream takes it. Streams
- * break and are replaced; whatever brings them (packages/transport, the simulator) attaches each.
+ * Writes a peer's bounded message queue to a stream, respecting backpressure. When a stream breaks,
+ * its provider (packages/transport or the simulator) attaches a new one.
  */
 import type { Envelope } from "../ports.ts";
 import { OutboundQueue, sizeOf, type QueueLimits } from "./outbound-queue.ts";
 
-/** One stream, while it lasts. */
+/** The writable side of one stream to a peer. */
 export interface EnvelopeSink {
-  /** `written` is called when the message has left. False: it takes no more until it drains. */
+  /**
+   * Writes a message and calls `written` once it has been sent. Returns false if the caller must
+   * wait for `drain`.
+   */
   write(envelope: Envelope, written: () => void): boolean;
   on(event: "drain", listener: () => void): unknown;
   off(event: "drain", listener: () => void): unknown;
@@ -17,7 +20,7 @@ export interface BoundedStreamPorts {
   onDropped(envelope: Envelope, reason: "overflow" | "loss"): void;
 }
 
-/** What the stream may hold unwritten; beyond this, messages wait in our queue. */
+/** Maximum bytes buffered in the stream. Further messages wait in the queue. */
 const UNWRITTEN_BYTES_MAX = 256 * 1024;
 
 export class BoundedStream {
@@ -31,7 +34,7 @@ export class BoundedStream {
   #full = false;
   #unwrittenBytes = 0;
   #chunkUnwritten = false;
-  /** A connection is being made: what is sent now may wait for it. */
+  /** True once a connection attempt has started, so that messages are queued instead of dropped. */
   #waiting = false;
 
   constructor(limits: QueueLimits, ports: BoundedStreamPorts) {
@@ -45,7 +48,7 @@ export class BoundedStream {
     this.#pump();
   }
 
-  /** From now on messages wait (up to the limits) for `attach`. */
+  /** Starts queueing messages, up to the limits, until `attach` is called. */
   wait(): void {
     this.#waiting = true;
   }
@@ -56,7 +59,10 @@ export class BoundedStream {
     this.#pump();
   }
 
-  /** The stream is gone. What was written may or may not have arrived; what waits is lost. */
+  /**
+   * Detaches the stream and drops all queued messages. Messages already written may or may not have
+   * arrived.
+   */
   close(): void {
     this.#sink?.off("drain", this.#onDrain);
     this.#sink = null;

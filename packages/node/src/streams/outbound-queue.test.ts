@@ -1,3 +1,4 @@
+/** Tests of the ordering and overflow policy of the outbound queue. */
 import type { Envelope } from "../ports.ts";
 import { beforeEach, expect, test } from "vitest";
 import { OutboundQueue } from "./outbound-queue.ts";
@@ -18,7 +19,7 @@ function drain(queue: OutboundQueue): Envelope[] {
   return all;
 }
 
-test("first in, first out", () => {
+test("the outbound queue returns messages in FIFO order", () => {
   const queue = queueOf(10);
   const sent = [envelope(vote()), envelope(append([3])), envelope(heartbeat())];
   for (const one of sent) queue.push(one);
@@ -28,7 +29,7 @@ test("first in, first out", () => {
   expect(dropped).toEqual([]);
 });
 
-test("a heartbeat takes the place of one that waits", () => {
+test("a new heartbeat replaces a queued heartbeat", () => {
   const queue = queueOf(10);
   const [old, between, fresh] = [envelope(heartbeat()), envelope(vote()), envelope(heartbeat())];
   for (const one of [old, between, fresh]) queue.push(one);
@@ -36,7 +37,7 @@ test("a heartbeat takes the place of one that waits", () => {
   expect(drain(queue)).toEqual([between, fresh]);
 });
 
-test("when there are too many, the oldest append goes first, votes last", () => {
+test("above the message limit, the queue drops the oldest append first and votes last", () => {
   const queue = queueOf(2);
   const [ballot, first, second] = [envelope(vote()), envelope(append([1])), envelope(append([1]))];
   for (const one of [ballot, first, second]) queue.push(one);
@@ -47,7 +48,7 @@ test("when there are too many, the oldest append goes first, votes last", () => 
   expect(drain(queue)).toEqual(late);
 });
 
-test("when there are too many bytes, as many go as are needed", () => {
+test("above the byte limit, the queue drops only as many messages as necessary", () => {
   const queue = queueOf(100, 3000);
   const sent = Array.from({ length: 10 }, () => envelope(append([900])));
   for (const one of sent) queue.push(one);
@@ -57,7 +58,7 @@ test("when there are too many bytes, as many go as are needed", () => {
   expect(queue.bytes).toBe(0);
 });
 
-test("snapshot chunks let everything else go first, but are not starved", () => {
+test("snapshot chunks yield to other messages but are not starved", () => {
   const queue = queueOf(100);
   const chunk = envelope(snapshotChunk(0, 10));
   queue.push(chunk);
@@ -67,7 +68,7 @@ test("snapshot chunks let everything else go first, but are not starved", () => 
   expect(order.indexOf(chunk)).toBe(8);
 });
 
-test("no chunk while the last one is being written", () => {
+test("the queue withholds a snapshot chunk while the previous one is being written", () => {
   const queue = queueOf(100);
   queue.push(envelope(snapshotChunk(0, 10)));
   expect(queue.shift(false)).toBeUndefined();

@@ -1,24 +1,28 @@
-/** A bounded queue of messages to one peer, in which snapshots don't hold up the rest. */
+/**
+ * A bounded queue of messages to one peer, in which snapshot chunks do not block other messages.
+ */
 import type { Envelope } from "../ports.ts";
 import { messageKindOf } from "@raftarium/observer";
 
 export interface QueueLimits {
-  /** At most this many envelopes wait, for each direction of each peer. */
+  /** Maximum number of queued messages per peer and direction. */
   readonly messagesMax: number;
-  /** Their payload bytes at most. */
+  /** Maximum total size of the queued messages. */
   readonly bytesMax: number;
 }
 
-/** What an envelope takes beside its payload, roughly. */
+/** The approximate size of an envelope without its payload. */
 const OVERHEAD_BYTES = 64;
-/** After this many other messages a waiting snapshot chunk has its turn. */
+/** A waiting snapshot chunk is sent after at most this many other messages. */
 const URGENT_PER_CHUNK = 8;
 
 /**
- * Two lines: snapshot chunks, and everything else, which goes first but does not starve them.
+ * Keeps two queues: one for snapshot chunks, and one for all other messages, which have priority
+ * but cannot starve the chunks.
  *
- * When full, the oldest append goes (its follower asks again), then the oldest chunk, then the
- * oldest of the rest. A heartbeat takes the place of one that waits: only the newest says anything.
+ * On overflow it drops the oldest append (which the follower requests again), then the oldest
+ * chunk, then the oldest other message. A new heartbeat replaces a queued one, since only the
+ * latest matters.
  */
 export class OutboundQueue {
   readonly #limits: QueueLimits;
@@ -49,7 +53,10 @@ export class OutboundQueue {
     }
   }
 
-  /** The next to write. `chunkAllowed` false: the last chunk is still on its way out. */
+  /**
+   * Removes the next message to write. Pass false as `chunkAllowed` while the previous chunk is
+   * still being written.
+   */
   shift(chunkAllowed: boolean): Envelope | undefined {
     const chunkTurn = this.#urgent.length === 0 || this.#urgentSinceChunk >= URGENT_PER_CHUNK;
     const fromChunks = chunkAllowed && chunkTurn && this.#chunks.length > 0;
@@ -60,7 +67,7 @@ export class OutboundQueue {
     return next;
   }
 
-  /** Empties it and returns what was there. */
+  /** Empties the queue and returns the removed messages. */
   clear(): Envelope[] {
     this.bytes = 0;
     return [...this.#urgent.splice(0), ...this.#chunks.splice(0)];
@@ -80,12 +87,15 @@ export class OutboundQueue {
   }
 }
 
-/** Mostly one waits alone, or none: to take it from the end spares the engine new memory for the array. */
+/**
+ * Removes the first message. The queue usually holds at most one, and `pop` then spares V8 from
+ * reallocating the array.
+ */
 function takeFirst(line: Envelope[]): Envelope | undefined {
   return line.length > 1 ? line.shift() : line.pop();
 }
 
-/** Payload and a little more. */
+/** Returns the approximate size of a message: its payload plus a fixed overhead. */
 export function sizeOf({ message }: Envelope): number {
   if (message.type === "append-entries") {
     return message.entries.reduce((sum, { data }) => sum + data.length + 16, OVERHEAD_BYTES);

@@ -1,4 +1,4 @@
-/** Messages for tests; what a test does not care about has some value. */
+/** Builds messages for tests, with defaults for the fields that a test does not care about. */
 import type { Entry, Message } from "@raftarium/raft";
 import * as messages from "@raftarium/raft/testing";
 import type { Envelope } from "../ports.ts";
