@@ -44,7 +44,7 @@ export const ERRORS = {
   ),
 } as const;
 
-export function answerTooLarge(bytesMax: number): KvFailure {
+export function responseTooLarge(bytesMax: number): KvFailure {
   const text =
     "raftarium: the response, or the data that must be sorted for it, is too large: " +
     `expected at most ${bytesMax} bytes; request fewer keys at a time`;
@@ -83,11 +83,11 @@ export const ADVICE: Readonly<Partial<Record<string, string>>> = {
 };
 
 /** Returns the error for bytes that the encoder cannot have produced. */
-export function malformed(what: string, bytes: Uint8Array): KvFailure {
+export function malformed(subject: string, bytes: Uint8Array): KvFailure {
   const start = Array.from(bytes.subarray(0, 8), (byte) => byte.toString(16).padStart(2, "0"));
   return failure(
     "invalid-argument",
-    `cannot read a ${what} of ${bytes.length} bytes: ` +
+    `cannot read a ${subject} of ${bytes.length} bytes: ` +
       `expected one made by this version's encoder, found ${start.join(" ") || "nothing"}`,
   );
 }

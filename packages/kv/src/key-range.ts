@@ -3,12 +3,12 @@
  * `nameOf`).
  */
 import { nameOf } from "@raftarium/bytes";
-import { countOf } from "./mvcc/search.ts";
+import { partitionPoint } from "./mvcc/search.ts";
 import type { KeyRange } from "./types.ts";
 
 /** Returns true if the range covers every possible key. */
 export function isWholeStore({ key, rangeEnd }: KeyRange): boolean {
-  return isEndless(rangeEnd) && key.length === 1 && key[0] === 0;
+  return isUnbounded(rangeEnd) && key.length === 1 && key[0] === 0;
 }
 
 export function isOneKey({ rangeEnd }: KeyRange): boolean {
@@ -18,7 +18,7 @@ export function isOneKey({ rangeEnd }: KeyRange): boolean {
 /**
  * Returns true if `rangeEnd` is a single zero byte, which means that the range has no upper bound.
  */
-export function isEndless(rangeEnd: Uint8Array | undefined): boolean {
+export function isUnbounded(rangeEnd: Uint8Array | undefined): boolean {
   return rangeEnd?.length === 1 && rangeEnd[0] === 0;
 }
 
@@ -41,7 +41,7 @@ const SUCCESSOR = "\0";
  */
 export function endNameOf(startName: string, rangeEnd: Uint8Array | undefined): string | null {
   if (rangeEnd === undefined || rangeEnd.length === 0) return startName + SUCCESSOR;
-  return isEndless(rangeEnd) ? null : nameOf(rangeEnd);
+  return isUnbounded(rangeEnd) ? null : nameOf(rangeEnd);
 }
 
 interface NameRange {
@@ -57,11 +57,11 @@ interface NameRange {
 export class NameRanges {
   #ranges: NameRange[] = [];
   /** True if `#ranges` is sorted and disjoint. */
-  #tidy = true;
+  #isNormalized = true;
 
   add(start: string, end: string | null): void {
     this.#ranges.push({ start, end });
-    this.#tidy = false;
+    this.#isNormalized = false;
   }
 
   addAll(others: NameRanges): void {
@@ -82,11 +82,11 @@ export class NameRanges {
 
   /** Returns the last range that starts at or before `name`. */
   #lastFrom(name: string): NameRange | undefined {
-    if (!this.#tidy) this.#tidyUp();
-    return this.#ranges[countOf(this.#ranges, ({ start }) => start <= name) - 1];
+    if (!this.#isNormalized) this.#normalize();
+    return this.#ranges[partitionPoint(this.#ranges, ({ start }) => start <= name) - 1];
   }
 
-  #tidyUp(): void {
+  #normalize(): void {
     const sorted = this.#ranges.toSorted((left, right) =>
       left.start < right.start ? -1 : left.start > right.start ? 1 : 0,
     );
@@ -99,6 +99,6 @@ export class NameRanges {
       }
     }
     this.#ranges = disjoint;
-    this.#tidy = true;
+    this.#isNormalized = true;
   }
 }

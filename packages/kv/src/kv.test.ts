@@ -21,24 +21,24 @@ import {
   apply,
   responseOf,
   all,
-  numbersOf,
+  revisionsOf,
 } from "./testing/requests.ts";
 
 describe("revisions", () => {
   test("a new store is at revision 1 and has no compacted revision", () => {
     const kv = createKv();
-    expect(numbersOf(kv, "a")).toEqual([1]);
+    expect(revisionsOf(kv, "a")).toEqual([1]);
     expect(kv.stats()).toMatchObject({ revision: 1, compactedRevision: -1, versionCount: 0 });
   });
 
   test("a put creates a revision, keeps the key's create revision and increments its version", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
-    expect(numbersOf(kv, "a")).toEqual([2, 2, 2, 1]);
+    expect(revisionsOf(kv, "a")).toEqual([2, 2, 2, 1]);
     apply(kv, put("b", "1"));
     apply(kv, put("a", "1"));
     // A put of an unchanged value still creates a version.
-    expect(numbersOf(kv, "a")).toEqual([4, 2, 4, 2]);
+    expect(revisionsOf(kv, "a")).toEqual([4, 2, 4, 2]);
   });
 
   test("a put after a delete resets the key's create revision and version", () => {
@@ -47,7 +47,7 @@ describe("revisions", () => {
     apply(kv, put("a", "2"));
     apply(kv, del("a"));
     apply(kv, put("a", "3"));
-    expect(numbersOf(kv, "a")).toEqual([5, 5, 5, 1]);
+    expect(revisionsOf(kv, "a")).toEqual([5, 5, 5, 1]);
   });
 
   test("a delete creates no revision if no key matches, and one revision if several do", () => {
@@ -95,7 +95,7 @@ describe("put", () => {
     apply(kv, put("a", "1"));
     apply(kv, put("a", "", { ignoreValue: true }));
     expect(all(kv)).toEqual(["a=1"]);
-    expect(numbersOf(kv, "a")).toEqual([3, 2, 3, 2]);
+    expect(revisionsOf(kv, "a")).toEqual([3, 2, 3, 2]);
     expect(validate(put("a", "2", { ignoreValue: true }))).toEqual(ERRORS.valueProvided);
     expect(apply(kv, put("zz", "2", { ignoreLease: true }))).toEqual(ERRORS.keyNotFound);
   });
@@ -262,11 +262,11 @@ describe("txn", () => {
 
   test("a txn with a failing operation is rejected before anything is written", () => {
     const kv = createKv();
-    const refusals = [
+    const failures = [
       [put("b", "", { ignoreValue: true }), ERRORS.keyNotFound],
       [range("a", { revision: 99 }), ERRORS.futureRevision],
     ] as const;
-    for (const [operation, error] of refusals) {
+    for (const [operation, error] of failures) {
       expect(apply(kv, txn({ success: [put("a", "1"), operation] }))).toEqual(error);
       expect(apply(kv, txn({ success: [put("a", "1"), txn({ success: [operation] })] }))).toEqual(
         error,
@@ -321,7 +321,7 @@ describe("txn", () => {
     expect(apply(kv, txn({ success: [fromA, put("b", "3", { prevKv: true })] }))).toMatchObject({
       response: { revision: 4, responses: [{ deleted: 1 }, { prevKv: null }] },
     });
-    expect(numbersOf(kv, "b")).toEqual([4, 4, 4, 1]);
+    expect(revisionsOf(kv, "b")).toEqual([4, 4, 4, 1]);
     expect(all(kv, { revision: 3 })).toEqual(["b=2"]);
     apply(kv, txn({ success: [fromA, put("b", "4"), range("b"), fromA] }));
     expect(all(kv)).toEqual([]);

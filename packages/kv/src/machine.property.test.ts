@@ -15,7 +15,7 @@ import {
 import { createKv } from "./machine.ts";
 import type { KvMachine } from "./machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";
-import { Model, plain, textOfBytes } from "./testing/model.ts";
+import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/model.ts";
 import { validate } from "./validate.ts";
 
 // Each test has thousands of runs, which take many seconds on a busy host.
@@ -30,11 +30,12 @@ const stepsArbitrary = fc.array(
   { minLength: 1, maxLength: 40 },
 );
 
-function copyOf(machine: KvMachine, cut: number): KvMachine {
+function copyOf(machine: KvMachine, chunkBytes: number): KvMachine {
   const copy = createKv();
   const restore = copy.restore();
-  for (const piece of machine.snapshot()) {
-    for (let at = 0; at < piece.length; at += cut) restore.write(piece.subarray(at, at + cut));
+  for (const chunk of machine.snapshot()) {
+    for (let at = 0; at < chunk.length; at += chunkBytes)
+      restore.write(chunk.subarray(at, at + chunkBytes));
   }
   restore.end();
   return copy;
@@ -48,26 +49,26 @@ test("the store matches the reference model, before and after a restore from its
   let compared = 0;
   fc.assert(
     fc.property(stepsArbitrary, (steps) => {
-      const model = new Model();
+      const model = new ReferenceModel();
       let machine = createKv();
       for (const step of steps) {
         if ("restored" in step) {
           machine = copyOf(machine, 3);
         } else if ("range" in step) {
           const expected = model.range(step.range);
-          expect(plain(machine.range(step.range))).toEqual(expected);
-          const answer = machine.query(encodeRange(step.range));
-          expect(plain(decodeResult(answer))).toEqual(expected);
+          expect(normalizeResult(machine.range(step.range))).toEqual(expected);
+          const response = machine.query(encodeRange(step.range));
+          expect(normalizeResult(decodeResult(response))).toEqual(expected);
           compared += 1;
         } else {
-          const refused = validate(step.command);
+          const validationError = validate(step.command);
           const { result, changes, isPartial } = machine.apply(encodeCommand(step.command), 1);
-          if (refused !== null) {
-            expect(result).toEqual(refused);
+          if (validationError !== null) {
+            expect(result).toEqual(validationError);
             continue;
           }
           const before = model.newest;
-          expect(plain(result)).toEqual(model.apply(step.command));
+          expect(normalizeResult(result)).toEqual(model.apply(step.command));
           compared += 1;
           // Replaying the reported changes on the old state must produce the new state.
           const state = new Map([...before].map(([key, { value }]) => [key, value]));
@@ -123,14 +124,14 @@ test("a snapshot captures the state at the time of the call, despite later write
         }
         for (const command of before) machine.apply(encodeCommand(command), 1);
         const expected = bytesOfSnapshot(machine);
-        const drawn: Uint8Array[] = [];
-        const pieces = machine.snapshot();
+        const consumed: Uint8Array[] = [];
+        const chunks = machine.snapshot();
         const waiting = [...during];
-        for (const piece of pieces) {
-          drawn.push(piece);
+        for (const chunk of chunks) {
+          consumed.push(chunk);
           for (const command of waiting.splice(0, 12)) machine.apply(encodeCommand(command), 1);
         }
-        expect(Buffer.concat(drawn).equals(expected)).toBe(true);
+        expect(Buffer.concat(consumed).equals(expected)).toBe(true);
       },
     ),
     { numRuns: 100 },
@@ -168,14 +169,14 @@ test("a malformed command returns an error result and leaves the state unchanged
   });
   let unreadable = 0;
   fc.assert(
-    fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), damage), (given) => {
+    fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), damage), (input) => {
       let bytes: Uint8Array;
-      if (given instanceof Uint8Array) bytes = given;
+      if (input instanceof Uint8Array) bytes = input;
       else {
-        bytes = encodeCommand(given.command);
-        const at = given.at % bytes.length;
-        if (given.cut) bytes = bytes.subarray(0, at);
-        else bytes[at] = given.byte;
+        bytes = encodeCommand(input.command);
+        const at = input.at % bytes.length;
+        if (input.cut) bytes = bytes.subarray(0, at);
+        else bytes[at] = input.byte;
       }
       const machine = createKv();
       machine.describe(bytes);

@@ -11,7 +11,7 @@ import { createKv } from "./machine.ts";
 import { decodeResult, encodeResult } from "./codec/result.ts";
 import type { KvMachine } from "./machine.ts";
 import { commandArbitrary } from "./testing/arbitrary.ts";
-import { plain } from "./testing/model.ts";
+import { normalizeResult } from "./testing/model.ts";
 import { DEFAULT_LIMITS } from "./types.ts";
 import { validate } from "./validate.ts";
 
@@ -25,14 +25,14 @@ function compactNow(machine: KvMachine): void {
 }
 
 /** Simulates enough ticks to prune everything that can be freed. */
-function settle(machine: KvMachine): void {
+function pruneFully(machine: KvMachine): void {
   for (let count = 0; count < 200; count += 1) machine.snapshotBytes();
 }
 
 function copyOf(machine: KvMachine): KvMachine {
   const copy = createKv();
   const restore = copy.restore();
-  for (const piece of machine.snapshot()) restore.write(piece);
+  for (const chunk of machine.snapshot()) restore.write(chunk);
   restore.end();
   return copy;
 }
@@ -52,7 +52,7 @@ describe("pruning", () => {
         const restored = copyOf(machine);
         for (const each of [machine, restored]) {
           compactNow(each);
-          settle(each);
+          pruneFully(each);
         }
         expect(restored.stats()).toEqual(machine.stats());
         expect(machine.stats().versionCount).toBe(keysOf(machine).length);
@@ -68,7 +68,7 @@ describe("pruning", () => {
     }
     const restored = copyOf(machine);
     compactNow(restored);
-    settle(restored);
+    pruneFully(restored);
     expect(restored.stats().versionCount).toBe(500);
   });
 
@@ -77,15 +77,15 @@ describe("pruning", () => {
     const put = (key: string, fill: number) =>
       machine.apply(encodePut(bytesOf(key), new Uint8Array(40_000).fill(fill)), 1);
     for (let round = 0; round < 20; round += 1) for (const key of ["a", "b"]) put(key, round);
-    const bytesIn = (pieces: Iterable<Uint8Array>) => [...pieces].flatMap((one) => [...one]).join();
+    const bytesIn = (chunks: Iterable<Uint8Array>) => [...chunks].flatMap((one) => [...one]).join();
     const before = bytesIn(machine.snapshot());
     const restoring = copy.restore();
-    for (const piece of machine.snapshot()) {
-      expect(piece.length).toBeLessThan(150_000);
-      restoring.write(piece);
+    for (const chunk of machine.snapshot()) {
+      expect(chunk.length).toBeLessThan(150_000);
+      restoring.write(chunk);
       put("a", 99);
       compactNow(machine);
-      settle(machine);
+      pruneFully(machine);
     }
     restoring.end();
     expect(copy.stats().versionCount).toBe(40);
@@ -99,10 +99,10 @@ describe("pruning", () => {
       machine.apply(encodePut(bytesOf("a"), bytesOf("1")), 1);
     }
     compactNow(machine);
-    settle(machine);
+    pruneFully(machine);
     expect(machine.stats().versionCount).toBe(10);
     abandoned.return?.();
-    settle(machine);
+    pruneFully(machine);
     expect(machine.stats().versionCount).toBe(1);
   });
 
@@ -125,11 +125,11 @@ describe("pruning", () => {
   test("a fully consumed snapshot no longer blocks pruning", () => {
     const machine = createKv();
     machine.apply(encodePut(bytesOf("a"), bytesOf("1")), 1);
-    const drawn = [...machine.snapshot()];
-    expect(drawn.length).toBeGreaterThan(0);
+    const chunks = [...machine.snapshot()];
+    expect(chunks.length).toBeGreaterThan(0);
     machine.apply(encodePut(bytesOf("a"), bytesOf("2")), 1);
     compactNow(machine);
-    settle(machine);
+    pruneFully(machine);
     expect(machine.stats().versionCount).toBe(1);
   });
 
@@ -142,7 +142,7 @@ describe("pruning", () => {
       machine.apply(encodeCommand({ kind: "delete-range", key: bytesOf("a") }), 1);
       machine.apply(encodePut(bytesOf("b"), bytesOf("1")), 1);
       compactNow(machine);
-      settle(machine);
+      pruneFully(machine);
     }
     expect(held.stats().versionCount).toBe(3);
     expect(plain.stats().versionCount).toBe(1);
@@ -160,7 +160,7 @@ describe("pruning", () => {
       machine.apply(encodeCommand({ kind: "delete-range", ...everything }), 1);
       expect(keysOf(machine)).toEqual([]);
       compactNow(machine);
-      settle(machine);
+      pruneFully(machine);
       expect(machine.stats()).toMatchObject({ versionCount: 0, byteCount: 0, historyBytes: 0 });
     }
   });
@@ -192,13 +192,13 @@ describe("key names", () => {
         const other = new NameRanges();
         for (const [start, end] of first) set.add(start, end);
         for (const [start, end] of second) other.add(start, end);
-        for (const asked of names) set.has(asked);
+        for (const queried of names) set.has(queried);
         set.addAll(other);
-        for (const asked of names) {
+        for (const queried of names) {
           const expected = [...first, ...second].some(
-            ([start, end]) => asked >= start && (end === null || asked < end),
+            ([start, end]) => queried >= start && (end === null || queried < end),
           );
-          expect(set.has(asked)).toBe(expected);
+          expect(set.has(queried)).toBe(expected);
         }
         // A gap can start only at the end of a range or at the start of the queried interval.
         const borders = [...first, ...second].flatMap(([, end]) => end ?? []);
@@ -241,10 +241,10 @@ describe("command codec", () => {
     ["a txn whose count exceeds its contents", [3, 200, 1]],
     ["a txn nested a thousand levels deep", Array.from({ length: 3000 }, () => 3)],
   ])("decoding %s as a command returns an error that describes the input", (_title, bytes) => {
-    const given = Uint8Array.from(bytes);
-    const decoded = decodeCommand(given);
+    const input = Uint8Array.from(bytes);
+    const decoded = decodeCommand(input);
     expect(decoded).toMatchObject({ ok: false, code: "invalid-argument" });
-    expect(createKv().apply(given, 1).result).toEqual(decoded);
+    expect(createKv().apply(input, 1).result).toEqual(decoded);
     if (!("ok" in decoded)) throw new Error("expected a failure");
     expect(decoded.message).toContain(
       `of ${bytes.length} bytes: expected one made by this version's encoder, found`,
@@ -255,8 +255,8 @@ describe("command codec", () => {
     fc.assert(
       fc.property(commandArbitrary, (command) => {
         const requestBytesMax = encodeCommand(command).length - 1;
-        const refused = validate(command, { ...DEFAULT_LIMITS, requestBytesMax });
-        if ("key" in command || command.kind === "txn") expect(refused).not.toBeNull();
+        const rejection = validate(command, { ...DEFAULT_LIMITS, requestBytesMax });
+        if ("key" in command || command.kind === "txn") expect(rejection).not.toBeNull();
       }),
     );
   });
@@ -275,7 +275,9 @@ describe("result codec", () => {
         const machine = createKv();
         for (const command of commands) {
           const { result } = machine.apply(encodeCommand(command), 1);
-          expect(plain(decodeResult(encodeResult(result)))).toEqual(plain(result));
+          expect(normalizeResult(decodeResult(encodeResult(result)))).toEqual(
+            normalizeResult(result),
+          );
         }
       }),
     );
@@ -297,9 +299,9 @@ describe("result codec", () => {
   });
 
   test("a long error message round-trips without truncation", () => {
-    const refused = createKv().apply(Uint8Array.of(99), 1).result;
-    expect(refused).toMatchObject({ ok: false, message: expect.stringMatching(/^.{65,}$/) });
-    expect(decodeResult(encodeResult(refused))).toEqual(refused);
+    const rejection = createKv().apply(Uint8Array.of(99), 1).result;
+    expect(rejection).toMatchObject({ ok: false, message: expect.stringMatching(/^.{65,}$/) });
+    expect(decodeResult(encodeResult(rejection))).toEqual(rejection);
   });
 });
 

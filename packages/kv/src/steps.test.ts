@@ -4,8 +4,8 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeCommand, encodePut } from "./codec/command.ts";
 import { createKv, type KvMachine } from "./machine.ts";
-import { Pace, finish, orderOf, type Steps } from "./steps.ts";
-import { plain } from "./testing/model.ts";
+import { WorkBudget, finish, sortIndexes, type Steps } from "./steps.ts";
+import { normalizeResult } from "./testing/model.ts";
 import { DEFAULT_LIMITS, type Command, type KeyValue, type RangeRequest } from "./types.ts";
 
 const KEYS = 4000;
@@ -25,17 +25,20 @@ function put(machine: KvMachine, at: number, value: string): void {
   machine.apply(encodePut(bytesOf(nameOfKey(at)), bytesOf(value)), 1);
 }
 
-function answerOf(machine: KvMachine, request: RangeRequest) {
+function readRange(machine: KvMachine, request: RangeRequest) {
   const found = machine.range(request);
   if (!found.ok) throw new Error(found.message);
   return found.response;
 }
 
-const shown = ({ key, value, modRevision, version }: KeyValue): string =>
+const formatKeyValue = ({ key, value, modRevision, version }: KeyValue): string =>
   [nameOf(key), nameOf(value), modRevision, version].join();
 
 /** Runs all steps and calls `between` after each. Returns the result and the number of steps. */
-function draw<Result>(steps: Steps<Result>, between: (step: number) => void): [Result, number] {
+function runInterleaved<Result>(
+  steps: Steps<Result>,
+  between: (step: number) => void,
+): [Result, number] {
   for (let count = 1; ; count += 1) {
     const step = steps.next();
     if (step.done === true) return [step.value, count];
@@ -53,10 +56,10 @@ const requests: RangeRequest[] = [
 
 test.for(requests)("the incremental range %o reads the revision at which it started", (request) => {
   const machine = filled();
-  const { kvs: expected, ...rest } = answerOf(machine, request);
+  const { kvs: expected, ...rest } = readRange(machine, request);
   const kvs: string[] = [];
-  const [found, steps] = draw(
-    machine.rangeInSteps(request, (kv) => kvs.push(shown(kv))),
+  const [found, steps] = runInterleaved(
+    machine.rangeInSteps(request, (kv) => kvs.push(formatKeyValue(kv))),
     (step) => {
       for (let at = step; at < KEYS; at += 3) put(machine, at, "new");
       machine.apply(encodeCommand({ kind: "delete-range", ...ALL }), 1);
@@ -67,7 +70,7 @@ test.for(requests)("the incremental range %o reads the revision at which it star
   );
   expect(steps).toBeGreaterThan(3);
   expect(found).toEqual({ ok: true, response: rest });
-  expect(kvs).toEqual(expected.map(shown));
+  expect(kvs).toEqual(expected.map(formatKeyValue));
 });
 
 test("a range whose response would exceed the size limit fails before the response is built", () => {
@@ -76,10 +79,10 @@ test("a range whose response would exceed the size limit fails before the respon
   for (let at = 0; at < KEYS; at += 1) put(machine, at, "1");
   const message = expect.stringContaining("at most 1000 bytes") as string;
   for (const request of [RANGE, { ...RANGE, sortTarget: "value" } as const]) {
-    let given = 0;
-    const steps = machine.rangeInSteps(request, () => (given += 1));
+    let input = 0;
+    const steps = machine.rangeInSteps(request, () => (input += 1));
     expect(finish(steps)).toEqual({ ok: false, code: "resource-exhausted", message });
-    expect(given).toBeLessThan(200);
+    expect(input).toBeLessThan(200);
     const few = { ...request, limit: 70 };
     expect(finish(machine.rangeInSteps(few, () => undefined))).toMatchObject({ ok: true });
     const thrice = { kind: "txn", compare: [], success: [few, few, few], failure: [] } as const;
@@ -92,7 +95,7 @@ test("a descending range with a small limit returns the last keys and counts all
   // With this count, the last key fills the sort buffer and triggers a trim.
   const many = 4096 + 4093;
   for (let at = 0; at < many; at += 1) put(machine, at, "1");
-  const { kvs, count, more } = answerOf(machine, { ...RANGE, sortOrder: "descend", limit: 3 });
+  const { kvs, count, more } = readRange(machine, { ...RANGE, sortOrder: "descend", limit: 3 });
   expect(kvs.map(({ key }) => nameOf(key))).toEqual([many - 1, many - 2, many - 3].map(nameOfKey));
   expect([count, more]).toEqual([many, true]);
 });
@@ -117,20 +120,22 @@ test.for(commands)(
   "readers never see a partial result while %o is applied incrementally",
   (command) => {
     const [atOnce, inSteps] = [filled(), filled()];
-    const before = answerOf(inSteps, RANGE);
+    const before = readRange(inSteps, RANGE);
     const rows = inSteps.rows(20);
-    const drawn = inSteps.applyInSteps(encodeCommand(command), 1);
-    if (drawn === null) throw new Error("expected steps");
-    const [applied, steps] = draw(drawn, () => {
-      expect(answerOf(inSteps, { ...RANGE, countOnly: true }).count).toBe(before.count);
-      const { kvs } = answerOf(inSteps, { ...RANGE, limit: 5 });
-      expect(kvs.map(shown)).toEqual(before.kvs.slice(0, 5).map(shown));
+    const output = inSteps.applyInSteps(encodeCommand(command), 1);
+    if (output === null) throw new Error("expected steps");
+    const [applied, steps] = runInterleaved(output, () => {
+      expect(readRange(inSteps, { ...RANGE, countOnly: true }).count).toBe(before.count);
+      const { kvs } = readRange(inSteps, { ...RANGE, limit: 5 });
+      expect(kvs.map(formatKeyValue)).toEqual(before.kvs.slice(0, 5).map(formatKeyValue));
       expect(inSteps.rows(20)).toEqual(rows);
       inSteps.snapshotBytes();
     });
     expect(steps).toBeGreaterThan(3);
-    expect(plain(applied.result)).toEqual(plain(atOnce.apply(encodeCommand(command), 1).result));
-    expect(answerOf(inSteps, { ...RANGE, revision: before.revision }).kvs).toHaveLength(KEYS);
+    expect(normalizeResult(applied.result)).toEqual(
+      normalizeResult(atOnce.apply(encodeCommand(command), 1).result),
+    );
+    expect(readRange(inSteps, { ...RANGE, revision: before.revision }).kvs).toHaveLength(KEYS);
     expect(Buffer.concat([...inSteps.snapshot()])).toEqual(Buffer.concat([...atOnce.snapshot()]));
   },
 );
@@ -138,10 +143,10 @@ test.for(commands)(
 test("the incremental sort gives the same order as a stable synchronous sort", () => {
   const items = fc.array(fc.nat(50), { maxLength: 3000, size: "max" });
   fc.assert(
-    fc.property(items, (given) => {
-      const compare = (left: number, right: number): number => given[left]! - given[right]!;
-      const expected = [...given.keys()].toSorted(compare);
-      expect([...finish(orderOf(given.length, compare, new Pace()))]).toEqual(expected);
+    fc.property(items, (input) => {
+      const compare = (left: number, right: number): number => input[left]! - input[right]!;
+      const expected = [...input.keys()].toSorted(compare);
+      expect([...finish(sortIndexes(input.length, compare, new WorkBudget()))]).toEqual(expected);
     }),
     { numRuns: 30 },
   );
@@ -150,7 +155,7 @@ test("the incremental sort gives the same order as a stable synchronous sort", (
 test("the hash at a revision is unaffected by later writes and compaction", () => {
   const machine = filled();
   const hashOf = (revision: number, between: (step: number) => void = () => {}) => {
-    const [found] = draw(machine.hashInSteps(revision), between);
+    const [found] = runInterleaved(machine.hashInSteps(revision), between);
     if (!found.ok) throw new Error(found.message);
     return found.hash;
   };
@@ -167,9 +172,9 @@ test("the hash at a revision is unaffected by later writes and compaction", () =
 test("a snapshot yields between chunks while it skips keys that are newer than the snapshot", () => {
   const machine = createKv();
   const before = [...machine.snapshot()];
-  const pieces = machine.snapshot();
+  const chunks = machine.snapshot();
   for (let at = 0; at < KEYS; at += 1) put(machine, at, "new");
-  const drawn = [...pieces];
-  expect(drawn.length).toBeGreaterThan(3);
-  expect(Buffer.concat(drawn)).toEqual(Buffer.concat(before));
+  const output = [...chunks];
+  expect(output.length).toBeGreaterThan(3);
+  expect(Buffer.concat(output)).toEqual(Buffer.concat(before));
 });

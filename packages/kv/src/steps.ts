@@ -13,20 +13,20 @@ export const BYTES_PER_WORK = 64;
 export const WRITE_WORK = 32;
 
 /** Work units for one comparison during a merge. */
-const MERGED_WORK = 4;
+const MERGE_WORK = 4;
 
 /**
  * Tracks the work done in the current step and the size of the response. One request uses one
  * budget throughout.
  */
-export class Pace {
-  #left = STEP_WORK;
+export class WorkBudget {
+  #remaining = STEP_WORK;
   /** Bytes of keys and values in the response so far. */
   answerBytes = 0;
   readonly answerBytesMax: number;
 
-  constructor(answerBytesMax = Infinity) {
-    this.answerBytesMax = answerBytesMax;
+  constructor(responseBytesMax = Infinity) {
+    this.answerBytesMax = responseBytesMax;
   }
 
   isTooMuch(moreBytes = 0): boolean {
@@ -34,11 +34,11 @@ export class Pace {
   }
 
   get isDue(): boolean {
-    return this.#left <= 0;
+    return this.#remaining <= 0;
   }
 
   spend(work: number): void {
-    this.#left -= work;
+    this.#remaining -= work;
   }
 
   /**
@@ -46,7 +46,7 @@ export class Pace {
    */
   *rest(): Steps<void> {
     yield;
-    this.#left = STEP_WORK;
+    this.#remaining = STEP_WORK;
   }
 }
 
@@ -63,10 +63,10 @@ const RUN_LENGTH = 512;
  * Returns the indexes 0 to `count - 1` in sorted order, using an incremental stable merge sort. It
  * uses typed arrays because the garbage collector does not scan them.
  */
-export function* orderOf(
+export function* sortIndexes(
   count: number,
   compare: (left: number, right: number) => number,
-  pace: Pace,
+  budget: WorkBudget,
 ): Steps<Uint32Array> {
   const inOrder = (left: number, right: number): number => compare(left, right) || left - right;
   let from = new Uint32Array(count);
@@ -74,13 +74,13 @@ export function* orderOf(
     const run = from.subarray(start, start + RUN_LENGTH);
     for (let at = 0; at < run.length; at += 1) run[at] = start + at;
     run.sort(inOrder);
-    pace.spend(run.length * READ_WORK);
-    if (pace.isDue) yield* pace.rest();
+    budget.spend(run.length * READ_WORK);
+    if (budget.isDue) yield* budget.rest();
   }
   let to = new Uint32Array(count);
   for (let length = RUN_LENGTH; length < count; length *= 2) {
     for (let start = 0; start < count; start += 2 * length) {
-      yield* merge(from, to, start, length, inOrder, pace);
+      yield* merge(from, to, start, length, inOrder, budget);
     }
     [from, to] = [to, from];
   }
@@ -94,7 +94,7 @@ function* merge(
   start: number,
   length: number,
   compare: (left: number, right: number) => number,
-  pace: Pace,
+  budget: WorkBudget,
 ): Steps<void> {
   const middle = Math.min(start + length, from.length);
   const end = Math.min(middle + length, from.length);
@@ -105,7 +105,7 @@ function* merge(
     to[at] = takesRight ? from[right]! : from[left]!;
     if (takesRight) right += 1;
     else left += 1;
-    pace.spend(MERGED_WORK);
-    if (pace.isDue) yield* pace.rest();
+    budget.spend(MERGE_WORK);
+    if (budget.isDue) yield* budget.rest();
   }
 }

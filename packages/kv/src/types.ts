@@ -17,7 +17,7 @@ export interface KeyValue {
 }
 
 /** An iterable of key-value pairs with a known length. */
-export interface Listed extends Iterable<KeyValue> {
+export interface KeyValueIterable extends Iterable<KeyValue> {
   readonly length: number;
 }
 
@@ -172,7 +172,7 @@ export interface RangeResponse {
   readonly revision: number;
   readonly kvs: readonly KeyValue[];
   /** The packed form of `kvs`, set for large responses. `kvs` is then built on access. */
-  readonly packed?: Listed;
+  readonly packed?: KeyValueIterable;
   /** True if the limit truncated the result. */
   readonly more: boolean;
   /** The number of keys in the range, ignoring the limit and the filters. */
@@ -192,7 +192,7 @@ export interface DeleteRangeResponse {
   /** The deleted key-value pairs. Empty unless the request set `prevKv`. */
   readonly prevKvs: readonly KeyValue[];
   /** The packed form of `prevKvs`, set for large responses. `prevKvs` is then built on access. */
-  readonly packed?: Listed;
+  readonly packed?: KeyValueIterable;
 }
 
 export interface TxnResponse {

@@ -10,7 +10,7 @@ import type { KvMachine } from "./machine.ts";
 import type { Command, Compare, Operation } from "./types.ts";
 import { validate } from "./validate.ts";
 
-import { NO_END, ALL, put, del, range, txn, apply, all, numbersOf } from "./testing/requests.ts";
+import { NO_END, ALL, put, del, range, txn, apply, all, revisionsOf } from "./testing/requests.ts";
 
 describe("validate", () => {
   test("validate rejects an empty key in any operation or compare", () => {
@@ -85,17 +85,17 @@ describe("compaction", () => {
     // Pruning happens on later writes and on ticks.
     kv.snapshotBytes();
     expect(kv.stats()).toMatchObject({ versionCount: 1, revision: 6 });
-    expect(numbersOf(kv, "a")).toEqual([6, 2, 4, 3]);
+    expect(revisionsOf(kv, "a")).toEqual([6, 2, 4, 3]);
     apply(kv, put("b", "again"));
-    expect(numbersOf(kv, "b")).toEqual([7, 7, 7, 1]);
+    expect(revisionsOf(kv, "b")).toEqual([7, 7, 7, 1]);
   });
 
   test("pruning frees each version once when a revision deletes and recreates a key", () => {
     const kv = createKv();
     apply(kv, { kind: "lease-grant", id: 7n, ttl: 10 });
     const fromA: Operation = { kind: "delete-range", key: bytesOf("a"), rangeEnd: NO_END };
-    const anew = txn({ success: [fromA, put("a", "1", { lease: 7n })] });
-    for (let count = 0; count < 5; count += 1) apply(kv, anew);
+    const recreate = txn({ success: [fromA, put("a", "1", { lease: 7n })] });
+    for (let count = 0; count < 5; count += 1) apply(kv, recreate);
     apply(kv, txn({ success: [txn({ success: [put("a", "2")] }), fromA, put("b", "1")] }));
     apply(kv, { kind: "compact", revision: 7 });
     for (let count = 0; count < 10; count += 1) kv.snapshotBytes();
@@ -150,34 +150,34 @@ describe("compaction", () => {
 });
 
 describe("display", () => {
-  const describe_ = (command: Operation | Command): string =>
+  const describeCommand = (command: Operation | Command): string =>
     createKv().describe(encodeCommand(command as Command));
 
   test("describe summarizes each kind of command in one line", () => {
-    expect(describe_(put("fruit", "pear"))).toBe("fruit=pear");
-    expect(describe_(put("fruit", "", { ignoreValue: true }))).toBe("fruit=(same)");
-    expect(describe_(del("fruit"))).toBe("del fruit");
-    expect(describe_(del("a/", "a0"))).toBe("del a/*");
-    expect(describe_(del("a", "c"))).toBe("del a to c");
-    expect(describe_({ kind: "delete-range", ...ALL })).toBe("del all keys");
-    expect(describe_({ kind: "delete-range", key: bytesOf("m"), rangeEnd: NO_END })).toBe(
+    expect(describeCommand(put("fruit", "pear"))).toBe("fruit=pear");
+    expect(describeCommand(put("fruit", "", { ignoreValue: true }))).toBe("fruit=(same)");
+    expect(describeCommand(del("fruit"))).toBe("del fruit");
+    expect(describeCommand(del("a/", "a0"))).toBe("del a/*");
+    expect(describeCommand(del("a", "c"))).toBe("del a to c");
+    expect(describeCommand({ kind: "delete-range", ...ALL })).toBe("del all keys");
+    expect(describeCommand({ kind: "delete-range", key: bytesOf("m"), rangeEnd: NO_END })).toBe(
       "del m and after",
     );
-    expect(describe_({ kind: "compact", revision: 7 })).toBe("compact 7");
+    expect(describeCommand({ kind: "compact", revision: 7 })).toBe("compact 7");
     const compare: Compare[] = [
       { key: bytesOf("fruit"), target: "value", result: "equal", operand: bytesOf("pear") },
       { key: bytesOf("n"), target: "version", result: "greater", operand: 3 },
     ];
     const success = [put("fruit", "apple"), del("x")];
-    expect(describe_(txn({ compare, success, failure: [range("fruit")] }))).toBe(
+    expect(describeCommand(txn({ compare, success, failure: [range("fruit")] }))).toBe(
       "txn if fruit=pear & version(n)>3: fruit=apple, del x; else get fruit",
     );
-    expect(describe_(txn({ success }))).toBe("txn fruit=apple, del x");
+    expect(describeCommand(txn({ success }))).toBe("txn fruit=apple, del x");
     expect(createKv().describe(Uint8Array.of(99))).toBe("unreadable command, 1 bytes");
   });
 
   test("describe truncates long keys and values", () => {
-    const long = describe_(put("k".repeat(500), "v".repeat(500)));
+    const long = describeCommand(put("k".repeat(500), "v".repeat(500)));
     expect(long.length).toBeLessThan(140);
     expect(long.startsWith("kkk")).toBe(true);
   });

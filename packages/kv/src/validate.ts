@@ -3,9 +3,9 @@
  * messages are etcd's (server/etcdserver/api/v3rpc/key.go).
  */
 import { nameOf } from "@raftarium/bytes";
-import { NUMBERS, isNumbered } from "./codec/command.ts";
+import { RANGE_NUMBER_FIELDS, hasNumberFields } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
-import { NameRanges, endNameOf, isEndless } from "./key-range.ts";
+import { NameRanges, endNameOf, isUnbounded } from "./key-range.ts";
 import type {
   Command,
   KeyRange,
@@ -31,8 +31,8 @@ export function validate(
     if (request.id === 0n) return ERRORS.leaseNotFound;
     return request.ttl > LEASE_TTL_MAX ? ERRORS.leaseTooLong : null;
   }
-  const refused = validateOperation(request, limits.txnOperationsMax);
-  if (refused !== null) return refused;
+  const error = validateOperation(request, limits.txnOperationsMax);
+  if (error !== null) return error;
   return sizeOf(request) > limits.requestBytesMax ? ERRORS.requestTooLarge : null;
 }
 
@@ -52,15 +52,15 @@ function validateTxn(txn: TxnRequest, operationsMax: number): KvFailure | null {
   if (operations > operationsMax) return ERRORS.tooManyOperations;
   if (compare.some(({ key }) => key.length === 0)) return ERRORS.emptyKey;
   const left = operationsMax - operations;
-  const refused = validateBranch(success, left) ?? validateBranch(failure, left);
-  if (refused !== null) return refused;
+  const error = validateBranch(success, left) ?? validateBranch(failure, left);
+  if (error !== null) return error;
   return hasDuplicates(success) || hasDuplicates(failure) ? ERRORS.duplicateKey : null;
 }
 
 function validateBranch(branch: readonly Operation[], operationsMax: number): KvFailure | null {
   for (const operation of branch) {
-    const refused = validateOperation(operation, operationsMax);
-    if (refused !== null) return refused;
+    const error = validateOperation(operation, operationsMax);
+    if (error !== null) return error;
   }
   return null;
 }
@@ -83,7 +83,10 @@ function sizeOf(operation: Operation): number {
     case "delete-range":
       return rangeSizeOf(operation);
     case "range":
-      return rangeSizeOf(operation) + (isNumbered(operation) ? NUMBERS.length * NUMBER_BYTES : 0);
+      return (
+        rangeSizeOf(operation) +
+        (hasNumberFields(operation) ? RANGE_NUMBER_FIELDS.length * NUMBER_BYTES : 0)
+      );
     case "txn": {
       let size = OPERATION_BYTES;
       for (const compare of operation.compare) {
@@ -102,7 +105,7 @@ function rangeSizeOf({ key, rangeEnd }: KeyRange): number {
 }
 
 /** The keys that a txn branch puts and deletes, including those of nested txns. */
-interface Touched {
+interface WriteSet {
   readonly puts: Set<string>;
   readonly deletes: NameRanges;
 }
@@ -111,7 +114,7 @@ interface Touched {
  * Returns true if a branch writes a key twice. Nested txns have already been checked individually.
  */
 function hasDuplicates(branch: readonly Operation[]): boolean {
-  return branch.length > 1 && touchedBy(branch, false) === null;
+  return branch.length > 1 && writeSetOf(branch, false) === null;
 }
 
 /**
@@ -120,14 +123,14 @@ function hasDuplicates(branch: readonly Operation[]): boolean {
  */
 export function putsDeletedKey({ success, failure }: TxnRequest): boolean {
   return [success, failure].some(
-    (branch) => branch.some(deletesEndless) && touchedBy(branch, true) === null,
+    (branch) => branch.some(deletesUnbounded) && writeSetOf(branch, true) === null,
   );
 }
 
-function deletesEndless(operation: Operation): boolean {
-  if (operation.kind === "delete-range") return isEndless(operation.rangeEnd);
+function deletesUnbounded(operation: Operation): boolean {
+  if (operation.kind === "delete-range") return isUnbounded(operation.rangeEnd);
   if (operation.kind !== "txn") return false;
-  return operation.success.some(deletesEndless) || operation.failure.some(deletesEndless);
+  return operation.success.some(deletesUnbounded) || operation.failure.some(deletesUnbounded);
 }
 
 /**
@@ -136,24 +139,24 @@ function deletesEndless(operation: Operation): boolean {
  *
  * @param includeUnbounded whether to count deletes of unbounded ranges, which etcd ignores
  */
-function touchedBy(branch: readonly Operation[], endless: boolean): Touched | null {
+function writeSetOf(branch: readonly Operation[], includeUnbounded: boolean): WriteSet | null {
   const puts = new Set<string>();
   const deletes = new NameRanges();
   for (const operation of branch) {
     if (operation.kind !== "delete-range") continue;
-    if (!endless && isEndless(operation.rangeEnd)) continue;
+    if (!includeUnbounded && isUnbounded(operation.rangeEnd)) continue;
     const start = nameOf(operation.key);
     deletes.add(start, endNameOf(start, operation.rangeEnd));
   }
-  const taken = (name: string): boolean => puts.has(name) || deletes.has(name);
+  const isWritten = (name: string): boolean => puts.has(name) || deletes.has(name);
 
   for (const operation of branch) {
     if (operation.kind !== "txn") continue;
-    const success = touchedBy(operation.success, endless);
-    const failure = touchedBy(operation.failure, endless);
+    const success = writeSetOf(operation.success, includeUnbounded);
+    const failure = writeSetOf(operation.failure, includeUnbounded);
     if (success === null || failure === null) return null;
     const nested = new Set([...success.puts, ...failure.puts]);
-    for (const name of nested) if (taken(name)) return null;
+    for (const name of nested) if (isWritten(name)) return null;
     for (const name of nested) puts.add(name);
     deletes.addAll(success.deletes);
     deletes.addAll(failure.deletes);
@@ -161,7 +164,7 @@ function touchedBy(branch: readonly Operation[], endless: boolean): Touched | nu
   for (const operation of branch) {
     if (operation.kind !== "put") continue;
     const name = nameOf(operation.key);
-    if (taken(name)) return null;
+    if (isWritten(name)) return null;
     puts.add(name);
   }
   return { puts, deletes };

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { Applier } from "./applier.ts";
 import type { Ports } from "./options.ts";
 
-type Chunk = (data: Uint8Array | null, last: boolean) => void;
+type ChunkCallback = (data: Uint8Array | null, last: boolean) => void;
 
 function entriesFrom(first: number, count: number): Entry[] {
   return Array.from({ length: count }, (_, at) => ({
@@ -80,7 +80,7 @@ test("the applier skips a replaced snapshot and the entries queued after it", ()
       restore: () => ({ write: () => undefined, end: () => undefined }),
     },
     storage: {
-      readSnapshotChunk(index: number, _offset: number, _bytesMax: number, done: Chunk) {
+      readSnapshotChunk(index: number, _offset: number, _bytesMax: number, done: ChunkCallback) {
         defer(() => done(index === storedIndex ? new Uint8Array(1) : null, true));
       },
     },

@@ -8,11 +8,11 @@ import type { NodeId } from "@raftarium/raft";
 import type { StateMachine, StorageStats } from "./ports.ts";
 
 /** The state machine methods that describe a command as text and as structured data. */
-export type Describing = Pick<StateMachine<unknown>, "describe" | "intent">;
+export type CommandDescriber = Pick<StateMachine<unknown>, "describe" | "intent">;
 
-export interface NodeAround {
+export interface NodeContext {
   readonly nodeId: NodeId;
-  readonly machine: Describing;
+  readonly machine: CommandDescriber;
   readonly nowUs: () => number;
   readonly tickUs: () => number;
   readonly stats: () => Pick<StorageStats, "lastSyncUs" | "diskBytes">;
@@ -22,7 +22,7 @@ export interface NodeAround {
   readonly waitingSinceUs?: () => number | null;
 }
 
-export function bodyFromCore(observation: CoreObservation, node: NodeAround): ObservationBody {
+export function bodyFromCore(observation: CoreObservation, node: NodeContext): ObservationBody {
   switch (observation.kind) {
     case "election-timer-reset": {
       const { elapsedTicks, timeoutTicks } = observation;
@@ -56,14 +56,14 @@ export function bodyFromCore(observation: CoreObservation, node: NodeAround): Ob
  * Describes a configuration entry: "+6", "−1" or "+6 −1" in joint consensus, and otherwise "+6
  * learns" or "5 voters".
  */
-function membersWords(data: Uint8Array): string {
+function describeConfiguration(data: Uint8Array): string {
   const configuration = decodeConfiguration(data);
   if (configuration === null) return "members";
   const { voters, votersOutgoing, learners } = configuration;
   const joining = voters.filter((nodeId) => !votersOutgoing.includes(nodeId));
-  const leaving = votersOutgoing.filter((nodeId) => !voters.includes(nodeId));
+  const removed = votersOutgoing.filter((nodeId) => !voters.includes(nodeId));
   if (votersOutgoing.length > 0) {
-    return [...joining.map((id) => `+${id}`), ...leaving.map((id) => `−${id}`)].join(" ");
+    return [...joining.map((id) => `+${id}`), ...removed.map((id) => `−${id}`)].join(" ");
   }
   const learning = learners.map((id) => `+${id}`).join(" ");
   if (learners.length > 0) return `${learning} ${learners.length > 1 ? "learn" : "learns"}`;
@@ -76,7 +76,7 @@ function membersWords(data: Uint8Array): string {
  */
 const views = new WeakMap<Entry, EntryView>();
 
-export function entryViewOf(entry: Entry, machine: Describing): EntryView {
+export function entryViewOf(entry: Entry, machine: CommandDescriber): EntryView {
   let view = views.get(entry);
   if (view === undefined) {
     view = viewOf(entry, machine);
@@ -85,10 +85,10 @@ export function entryViewOf(entry: Entry, machine: Describing): EntryView {
   return view;
 }
 
-function viewOf(entry: Entry, machine: Describing): EntryView {
+function viewOf(entry: Entry, machine: CommandDescriber): EntryView {
   const { index, term, kind, data } = entry;
   if (kind !== "command") {
-    return { index, term, kind, description: kind === "no-op" ? "·" : membersWords(data) };
+    return { index, term, kind, description: kind === "no-op" ? "·" : describeConfiguration(data) };
   }
   const view = { index, term, kind, description: machine.describe(data) };
   const intent = machine.intent?.(data);

@@ -1,9 +1,9 @@
 /** Detects that writes are pending while none completes, so that observers can show a slow disk. */
 
 /** A disk is slow after this many ticks without a completed write. Shorter waits are normal. */
-const LONG_TICKS = 10;
+const SLOW_TICKS = 10;
 
-export class DiskWatch {
+export class SlowDiskDetector {
   /** The scheduler time at which the current wait began, or null if no write is pending. */
   #sinceUs: number | null = null;
   #ticks = 0;
@@ -11,20 +11,20 @@ export class DiskWatch {
 
   /** The time at which the current wait began, or null if the disk is not slow. */
   get waitingSinceUs(): number | null {
-    return this.#ticks >= LONG_TICKS ? this.#sinceUs : null;
+    return this.#ticks >= SLOW_TICKS ? this.#sinceUs : null;
   }
 
-  begun(ticket: number, nowUs: () => number): void {
+  writeStarted(ticket: number, nowUs: () => number): void {
     this.#lastTicket = ticket;
     this.#sinceUs ??= nowUs();
   }
 
   /** Records a completed write. Returns true if the disk had been reported as slow. */
-  done(ticket: number, nowUs: () => number): boolean {
-    const wasLong = this.waitingSinceUs !== null;
+  writeCompleted(ticket: number, nowUs: () => number): boolean {
+    const wasSlow = this.waitingSinceUs !== null;
     this.#sinceUs = ticket >= this.#lastTicket ? null : nowUs();
     this.#ticks = 0;
-    return wasLong;
+    return wasSlow;
   }
 
   /** Advances the clock. Returns true if the disk has just become slow. */
@@ -32,6 +32,6 @@ export class DiskWatch {
     if (this.#sinceUs === null) return false;
     const before = this.#ticks;
     this.#ticks += count;
-    return before < LONG_TICKS && this.#ticks >= LONG_TICKS;
+    return before < SLOW_TICKS && this.#ticks >= SLOW_TICKS;
   }
 }

@@ -21,14 +21,14 @@ export function createMaintenance(
   machine: Pick<StateMachine<unknown>, "maintenance">,
   entries = MAINTENANCE_ENTRIES,
 ): (appliedIndex: LogIndex, appliedBytes: number) => void {
-  let askedIndex = 0;
-  let askedBytes = 0;
+  let checkedIndex = 0;
+  let checkedBytes = 0;
   let proposed = false;
   return (appliedIndex, appliedBytes) => {
-    if (appliedIndex - askedIndex < entries && appliedBytes - askedBytes < MAINTENANCE_BYTES)
+    if (appliedIndex - checkedIndex < entries && appliedBytes - checkedBytes < MAINTENANCE_BYTES)
       return;
-    askedIndex = appliedIndex;
-    askedBytes = appliedBytes;
+    checkedIndex = appliedIndex;
+    checkedBytes = appliedBytes;
     if (proposed || node.basicStatus().role !== "leader") return;
     const command = machine.maintenance?.() ?? null;
     if (command === null) return;

@@ -7,7 +7,7 @@ import { ObservationEmitter } from "./observation-emitter.ts";
 import type { Ports, RaftNodeOptions } from "./options.ts";
 import { createRandom } from "./random.ts";
 
-const NOBODY = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
+const EMPTY_CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
 
 function observedNode() {
   const emitted: Observation[] = [];
@@ -31,7 +31,7 @@ function observedNode() {
     firstIndex: 1,
     lastIndex: 0,
     progress: [],
-    configuration: NOBODY,
+    configuration: EMPTY_CONFIGURATION,
   };
   const raft = {
     setObserving() {},
@@ -203,17 +203,17 @@ test("observers are notified when peers expect a node at another address, and wh
   const { emitter, emitted, status, cluster } = observedNode();
   const running = { health: "running", pid: 1, address: "", cause: "", lastWords: "" } as const;
   emitter.emit({ kind: "health-changed", ...running });
-  const said = () => {
+  const labels = () => {
     const why = whyOfNode(cluster(), 1);
     return [nodeLabel(cluster().nodes[0]!), why === null ? "" : whyText(why, 0)];
   };
   status.expectedAt = "10.0.0.7:7102";
   emitter.tick();
-  const words = "is excluded: the others expect it at 10.0.0.7:7102";
-  expect(said()).toEqual([expect.stringContaining(`Node 1, ${words}`), `Node 1 ${words}`]);
+  const message = "is excluded: the others expect it at 10.0.0.7:7102";
+  expect(labels()).toEqual([expect.stringContaining(`Node 1, ${message}`), `Node 1 ${message}`]);
   emitter.tick();
   expect(emitted).toHaveLength(2);
   delete status.expectedAt;
   emitter.tick();
-  expect(said().join(" ")).not.toContain("is excluded");
+  expect(labels().join(" ")).not.toContain("is excluded");
 });

@@ -9,9 +9,9 @@ import {
   type ObservationBody,
   type TimerView,
 } from "@raftarium/observer";
-import { bodyFromCore, entryViewOf, type NodeAround } from "./core-observations.ts";
+import { bodyFromCore, entryViewOf, type NodeContext } from "./core-observations.ts";
 import { ObservationBatch, runsOf } from "./observation-batch.ts";
-import { DiskWatch } from "./disk-watch.ts";
+import { SlowDiskDetector } from "./disk-watch.ts";
 import type { Ports, RaftNodeOptions } from "./options.ts";
 import type { Applied } from "./ports.ts";
 import { RowWindow } from "./row-window.ts";
@@ -20,19 +20,19 @@ import { RowWindow } from "./row-window.ts";
  * Token bucket that limits full views, which are large: a burst of this many, then one every
  * `TICKS_PER_VIEW` ticks.
  */
-const VIEWS_AT_ONCE = 4;
+const VIEW_BURST = 4;
 const TICKS_PER_VIEW = 25;
 
 /**
  * Returns the status fields that have no observation of their own. A change to any of them triggers
  * a new view.
  */
-function quietOf(status: RaftStatus): object {
+function viewOnlyFields(status: RaftStatus): object {
   const { role, term, votedFor, leaderId, votesGranted, votesRejected, ...log } =
     reportedOf(status);
   const { commitIndex, appliedIndex, durableIndex, firstIndex, lastIndex, ...more } = log;
-  const { snapshotIndex, snapshotTerm, configuration, exclusion, ...quiet } = more;
-  return quiet;
+  const { snapshotIndex, snapshotTerm, configuration, exclusion, ...viewOnly } = more;
+  return viewOnly;
 }
 
 export type Observer = (observation: Observation) => void;
@@ -45,15 +45,15 @@ export class ObservationEmitter<Result> {
   readonly #options: RaftNodeOptions;
   readonly #ports: Ports<Result>;
   readonly #raft: Raft;
-  readonly #around: NodeAround;
+  readonly #context: NodeContext;
   #observer: Observer | null = null;
   #sequence = 0;
   #tickUs: number;
   readonly #rows = new RowWindow();
-  readonly #disk = new DiskWatch();
+  readonly #disk = new SlowDiskDetector();
   /** The JSON of the view-only status fields, as last sent. */
-  #quiet = "{}";
-  #viewsLeft = VIEWS_AT_ONCE;
+  #lastViewOnlyJson = "{}";
+  #viewTokens = VIEW_BURST;
   /** The current batch, or null if batching is off. */
   #batch: ObservationBatch | null = null;
 
@@ -63,7 +63,7 @@ export class ObservationEmitter<Result> {
     this.#raft = raft;
     this.#tickUs = options.tickUs;
     const { scheduler, storage, machine } = ports;
-    this.#around = {
+    this.#context = {
       nodeId: options.raft.id,
       machine,
       nowUs: () => scheduler.nowUs(),
@@ -116,27 +116,27 @@ export class ObservationEmitter<Result> {
   }
 
   tick(count = 1): void {
-    if (this.#disk.tick(count)) this.#emitWaiting();
+    if (this.#disk.tick(count)) this.#emitDiskState();
     if (!this.observing) return;
-    this.#viewsLeft = Math.min(VIEWS_AT_ONCE, this.#viewsLeft + count / TICKS_PER_VIEW);
-    if (this.#viewsLeft < 1) return;
-    const quiet = JSON.stringify(quietOf(this.#raft.status()));
-    if (quiet === this.#quiet) return;
-    this.#quiet = quiet;
-    this.#viewsLeft -= 1;
+    this.#viewTokens = Math.min(VIEW_BURST, this.#viewTokens + count / TICKS_PER_VIEW);
+    if (this.#viewTokens < 1) return;
+    const viewOnly = JSON.stringify(viewOnlyFields(this.#raft.status()));
+    if (viewOnly === this.#lastViewOnlyJson) return;
+    this.#lastViewOnlyJson = viewOnly;
+    this.#viewTokens -= 1;
     this.observe({ kind: "node-view", view: this.view() });
   }
 
-  writeBegun(ticket: number): void {
-    this.#disk.begun(ticket, this.#around.nowUs);
+  writeStarted(ticket: number): void {
+    this.#disk.writeStarted(ticket, this.#context.nowUs);
   }
 
-  writeDone(ticket: number): void {
-    if (this.#disk.done(ticket, this.#around.nowUs)) this.#emitWaiting();
+  writeCompleted(ticket: number): void {
+    if (this.#disk.writeCompleted(ticket, this.#context.nowUs)) this.#emitDiskState();
   }
 
   /** Reports that the disk has become slow or has recovered. */
-  #emitWaiting(): void {
+  #emitDiskState(): void {
     if (this.#observer === null) return;
     const { durableIndex } = this.#raft.status();
     this.#emitCore({ kind: "durable-advanced", durableIndex });
@@ -183,7 +183,7 @@ export class ObservationEmitter<Result> {
   }
 
   entryApplied({ changes, isPartial }: Pick<Applied<Result>, "changes" | "isPartial">): void {
-    if (this.#observer !== null) this.#rows.note(changes, isPartial);
+    if (this.#observer !== null) this.#rows.record(changes, isPartial);
   }
 
   appliedAdvanced(appliedIndex: LogIndex): void {
@@ -202,7 +202,7 @@ export class ObservationEmitter<Result> {
   }
 
   #emitCore(observation: CoreObservation): void {
-    this.emit(bodyFromCore(observation, this.#around));
+    this.emit(bodyFromCore(observation, this.#context));
   }
 
   #emitApplied(appliedIndex: LogIndex): void {

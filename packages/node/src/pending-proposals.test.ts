@@ -12,7 +12,7 @@ function entryOf(index: number, term: number): Entry {
   return { index, term, kind: "command", data: nothing };
 }
 
-class Subject {
+class Harness {
   readonly inputs: Input[] = [];
   /** The outcome that each caller received. A second outcome for a caller fails the test. */
   readonly outcomes = new Map<string, ProposalOutcome<string>>();
@@ -29,7 +29,7 @@ class Subject {
 
   /** Proposes a command and returns its request id. */
   propose(caller: string): number {
-    this.pending.add(nothing, (outcome) => this.#settled(caller, outcome), undefined);
+    this.pending.add(nothing, (outcome) => this.#recordOutcome(caller, outcome), undefined);
     this.#ids += 1;
     return this.#ids;
   }
@@ -40,7 +40,7 @@ class Subject {
     for (const task of tasks) task();
   }
 
-  #settled(caller: string, outcome: ProposalOutcome<string>): void {
+  #recordOutcome(caller: string, outcome: ProposalOutcome<string>): void {
     expect(this.outcomes.has(caller), `${caller} received two outcomes`).toBe(false);
     this.outcomes.set(caller, outcome);
   }
@@ -48,33 +48,33 @@ class Subject {
 
 describe("§8 a client receives the outcome of its own command", () => {
   test("[21] a proposal is superseded if the entry applied at its index has a different term", () => {
-    const subject = new Subject();
-    subject.pending.accepted(subject.propose("mine"), 7, 2);
-    subject.pending.accepted(subject.propose("next"), 8, 4);
-    subject.pending.entryApplied(entryOf(7, 3), "another's result");
-    subject.pending.entryApplied(entryOf(8, 4), "my result");
-    expect([...subject.outcomes]).toEqual([
+    const harness = new Harness();
+    harness.pending.accepted(harness.propose("mine"), 7, 2);
+    harness.pending.accepted(harness.propose("next"), 8, 4);
+    harness.pending.entryApplied(entryOf(7, 3), "another's result");
+    harness.pending.entryApplied(entryOf(8, 4), "my result");
+    expect([...harness.outcomes]).toEqual([
       ["mine", { kind: "superseded", leaderId: null }],
       ["next", { kind: "applied", index: 8, term: 4, result: "my result" }],
     ]);
   });
 
   test("§5.4 committing an entry of a later term supersedes all pending proposals of earlier terms", () => {
-    const subject = new Subject();
-    for (const index of [7, 8, 9]) subject.pending.accepted(subject.propose(`${index}`), index, 2);
-    subject.pending.accepted(subject.propose("of a later term"), 10, 4);
-    subject.pending.entryApplied(entryOf(6, 2), undefined);
-    expect(subject.outcomes.size).toBe(0);
-    subject.pending.entryApplied(entryOf(7, 3), undefined);
+    const harness = new Harness();
+    for (const index of [7, 8, 9]) harness.pending.accepted(harness.propose(`${index}`), index, 2);
+    harness.pending.accepted(harness.propose("of a later term"), 10, 4);
+    harness.pending.entryApplied(entryOf(6, 2), undefined);
+    expect(harness.outcomes.size).toBe(0);
+    harness.pending.entryApplied(entryOf(7, 3), undefined);
     const lost = { kind: "superseded", leaderId: null };
-    expect(Object.fromEntries(subject.outcomes)).toEqual({ 7: lost, 8: lost, 9: lost });
+    expect(Object.fromEntries(harness.outcomes)).toEqual({ 7: lost, 8: lost, 9: lost });
   });
 
   test("a snapshot of a later term supersedes pending proposals after its last index", () => {
-    const subject = new Subject();
-    for (const index of [5, 6, 7]) subject.pending.accepted(subject.propose(`${index}`), index, 2);
-    subject.pending.restored(5, 3);
-    expect([...subject.outcomes.values()].map(({ kind }) => kind)).toEqual([
+    const harness = new Harness();
+    for (const index of [5, 6, 7]) harness.pending.accepted(harness.propose(`${index}`), index, 2);
+    harness.pending.restored(5, 3);
+    expect([...harness.outcomes.values()].map(({ kind }) => kind)).toEqual([
       "unknown",
       "superseded",
       "superseded",
@@ -82,20 +82,20 @@ describe("§8 a client receives the outcome of its own command", () => {
   });
 
   test("[21] two proposals at the same index in different terms each receive their own outcome", () => {
-    const subject = new Subject();
-    subject.pending.accepted(subject.propose("first"), 7, 2);
-    subject.pending.accepted(subject.propose("second"), 7, 4);
-    expect([...subject.outcomes]).toEqual([["first", { kind: "unknown", leaderId: null }]]);
-    subject.pending.entryApplied(entryOf(7, 4), "of the second");
-    expect(subject.outcomes.get("second")).toMatchObject({ result: "of the second", term: 4 });
+    const harness = new Harness();
+    harness.pending.accepted(harness.propose("first"), 7, 2);
+    harness.pending.accepted(harness.propose("second"), 7, 4);
+    expect([...harness.outcomes]).toEqual([["first", { kind: "unknown", leaderId: null }]]);
+    harness.pending.entryApplied(entryOf(7, 4), "of the second");
+    expect(harness.outcomes.get("second")).toMatchObject({ result: "of the second", term: 4 });
   });
 
   test("proposals covered by a restored snapshot end as unknown, and later ones are still applied", () => {
-    const subject = new Subject();
-    for (const index of [5, 6, 7]) subject.pending.accepted(subject.propose(`${index}`), index, 2);
-    subject.pending.restored(6, 2);
-    subject.pending.entryApplied(entryOf(7, 2), "result");
-    expect([...subject.outcomes.values()].map(({ kind }) => kind)).toEqual([
+    const harness = new Harness();
+    for (const index of [5, 6, 7]) harness.pending.accepted(harness.propose(`${index}`), index, 2);
+    harness.pending.restored(6, 2);
+    harness.pending.entryApplied(entryOf(7, 2), "result");
+    expect([...harness.outcomes.values()].map(({ kind }) => kind)).toEqual([
       "unknown",
       "unknown",
       "applied",
@@ -103,13 +103,13 @@ describe("§8 a client receives the outcome of its own command", () => {
   });
 
   test("a rejection carries its reason and the leader, and stop ends the remaining proposals", () => {
-    const subject = new Subject();
-    const [refused, taken] = [subject.propose("refused"), subject.propose("taken")];
-    subject.propose("asked");
-    subject.pending.refused(refused, "overloaded", 3);
-    subject.pending.accepted(taken, 9, 2);
-    subject.pending.stop();
-    expect(Object.fromEntries(subject.outcomes)).toEqual({
+    const harness = new Harness();
+    const [refused, taken] = [harness.propose("refused"), harness.propose("taken")];
+    harness.propose("asked");
+    harness.pending.refused(refused, "overloaded", 3);
+    harness.pending.accepted(taken, 9, 2);
+    harness.pending.stop();
+    expect(Object.fromEntries(harness.outcomes)).toEqual({
       refused: { kind: "refused", reason: "overloaded", leaderId: 3 },
       taken: { kind: "unknown", leaderId: null },
       asked: { kind: "refused", reason: "not-leader", leaderId: null },
@@ -117,11 +117,11 @@ describe("§8 a client receives the outcome of its own command", () => {
   });
 
   test("proposals from one event loop turn reach the core in one batch", () => {
-    const subject = new Subject();
-    for (const caller of ["a", "b", "c"]) subject.propose(caller);
-    expect(subject.inputs).toEqual([]);
-    subject.endTurn();
-    expect(subject.inputs).toMatchObject([
+    const harness = new Harness();
+    for (const caller of ["a", "b", "c"]) harness.propose(caller);
+    expect(harness.inputs).toEqual([]);
+    harness.endTurn();
+    expect(harness.inputs).toMatchObject([
       { kind: "propose", proposals: [{ id: 1 }, { id: 2 }, { id: 3 }] },
     ]);
   });

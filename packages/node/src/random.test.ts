@@ -3,14 +3,14 @@ import { expect, test } from "vitest";
 import { createRandom } from "./random.ts";
 
 test("the RNG repeats its sequence for the same seed and differs for another seed", () => {
-  const draw = (seed: number) => {
+  const sample = (seed: number) => {
     const random = createRandom(seed);
     return Array.from({ length: 8 }, () => random.integer(0, 1_000_000));
   };
-  expect(draw(42)).toEqual(draw(42));
-  expect(draw(42)).not.toEqual(draw(43));
-  expect(draw(2 ** 40)).not.toEqual(draw(0));
-  expect(draw(42)).toMatchInlineSnapshot(`
+  expect(sample(42)).toEqual(sample(42));
+  expect(sample(42)).not.toEqual(sample(43));
+  expect(sample(2 ** 40)).not.toEqual(sample(0));
+  expect(sample(42)).toMatchInlineSnapshot(`
     [
       880484,
       76707,

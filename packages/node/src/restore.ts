@@ -3,7 +3,7 @@ import type { LogIndex } from "@raftarium/raft";
 import type { StateMachine, Storage } from "./ports.ts";
 
 /** The size of each read from storage during a restore. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /**
  * Streams the durable snapshot at `index` into the state machine.
@@ -11,7 +11,7 @@ const PIECE_BYTES = 256 * 1024;
  * @param done receives whether the snapshot was found. If it was not, the state machine is
  *   unchanged.
  */
-export function restoreMachine<Result>(
+export function restoreSnapshot<Result>(
   storage: Storage,
   machine: StateMachine<Result>,
   index: LogIndex,
@@ -19,7 +19,7 @@ export function restoreMachine<Result>(
 ): void {
   const restoring = machine.restore();
   const next = (offset: number): void => {
-    storage.readSnapshotChunk(index, offset, PIECE_BYTES, (data, last) => {
+    storage.readSnapshotChunk(index, offset, CHUNK_BYTES, (data, last) => {
       if (data === null) return done(false);
       restoring.write(data);
       if (last) {

@@ -8,11 +8,11 @@ import { RowWindow } from "./row-window.ts";
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /** Creates a state, its row window, and a fold that sees only what the window reports. */
-function watched(keyCount: number) {
+function setUp(keyCount: number) {
   const state = new Map<string, string>();
   const window = new RowWindow();
   const fold = createFold();
-  let asked = 0;
+  let reloadCount = 0;
   let sequence = 0;
   const first = (): StateRow[] =>
     [...state]
@@ -22,12 +22,12 @@ function watched(keyCount: number) {
   const set = (key: string, value: string | null): void => {
     if (value === null) state.delete(key);
     else state.set(key, value);
-    window.note([{ key: bytes(key), value: value === null ? null : bytes(value) }]);
+    window.record([{ key: bytes(key), value: value === null ? null : bytes(value) }]);
   };
   const take = (): readonly RowView[] => {
     sequence += 1;
     const rows = window.take(() => {
-      asked += 1;
+      reloadCount += 1;
       return first();
     });
     const stamp = { nodeId: 1, incarnation: 1, sequence, timeUs: sequence };
@@ -37,28 +37,34 @@ function watched(keyCount: number) {
   window.reset([]);
   for (let at = 0; at < keyCount; at += 1) set(keyOf(at), "0");
   take();
-  return { set, take, first, shown: () => fold.snapshot().nodes[0]?.rows, asked: () => asked };
+  return {
+    set,
+    take,
+    first,
+    shown: () => fold.snapshot().nodes[0]?.rows,
+    reloadCount: () => reloadCount,
+  };
 }
 
 const keyOf = (at: number): string => `key-${String(at).padStart(4, "0")}`;
 
 test("the row window reports only the last of several changes to a key", () => {
-  const { set, take } = watched(3);
+  const { set, take } = setUp(3);
   set(keyOf(1), "one");
   set(keyOf(1), "two");
   expect(take()).toEqual([{ key: keyOf(1), value: "two" }]);
 });
 
 test("the row window does not report changes to rows outside the window", () => {
-  const { set, take, asked } = watched(500);
+  const { set, take, reloadCount } = setUp(500);
   for (let at = 200; at < 400; at += 1) set(keyOf(at), "new");
   set(keyOf(450), null);
   expect(take()).toEqual([]);
-  expect(asked()).toBe(0);
+  expect(reloadCount()).toBe(0);
 });
 
 test("the row window reports the next row when a visible row is deleted", () => {
-  const { set, take } = watched(500);
+  const { set, take } = setUp(500);
   set(keyOf(7), null);
   expect(take()).toEqual([
     { key: keyOf(7), value: null },
@@ -69,7 +75,7 @@ test("the row window reports the next row when a visible row is deleted", () => 
 test("the folded rows match the first rows of the state after random changes", () => {
   const random = createRandom(7);
   const upTo = (bound: number): number => random.integer(0, Math.max(bound, 1) - 1);
-  const { set, take, first, shown } = watched(150);
+  const { set, take, first, shown } = setUp(150);
   for (let round = 0; round < 300; round += 1) {
     const changes = upTo(30);
     // Vary the share of deletes, so that the window repeatedly fills and empties.
@@ -85,8 +91,8 @@ test("the folded rows match the first rows of the state after random changes", (
 test("the row window reports all rows again after an incomplete change list", () => {
   const window = new RowWindow();
   window.reset([keyOf(1), keyOf(2)].map((key) => ({ key, value: "old" })));
-  window.note([{ key: bytes(keyOf(1)), value: null }], true);
-  window.note([{ key: bytes(keyOf(3)), value: bytes("new") }]);
+  window.record([{ key: bytes(keyOf(1)), value: null }], true);
+  window.record([{ key: bytes(keyOf(3)), value: bytes("new") }]);
   const rows = [{ key: keyOf(3), value: "new" }];
   expect(window.take(() => rows)).toEqual([
     ...rows,

@@ -25,7 +25,7 @@ export class RowWindow {
     this.reset([]);
   }
 
-  note(changes: readonly Change[], isPartial = false): void {
+  record(changes: readonly Change[], isPartial = false): void {
     this.#isStale ||= isPartial;
     if (this.#isStale) return;
     const last = this.#keys.length < ROWS_IN_VIEW_MAX ? undefined : this.#keys.at(-1);
@@ -42,7 +42,7 @@ export class RowWindow {
    *   stale or must be refilled after deletes.
    */
   take(firstRows: () => readonly StateRow[]): readonly RowView[] {
-    if (this.#isStale) return this.#renew(firstRows());
+    if (this.#isStale) return this.#reload(firstRows());
     if (this.#pending.size === 0) return [];
     const rows: RowView[] = [];
     const keys = new Set(this.#keys);
@@ -68,10 +68,12 @@ export class RowWindow {
    * Resets the window and returns all current rows, plus a deletion for each key that is no longer
    * visible.
    */
-  #renew(rows: readonly StateRow[]): readonly RowView[] {
-    const there = new Set(rows.map(({ key }) => key));
-    const gone = this.#keys.filter((key) => !there.has(key)).map((key) => ({ key, value: null }));
+  #reload(rows: readonly StateRow[]): readonly RowView[] {
+    const present = new Set(rows.map(({ key }) => key));
+    const removed = this.#keys
+      .filter((key) => !present.has(key))
+      .map((key) => ({ key, value: null }));
     this.reset(rows);
-    return [...rows, ...gone];
+    return [...rows, ...removed];
   }
 }

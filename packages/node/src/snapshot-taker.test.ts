@@ -12,7 +12,7 @@ interface Written {
   readonly done: boolean;
 }
 
-function rig(pieces: readonly number[]) {
+function setUp(chunkSizes: readonly number[]) {
   const written: Written[] = [];
   const completions: ((kept?: boolean) => void)[] = [];
   const dropped: string[] = [];
@@ -28,7 +28,7 @@ function rig(pieces: readonly number[]) {
       },
       dropSnapshot: (origin: string) => dropped.push(origin),
     },
-    machine: { snapshot: () => pieces.map((length) => new Uint8Array(length)).values() },
+    machine: { snapshot: () => chunkSizes.map((length) => new Uint8Array(length)).values() },
   } as unknown as Ports<null>;
   const initialConfiguration = { voters: [1], votersOutgoing: [], learners: [], addresses: {} };
   const options = {
@@ -41,7 +41,7 @@ function rig(pieces: readonly number[]) {
   const apply = (index: number, bytes = 8): void => {
     const entry: Entry = { index, term: 1, kind: "command", data: new Uint8Array(bytes) };
     taker.entryApplied(entry);
-    taker.consider();
+    taker.maybeStart();
   };
   const wait = (ticks: number, short: boolean): void => {
     for (let tick = 0; tick < ticks; tick += 1) taker.tick(short);
@@ -50,7 +50,7 @@ function rig(pieces: readonly number[]) {
 }
 
 test("[23] §7 a snapshot is reported to the core only after storage has written all of it", () => {
-  const { written, completions, saved, apply } = rig([200 * KIB, 200 * KIB, 5]);
+  const { written, completions, saved, apply } = setUp([200 * KIB, 200 * KIB, 5]);
   for (const index of [1, 2]) apply(index);
   expect(written).toEqual([]);
   apply(3);
@@ -72,7 +72,7 @@ test.each([
 ])(
   "snapshots of %i MiB with entries of %i bytes are taken at indexes %j",
   (mebibytes, bytes, indexes) => {
-    const { completions, saved, apply } = rig(Array.from({ length: mebibytes }, () => KIB * KIB));
+    const { completions, saved, apply } = setUp(Array.from({ length: mebibytes }, () => KIB * KIB));
     for (let index = 1; index <= 10; index += 1) {
       apply(index, bytes);
       while (completions.length > 0) completions.shift()!();
@@ -82,7 +82,7 @@ test.each([
 );
 
 test("an empty snapshot chunk ends the current turn", () => {
-  const { written, completions, saved, apply } = rig([10, 0, 0, 5]);
+  const { written, completions, saved, apply } = setUp([10, 0, 0, 5]);
   for (const index of [1, 2, 3]) apply(index);
   while (completions.length > 0) completions.shift()!();
   expect(written.map(({ offset, length }) => [offset, length])).toEqual([
@@ -94,7 +94,7 @@ test("an empty snapshot chunk ends the current turn", () => {
 });
 
 test("a snapshot abandoned after its last chunk is still reported, since it replaced the previous one", () => {
-  const { taker, completions, saved, apply } = rig([1]);
+  const { taker, completions, saved, apply } = setUp([1]);
   for (const index of [1, 2, 3]) apply(index);
   taker.abandon();
   completions.shift()!();
@@ -102,7 +102,7 @@ test("a snapshot abandoned after its last chunk is still reported, since it repl
 });
 
 test("a snapshot abandoned halfway is not reported and is started again", () => {
-  const { taker, written, completions, saved, apply } = rig([300 * KIB, 5]);
+  const { taker, written, completions, saved, apply } = setUp([300 * KIB, 5]);
   for (const index of [1, 2, 3]) apply(index);
   taker.abandon();
   completions.shift()!();
@@ -115,7 +115,7 @@ test("a snapshot abandoned halfway is not reported and is started again", () => 
 });
 
 test("abandoning a snapshot removes it from storage exactly once", () => {
-  const { taker, dropped, apply } = rig([300 * KIB, 5]);
+  const { taker, dropped, apply } = setUp([300 * KIB, 5]);
   taker.abandon();
   expect(dropped).toEqual([]);
   for (const index of [1, 2, 3]) apply(index);
@@ -125,7 +125,7 @@ test("abandoning a snapshot removes it from storage exactly once", () => {
 });
 
 test("with low disk space, a snapshot is taken only if entries were applied since the last one", () => {
-  const { written, completions, saved, apply, wait } = rig([1]);
+  const { written, completions, saved, apply, wait } = setUp([1]);
   apply(1);
   wait(20, false);
   expect(written).toHaveLength(0);
@@ -141,7 +141,7 @@ test("with low disk space, a snapshot is taken only if entries were applied sinc
 });
 
 test("a snapshot that did not fit is retried after more entries are applied or space is freed", () => {
-  const { written, completions, saved, apply, wait } = rig([1]);
+  const { written, completions, saved, apply, wait } = setUp([1]);
   for (const index of [1, 2, 3]) apply(index);
   const fails = (): void => completions.shift()!(false);
   fails();

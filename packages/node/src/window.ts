@@ -14,7 +14,7 @@ const EMPTY_MAX = 64;
  * to the old generation, all later tables stay reachable until the next full collection. Under
  * load, that retained every request with its call, stream and buffers.
  */
-export class Window<Value> {
+export class SequenceMap<Value> {
   /** Slot `i` holds the value of key `#base + i`, or undefined if that key is absent. */
   #values: (Value | undefined)[] = [];
   #base = 0;
@@ -68,15 +68,15 @@ export class Window<Value> {
   }
 
   /** Removes all matching values and returns them in key order. */
-  takeWhere(isMeant: (value: Value) => boolean): Value[] {
-    return this.#takeBefore(this.#values.length, isMeant);
+  takeWhere(predicate: (value: Value) => boolean): Value[] {
+    return this.#takeBefore(this.#values.length, predicate);
   }
 
-  #takeBefore(end: number, isMeant: (value: Value) => boolean): Value[] {
+  #takeBefore(end: number, predicate: (value: Value) => boolean): Value[] {
     const taken: Value[] = [];
     for (let at = this.#start; at < end; at += 1) {
       const value = this.#values[at];
-      if (value === undefined || !isMeant(value)) continue;
+      if (value === undefined || !predicate(value)) continue;
       taken.push(value);
       this.#values[at] = undefined;
     }

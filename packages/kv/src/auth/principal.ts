@@ -12,34 +12,34 @@ import { ByteReader, ByteWriter } from "@raftarium/bytes";
  * An authenticated user. `since` is the auth revision at which the password used for the login was
  * set.
  */
-export interface LoggedIn {
+export interface AuthenticatedUser {
   readonly name: string;
   readonly since: number;
 }
 
-export type Asker = LoggedIn | "nobody" | "cluster";
+export type Asker = AuthenticatedUser | "nobody" | "cluster";
 
 const USER = 8;
 const CLUSTER = 9;
 
-export function askedBy(asker: Asker, command: Uint8Array): Uint8Array {
-  if (asker === "nobody") return command;
+export function withPrincipal(principal: Asker, command: Uint8Array): Uint8Array {
+  if (principal === "nobody") return command;
   const writer = new ByteWriter(command.length);
-  if (asker === "cluster") writer.byte(CLUSTER);
-  else writer.byte(USER).text(asker.name).varint(asker.since);
+  if (principal === "cluster") writer.byte(CLUSTER);
+  else writer.byte(USER).text(principal.name).varint(principal.since);
   return writer.raw(command).take();
 }
 
 /** Returns the principal of an encoded command, or `fallback` if the command has none. */
-export function askerOf(bytes: Uint8Array, unsaid: Asker = "nobody"): Asker {
+export function principalOf(bytes: Uint8Array, fallback: Asker = "nobody"): Asker {
   if (bytes[0] === CLUSTER) return "cluster";
-  if (bytes[0] !== USER) return unsaid;
+  if (bytes[0] !== USER) return fallback;
   const reader = new ByteReader(bytes, 1);
   return { name: reader.text(), since: reader.varint() };
 }
 
 /** Returns the offset of the command after its principal prefix. */
-export function startOf(bytes: Uint8Array): number {
+export function commandOffset(bytes: Uint8Array): number {
   if (bytes[0] === CLUSTER) return 1;
   if (bytes[0] !== USER) return 0;
   const reader = new ByteReader(bytes, 1);

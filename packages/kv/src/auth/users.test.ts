@@ -14,12 +14,12 @@ import type { Command, KvResult, Operation, Permission, UsersRequest } from "../
 
 type Access = Permission["access"];
 
-function change(kv: KvMachine, action: UsersRequest["action"], facts: Partial<UsersRequest> = {}) {
-  return ask(kv, "cluster", { kind: "users", action, ...facts });
+function change(kv: KvMachine, action: UsersRequest["action"], fields: Partial<UsersRequest> = {}) {
+  return applyAs(kv, "cluster", { kind: "users", action, ...fields });
 }
 
-function ask(kv: KvMachine, asker: Asker, command: Command | Operation): KvResult {
-  return kv.apply(kv.from(asker, encodeCommand(command as Command)), 1).result;
+function applyAs(kv: KvMachine, principal: Asker, command: Command | Operation): KvResult {
+  return kv.apply(kv.from(principal, encodeCommand(command as Command)), 1).result;
 }
 
 function permission(access: Access, key: string, rangeEnd: Uint8Array | string = ""): Permission {
@@ -31,7 +31,7 @@ function permission(access: Access, key: string, rangeEnd: Uint8Array | string =
  * Creates a store with auth enabled, in which ann may read [b, d) and write c, and root has all
  * permissions.
  */
-function guarded(): { kv: KvMachine; ann: Asker; root: Asker } {
+function storeWithAuth(): { kv: KvMachine; ann: Asker; root: Asker } {
   const kv = createKv();
   for (const user of ["root", "ann"]) change(kv, "add-user", { user, secret: `hash of ${user}` });
   change(kv, "grant-role", { user: "root", role: "root" });
@@ -45,15 +45,15 @@ function guarded(): { kv: KvMachine; ann: Asker; root: Asker } {
     change(kv, "grant-permission", { role: "some", permission: granted });
   }
   expect(change(kv, "enable", { secret: "signs" })).toMatchObject({ ok: true });
-  const asker = (name: string): Asker => ({ name, since: kv.users().get(name)!.since });
-  return { kv, ann: asker("ann"), root: asker("root") };
+  const principal = (name: string): Asker => ({ name, since: kv.users().get(name)!.since });
+  return { kv, ann: principal("ann"), root: principal("root") };
 }
 
 test("a user is allowed exactly the operations that the user's roles permit", () => {
-  const { kv, ann, root } = guarded();
+  const { kv, ann, root } = storeWithAuth();
   const lease = { kind: "lease-grant", id: 7n, ttl: 100 } as const;
-  expect(ask(kv, ann, lease).ok).toBe(true);
-  for (const key of ["a", "b", "c", "d"]) expect(ask(kv, root, put(key, "1")).ok).toBe(true);
+  expect(applyAs(kv, ann, lease).ok).toBe(true);
+  for (const key of ["a", "b", "c", "d"]) expect(applyAs(kv, root, put(key, "1")).ok).toBe(true);
   const end = (key: string | Uint8Array) => ({
     rangeEnd: typeof key === "string" ? bytesOf(key) : key,
   });
@@ -85,15 +85,18 @@ test("a user is allowed exactly the operations that the user's roles permit", ()
     { kind: "users", action: "disable" },
     { kind: "users", action: "grant-role", user: "ann", role: "root" },
   ];
-  for (const asked of allowed)
-    expect({ asked, refused: kv.refusal(ann, asked) }).toEqual({ asked, refused: null });
-  for (const asked of denied) {
-    expect({ asked, refused: kv.refusal(ann, asked) }).toEqual({
-      asked,
+  for (const request of allowed)
+    expect({ asked: request, refused: kv.refusal(ann, request) }).toEqual({
+      asked: request,
+      refused: null,
+    });
+  for (const request of denied) {
+    expect({ asked: request, refused: kv.refusal(ann, request) }).toEqual({
+      asked: request,
       refused: ERRORS.permissionDenied,
     });
-    expect(kv.refusal(root, asked)).toBe(null);
-    expect(kv.refusal("nobody", asked)).toBe(ERRORS.emptyUser);
+    expect(kv.refusal(root, request)).toBe(null);
+    expect(kv.refusal("nobody", request)).toBe(ERRORS.emptyUser);
   }
   // prev_kv requires read permission. Using a lease requires permission on every key attached to
   // it.
@@ -101,18 +104,18 @@ test("a user is allowed exactly the operations that the user's roles permit", ()
   expect(kv.refusal(ann, put("c", "1"))).toBe(null);
   expect(kv.refusal(ann, put("c", "1", { prevKv: true }))).toBe(ERRORS.permissionDenied);
   expect(kv.refusal(ann, { kind: "lease-revoke", id: 7n })).toBe(null);
-  ask(kv, root, put("d", "1", { lease: 7n }));
-  for (const asked of [
+  applyAs(kv, root, put("d", "1", { lease: 7n }));
+  for (const request of [
     put("c", "1", { lease: 7n }),
     { kind: "lease-revoke", id: 7n } as const,
     { kind: "lease-keys", id: 7n } as const,
   ]) {
-    expect(kv.refusal(ann, asked)).toBe(ERRORS.permissionDenied);
+    expect(kv.refusal(ann, request)).toBe(ERRORS.permissionDenied);
   }
 });
 
 test("permissions are checked when a command is applied, not when it is proposed", () => {
-  const { kv, ann } = guarded();
+  const { kv, ann } = storeWithAuth();
   const written = kv.from(ann, encodeCommand(put("c", "late") as Command));
   change(kv, "revoke-role", { user: "ann", role: "some" });
   expect(kv.apply(written, 1).result).toMatchObject(ERRORS.permissionDenied);
@@ -127,20 +130,20 @@ test("permissions are checked when a command is applied, not when it is proposed
 });
 
 test("a store that trusts anonymous commands still checks the permissions of authenticated users", () => {
-  const { kv, ann } = guarded();
+  const { kv, ann } = storeWithAuth();
   const copy = createKv({ trustsStrangers: true });
   const restore = copy.restore();
-  for (const piece of kv.snapshot()) restore.write(piece);
+  for (const chunk of kv.snapshot()) restore.write(chunk);
   restore.end();
-  expect(ask(copy, "nobody", put("a", "1")).ok).toBe(true);
-  expect(ask(copy, ann, put("a", "1"))).toMatchObject(ERRORS.permissionDenied);
+  expect(applyAs(copy, "nobody", put("a", "1")).ok).toBe(true);
+  expect(applyAs(copy, ann, put("a", "1"))).toMatchObject(ERRORS.permissionDenied);
 });
 
 test("a snapshot includes the auth store, and keeps format 1 if auth was never used", () => {
-  const { kv, ann } = guarded();
+  const { kv, ann } = storeWithAuth();
   const copy = createKv();
   const restore = copy.restore();
-  for (const piece of kv.snapshot()) for (const byte of piece) restore.write(Uint8Array.of(byte));
+  for (const chunk of kv.snapshot()) for (const byte of chunk) restore.write(Uint8Array.of(byte));
   restore.end();
   expect([...copy.snapshot()]).toEqual([...kv.snapshot()]);
   expect(copy.refusal(ann, range("b"))).toBe(null);
@@ -151,11 +154,11 @@ test("a snapshot includes the auth store, and keeps format 1 if auth was never u
 });
 
 test("a result records its user through encoding, and a description omits the password hash", () => {
-  const { kv, ann } = guarded();
+  const { kv, ann } = storeWithAuth();
   const { result } = kv.apply(kv.from(ann, encodeCommand(put("c", "1") as Command)), 1);
   expect(result.askedBy).toBe("ann");
   expect(decodeResult(encodeResult(result))).toEqual(result);
-  const refused = ask(kv, ann, put("a", "1"));
+  const refused = applyAs(kv, ann, put("a", "1"));
   expect(decodeResult(encodeResult(refused))).toEqual({
     ...ERRORS.permissionDenied,
     askedBy: "ann",

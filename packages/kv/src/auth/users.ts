@@ -4,9 +4,9 @@
  * permissions.
  */
 import { compareBytes, bytesOf, nameOf, type ByteReader, type ByteWriter } from "@raftarium/bytes";
-import type { LoggedIn } from "./principal.ts";
+import type { AuthenticatedUser } from "./principal.ts";
 import { ERRORS } from "../errors.ts";
-import { NameRanges, endNameOf, isEndless } from "../key-range.ts";
+import { NameRanges, endNameOf, isUnbounded } from "../key-range.ts";
 import type { KvFailure, Permission, UsersRequest } from "../types.ts";
 
 /**
@@ -30,7 +30,7 @@ export interface User {
 }
 
 /** The union of the permissions of a user's roles. */
-export interface Rights {
+export interface EffectivePermissions {
   readonly isRoot: boolean;
   readonly read: NameRanges;
   readonly write: NameRanges;
@@ -51,7 +51,7 @@ export class Users {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, readonly Permission[]>();
   /** Cache of effective permissions by user name, cleared on every change. */
-  readonly #rights = new Map<string, Rights>();
+  readonly #effectivePermissions = new Map<string, EffectivePermissions>();
   /**
    * The `since` of the earliest password that this node has seen for each user who has changed it. It is
    * not in snapshots, so it differs between nodes and must not affect the result of a command.
@@ -62,7 +62,7 @@ export class Users {
    * Returns the user who made this login, even if the password has changed since. Returns undefined if
    * the name may now belong to another user.
    */
-  ownerOf({ name, since }: LoggedIn): User | undefined {
+  ownerOf({ name, since }: AuthenticatedUser): User | undefined {
     const user = this.#users.get(name);
     return user !== undefined && since >= (this.#firstSince.get(name) ?? user.since)
       ? user
@@ -87,10 +87,10 @@ export class Users {
     return sorted(this.#roles.keys());
   }
 
-  rightsOf(user: User): Rights {
-    let rights = this.#rights.get(user.name);
-    if (rights === undefined) {
-      rights = {
+  rightsOf(user: User): EffectivePermissions {
+    let effective = this.#effectivePermissions.get(user.name);
+    if (effective === undefined) {
+      effective = {
         isRoot: user.roles.includes(ROOT),
         read: new NameRanges(),
         write: new NameRanges(),
@@ -100,12 +100,12 @@ export class Users {
       )) {
         const start = nameOf(key);
         const end = endNameOf(start, rangeEnd);
-        if (access !== "write") rights.read.add(start, end);
-        if (access !== "read") rights.write.add(start, end);
+        if (access !== "write") effective.read.add(start, end);
+        if (access !== "read") effective.write.add(start, end);
       }
-      this.#rights.set(user.name, rights);
+      this.#effectivePermissions.set(user.name, effective);
     }
-    return rights;
+    return effective;
   }
 
   /** Applies an auth command. Returns null on success and the error otherwise. */
@@ -113,7 +113,7 @@ export class Users {
     const changed = this.#change(request);
     if (typeof changed !== "boolean") return changed;
     this.wereUsed = true;
-    this.#rights.clear();
+    this.#effectivePermissions.clear();
     return null;
   }
 
@@ -153,9 +153,9 @@ export class Users {
       users.#roles.set(role, permissions);
     });
     reader.list(reader.varint(), () => {
-      const facts = { name: reader.text(), password: reader.text(), since: reader.varint() };
+      const fields = { name: reader.text(), password: reader.text(), since: reader.varint() };
       const roles = reader.list(reader.varint(), () => reader.text());
-      users.#users.set(facts.name, { ...facts, roles });
+      users.#users.set(fields.name, { ...fields, roles });
     });
     return users;
   }
@@ -291,5 +291,5 @@ function isSameRange(left: Permission, right: Permission): boolean {
 
 function isRange({ key, rangeEnd }: Permission): boolean {
   if (key.length === 0) return false;
-  return rangeEnd.length === 0 || isEndless(rangeEnd) || compareBytes(key, rangeEnd) < 0;
+  return rangeEnd.length === 0 || isUnbounded(rangeEnd) || compareBytes(key, rangeEnd) < 0;
 }

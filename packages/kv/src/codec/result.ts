@@ -3,7 +3,7 @@
  * cache. A result starts with the response kind, or zero for a failure, followed by its fields.
  */
 import { ByteReader, ByteWriter, bytesOf, textOf } from "@raftarium/bytes";
-import { readId, writeId } from "../mvcc/entry-bytes.ts";
+import { readLeaseId, writeLeaseId } from "../mvcc/entry-bytes.ts";
 import { malformed } from "../errors.ts";
 import type {
   KeyValue,
@@ -11,7 +11,7 @@ import type {
   KvFailure,
   KvResponse,
   KvResult,
-  Listed,
+  KeyValueIterable,
   OperationResponse,
 } from "../types.ts";
 
@@ -109,7 +109,7 @@ function writeResponse(writer: ByteWriter, response: KvResponse, bytesMax: numbe
 
 const NONE: readonly KeyValue[] = [];
 
-function listOf(response: KvResponse): Listed {
+function listOf(response: KvResponse): KeyValueIterable {
   switch (response.kind) {
     case "put":
       return response.prevKv === null ? NONE : [response.prevKv];
@@ -122,7 +122,7 @@ function listOf(response: KvResponse): Listed {
   }
 }
 
-function hasLeases(kvs: Listed): boolean {
+function hasLeases(kvs: KeyValueIterable): boolean {
   for (const { lease } of kvs) if (lease !== undefined) return true;
   return false;
 }
@@ -175,7 +175,7 @@ function readKind(
 
 function writeKeyValues(
   writer: ByteWriter,
-  kvs: Listed,
+  kvs: KeyValueIterable,
   isLeased: boolean,
   bytesMax: number,
 ): boolean {
@@ -183,7 +183,7 @@ function writeKeyValues(
   for (const { key, value, createRevision, modRevision, version, lease = 0n } of kvs) {
     writer.bytes(key).bytes(value);
     writer.varint(createRevision).varint(modRevision).varint(version);
-    if (isLeased) writeId(writer, lease);
+    if (isLeased) writeLeaseId(writer, lease);
     if (writer.length > bytesMax) return false;
   }
   return true;
@@ -198,7 +198,7 @@ function readKeyValues(reader: ByteReader, isLeased: boolean): KeyValue[] {
       modRevision: reader.varint(),
       version: reader.varint(),
     };
-    const lease = isLeased ? readId(reader) : 0n;
+    const lease = isLeased ? readLeaseId(reader) : 0n;
     return lease === 0n ? kv : { ...kv, lease };
   });
 }

@@ -14,7 +14,7 @@ import {
 
 const CLIENT = { address: "10.0.0.7:5000", agent: "orders grpc-go/1.79" };
 
-function started() {
+function setUp() {
   const machine = createKv();
   const lessor = new Lessor(() => machine.leases());
   const watches = machine.watches((steps) => finish(steps));
@@ -22,7 +22,7 @@ function started() {
   const sent: ObservationBody[] = [];
   const viewers = { observing: true, viewsSent: 1 };
   let nowMs = 0;
-  const standing = new Standing({
+  const reporter = new Standing({
     machine,
     lessor,
     streams,
@@ -33,7 +33,7 @@ function started() {
   return {
     viewers,
     lessor,
-    standing,
+    reporter,
     streams,
     apply: (command: Uint8Array) => {
       machine.apply(command, 1);
@@ -54,7 +54,7 @@ function started() {
     after: (ms: number): ObservationBody[] => {
       nowMs += ms;
       lessor.look(nowMs, 1);
-      standing.look();
+      reporter.look();
       return sent.splice(0);
     },
   };
@@ -64,20 +64,20 @@ const lock = (lease: bigint, key: string) =>
   encodeCommand({ kind: "put", key: bytesOf(key), value: bytesOf("pg1"), lease });
 
 test("the reporter asks to be polled again while a stream or a lease exists", () => {
-  const { standing, streams, watch, apply } = started();
-  expect(standing.look()).toBe(false);
+  const { standing: reporter, streams, watch, apply } = setUp();
+  expect(reporter.look()).toBe(false);
   const stream = watch("order/");
-  expect(standing.look()).toBe(true);
+  expect(reporter.look()).toBe(true);
   streams.delete(stream);
-  expect(standing.look()).toBe(false);
+  expect(reporter.look()).toBe(false);
   apply(encodeCommand({ kind: "lease-grant", id: 7n, ttl: 5 }));
-  expect(standing.look()).toBe(true);
+  expect(reporter.look()).toBe(true);
   apply(encodeCommand({ kind: "lease-revoke", id: 7n }));
-  expect(standing.look()).toBe(false);
+  expect(reporter.look()).toBe(false);
 });
 
 test("watches and their events are reported once, grouped by client", () => {
-  const { viewers, watch, apply, after } = started();
+  const { viewers, watch, apply, after } = setUp();
   const stream = watch("order/");
   watch("bill/");
   const watchers = [{ client: CLIENT, ranges: ["order/*", "bill/*"], count: 2 }];
@@ -87,8 +87,13 @@ test("watches and their events are reported once, grouped by client", () => {
   apply(encodePut(bytesOf("order/1"), bytesOf("new")));
   apply(encodePut(bytesOf("order/1"), bytesOf("paid")));
   apply(encodePut(bytesOf("other"), bytesOf("1")));
-  const heard = { kind: "watcher-notified", client: CLIENT, count: 2, description: "order/1=paid" };
-  expect(after(100)).toEqual([heard]);
+  const notified = {
+    kind: "watcher-notified",
+    client: CLIENT,
+    count: 2,
+    description: "order/1=paid",
+  };
+  expect(after(100)).toEqual([notified]);
   viewers.observing = false;
   expect(after(100)).toEqual([]);
   expect(stream.sent).toBeNull();
@@ -102,7 +107,7 @@ test("watches and their events are reported once, grouped by client", () => {
 });
 
 test("a lease is reported when it changes, is renewed or expires", () => {
-  const { lessor, apply, after } = started();
+  const { lessor, apply, after } = setUp();
   expect(after(100)).toEqual([]);
   apply(encodeCommand({ kind: "lease-grant", id: 0xabcn, ttl: 10 }));
   lessor.heldBy(0xabcn, CLIENT);
@@ -122,7 +127,7 @@ test("a lease is reported when it changes, is renewed or expires", () => {
 });
 
 test("leases that hold or wait for a lock are reported first when the list is truncated", () => {
-  const { apply, after } = started();
+  const { apply, after } = setUp();
   for (let id = 1n; id <= 40n; id += 1n) {
     apply(encodeCommand({ kind: "lease-grant", id, ttl: 10 }));
   }
@@ -134,7 +139,7 @@ test("leases that hold or wait for a lock are reported first when the list is tr
 });
 
 test("a lease with a negative id is reported, and so is its expiry", () => {
-  const { apply, after } = started();
+  const { apply, after } = setUp();
   apply(encodeCommand({ kind: "lease-grant", id: -0xabcn, ttl: 10 }));
   expect(after(100)).toMatchObject([{ leases: [{ leaseId: "-abc" }] }]);
   after(11_000);

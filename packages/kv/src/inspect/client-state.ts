@@ -15,7 +15,7 @@ import type { WatchStream } from "../watch/watch-stream.ts";
  * Unchanged leases are reported again after this many polls, because the speed of cluster time may
  * have changed.
  */
-const LOOKS_PER_REPEAT = 20;
+const POLLS_PER_REPEAT = 20;
 const WATCHERS_MAX = 32;
 const RANGES_MAX = 3;
 /** Maximum number of `watcher-notified` observations per poll. */
@@ -23,7 +23,7 @@ const NOTIFIED_MAX = 4;
 
 type Stream = Pick<WatchStream, "client" | "ranges" | "size" | "sent">;
 
-export interface StandingParts {
+export interface ClientStateSources {
   readonly machine: Pick<KvMachine, "leases" | "shownLeases">;
   readonly lessor: Lessor;
   readonly streams: Iterable<Stream>;
@@ -40,18 +40,18 @@ export interface StandingParts {
 }
 
 export class Standing {
-  readonly #parts: StandingParts;
-  #isViewed = false;
+  readonly #sources: ClientStateSources;
+  #isObserved = false;
   #viewsSent = 0;
   #watchers = "";
   #leases = "";
   /** The remaining TTL of each lease at the last poll, in milliseconds. */
-  #left = new Map<string, number>();
-  #known: readonly Lease[] = [];
-  #looks = 0;
+  #remainingMs = new Map<string, number>();
+  #reportedLeases: readonly Lease[] = [];
+  #pollsSinceReport = 0;
 
-  constructor(parts: StandingParts) {
-    this.#parts = parts;
+  constructor(sources: ClientStateSources) {
+    this.#sources = sources;
   }
 
   /**
@@ -59,29 +59,29 @@ export class Standing {
    * stream is opened or the node becomes active.
    */
   look(): boolean {
-    const { observing, streams } = this.#parts;
-    const isViewed = observing();
-    if (!isViewed && !this.#isViewed) return false;
-    this.#isViewed = isViewed;
-    const viewsSent = this.#parts.viewsSent();
-    if (!isViewed || viewsSent !== this.#viewsSent) {
+    const { observing, streams } = this.#sources;
+    const isObserved = observing();
+    if (!isObserved && !this.#isObserved) return false;
+    this.#isObserved = isObserved;
+    const viewsSent = this.#sources.viewsSent();
+    if (!isObserved || viewsSent !== this.#viewsSent) {
       this.#viewsSent = viewsSent;
       this.#watchers = "";
       this.#leases = "";
     }
-    if (isViewed) {
-      this.#lookAtWatches(streams);
-      this.#lookAtLeases();
+    if (isObserved) {
+      this.#pollWatches(streams);
+      this.#pollLeases();
     } else for (const stream of streams) stream.sent = null;
     const [first] = streams;
-    return first !== undefined || this.#known.length > 0;
+    return first !== undefined || this.#reportedLeases.length > 0;
   }
 
   #observe(body: ObservationBody): void {
-    this.#parts.node.observe(body);
+    this.#sources.node.observe(body);
   }
 
-  #lookAtWatches(streams: Iterable<Stream>): void {
+  #pollWatches(streams: Iterable<Stream>): void {
     const now = watchersOf(streams);
     const text = now.watchers.length === 0 ? "" : JSON.stringify(now);
     if (text !== this.#watchers) this.#observe({ kind: "watchers-changed", ...now });
@@ -98,29 +98,29 @@ export class Standing {
     }
   }
 
-  #lookAtLeases(): void {
-    const { machine, node, lessor } = this.#parts;
+  #pollLeases(): void {
+    const { machine, node, lessor } = this.#sources;
     const isLeader = node.basicStatus().role === "leader";
     if (!isLeader || !machine.leases().wereUsed) {
       this.#leases = "";
-      this.#known = [];
+      this.#reportedLeases = [];
       return;
     }
     const now = machine.shownLeases(lessor);
     const text = JSON.stringify(now, (name, value: unknown) => (name === "leftMs" ? 0 : value));
-    this.#looks += 1;
-    const left = this.#left;
-    this.#left = new Map(now.leases.map(({ leaseId, leftMs }) => [leaseId, leftMs]));
+    this.#pollsSinceReport += 1;
+    const left = this.#remainingMs;
+    this.#remainingMs = new Map(now.leases.map(({ leaseId, leftMs }) => [leaseId, leftMs]));
     const isRenewed = ({ leaseId, leftMs }: LeaseView) => leftMs > (left.get(leaseId) ?? 0);
-    const isDue = this.#looks >= LOOKS_PER_REPEAT && now.leases.length > 0;
+    const isDue = this.#pollsSinceReport >= POLLS_PER_REPEAT && now.leases.length > 0;
     if (text === this.#leases && !isDue && !now.leases.some(isRenewed)) return;
-    const expired = this.#known
+    const expired = this.#reportedLeases
       .filter((lease) => machine.leases().get(lease.id) !== lease && lessor.isOver(lease))
       .map(({ id }) => id.toString(16));
     this.#observe({ kind: "leases-changed", ...now, expired });
     this.#leases = text;
-    this.#looks = 0;
-    this.#known = now.leases.flatMap(
+    this.#pollsSinceReport = 0;
+    this.#reportedLeases = now.leases.flatMap(
       ({ leaseId }) => machine.leases().get(parseLeaseId(leaseId)) ?? [],
     );
   }

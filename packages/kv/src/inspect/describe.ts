@@ -1,7 +1,7 @@
 /** Formats commands as short descriptions for the log table. */
 import { bytesOf, textOf } from "@raftarium/bytes";
 import { decodeCommand } from "../codec/command.ts";
-import { isEndless, isPrefixRange, isWholeStore } from "../key-range.ts";
+import { isUnbounded, isPrefixRange, isWholeStore } from "../key-range.ts";
 import type { Command, Compare, KeyRange, Operation, TxnRequest, UsersRequest } from "../types.ts";
 
 const TEXT_LENGTH_MAX = 96;
@@ -60,7 +60,7 @@ function describeUsers(request: UsersRequest): string {
     case "revoke-role":
       return `revoke role ${role} from ${user}`;
     case "grant-permission":
-      return `let role ${role} ${ACCESS_WORDS[permission?.access ?? "read"]} ${keys}`;
+      return `let role ${role} ${ACCESS_LABELS[permission?.access ?? "read"]} ${keys}`;
     case "revoke-permission":
       return `revoke ${keys} from role ${role}`;
     default:
@@ -68,12 +68,12 @@ function describeUsers(request: UsersRequest): string {
   }
 }
 
-const ACCESS_WORDS = { read: "read", write: "write", readwrite: "read and write" } as const;
+const ACCESS_LABELS = { read: "read", write: "write", readwrite: "read and write" } as const;
 
 function describeTxn({ compare, success, failure }: TxnRequest): string {
-  const condition = joined(compare, describeCompare, " & ");
-  const then = joined(success, describe, ", ");
-  const otherwise = joined(failure, describe, ", ");
+  const condition = joinTruncated(compare, describeCompare, " & ");
+  const then = joinTruncated(success, describe, ", ");
+  const otherwise = joinTruncated(failure, describe, ", ");
   if (condition === "") return `txn ${then}`;
   return `txn if ${condition}: ${then || "·"}${otherwise === "" ? "" : `; else ${otherwise}`}`;
 }
@@ -82,7 +82,7 @@ function describeTxn({ compare, success, failure }: TxnRequest): string {
  * Joins item descriptions, and stops once the text will be truncated anyway. A txn may have
  * thousands of operations.
  */
-function joined<Item>(
+function joinTruncated<Item>(
   items: readonly Item[],
   text: (item: Item) => string,
   separator: string,
@@ -99,10 +99,10 @@ function joined<Item>(
 const SIGNS = { equal: "=", greater: ">", less: "<", "not-equal": "≠" } as const;
 
 function describeCompare(compare: Compare): string {
-  const what = describeRange(compare);
+  const keys = describeRange(compare);
   const sign = SIGNS[compare.result];
-  if (compare.target === "value") return `${what}${sign}${textOf(compare.operand)}`;
-  return `${compare.target}(${what})${sign}${compare.operand}`;
+  if (compare.target === "value") return `${keys}${sign}${textOf(compare.operand)}`;
+  return `${compare.target}(${keys})${sign}${compare.operand}`;
 }
 
 /** Describes a key range in at most about 100 characters, such as `fruit` or `order/*`. */
@@ -114,7 +114,7 @@ function describeRange(range: KeyRange): string {
   const { key, rangeEnd } = range;
   if (rangeEnd === undefined || rangeEnd.length === 0) return textOf(key);
   if (isWholeStore(range)) return "all keys";
-  if (isEndless(rangeEnd)) return `${textOf(key)} and after`;
+  if (isUnbounded(rangeEnd)) return `${textOf(key)} and after`;
   return isPrefixRange(range) ? `${textOf(key)}*` : `${textOf(key)} to ${textOf(rangeEnd)}`;
 }
 

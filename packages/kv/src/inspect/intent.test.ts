@@ -21,7 +21,7 @@ const one = (key: string, value: string | null, deletes = false) => ({
   deletes,
   value,
 });
-const isThere: Compare = { key: bytesOf("a"), result: "greater", target: "version", operand: 0 };
+const exists: Compare = { key: bytesOf("a"), result: "greater", target: "version", operand: 0 };
 const txn = (compare: readonly Compare[], success: Operation[], failure: Operation[] = []) =>
   intentOf({ kind: "txn", compare, success, failure });
 
@@ -52,13 +52,13 @@ test("the intent of a range delete distinguishes a prefix from other ranges", ()
 test("the intent of a txn lists the writes of both branches and whether they are conditional", () => {
   const [x, y] = [one("x", "1"), one("y", "2")];
   expect(txn([], [put("x", "1"), put("y", "2")])).toEqual({ writes: [x, y], conditional: false });
-  expect(txn([isThere], [put("x", "1")], [put("y", "2")])).toEqual({
+  expect(txn([exists], [put("x", "1")], [put("y", "2")])).toEqual({
     writes: [x, y],
     conditional: true,
   });
   const inner: Operation = {
     kind: "txn",
-    compare: [isThere],
+    compare: [exists],
     success: [put("x", "1")],
     failure: [],
   };

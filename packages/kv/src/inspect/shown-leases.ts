@@ -7,16 +7,16 @@ import type { Store } from "../mvcc/store.ts";
 
 const LEASES_MAX = 32;
 /** At most this many leases are scanned when choosing which ones to display. */
-const LOOKED_AT_MAX = 1000;
+const SCANNED_MAX = 1000;
 const KEYS_MAX = 4;
 
-export type ShownLeases = Pick<BodyOf<"leases-changed">, "leases" | "otherCount">;
+export type LeaseViews = Pick<BodyOf<"leases-changed">, "leases" | "otherCount">;
 
 /**
  * Returns true if a lease holds or waits for a lock or an election. etcd clients name such a key
  * `<name>/<lease id>`.
  */
-function isInLine({ id, keys }: Lease): boolean {
+function isInWaitQueue({ id, keys }: Lease): boolean {
   const [name = ""] = keys;
   return name.endsWith(`/${id.toString(16)}`);
 }
@@ -25,25 +25,25 @@ function isInLine({ id, keys }: Lease): boolean {
  * Selects the leases to display, in grant order. If there are too many, those in a wait queue come
  * first.
  */
-function firstOf(leases: Store["leases"]): readonly Lease[] {
+function selectLeases(leases: Store["leases"]): readonly Lease[] {
   if (leases.size <= LEASES_MAX) return [...leases.all()];
-  const [inLine, others]: [Lease[], Lease[]] = [[], []];
+  const [queued, others]: [Lease[], Lease[]] = [[], []];
   let count = 0;
   for (const lease of leases.all()) {
-    (isInLine(lease) ? inLine : others).push(lease);
+    (isInWaitQueue(lease) ? queued : others).push(lease);
     count += 1;
-    if (count === LOOKED_AT_MAX || inLine.length === LEASES_MAX) break;
+    if (count === SCANNED_MAX || queued.length === LEASES_MAX) break;
   }
-  return [...inLine, ...others].slice(0, LEASES_MAX);
+  return [...queued, ...others].slice(0, LEASES_MAX);
 }
 
 /**
  * Returns views of at most `LEASES_MAX` leases. The cost is bounded regardless of the number of
  * leases.
  */
-export function shownLeases(store: Store, lessor: Lessor): ShownLeases {
+export function leaseViews(store: Store, lessor: Lessor): LeaseViews {
   const leases: LeaseView[] = [];
-  for (const lease of firstOf(store.leases)) {
+  for (const lease of selectLeases(store.leases)) {
     const client = lessor.clientOf(lease);
     leases.push({
       leaseId: lease.id.toString(16),
@@ -58,14 +58,14 @@ export function shownLeases(store: Store, lessor: Lessor): ShownLeases {
 }
 
 function keysOf(store: Store, { keys }: Lease): readonly LeasedKey[] {
-  const shown: LeasedKey[] = [];
+  const views: LeasedKey[] = [];
   for (const name of keys) {
-    if (shown.length === KEYS_MAX) break;
+    if (views.length === KEYS_MAX) break;
     const entry = store.find(name);
     const version = entry === undefined ? null : store.at(entry, store.revision);
     if (version === null) continue;
     const { key, value, createRevision } = version;
-    shown.push({ key: textOf(key), value: textOf(value), revision: createRevision });
+    views.push({ key: textOf(key), value: textOf(value), revision: createRevision });
   }
-  return shown;
+  return views;
 }

@@ -18,46 +18,46 @@ function cluster() {
     return result.response;
   };
   /** Runs a queue procedure until it returns or has to wait for a change. */
-  const walk = <Result>(line: Line<Result>): Result | "waits" => {
-    let answer: KvResponse | undefined;
+  const run = <Result>(procedure: Line<Result>): Result | "waits" => {
+    let response: KvResponse | undefined;
     for (;;) {
-      const step = line.next(answer);
+      const step = procedure.next(response);
       if (step.done === true) return step.value;
-      const asked = step.value;
-      if (asked.kind === "change") return "waits";
-      if (asked.kind === "txn") answer = write(asked);
+      const request = step.value;
+      if (request.kind === "change") return "waits";
+      if (request.kind === "txn") response = write(request);
       else {
-        const found = kv.range(asked);
+        const found = kv.range(request);
         if (!found.ok) throw new Error(found.message);
-        answer = found.response;
+        response = found.response;
       }
     }
   };
-  const take = (lease: bigint) => {
-    const place = walk(takePlace(NAME, lease, new Uint8Array(0)));
-    if (place === "waits") throw new Error("expected enqueue to complete without waiting");
-    return place;
+  const join = (lease: bigint) => {
+    const entry = run(takePlace(NAME, lease, new Uint8Array(0)));
+    if (entry === "waits") throw new Error("expected enqueue to complete without waiting");
+    return entry;
   };
   for (const id of [1n, 2n]) write({ kind: "lease-grant", id, ttl: 10 });
-  return { write, walk, take };
+  return { write, run, join };
 }
 
 test("cleanup on the node that a client left does not release a lock acquired through another node", () => {
-  const { write, walk, take } = cluster();
-  const before = take(1n);
+  const { write, walk: run, take: join } = cluster();
+  const before = join(1n);
   // The client gets no response from the first node and retries on another.
-  const now = take(1n);
+  const now = join(1n);
   expect(now.createRevision).toBe(before.createRevision);
-  expect(walk(waitForTurn(NAME, now))).toBe(true);
+  expect(run(waitForTurn(NAME, now))).toBe(true);
   // The first node now notices the disconnect. A delayed request from the client may also arrive.
   write(giveUpPlace(before, true) as LineTxn);
-  expect(giveUpPlace(take(1n), false)).toBeNull();
-  expect(walk(waitForTurn(NAME, take(2n)))).toBe("waits");
+  expect(giveUpPlace(join(1n), false)).toBeNull();
+  expect(run(waitForTurn(NAME, join(2n)))).toBe("waits");
 });
 
 test("a client that disconnects without retrying is removed from the wait queue", () => {
-  const { write, walk, take } = cluster();
-  write(giveUpPlace(take(1n), true) as LineTxn);
-  write(giveUpPlace(take(1n), false) as LineTxn);
-  expect(walk(waitForTurn(NAME, take(2n)))).toBe(true);
+  const { write, walk: run, take: join } = cluster();
+  write(giveUpPlace(join(1n), true) as LineTxn);
+  write(giveUpPlace(join(1n), false) as LineTxn);
+  expect(run(waitForTurn(NAME, join(2n)))).toBe(true);
 });

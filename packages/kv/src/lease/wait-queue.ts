@@ -74,7 +74,7 @@ export function* takePlace(name: Uint8Array, lease: bigint, value: Uint8Array): 
   const put = { kind: "put", key, lease, value } as const;
   const { succeeded, revision, responses } = (yield {
     kind: "txn",
-    compare: [isAt("create", key, 0)],
+    compare: [revisionEquals("create", key, 0)],
     success: [put],
     failure: [put, { kind: "range", key }],
   }) as TxnResponse;
@@ -89,10 +89,10 @@ export function* takePlace(name: Uint8Array, lease: bigint, value: Uint8Array): 
  *
  * @param wasConnected whether the client was still waiting when its entry was written
  */
-export function giveUpPlace(place: TakenPlace, wasThere: boolean): LineTxn | null {
-  const { key, createRevision, modRevision } = place;
-  if (!wasThere && createRevision !== modRevision) return null;
-  return changeOf(isAt("mod", key, modRevision), { kind: "delete-range", key });
+export function giveUpPlace(entry: TakenPlace, wasConnected: boolean): LineTxn | null {
+  const { key, createRevision, modRevision } = entry;
+  if (!wasConnected && createRevision !== modRevision) return null;
+  return conditionalTxn(revisionEquals("mod", key, modRevision), { kind: "delete-range", key });
 }
 
 /**
@@ -109,10 +109,10 @@ export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlac
       sortTarget: "create",
       maxCreateRevision: createRevision,
     }) as RangeResponse;
-    const [own, before] = kvs;
+    const [own, predecessor] = kvs;
     if (own?.createRevision !== createRevision) return false;
-    if (before === undefined) return true;
-    const watched = [before.key, key].map((one) => ({ key: one, noPut: true }));
+    if (predecessor === undefined) return true;
+    const watched = [predecessor.key, key].map((one) => ({ key: one, noPut: true }));
     yield { kind: "change", watched, fromRevision: revision + 1 };
   }
 }
@@ -122,20 +122,35 @@ export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlac
  * recreated.
  */
 export function putAt({ key, createRevision, lease }: LinePlace, value: Uint8Array): LineTxn {
-  return changeOf(isAt("create", key, createRevision), { kind: "put", key, value, lease });
+  return conditionalTxn(revisionEquals("create", key, createRevision), {
+    kind: "put",
+    key,
+    value,
+    lease,
+  });
 }
 
 /** Returns a txn that deletes the entry's key, unless the key has been recreated. */
 export function leaveLine({ key, createRevision }: Omit<LinePlace, "lease">): LineTxn {
-  return changeOf(isAt("create", key, createRevision), { kind: "delete-range", key });
+  return conditionalTxn(revisionEquals("create", key, createRevision), {
+    kind: "delete-range",
+    key,
+  });
 }
 
-type IsAt = LineTxn["compare"][number];
+type RevisionCompare = LineTxn["compare"][number];
 
-function changeOf(condition: IsAt, change: PutRequest | DeleteRangeRequest): LineTxn {
+function conditionalTxn(
+  condition: RevisionCompare,
+  change: PutRequest | DeleteRangeRequest,
+): LineTxn {
   return { kind: "txn", compare: [condition], success: [change], failure: [] };
 }
 
-function isAt(target: "create" | "mod", key: Uint8Array, operand: number): IsAt {
+function revisionEquals(
+  target: "create" | "mod",
+  key: Uint8Array,
+  operand: number,
+): RevisionCompare {
   return { key, target, result: "equal", operand };
 }

@@ -28,7 +28,7 @@ export function restoreWithBumpedRevision(
     // such revision has to be the new revision itself.
     store.compact(revision - 1);
     const restoring = machine.restore();
-    for (const piece of writeSnapshot(store)) restoring.write(piece);
+    for (const chunk of writeSnapshot(store)) restoring.write(chunk);
     restoring.end();
   });
 }

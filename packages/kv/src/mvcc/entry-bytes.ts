@@ -5,14 +5,14 @@
  */
 import { ByteReader, nameOf, type ByteWriter } from "@raftarium/bytes";
 import type { KeyValue } from "../types.ts";
-import { addVersion, type KeyEntry, type VersionFacts } from "./version.ts";
+import { addVersion, type KeyEntry, type VersionFields } from "./version.ts";
 
 /** Writes a lease id as eight bytes. */
-export function writeId(writer: ByteWriter, id: bigint): void {
+export function writeLeaseId(writer: ByteWriter, id: bigint): void {
   writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));
 }
 
-export function readId(reader: ByteReader): bigint {
+export function readLeaseId(reader: ByteReader): bigint {
   return BigInt.asIntN(64, (BigInt(reader.u32()) << 32n) | BigInt(reader.u32()));
 }
 
@@ -26,27 +26,31 @@ const LEASED_PUT = 3;
 export function writeEntry(
   writer: ByteWriter,
   key: Uint8Array,
-  versions: readonly VersionFacts[],
+  versions: readonly VersionFields[],
 ): void {
   writer.byte(KEY).bytes(key);
   for (let at = versions.length - 1; at >= 0; at -= 1) writeVersion(writer, versions[at]!);
   writer.byte(END);
 }
 
-export function writeVersion(writer: ByteWriter, facts: VersionFacts): void {
-  const { value, modRevision, order, createRevision, version, lease } = facts;
+export function writeVersion(writer: ByteWriter, fields: VersionFields): void {
+  const { value, modRevision, order, createRevision, version, lease } = fields;
   writer
     .byte(value === null ? DELETION : lease === undefined ? PUT : LEASED_PUT)
     .varint(modRevision)
     .varint(order);
   if (value !== null) writer.varint(createRevision).varint(version).bytes(value);
-  if (lease !== undefined) writeId(writer, lease);
+  if (lease !== undefined) writeLeaseId(writer, lease);
 }
 
 /** Writes a copy of an encoded entry with one more version appended. */
-export function writeNewer(writer: ByteWriter, entry: Uint8Array, facts: VersionFacts): void {
+export function writeWithVersion(
+  writer: ByteWriter,
+  entry: Uint8Array,
+  fields: VersionFields,
+): void {
   writer.raw(entry.subarray(0, -1));
-  writeVersion(writer, facts);
+  writeVersion(writer, fields);
   writer.byte(END);
 }
 
@@ -54,7 +58,7 @@ export function writeNewer(writer: ByteWriter, entry: Uint8Array, facts: Version
  * Reads the next version and copies its value. Returns null at the end of the entry, or the kind
  * byte if it is invalid.
  */
-export function readVersion(reader: ByteReader): VersionFacts | number | null {
+export function readVersion(reader: ByteReader): VersionFields | number | null {
   const kind = reader.byte();
   if (kind === END) return null;
   if (kind !== PUT && kind !== DELETION && kind !== LEASED_PUT) return kind;
@@ -66,7 +70,7 @@ export function readVersion(reader: ByteReader): VersionFacts | number | null {
   const createRevision = reader.varint();
   const version = reader.varint();
   const value = reader.bytes(true);
-  const lease = kind === LEASED_PUT ? readId(reader) : undefined;
+  const lease = kind === LEASED_PUT ? readLeaseId(reader) : undefined;
   return { value, createRevision, modRevision, version, order, lease };
 }
 
@@ -78,7 +82,7 @@ export interface Deletion {
   readonly order: number;
 }
 
-export function factsOfDeletion({ revision: modRevision, order }: Deletion): VersionFacts {
+export function tombstoneOf({ revision: modRevision, order }: Deletion): VersionFields {
   return { value: null, createRevision: 0, modRevision, version: 0, order, lease: undefined };
 }
 
@@ -175,7 +179,7 @@ export function versionAt(entry: Uint8Array, revision: number): VersionReader | 
 }
 
 /** A contiguous run of versions within an encoded entry. */
-export interface Part {
+export interface VersionRun {
   readonly start: number;
   readonly end: number;
   readonly count: number;
@@ -187,14 +191,14 @@ export interface Part {
    */
   readonly dueRevision: number;
   /** A reader positioned at the last version that was examined. */
-  readonly passed: VersionReader;
+  readonly reader: VersionReader;
 }
 
 /**
  * Returns the versions that are readable up to `revision`: the one visible at the compacted
  * revision and all newer ones.
  */
-export function readablePart(entry: Uint8Array, compacted: number, revision = Infinity): Part {
+export function readableRun(entry: Uint8Array, compacted: number, revision = Infinity): VersionRun {
   let [start, end, count, valueBytes, dueRevision] = [0, 0, 0, 0, Infinity];
   const versions = new VersionReader(entry);
   while (versions.next() && versions.modRevision <= revision) {
@@ -209,14 +213,14 @@ export function readablePart(entry: Uint8Array, compacted: number, revision = In
     count += 1;
     valueBytes += versions.valueLength;
   }
-  return { start, end, count, valueBytes, dueRevision, passed: versions };
+  return { start, end, count, valueBytes, dueRevision, reader: versions };
 }
 
 /** Writes an entry with only the given run of versions. */
-export function writePart(
+export function writeRun(
   writer: ByteWriter,
   entry: Uint8Array,
-  { start, end, count }: Part,
+  { start, end, count }: VersionRun,
 ): void {
   if (count === 0) return;
   const first = new VersionReader(entry).start;
@@ -255,9 +259,9 @@ export function readEntry(bytes: Uint8Array): KeyEntry {
   const key = reader.bytes(true);
   const entry: KeyEntry = { name: nameOf(key), key, newest: null };
   for (;;) {
-    const facts = readVersion(reader);
-    if (facts === null || typeof facts === "number") return entry;
-    addVersion(entry, facts, facts.value);
+    const fields = readVersion(reader);
+    if (fields === null || typeof fields === "number") return entry;
+    addVersion(entry, fields, fields.value);
   }
 }
 

@@ -1,14 +1,14 @@
 /** Computes a checksum of the store at a revision, for comparing replicas (etcd's HashKV). */
 import { ByteWriter, crc32c } from "@raftarium/bytes";
-import { writeId } from "./entry-bytes.ts";
+import { writeLeaseId } from "./entry-bytes.ts";
 import { checkRevision, visitRange } from "./range.ts";
-import { BYTES_PER_WORK, Pace, READ_WORK, type Steps } from "../steps.ts";
+import { BYTES_PER_WORK, WorkBudget, READ_WORK, type Steps } from "../steps.ts";
 import type { Store } from "./store.ts";
 import type { KeyValue, KvFailure } from "../types.ts";
 
 const ALL = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
 /** Encoded keys are buffered up to this size before they are hashed. */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 export interface KvHash {
   readonly ok: true;
@@ -20,11 +20,11 @@ export interface KvHash {
 }
 
 /** Hashes the store at the requested revision. 0 or less means the latest revision. */
-export function* hashAt(store: Store, asked: number): Steps<KvHash | KvFailure> {
-  const refused = checkRevision(store, asked);
-  if (refused !== null) return refused;
+export function* hashAt(store: Store, requestedRevision: number): Steps<KvHash | KvFailure> {
+  const error = checkRevision(store, requestedRevision);
+  if (error !== null) return error;
   const { revision: currentRevision, compactedRevision } = store;
-  const revision = asked > 0 ? asked : currentRevision;
+  const revision = requestedRevision > 0 ? requestedRevision : currentRevision;
   const release = store.hold();
   try {
     const hash = yield* hashKeys(store, revision);
@@ -39,22 +39,22 @@ export function* hashAt(store: Store, asked: number): Steps<KvHash | KvFailure> 
  * result.
  */
 function* hashKeys(store: Store, revision: number): Steps<number> {
-  const pace = new Pace();
-  const writer = new ByteWriter(PIECE_BYTES);
+  const budget = new WorkBudget();
+  const writer = new ByteWriter(CHUNK_BYTES);
   let hash = 0;
-  const take = (): void => {
+  const flush = (): void => {
     hash = crc32c(writer.view(), 0, writer.length, hash);
     writer.clear();
   };
   const visit = (kv: KeyValue): boolean => {
-    pace.spend(READ_WORK + (kv.key.length + kv.value.length) / BYTES_PER_WORK);
+    budget.spend(READ_WORK + (kv.key.length + kv.value.length) / BYTES_PER_WORK);
     writer.bytes(kv.key).varint(kv.createRevision).varint(kv.modRevision).varint(kv.version);
     writer.bytes(kv.value);
-    writeId(writer, kv.lease ?? 0n);
-    if (writer.length >= PIECE_BYTES) take();
+    writeLeaseId(writer, kv.lease ?? 0n);
+    if (writer.length >= CHUNK_BYTES) flush();
     return true;
   };
-  yield* visitRange(store, ALL, revision, pace, visit);
-  take();
+  yield* visitRange(store, ALL, revision, budget, visit);
+  flush();
   return hash;
 }

@@ -7,7 +7,7 @@ import type { Version } from "./version.ts";
 
 type Slot = Version | Version[] | undefined;
 
-export class RevisionHistory {
+export class PruneQueue {
   /** One slot for each revision from `#firstRevision` on. */
   #slots: Slot[] = [];
   #firstRevision = 0;
@@ -61,13 +61,13 @@ export class RevisionHistory {
     ) {
       const slot = this.#slots[this.#start];
       const version = Array.isArray(slot) ? slot.pop() : slot;
-      if (!Array.isArray(slot) || slot.length === 0) this.#leave();
+      if (!Array.isArray(slot) || slot.length === 0) this.#advance();
       if (version !== undefined) return version;
     }
     return undefined;
   }
 
-  #leave(): void {
+  #advance(): void {
     this.#slots[this.#start] = undefined;
     this.#start += 1;
     if (this.#start <= 1024 || this.#start * 2 <= this.#slots.length) return;

@@ -5,7 +5,7 @@ import { SMALL_BYTES } from "@raftarium/bytes";
  * Returns a slice of a command in a form that can be stored. The slice is copied only if it would
  * retain a much larger buffer, because the copy costs more than the rest of a put.
  */
-export function keep(bytes: Uint8Array): Uint8Array {
+export function retainBytes(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
   // Test the length first, because reading `buffer` of a short array allocates one.
   return length <= SMALL_BYTES || bytes.buffer.byteLength - length <= SMALL_BYTES + length / 4
@@ -22,7 +22,7 @@ let used = 0;
  * allocating a buffer costs far more than copying. Short arrays are never views and are returned
  * unchanged.
  */
-export function lend(bytes: Uint8Array): Uint8Array {
+export function copyForResponse(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
   if (length <= SMALL_BYTES) return bytes;
   if (used + length > BLOCK_BYTES) {

@@ -5,24 +5,24 @@
  *     key  value  create revision  mod revision  version
  */
 import { ByteReader, ByteWriter, compareBytes } from "@raftarium/bytes";
-import { SETTLED_BYTES_MAX } from "./packed-keys.ts";
-import { READ_WORK, orderOf, type Pace, type Steps } from "../steps.ts";
+import { PACKED_BYTES_MAX } from "./packed-keys.ts";
+import { READ_WORK, sortIndexes, type WorkBudget, type Steps } from "../steps.ts";
 import type { KeyValue, SortTarget } from "../types.ts";
 
 const BLOCK_BYTES = 64 * 1024;
 /** Upper bound on the encoded size of one pair. */
-const ENTRY_BYTES_MAX = 2 * SETTLED_BYTES_MAX;
+const ENTRY_BYTES_MAX = 2 * PACKED_BYTES_MAX;
 /** A response with at most this many pairs gets a plain array instead of a lazy one. */
-const LISTED_MAX = 1024;
+const EAGER_LENGTH_MAX = 1024;
 
 /** The length of each inner array of `#positions`. */
-const PLACES = 4096;
+const POSITIONS_PER_ARRAY = 4096;
 
-export class KeyValues implements Iterable<KeyValue> {
+export class KeyValueList implements Iterable<KeyValue> {
   /**
    * The position of each pair in the blocks. A negative position `p` refers to `#large[-p - 1]`.
    */
-  readonly #places: number[][] = [];
+  readonly #positions: number[][] = [];
   readonly #blocks: ByteWriter[] = [];
   /** Large or leased pairs, kept as references to the objects that the store already has. */
   readonly #large: KeyValue[] = [];
@@ -34,8 +34,8 @@ export class KeyValues implements Iterable<KeyValue> {
   readonly add = (kv: KeyValue): void => {
     const { key, value, createRevision, modRevision, version, lease } = kv;
     this.byteCount += key.length + value.length;
-    if (key.length + value.length > SETTLED_BYTES_MAX || lease !== undefined) {
-      this.#addPlace(-this.#large.push(kv));
+    if (key.length + value.length > PACKED_BYTES_MAX || lease !== undefined) {
+      this.#addPosition(-this.#large.push(kv));
       return;
     }
     let block = this.#blocks.at(-1);
@@ -43,15 +43,15 @@ export class KeyValues implements Iterable<KeyValue> {
       block = new ByteWriter(this.#blocks.length === 0 ? undefined : BLOCK_BYTES);
       this.#blocks.push(block);
     }
-    this.#addPlace((this.#blocks.length - 1) * BLOCK_BYTES + block.length);
+    this.#addPosition((this.#blocks.length - 1) * BLOCK_BYTES + block.length);
     block.bytes(key).bytes(value).varint(createRevision).varint(modRevision).varint(version);
   };
 
   /** Returns the pair at `index`. Its arrays may be views of a block, and they stay valid. */
   at(index: number): KeyValue {
-    const place = this.#placeOf(index);
-    if (place < 0) return this.#large[-place - 1]!;
-    const reader = this.#readerAt(place);
+    const position = this.#positionOf(index);
+    if (position < 0) return this.#large[-position - 1]!;
+    const reader = this.#readerAt(position);
     return {
       key: reader.bytes(),
       value: reader.bytes(),
@@ -75,13 +75,18 @@ export class KeyValues implements Iterable<KeyValue> {
    * Returns the indexes of the first `limit` pairs in sorted order. Ties stay in key order, which
    * is the insertion order.
    */
-  *order(limit: number, target: SortTarget, direction: 1 | -1, pace: Pace): Steps<Uint32Array> {
+  *sortedIndexes(
+    limit: number,
+    target: SortTarget,
+    direction: 1 | -1,
+    budget: WorkBudget,
+  ): Steps<Uint32Array> {
     const ranks = new Float64Array(this.length);
     if (target !== "key") {
       for (let index = 0; index < this.length; index += 1) {
         ranks[index] = rankOf(this.at(index), target);
-        pace.spend(READ_WORK);
-        if (pace.isDue) yield* pace.rest();
+        budget.spend(READ_WORK);
+        if (budget.isDue) yield* budget.rest();
       }
     }
     const compare = (left: number, right: number): number => {
@@ -90,38 +95,43 @@ export class KeyValues implements Iterable<KeyValue> {
       if (difference !== 0 || target !== "value") return direction * difference;
       return direction * compareBytes(this.#valueOf(left), this.#valueOf(right));
     };
-    return (yield* orderOf(this.length, compare, pace)).subarray(0, limit);
+    return (yield* sortIndexes(this.length, compare, budget)).subarray(0, limit);
   }
 
   /** Returns a new list with the first `limit` pairs of the sorted order, arranged in key order. */
-  *first(limit: number, target: SortTarget, direction: 1 | -1, pace: Pace): Steps<KeyValues> {
-    const kept = new KeyValues();
-    const numbers = yield* this.order(limit, target, direction, pace);
+  *first(
+    limit: number,
+    target: SortTarget,
+    direction: 1 | -1,
+    budget: WorkBudget,
+  ): Steps<KeyValueList> {
+    const kept = new KeyValueList();
+    const numbers = yield* this.sortedIndexes(limit, target, direction, budget);
     for (const number of numbers.toSorted()) kept.add(this.at(number));
     return kept;
   }
 
   #valueOf(index: number): Uint8Array {
-    const place = this.#placeOf(index);
-    if (place < 0) return this.#large[-place - 1]!.value;
-    const reader = this.#readerAt(place);
+    const position = this.#positionOf(index);
+    if (position < 0) return this.#large[-position - 1]!.value;
+    const reader = this.#readerAt(position);
     reader.skipBytes();
     return reader.bytes();
   }
 
-  #placeOf(index: number): number {
-    return this.#places[Math.floor(index / PLACES)]![index % PLACES]!;
+  #positionOf(index: number): number {
+    return this.#positions[Math.floor(index / POSITIONS_PER_ARRAY)]![index % POSITIONS_PER_ARRAY]!;
   }
 
-  #addPlace(place: number): void {
-    if (this.length % PLACES === 0) this.#places.push([]);
-    this.#places.at(-1)!.push(place);
+  #addPosition(position: number): void {
+    if (this.length % POSITIONS_PER_ARRAY === 0) this.#positions.push([]);
+    this.#positions.at(-1)!.push(position);
     this.length += 1;
   }
 
-  #readerAt(place: number): ByteReader {
-    const block = this.#blocks[Math.floor(place / BLOCK_BYTES)]!;
-    return new ByteReader(block.view(), place % BLOCK_BYTES);
+  #readerAt(position: number): ByteReader {
+    const block = this.#blocks[Math.floor(position / BLOCK_BYTES)]!;
+    return new ByteReader(block.view(), position % BLOCK_BYTES);
   }
 }
 
@@ -151,20 +161,20 @@ function rankOf(kv: KeyValue, target: Exclude<SortTarget, "key">): number {
  * Adds the pairs to a response as the property `name`: a plain array if there are few, and a lazy
  * getter otherwise.
  */
-export function withList<Answer extends object, Name extends string>(
-  answer: Answer,
+export function withList<Response extends object, Name extends string>(
+  response: Response,
   name: Name,
-  found: KeyValues,
-): Answer & { readonly [name in Name]: readonly KeyValue[] } {
+  found: KeyValueList,
+): Response & { readonly [name in Name]: readonly KeyValue[] } {
   // Fast path for short responses, because defining a property takes longer than finding a key.
-  if (found.length <= LISTED_MAX) {
-    (answer as Record<string, unknown>)[name] = found.list();
-    return answer as never;
+  if (found.length <= EAGER_LENGTH_MAX) {
+    (response as Record<string, unknown>)[name] = found.list();
+    return response as never;
   }
   const list = {
     [name]: { get: () => found.list(), enumerable: true },
     // Not enumerable, so that packed and plain responses compare and print the same.
     packed: { value: found },
   };
-  return Object.defineProperties(answer, list as PropertyDescriptorMap) as never;
+  return Object.defineProperties(response, list as PropertyDescriptorMap) as never;
 }

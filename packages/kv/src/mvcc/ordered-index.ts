@@ -2,7 +2,7 @@
  * An index of items sorted by name. It is a sorted array split into chunks, so an insertion shifts
  * at most one chunk and a lookup takes two binary searches.
  */
-import { countOf } from "./search.ts";
+import { partitionPoint } from "./search.ts";
 
 export interface Named {
   readonly name: string;
@@ -17,18 +17,18 @@ export class OrderedIndex<Item extends Named> {
   /**
    * The result of the last lookup, cached because a write usually follows a lookup of the same key.
    */
-  #found: Item | undefined;
+  #lastFound: Item | undefined;
 
   get length(): number {
     return this.#length;
   }
 
   find(name: string): Item | undefined {
-    if (this.#found?.name === name) return this.#found;
+    if (this.#lastFound?.name === name) return this.#lastFound;
     const chunk = this.#chunks[this.#chunkOf(name)];
     const item = chunk?.[lowerBound(chunk, name)];
-    this.#found = item?.name === name ? item : undefined;
-    return this.#found;
+    this.#lastFound = item?.name === name ? item : undefined;
+    return this.#lastFound;
   }
 
   /** Inserts an item whose name is not yet in the index. */
@@ -53,7 +53,7 @@ export class OrderedIndex<Item extends Named> {
     const at = this.#chunkOf(name);
     const chunk = this.#chunks[at] as Item[];
     chunk.splice(lowerBound(chunk, name), 1);
-    this.#found = undefined;
+    this.#lastFound = undefined;
     this.#length -= 1;
     if (chunk.length === 0) this.#chunks.splice(at, 1);
   }
@@ -83,11 +83,11 @@ export class OrderedIndex<Item extends Named> {
    * Returns the index of the last chunk whose first name is at most `name`, or -1 if there is none.
    */
   #chunkOf(name: string): number {
-    return countOf(this.#chunks, (chunk) => (chunk[0] as Item).name <= name) - 1;
+    return partitionPoint(this.#chunks, (chunk) => (chunk[0] as Item).name <= name) - 1;
   }
 }
 
 /** Returns the first position whose name is at least `name`. */
 function lowerBound(chunk: readonly Named[], name: string): number {
-  return countOf(chunk, (item) => item.name < name);
+  return partitionPoint(chunk, (item) => item.name < name);
 }

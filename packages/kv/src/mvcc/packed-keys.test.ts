@@ -3,13 +3,13 @@ import { ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { newestOf, writeEntry } from "./entry-bytes.ts";
-import { SETTLED_BYTES_MAX, SettledKeys } from "./packed-keys.ts";
+import { PACKED_BYTES_MAX, PackedKeys } from "./packed-keys.ts";
 
 function entryOf(name: string, valueLength: number): Uint8Array {
   const writer = new ByteWriter();
   const value = new Uint8Array(valueLength).fill(valueLength);
-  const facts = { createRevision: 1, modRevision: 300, version: 2, order: 0 };
-  writeEntry(writer, bytesOf(name), [{ value, ...facts }]);
+  const fields = { createRevision: 1, modRevision: 300, version: 2, order: 0 };
+  writeEntry(writer, bytesOf(name), [{ value, ...fields }]);
   return writer.take();
 }
 
@@ -17,7 +17,7 @@ function bytesOfName(name: string): Uint8Array {
   return Uint8Array.from(name, (character) => character.charCodeAt(0));
 }
 
-function allFrom(keys: SettledKeys, start: string, end: string | null): string[] {
+function allFrom(keys: PackedKeys, start: string, end: string | null): string[] {
   const found: string[] = [];
   const cursor = keys.from(start);
   while (cursor.isBefore(end, 0)) found.push(nameOf(cursor.take()));
@@ -29,7 +29,7 @@ const step = fc.record({
   name: fc
     .tuple(fc.constantFrom("a", "b", "x".repeat(200)), fc.nat(400))
     .map(([prefix, number]) => `${prefix}${number}`),
-  valueLength: fc.oneof(fc.nat(40), fc.nat(SETTLED_BYTES_MAX - 250)),
+  valueLength: fc.oneof(fc.nat(40), fc.nat(PACKED_BYTES_MAX - 250)),
 });
 
 const someSteps = fc.array(step, { maxLength: 400 });
@@ -37,7 +37,7 @@ const someSteps = fc.array(step, { maxLength: 400 });
 test("packed keys can be found and scanned in order after any restores, puts and removals", () => {
   fc.assert(
     fc.property(someSteps, someSteps, step, step, (restored, steps, from, to) => {
-      const keys = new SettledKeys();
+      const keys = new PackedKeys();
       const model = new Map<string, string>();
       for (const { name, valueLength } of restored)
         model.set(name, nameOf(entryOf(name, valueLength)));

@@ -14,45 +14,49 @@ const STEP_BYTES = 1024;
 const BLOCK_BYTES_MAX = 1024 * 1024;
 
 /** The free list for allocations of one size. */
-interface Shelf {
+interface SizeClass {
   free: Allocation[];
   /**
    * The number of allocations in the next block. It doubles with each block, up to
    * `BLOCK_BYTES_MAX`.
    */
-  placesPerBlock: number;
+  allocationsPerBlock: number;
 }
 
-export class PageMemory {
+export class PageAllocator {
   /** The size classes, indexed by size divided by `STEP_BYTES`. */
-  readonly #shelves: Shelf[] = [];
+  readonly #sizeClasses: SizeClass[] = [];
   /** The number of live allocations in each block. */
-  readonly #taken = new Map<Uint8Array, number>();
+  readonly #liveCounts = new Map<Uint8Array, number>();
 
   /** Allocates at least `length` bytes. The memory is not zeroed. */
-  take(length: number): Allocation {
+  allocate(length: number): Allocation {
     const steps = Math.ceil(length / STEP_BYTES);
-    const shelf = (this.#shelves[steps] ??= { free: [], placesPerBlock: 1 });
-    if (shelf.free.length === 0) addBlock(shelf, steps * STEP_BYTES);
-    const place = shelf.free.pop()!;
-    this.#taken.set(place.block, (this.#taken.get(place.block) ?? 0) + 1);
-    return place;
+    const sizeClass = (this.#sizeClasses[steps] ??= { free: [], allocationsPerBlock: 1 });
+    if (sizeClass.free.length === 0) addBlock(sizeClass, steps * STEP_BYTES);
+    const allocation = sizeClass.free.pop()!;
+    this.#liveCounts.set(allocation.block, (this.#liveCounts.get(allocation.block) ?? 0) + 1);
+    return allocation;
   }
 
   release({ block, start, size }: Allocation): void {
-    const shelf = this.#shelves[size / STEP_BYTES]!;
-    shelf.free.push({ block, start, size });
-    const taken = this.#taken.get(block)! - 1;
-    this.#taken.set(block, taken);
+    const sizeClass = this.#sizeClasses[size / STEP_BYTES]!;
+    sizeClass.free.push({ block, start, size });
+    const liveCount = this.#liveCounts.get(block)! - 1;
+    this.#liveCounts.set(block, liveCount);
     // Keep one empty block in reserve for the next allocation.
-    if (taken > 0 || shelf.free.length * size < block.length * 2) return;
-    this.#taken.delete(block);
-    shelf.free = shelf.free.filter((place) => place.block !== block);
+    if (liveCount > 0 || sizeClass.free.length * size < block.length * 2) return;
+    this.#liveCounts.delete(block);
+    sizeClass.free = sizeClass.free.filter((allocation) => allocation.block !== block);
   }
 }
 
-function addBlock(shelf: Shelf, size: number): void {
-  const block = new Uint8Array(shelf.placesPerBlock * size);
-  for (let start = 0; start < block.length; start += size) shelf.free.push({ block, start, size });
-  shelf.placesPerBlock = Math.min(shelf.placesPerBlock * 2, Math.floor(BLOCK_BYTES_MAX / size));
+function addBlock(sizeClass: SizeClass, size: number): void {
+  const block = new Uint8Array(sizeClass.allocationsPerBlock * size);
+  for (let start = 0; start < block.length; start += size)
+    sizeClass.free.push({ block, start, size });
+  sizeClass.allocationsPerBlock = Math.min(
+    sizeClass.allocationsPerBlock * 2,
+    Math.floor(BLOCK_BYTES_MAX / size),
+  );
 }

@@ -2,7 +2,10 @@
  * Binary search: returns the number of leading items for which `holds` is true. Those items must
  * precede all others.
  */
-export function countOf<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
+export function partitionPoint<Item>(
+  items: readonly Item[],
+  holds: (item: Item) => boolean,
+): number {
   let low = 0;
   let high = items.length;
   while (low < high) {

@@ -1,7 +1,7 @@
 /** The object form of a key's history: a linked list of versions, newest first. */
 import type { KeyValue } from "../types.ts";
 
-export interface VersionFacts {
+export interface VersionFields {
   /** The value, or null for a tombstone. */
   readonly value: Uint8Array | null;
   /** The create revision. This field and `version` are 0 for a tombstone. */
@@ -15,7 +15,7 @@ export interface VersionFacts {
 }
 
 /** One version of one key. It is also used directly as a `KeyValue` and as a change. */
-export interface Version extends VersionFacts {
+export interface Version extends VersionFields {
   readonly entry: KeyEntry;
   readonly key: Uint8Array;
   /**
@@ -41,7 +41,7 @@ export interface KeyEntry {
  */
 export function addVersion(
   entry: KeyEntry,
-  { createRevision, modRevision, version, order, lease }: VersionFacts,
+  { createRevision, modRevision, version, order, lease }: VersionFields,
   value: Uint8Array | null,
 ): Version {
   const { key, newest: older } = entry;

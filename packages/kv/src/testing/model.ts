@@ -26,7 +26,7 @@ export interface Row {
 
 type State = ReadonlyMap<string, Row>;
 
-class Refused extends Error {
+class RejectedError extends Error {
   readonly failure: KvFailure;
 
   constructor(failure: KvFailure) {
@@ -39,7 +39,7 @@ export function textOfBytes(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
 }
 
-export class Model {
+export class ReferenceModel {
   /** The state at each revision. A new store is at revision 1. */
   #states: State[] = [new Map(), new Map()];
   compacted = -1;
@@ -55,9 +55,9 @@ export class Model {
 
   apply(command: KeyCommand): KvResult<never> | KvFailure | { ok: true; response: unknown } {
     try {
-      return { ok: true, response: this.#carryOut(command) };
+      return { ok: true, response: this.#execute(command) };
     } catch (error) {
-      if (error instanceof Refused) return error.failure;
+      if (error instanceof RejectedError) return error.failure;
       throw error;
     }
   }
@@ -67,25 +67,25 @@ export class Model {
       if ((request.revision ?? 0) > 0) this.#checkRanges(request);
       return { ok: true, response: this.#range(request, this.newest, this.revision) };
     } catch (error) {
-      if (error instanceof Refused) return error.failure;
+      if (error instanceof RejectedError) return error.failure;
       throw error;
     }
   }
 
-  #carryOut(command: KeyCommand): unknown {
+  #execute(command: KeyCommand): unknown {
     if (command.kind === "compact") {
-      if (command.revision <= this.compacted) throw new Refused(ERRORS.compacted);
-      if (command.revision > this.revision) throw new Refused(ERRORS.futureRevision);
+      if (command.revision <= this.compacted) throw new RejectedError(ERRORS.compacted);
+      if (command.revision > this.revision) throw new RejectedError(ERRORS.futureRevision);
       this.compacted = command.revision;
       return { kind: "compact", revision: this.revision };
     }
     if (command.kind === "lease-grant") {
-      if (this.#leases.has(command.id)) throw new Refused(ERRORS.leaseExists);
+      if (this.#leases.has(command.id)) throw new RejectedError(ERRORS.leaseExists);
       this.#leases.add(command.id);
       return { kind: "lease-grant", revision: this.revision };
     }
     if (command.kind === "lease-revoke") {
-      if (!this.#leases.delete(command.id)) throw new Refused(ERRORS.leaseNotFound);
+      if (!this.#leases.delete(command.id)) throw new RejectedError(ERRORS.leaseNotFound);
       const kept = [...this.newest].filter(([, { lease }]) => lease !== command.id);
       if (kept.length < this.newest.size) this.#states.push(new Map(kept));
       return { kind: "lease-revoke", revision: this.revision };
@@ -113,7 +113,7 @@ export class Model {
 
   #holds(compare: Compare): boolean {
     const rows = within(this.newest, compare);
-    const judge = (row: Row): boolean => {
+    const matches = (row: Row): boolean => {
       const left = { version: row.version, create: row.createRevision, mod: row.modRevision };
       const sides: [number | bigint | string, number | bigint | string] =
         compare.target === "value"
@@ -124,9 +124,16 @@ export class Model {
       if (compare.result === "not-equal") return found !== wanted;
       return compare.result === "greater" ? found > wanted : found < wanted;
     };
-    if (rows.length > 0) return rows.every(judge);
+    if (rows.length > 0) return rows.every(matches);
     if (compare.target === "value") return false;
-    return judge({ key: "", value: "", createRevision: 0, modRevision: 0, version: 0, lease: 0n });
+    return matches({
+      key: "",
+      value: "",
+      createRevision: 0,
+      modRevision: 0,
+      version: 0,
+      lease: 0n,
+    });
   }
 
   #checkPuts(operation: Chosen, left = new Set(this.newest.keys())): void {
@@ -136,10 +143,10 @@ export class Model {
       for (const { key } of within(this.newest, operation)) left.delete(key);
     } else if (operation.kind === "put") {
       const { lease = 0n } = operation;
-      if (lease !== 0n && !this.#leases.has(lease)) throw new Refused(ERRORS.leaseNotFound);
+      if (lease !== 0n && !this.#leases.has(lease)) throw new RejectedError(ERRORS.leaseNotFound);
       const needed = operation.ignoreValue === true || operation.ignoreLease === true;
       if (needed && !left.has(textOfBytes(operation.key))) {
-        throw new Refused(ERRORS.keyNotFound);
+        throw new RejectedError(ERRORS.keyNotFound);
       }
     }
   }
@@ -149,8 +156,8 @@ export class Model {
       for (const inner of operation.operations) this.#checkRanges(inner);
     } else if (operation.kind === "range") {
       const { revision = 0 } = operation;
-      if (revision > this.revision) throw new Refused(ERRORS.futureRevision);
-      if (revision !== 0 && revision < this.compacted) throw new Refused(ERRORS.compacted);
+      if (revision > this.revision) throw new RejectedError(ERRORS.futureRevision);
+      if (revision !== 0 && revision < this.compacted) throw new RejectedError(ERRORS.compacted);
     }
   }
 
@@ -260,22 +267,25 @@ function within(
 }
 
 /** Normalizes a result for comparison: bytes become strings, and internal fields are dropped. */
-export function plain(result: KvResult): unknown {
-  return result.ok ? { ok: true, response: plainResponse(result.response) } : result;
+export function normalizeResult(result: KvResult): unknown {
+  return result.ok ? { ok: true, response: normalizeResponse(result.response) } : result;
 }
 
-function plainResponse(response: KvResponse): unknown {
+function normalizeResponse(response: KvResponse): unknown {
   switch (response.kind) {
     case "range":
-      return { ...response, kvs: response.kvs.map(plainRow) };
+      return { ...response, kvs: response.kvs.map(normalizeRow) };
     case "put":
-      return { ...response, prevKv: response.prevKv === null ? null : plainRow(response.prevKv) };
+      return {
+        ...response,
+        prevKv: response.prevKv === null ? null : normalizeRow(response.prevKv),
+      };
     case "delete-range":
-      return { ...response, prevKvs: response.prevKvs.map(plainRow) };
+      return { ...response, prevKvs: response.prevKvs.map(normalizeRow) };
     case "txn":
       return {
         ...response,
-        responses: response.responses.map((each: OperationResponse) => plainResponse(each)),
+        responses: response.responses.map((each: OperationResponse) => normalizeResponse(each)),
       };
     case "compact":
     case "lease-grant":
@@ -285,7 +295,7 @@ function plainResponse(response: KvResponse): unknown {
   }
 }
 
-function plainRow(kv: {
+function normalizeRow(kv: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly createRevision: number;

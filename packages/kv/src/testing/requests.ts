@@ -52,7 +52,7 @@ export function all(machine: KvMachine, options: object = {}): string[] {
  * Returns the store's revision, followed by the key's create revision, mod revision and version if
  * it exists.
  */
-export function numbersOf(machine: KvMachine, key: string): number[] {
+export function revisionsOf(machine: KvMachine, key: string): number[] {
   const { revision, kvs } = responseOf(machine.range(range(key)));
   const [kv] = kvs;
   if (kv === undefined) return [revision];

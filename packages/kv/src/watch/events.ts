@@ -1,9 +1,9 @@
 /** Derives watch events from the MVCC history, in write order. */
 import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
 import { endNameOf } from "../key-range.ts";
-import { KeyValues } from "../mvcc/key-values.ts";
-import { countOf } from "../mvcc/search.ts";
-import { READ_WORK, type Pace, type Steps } from "../steps.ts";
+import { KeyValueList } from "../mvcc/key-values.ts";
+import { partitionPoint } from "../mvcc/search.ts";
+import { READ_WORK, type WorkBudget, type Steps } from "../steps.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";
 import type { LiveVersion, Version } from "../mvcc/version.ts";
@@ -29,9 +29,9 @@ export function containsKey({ key, rangeEnd }: KeyRange): (candidate: Uint8Array
   if (rangeEnd === undefined || rangeEnd.length === 0) {
     return (candidate) => candidate.length === key.length && compareBytes(candidate, key) === 0;
   }
-  const isEndless = endNameOf("", rangeEnd) === null;
+  const isUnbounded = endNameOf("", rangeEnd) === null;
   return (candidate) =>
-    compareBytes(candidate, key) >= 0 && (isEndless || compareBytes(candidate, rangeEnd) < 0);
+    compareBytes(candidate, key) >= 0 && (isUnbounded || compareBytes(candidate, rangeEnd) < 0);
 }
 
 function eventOf(version: Version): KvEvent {
@@ -91,8 +91,8 @@ export class HistoryReader {
       versions = versionsOf(this.store, name, revision, Infinity);
       if (versions.length > LATER_VERSIONS_MAX) this.#longHistories.set(name, versions);
     }
-    const start = countOf(versions, ({ modRevision }) => modRevision < revision);
-    const end = countOf(versions, ({ modRevision }) => modRevision <= revision);
+    const start = partitionPoint(versions, ({ modRevision }) => modRevision < revision);
+    const end = partitionPoint(versions, ({ modRevision }) => modRevision <= revision);
     return versions.slice(start, end);
   }
 }
@@ -136,31 +136,31 @@ export function* visitEvents(
   history: HistoryReader,
   revision: number,
   wants: (key: Uint8Array) => boolean,
-  pace: Pace,
+  budget: WorkBudget,
   take: (event: KvEvent) => void,
 ): Steps<void> {
   // Encode (order, key) as a value, so that sorting by value gives the event order.
-  const places = new KeyValues();
+  const sortKeys = new KeyValueList();
   const writer = new ByteWriter();
   for (const key of history.store.changed.keysAt(revision)) {
-    pace.spend(1);
+    budget.spend(1);
     if (wants(key)) {
       const versions = history.versionsAt(nameOf(key), revision);
       for (const { order } of versions.length === 0 ? [{ order: 0 }] : versions) {
         const value = writer.u32(order).raw(key).take();
-        places.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
-        pace.spend(READ_WORK);
+        sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
+        budget.spend(READ_WORK);
       }
     }
-    if (pace.isDue) yield* pace.rest();
+    if (budget.isDue) yield* budget.rest();
   }
-  for (const index of yield* places.order(Infinity, "value", 1, pace)) {
-    const { value } = places.at(index);
+  for (const index of yield* sortKeys.sortedIndexes(Infinity, "value", 1, budget)) {
+    const { value } = sortKeys.at(index);
     const [key, order] = [value.slice(ORDER_BYTES), new ByteReader(value).u32()];
     const versions = history.versionsAt(nameOf(key), revision);
     const version = versions.find((each) => each.order === order);
     take(version === undefined ? deletionOf(key, revision) : eventOf(version));
-    pace.spend(READ_WORK);
-    if (pace.isDue) yield* pace.rest();
+    budget.spend(READ_WORK);
+    if (budget.isDue) yield* budget.rest();
   }
 }

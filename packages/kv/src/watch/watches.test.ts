@@ -13,25 +13,25 @@ import type { Command, KeyValue } from "../types.ts";
 import type { Watch, WatchListener, WatchRequest, Watches } from "./watches.ts";
 
 /** A scheduler that queues incremental tasks until the test runs them. */
-class Later {
+class ManualScheduler {
   readonly waiting: Steps<void>[] = [];
   readonly run = (steps: Steps<void>): void => {
     this.waiting.push(steps);
   };
 
-  draw(): void {
+  step(): void {
     const steps = this.waiting.shift();
     if (steps?.next().done === false) this.waiting.push(steps);
   }
 
   finish(): void {
-    while (this.waiting.length > 0) this.draw();
+    while (this.waiting.length > 0) this.step();
   }
 }
 
-class Ear implements WatchListener {
+class RecordingListener implements WatchListener {
   isFull = false;
-  readonly heard: KvEvent[] = [];
+  readonly events: KvEvent[] = [];
   compactedAt = 0;
   isSynced = false;
   #flushed = 0;
@@ -39,12 +39,12 @@ class Ear implements WatchListener {
   add(event: KvEvent): void {
     // The events of a revision arrive in one batch, and no revision is repeated.
     expect(event.revision).toBeGreaterThan(this.#flushed);
-    expect(event.revision).toBeGreaterThanOrEqual(this.heard.at(-1)?.revision ?? 0);
-    this.heard.push({ ...event, key: event.key.slice() });
+    expect(event.revision).toBeGreaterThanOrEqual(this.events.at(-1)?.revision ?? 0);
+    this.events.push({ ...event, key: event.key.slice() });
   }
 
   flush(): void {
-    this.#flushed = this.heard.at(-1)?.revision ?? 0;
+    this.#flushed = this.events.at(-1)?.revision ?? 0;
   }
 
   compacted(revision: number): void {
@@ -56,10 +56,10 @@ class Ear implements WatchListener {
   }
 }
 
-const textOfPair = (kv: KeyValue | null): string =>
+const formatKeyValue = (kv: KeyValue | null): string =>
   kv === null ? "-" : `${nameOf(kv.value)}@${kv.modRevision}/${kv.version}`;
-const lineOf = ({ revision, key, kv, prevKv }: KvEvent): string =>
-  `${revision} ${nameOf(key)}: ${textOfPair(prevKv)} > ${textOfPair(kv)}`;
+const formatEvent = ({ revision, key, kv, prevKv }: KvEvent): string =>
+  `${revision} ${nameOf(key)}: ${formatKeyValue(prevKv)} > ${formatKeyValue(kv)}`;
 
 function rowsOf(kv: KvMachine): Map<string, KeyValue> {
   const found = kv.range({ kind: "range", ...ALL });
@@ -71,7 +71,11 @@ function rowsOf(kv: KvMachine): Map<string, KeyValue> {
  * Returns the expected events of a command, from the store's change list and independently computed
  * versions.
  */
-function written(before: Map<string, KeyValue>, changes: readonly KvChange[], revision: number) {
+function expectedEvents(
+  before: Map<string, KeyValue>,
+  changes: readonly KvChange[],
+  revision: number,
+) {
   const now = new Map(before);
   return changes.map(({ key, value }) => {
     const name = nameOf(key);
@@ -83,7 +87,7 @@ function written(before: Map<string, KeyValue>, changes: readonly KvChange[], re
       now.set(name, kv);
     } else now.delete(name);
     const prevKv = kv?.createRevision === revision ? null : (before.get(name) ?? null);
-    return { name, line: lineOf({ key, revision, kv, prevKv }) };
+    return { name, line: formatEvent({ key, revision, kv, prevKv }) };
   });
 }
 
@@ -93,8 +97,8 @@ function byKey(lines: readonly string[]): string[] {
   return lines.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : keyOf(a) > keyOf(b) ? 1 : 0));
 }
 
-interface Opened {
-  readonly ear: Ear;
+interface OpenedWatch {
+  readonly listener: RecordingListener;
   readonly watch: Watch;
   readonly request: WatchRequest;
   readonly from: number;
@@ -123,53 +127,57 @@ test("every watch receives each revision once, complete and in order, or is told
   fc.assert(
     fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
       const kv = createKv();
-      const later = new Later();
-      const watches: Watches = kv.watches(later.run);
-      const opened: Opened[] = [];
+      const scheduler = new ManualScheduler();
+      const watches: Watches = kv.watches(scheduler.run);
+      const opened: OpenedWatch[] = [];
       const lines = new Map<number, { name: string; line: string }[]>();
-      const carryOut = (command: Command): void => {
+      const applyCommand = (command: Command): void => {
         const before = rowsOf(kv);
         const { revision } = kv.stats();
         const { changes } = kv.apply(encodeCommand(command), 1);
         if (kv.stats().revision > revision)
-          lines.set(revision + 1, written(before, changes, revision + 1));
+          lines.set(revision + 1, expectedEvents(before, changes, revision + 1));
         watches.advance();
       };
       for (const step of steps) {
-        if (step.do === "apply") carryOut(step.command);
-        else if (step.do === "step") later.draw();
+        if (step.do === "apply") applyCommand(step.command);
+        else if (step.do === "step") scheduler.step();
         else if (step.do === "open") {
-          const ear = new Ear();
+          const listener = new RecordingListener();
           const from = step.startRevision || kv.stats().revision + 1;
-          opened.push({ ear, watch: watches.open(step, ear), request: step, from });
+          opened.push({ listener, watch: watches.open(step, listener), request: step, from });
         } else if (step.do === "block") {
-          const { ear, watch } = opened[step.which] ?? {};
-          if (ear === undefined) continue;
-          ear.isFull = !ear.isFull;
-          if (!ear.isFull) watch?.resume();
+          const { listener, watch } = opened[step.which] ?? {};
+          if (listener === undefined) continue;
+          listener.isFull = !listener.isFull;
+          if (!listener.isFull) watch?.resume();
         } else {
-          const pieces = [...kv.snapshot()];
+          const chunks = [...kv.snapshot()];
           const restoring = kv.restore();
-          for (const piece of pieces) restoring.write(piece);
+          for (const chunk of chunks) restoring.write(chunk);
           restoring.end();
         }
       }
-      for (const { ear, watch } of opened) {
-        ear.isFull = false;
+      for (const { listener, watch } of opened) {
+        listener.isFull = false;
         watch.resume();
       }
-      later.finish();
+      scheduler.finish();
       const { revision: newest, compactedRevision } = kv.stats();
-      for (const { ear, watch, request, from } of opened) {
+      for (const { listener, watch, request, from } of opened) {
         const isOne = request.rangeEnd?.length === 0;
         const start = nameOf(request.key);
         const isWanted = (name: string): boolean => (isOne ? name === start : name >= start);
-        const until = ear.compactedAt > 0 ? (ear.heard.at(-1)?.revision ?? 0) : newest;
-        expect(ear.heard.every(({ revision }) => revision >= from && revision <= until)).toBe(true);
+        const until = listener.compactedAt > 0 ? (listener.events.at(-1)?.revision ?? 0) : newest;
+        expect(listener.events.every(({ revision }) => revision >= from && revision <= until)).toBe(
+          true,
+        );
         for (let revision = from; revision <= until; revision += 1) {
           const all = (lines.get(revision) ?? []).filter(({ name }) => isWanted(name));
           const expected = all.map(({ line }) => line);
-          const found = ear.heard.filter((event) => event.revision === revision).map(lineOf);
+          const found = listener.events
+            .filter((event) => event.revision === revision)
+            .map(formatEvent);
           // Previous values from before the compacted revision may have been pruned.
           const bare = (line: string): string => line.replace(/: .* > /, ": ");
           const isOld = revision <= compactedRevision + 1;
@@ -177,8 +185,8 @@ test("every watch receives each revision once, complete and in order, or is told
             byKey(isOld ? expected.map(bare) : expected),
           );
         }
-        if (ear.compactedAt === 0) expect(watch.isSynced).toBe(true);
-        else expect(ear.compactedAt).toBeLessThanOrEqual(compactedRevision + 1);
+        if (listener.compactedAt === 0) expect(watch.isSynced).toBe(true);
+        else expect(listener.compactedAt).toBeLessThanOrEqual(compactedRevision + 1);
       }
     }),
     { numRuns: 300 },
@@ -190,26 +198,30 @@ test("a txn's events follow its operation order, and a range delete's events fol
   for (const key of ["a", "b", "c", "d", "z"]) apply(kv, put(key, "1"));
   // Give one key a second version.
   apply(kv, put("b", "2"));
-  const later = new Later();
-  const watches = kv.watches(later.run);
-  const [live, late] = [new Ear(), new Ear()];
+  const scheduler = new ManualScheduler();
+  const watches = kv.watches(scheduler.run);
+  const [live, late] = [new RecordingListener(), new RecordingListener()];
   watches.open(ALL, live);
   apply(kv, txn({ success: [put("z", "2"), del("a", "d"), put("m", "1")] }));
   watches.advance();
   watches.open({ ...ALL, startRevision: 8 }, late);
-  later.finish();
+  scheduler.finish();
   const expected = ["8 z: 1@6/1 > 2@8/2", "8 a: 1@2/1 > -", "8 b: 2@7/2 > -", "8 c: 1@4/1 > -"];
-  expect(live.heard.map(lineOf)).toEqual([...expected, "8 m: - > 1@8/1"]);
-  expect(late.heard).toEqual(live.heard);
+  expect(live.events.map(formatEvent)).toEqual([...expected, "8 m: - > 1@8/1"]);
+  expect(late.events).toEqual(live.events);
 });
 
 test("a delete and a put of one key in one revision arrive in order on live, late and single-key watches", () => {
   const kv = createKv();
   apply(kv, put("a", "1"));
   apply(kv, put("b", "1"));
-  const later = new Later();
-  const watches = kv.watches(later.run);
-  const [live, late, one] = [new Ear(), new Ear(), new Ear()];
+  const scheduler = new ManualScheduler();
+  const watches = kv.watches(scheduler.run);
+  const [live, late, one] = [
+    new RecordingListener(),
+    new RecordingListener(),
+    new RecordingListener(),
+  ];
   watches.open(ALL, live);
   const long = "2".repeat(300_000);
   const fromA = { kind: "delete-range", key: bytesOf("a"), rangeEnd: ALL.rangeEnd } as const;
@@ -217,12 +229,17 @@ test("a delete and a put of one key in one revision arrive in order on live, lat
   watches.advance();
   watches.open({ ...ALL, startRevision: 4 }, late);
   watches.open({ key: bytesOf("a"), startRevision: 4 }, one);
-  later.finish();
+  scheduler.finish();
   const ofA = ["4 a: 1@2/1 > -", `4 a: - > ${long}@4/1`, "4 a: 1@2/1 > -"];
   const [first, ...rest] = ofA;
-  expect(live.heard.map(lineOf)).toEqual([first, "4 b: 1@3/1 > -", ...rest, "4 b: - > 2@4/1"]);
-  expect(late.heard).toEqual(live.heard);
-  expect(one.heard.map(lineOf)).toEqual(ofA);
+  expect(live.events.map(formatEvent)).toEqual([
+    first,
+    "4 b: 1@3/1 > -",
+    ...rest,
+    "4 b: - > 2@4/1",
+  ]);
+  expect(late.events).toEqual(live.events);
+  expect(one.events.map(formatEvent)).toEqual(ofA);
 });
 
 test("a delete at the compacted revision is delivered, or reported as compacted after a restore", () => {
@@ -232,28 +249,28 @@ test("a delete at the compacted revision is delivered, or reported as compacted 
   apply(kv, del("a"));
   apply(kv, { kind: "compact", revision: 4 });
   kv.snapshotBytes();
-  const later = new Later();
-  const hear = (startRevision: number): Ear => {
-    const ear = new Ear();
-    kv.watches(later.run).open({ key: bytesOf("a"), startRevision }, ear);
-    later.finish();
-    return ear;
+  const scheduler = new ManualScheduler();
+  const watchFrom = (startRevision: number): RecordingListener => {
+    const listener = new RecordingListener();
+    kv.watches(scheduler.run).open({ key: bytesOf("a"), startRevision }, listener);
+    scheduler.finish();
+    return listener;
   };
-  expect(hear(4).heard.map(lineOf)).toEqual(["4 a: - > -"]);
-  expect(hear(3)).toMatchObject({ compactedAt: 4, heard: [] });
-  const pieces = [...kv.snapshot()];
+  expect(watchFrom(4).events.map(formatEvent)).toEqual(["4 a: - > -"]);
+  expect(watchFrom(3)).toMatchObject({ compactedAt: 4, heard: [] });
+  const chunks = [...kv.snapshot()];
   const restoring = kv.restore();
-  for (const piece of pieces) restoring.write(piece);
+  for (const chunk of chunks) restoring.write(chunk);
   restoring.end();
   // The snapshot does not contain the delete at the compacted revision.
-  expect(hear(4)).toMatchObject({ compactedAt: 5, heard: [] });
-  expect(hear(5)).toMatchObject({ compactedAt: 0, heard: [] });
+  expect(watchFrom(4)).toMatchObject({ compactedAt: 5, heard: [] });
+  expect(watchFrom(5)).toMatchObject({ compactedAt: 0, heard: [] });
 });
 
 test("a synced watch receives events that were written and compacted before the next advance", () => {
   const kv = createKv();
-  const watches = kv.watches(new Later().run);
-  const [one, all] = [new Ear(), new Ear()];
+  const watches = kv.watches(new ManualScheduler().run);
+  const [one, all] = [new RecordingListener(), new RecordingListener()];
   watches.open({ key: bytesOf("a") }, one);
   watches.open(ALL, all);
   // A node applies many commands in one turn and notifies its watches at the end.
@@ -261,8 +278,8 @@ test("a synced watch receives events that were written and compacted before the 
   apply(kv, { kind: "compact", revision: 5 });
   for (let count = 0; count < 3000; count += 1) kv.snapshotBytes();
   watches.advance();
-  expect(one.heard.map(lineOf)).toEqual(["2 a: - > 1@2/1", "4 a: 1@2/1 > -"]);
-  expect(all.heard.map(({ revision }) => revision)).toEqual([2, 3, 4, 5]);
+  expect(one.events.map(formatEvent)).toEqual(["2 a: - > 1@2/1", "4 a: 1@2/1 > -"]);
+  expect(all.events.map(({ revision }) => revision)).toEqual([2, 3, 4, 5]);
   // After delivery, the versions are pruned as usual.
   watches.advance();
   kv.snapshotBytes();
@@ -271,23 +288,23 @@ test("a synced watch receives events that were written and compacted before the 
 
 test("a watch with a future start revision receives no earlier events after a snapshot is restored", () => {
   const kv = createKv();
-  const later = new Later();
-  const watches = kv.watches(later.run);
-  const ear = new Ear();
-  watches.open({ key: bytesOf("a"), startRevision: 8 }, ear);
+  const scheduler = new ManualScheduler();
+  const watches = kv.watches(scheduler.run);
+  const listener = new RecordingListener();
+  watches.open({ key: bytesOf("a"), startRevision: 8 }, listener);
   const leader = createKv();
   for (let revision = 2; revision <= 5; revision += 1) apply(leader, put("a", `${revision}`));
   apply(leader, { kind: "compact", revision: 5 });
   const restoring = kv.restore();
-  for (const piece of leader.snapshot()) restoring.write(piece);
+  for (const chunk of leader.snapshot()) restoring.write(chunk);
   restoring.end();
   for (let revision = 6; revision <= 9; revision += 1) {
     watches.advance();
-    later.finish();
+    scheduler.finish();
     apply(kv, put("a", `${revision}`));
   }
   watches.advance();
-  expect(ear.heard.map(({ revision }) => revision)).toEqual([8, 9]);
+  expect(listener.events.map(({ revision }) => revision)).toEqual([8, 9]);
 });
 
 test("a very large revision is delivered incrementally and completely during concurrent writes", () => {
@@ -295,27 +312,27 @@ test("a very large revision is delivered incrementally and completely during con
   const keys = Array.from({ length: 9000 }, (_, at) => `k${String(at).padStart(5, "0")}`);
   for (const key of keys) apply(kv, put(key, "1"));
   const { revision } = kv.stats();
-  const later = new Later();
-  const watches = kv.watches(later.run);
-  const [ear, patient] = [new Ear(), new Ear()];
+  const scheduler = new ManualScheduler();
+  const watches = kv.watches(scheduler.run);
+  const [listener, future] = [new RecordingListener(), new RecordingListener()];
   const range = { key: bytesOf("k"), rangeEnd: bytesOf("l") };
-  watches.open(range, ear);
-  watches.open({ ...range, startRevision: revision + 3 }, patient);
+  watches.open(range, listener);
+  watches.open({ ...range, startRevision: revision + 3 }, future);
   const write = (command: Command | ReturnType<typeof put>): void => {
     apply(kv, command);
     watches.advance();
   };
   write(del("k", "l"));
-  expect(ear.heard).toHaveLength(0);
+  expect(listener.events).toHaveLength(0);
   let count = 0;
-  for (; later.waiting.length > 0; count += 1) {
-    later.draw();
+  for (; scheduler.waiting.length > 0; count += 1) {
+    scheduler.step();
     if (count < 200) write(put(`k${count}`, "after"));
   }
   expect(count).toBeGreaterThan(5);
   const after = Array.from({ length: Math.min(count, 200) }, (_, at) => `k${at}`);
-  expect(ear.heard.map(({ key }) => nameOf(key))).toEqual([...keys, ...after]);
-  expect(patient.heard.map(({ key }) => nameOf(key))).toEqual(after.slice(1));
+  expect(listener.events.map(({ key }) => nameOf(key))).toEqual([...keys, ...after]);
+  expect(future.events.map(({ key }) => nameOf(key))).toEqual(after.slice(1));
 });
 
 test("a range watch catches up on a frequently written key without rescanning it for each revision", () => {
@@ -326,19 +343,19 @@ test("a range watch catches up on a frequently written key without rescanning it
     apply(kv, put("k", values.at(-1)!));
   };
   while (values.length < 10_000) write();
-  const later = new Later();
-  const watches = kv.watches(later.run);
-  const ear = new Ear();
-  watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: 2 }, ear);
+  const scheduler = new ManualScheduler();
+  const watches = kv.watches(scheduler.run);
+  const listener = new RecordingListener();
+  watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: 2 }, listener);
   const find = vi.spyOn(Store.prototype, "find");
   onTestFinished(() => find.mockRestore());
-  while (later.waiting.length > 0) {
-    later.draw();
+  while (scheduler.waiting.length > 0) {
+    scheduler.step();
     write();
     watches.advance();
   }
   expect(values.length).toBeGreaterThan(10_005);
-  expect(ear.heard.map(({ kv: now }) => nameOf(now!.value))).toEqual(values);
+  expect(listener.events.map(({ kv: now }) => nameOf(now!.value))).toEqual(values);
   expect(find.mock.calls.length).toBeLessThan(500);
 });
 
@@ -352,27 +369,27 @@ test("a watch that is catching up misses no events when a snapshot is restored",
   for (const key of keys) write(put(key, "1"), leader, follower);
   write(del("k", "l"), leader, follower);
   const { revision } = follower.stats();
-  const later = new Later();
-  const watches = follower.watches(later.run);
-  const ear = new Ear();
-  watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: revision }, ear);
-  later.draw();
-  expect(ear.heard.length).toBeLessThan(keys.length);
+  const scheduler = new ManualScheduler();
+  const watches = follower.watches(scheduler.run);
+  const listener = new RecordingListener();
+  watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: revision }, listener);
+  scheduler.step();
+  expect(listener.events.length).toBeLessThan(keys.length);
   for (const key of ["k1", "k2", "k3"]) write(put(key, "after"), leader);
   const restoring = follower.restore();
-  for (const piece of leader.snapshot()) restoring.write(piece);
+  for (const chunk of leader.snapshot()) restoring.write(chunk);
   restoring.end();
   watches.advance();
-  later.finish();
-  expect(ear.heard.map(({ key }) => nameOf(key))).toEqual([...keys, "k1", "k2", "k3"]);
+  scheduler.finish();
+  expect(listener.events.map(({ key }) => nameOf(key))).toEqual([...keys, "k1", "k2", "k3"]);
 });
 
 test("a synced watch receives a large revision that was compacted before the next advance", () => {
   const kv = createKv();
   for (let key = 100; key < 400; key += 1) apply(kv, put(`k${key}`, "1"));
-  const later = new Later();
-  const watches = kv.watches(later.run);
-  const [all, one] = [new Ear(), new Ear()];
+  const scheduler = new ManualScheduler();
+  const watches = kv.watches(scheduler.run);
+  const [all, one] = [new RecordingListener(), new RecordingListener()];
   watches.open(ALL, all);
   watches.open({ key: bytesOf("k200") }, one);
   apply(kv, del("k", "l"));
@@ -381,8 +398,8 @@ test("a synced watch receives a large revision that was compacted before the nex
   watches.advance();
   apply(kv, put("k200", "3"));
   watches.advance();
-  later.finish();
+  scheduler.finish();
   expect([all.compactedAt, one.compactedAt]).toEqual([0, 0]);
-  expect(all.heard).toHaveLength(302);
-  expect(one.heard.map(({ revision }) => revision)).toEqual([302, 303, 304]);
+  expect(all.events).toHaveLength(302);
+  expect(one.events.map(({ revision }) => revision)).toEqual([302, 303, 304]);
 });

@@ -28,7 +28,7 @@ export interface CoreImage {
   readonly state: CoreState;
 }
 
-type IfData<Value, Name> = Value extends (...given: never[]) => unknown ? never : Name;
+type IfData<Value, Name> = Value extends (...parameters: never[]) => unknown ? never : Name;
 
 /** The core's data fields, without its methods. */
 type CoreState = Omit<
@@ -37,14 +37,14 @@ type CoreState = Omit<
 >;
 
 /** Returns a dump of the core, or null while storage or the state machine has pending work. */
-export function imageOfCore(raft: Raft): CoreImage | null {
+export function dumpCore(raft: Raft): CoreImage | null {
   const core = raft.inside() as Core;
   if (raft.waitsFor().writes || core.unwritten || core.withheld.length > 0) return null;
   const { options, log, effects: _effects, observing: _observing, ...state } = core;
   const { recovered: _recovered, random: _random, observing: _observed, ...settings } = options;
   const reads: object = state.reads;
   const { waiting, asked, confirmed } = state.reads;
-  const isOthers = ({ from }: PendingRead): boolean => from !== core.id;
+  const isFromPeer = ({ from }: PendingRead): boolean => from !== core.id;
   const { baseIndex, baseTerm, lastIndex } = log;
   return plainCopy({
     options: settings,
@@ -58,9 +58,9 @@ export function imageOfCore(raft: Raft): CoreImage | null {
       ...state,
       reads: {
         ...reads,
-        waiting: waiting.filter(isOthers),
-        asked: asked.filter(isOthers),
-        confirmed: confirmed.filter(isOthers),
+        waiting: waiting.filter(isFromPeer),
+        asked: asked.filter(isFromPeer),
+        confirmed: confirmed.filter(isFromPeer),
       },
       // An incoming snapshot has to restart, because storage removes unfinished snapshots.
       receiving: null,
@@ -89,8 +89,8 @@ export function resumeCore(raft: Raft, { log, state }: CoreImage): void {
   const { peers, reads, ...rest } = plainCopy(state);
   Object.assign(core, rest);
   Object.assign(core.reads, reads);
-  for (const [nodeId, known] of peers) {
-    const peer = new Progress(nodeId, known.nextIndex, core.now, core.options);
-    core.peers.set(nodeId, Object.assign(peer, known));
+  for (const [nodeId, progress] of peers) {
+    const peer = new Progress(nodeId, progress.nextIndex, core.now, core.options);
+    core.peers.set(nodeId, Object.assign(peer, progress));
   }
 }

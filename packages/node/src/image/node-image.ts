@@ -5,7 +5,7 @@
 import { crc32c } from "@raftarium/bytes";
 import type { Entry, Raft } from "@raftarium/raft";
 import type { StateMachine } from "../ports.ts";
-import { imageOfCore, resumeCore, type CoreImage } from "./core-image.ts";
+import { dumpCore, resumeCore, type CoreImage } from "./core-image.ts";
 
 /** The snapshot thresholds of `RaftNodeOptions`. */
 interface SnapshotLimits {
@@ -28,13 +28,13 @@ export interface NodeImage {
 type Machine = Pick<StateMachine<unknown>, "apply" | "snapshot">;
 
 /** Returns a dump of the node, or null while storage or the state machine has pending work. */
-export function imageOf(
+export function dumpNode(
   raft: Raft,
   machine: Machine,
   { snapshotEntries, snapshotBytes }: SnapshotLimits,
   messageSequence: number,
 ): NodeImage | null {
-  const core = imageOfCore(raft);
+  const core = dumpCore(raft);
   if (core === null) return null;
   const options = { snapshotEntries, snapshotBytes };
   return { core, messageSequence, options, machine: checksumOf(machine) };
@@ -46,7 +46,7 @@ export function imageOf(
  *
  * @returns the entries that were replayed after the snapshot.
  */
-export function resume(raft: Raft, machine: Machine, image: NodeImage): readonly Entry[] {
+export function resumeNode(raft: Raft, machine: Machine, image: NodeImage): readonly Entry[] {
   resumeCore(raft, image.core);
   const { snapshotIndex, appliedIndex } = raft.status();
   const entries = raft.entries(snapshotIndex + 1, appliedIndex);
@@ -64,9 +64,9 @@ export function resume(raft: Raft, machine: Machine, image: NodeImage): readonly
 function checksumOf(machine: Machine): NodeImage["machine"] {
   let bytes = 0;
   let crc = 0;
-  for (const piece of machine.snapshot()) {
-    bytes += piece.length;
-    crc = crc32c(piece, 0, piece.length, crc);
+  for (const chunk of machine.snapshot()) {
+    bytes += chunk.length;
+    crc = crc32c(chunk, 0, chunk.length, crc);
   }
   return { bytes, crc };
 }

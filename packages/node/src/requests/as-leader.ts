@@ -13,8 +13,8 @@ export function askAsLeader(
   if (role !== "leader") return done({ kind: "refused", reason: "not-leader", leaderId });
   node.read((outcome) => {
     const now = node.basicStatus();
-    const stillLeads = now.role === "leader" && now.term === term;
-    if (outcome.kind === "ready" && stillLeads) {
+    const isStillLeader = now.role === "leader" && now.term === term;
+    if (outcome.kind === "ready" && isStillLeader) {
       done({ kind: "applied", index: outcome.index, term, result: null });
     } else done({ kind: "refused", reason: "not-leader", leaderId: now.leaderId });
   });

@@ -33,28 +33,28 @@ export interface Unanswered<Failure> {
   readonly isPassing: boolean;
 }
 
-export interface AttemptPorts<Sent, Failure> {
+export interface DispatcherPorts<Sent, Failure> {
   /** Runs `task` after RETRY_MS. */
   later(task: () => void): void;
   /**
    * Forwards a write to the leader at most once and relays the response to the client. If there is
    * no response, `onFailure` is called at most once.
    */
-  forward(write: Sent, leaderId: NodeId, ended: (how: Unanswered<Failure>) => void): void;
+  forward(write: Sent, leaderId: NodeId, onFailure: (result: Unanswered<Failure>) => void): void;
   /** Returns the error to send if this node is excluded from the cluster, and null otherwise. */
   exclusion(): Failure | null;
 }
 
 /** Rejections after which a retry may succeed, on another leader or on the same one later. */
-const PASSING: ReadonlySet<ProposalRefusal> = new Set(["not-leader", "transferring"]);
+const RETRYABLE: ReadonlySet<ProposalRefusal> = new Set(["not-leader", "transferring"]);
 
 export class Attempts<Sent extends Write<Failure>, Failure> {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "read">;
-  readonly #ports: AttemptPorts<Sent, Failure>;
+  readonly #ports: DispatcherPorts<Sent, Failure>;
 
   constructor(
     node: Pick<NodeApi<unknown>, "basicStatus" | "read">,
-    ports: AttemptPorts<Sent, Failure>,
+    ports: DispatcherPorts<Sent, Failure>,
   ) {
     this.#node = node;
     this.#ports = ports;
@@ -64,27 +64,27 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
     const { request, ownCall } = write;
     request.isWrite = true;
     const { id, leaderId } = this.#node.basicStatus();
-    const isElsewhere = leaderId !== null && leaderId !== id;
-    if (isElsewhere && !ownCall && request.forwardedBy === null) {
+    const isLeaderRemote = leaderId !== null && leaderId !== id;
+    if (isLeaderRemote && !ownCall && request.forwardedBy === null) {
       return this.#forward(write, leaderId);
     }
     request.underWay = true;
-    write.propose((outcome) => this.#proposed(write, outcome));
+    write.propose((outcome) => this.#handleOutcome(write, outcome));
   }
 
   /** Calls `execute` once this node's state is recent enough for a linearizable read. */
-  read(request: OpenRequest<Failure>, look: (index: LogIndex) => void): void {
+  read(request: OpenRequest<Failure>, execute: (index: LogIndex) => void): void {
     this.#node.read((outcome) => {
-      if (outcome.kind === "ready") return look(outcome.index);
+      if (outcome.kind === "ready") return execute(outcome.index);
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) return request.fail(exclusion);
       // A read has no side effects, so it is always safe to retry.
       const reason = outcome.reason === "leader-changed" ? "leader-changed" : "no-leader";
-      this.#again(request, request.requests.failed(reason), () => this.read(request, look));
+      this.#retry(request, request.requests.failed(reason), () => this.read(request, execute));
     });
   }
 
-  #proposed(write: Sent, outcome: ProposalOutcome<unknown>): void {
+  #handleOutcome(write: Sent, outcome: ProposalOutcome<unknown>): void {
     if (outcome.kind === "applied") return write.answer(outcome);
     const { request } = write;
     const { requests, forwardedBy } = request;
@@ -92,7 +92,7 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
     request.underWay = false;
     const { leaderId } = outcome;
     const refusal = outcome.kind === "refused" ? outcome.reason : null;
-    if (refusal !== null && !PASSING.has(refusal)) {
+    if (refusal !== null && !RETRYABLE.has(refusal)) {
       return request.fail(refusal === "invalid" ? write.invalid() : requests.failed(refusal));
     }
     // A forwarded write is retried by the node that forwarded it, not by this one.
@@ -103,24 +103,24 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
       return this.#forward(write, leaderId);
     }
     const failure = requests.failed(refusal === null ? "leader-changed" : "no-leader");
-    this.#again(request, failure, () => this.write(write));
+    this.#retry(request, failure, () => this.write(write));
   }
 
   #forward(write: Sent, leaderId: NodeId): void {
     const { request } = write;
-    const ended = ({ outcome, failure, isPassing }: Unanswered<Failure>): void => {
+    const onFailure = ({ outcome, failure, isPassing: isRetryable }: Unanswered<Failure>): void => {
       // The write may be in the leader's log, so sending it again could apply it twice.
       if (outcome === "unknown") return request.fail(failure);
       request.underWay = false;
-      if (!isPassing) return request.fail(failure);
+      if (!isRetryable) return request.fail(failure);
       // A removed node still knows its last leader for a while, but that leader rejects its
       // requests.
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) request.fail(exclusion);
-      else this.#again(request, failure, () => this.write(write));
+      else this.#retry(request, failure, () => this.write(write));
     };
-    if (write.isIdempotent === true) this.#forwardIdempotent(write, leaderId, ended);
-    else this.#ports.forward(write, leaderId, ended);
+    if (write.isIdempotent === true) this.#forwardIdempotent(write, leaderId, onFailure);
+    else this.#ports.forward(write, leaderId, onFailure);
   }
 
   /**
@@ -130,14 +130,16 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
   #forwardIdempotent(
     write: Sent,
     leaderId: NodeId,
-    ended: (how: Unanswered<Failure>) => void,
+    onFailure: (result: Unanswered<Failure>) => void,
   ): void {
     const { request } = write;
     let isPending = true;
-    const end = (how: Unanswered<Failure>): void => {
+    const end = (result: Unanswered<Failure>): void => {
       if (!isPending) return;
       isPending = false;
-      ended(how.outcome === "unknown" ? { ...how, outcome: "failed", isPassing: true } : how);
+      onFailure(
+        result.outcome === "unknown" ? { ...result, outcome: "failed", isPassing: true } : result,
+      );
     };
     const checkLeader = (): void => {
       if (!isPending || request.over) return;
@@ -153,7 +155,7 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
     this.#ports.later(checkLeader);
   }
 
-  #again(request: OpenRequest<Failure>, failure: Failure, attempt: () => void): void {
+  #retry(request: OpenRequest<Failure>, failure: Failure, attempt: () => void): void {
     request.lastFailure = failure;
     this.#ports.later(() => {
       if (!request.over) attempt();

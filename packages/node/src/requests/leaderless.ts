@@ -4,15 +4,15 @@
 import type { NodeId } from "@raftarium/raft";
 
 export class Leaderless {
-  #forMs = 0;
+  #durationMs = 0;
 
   /**
    * Updates the timer. Returns true if there has been no leader for a whole request timeout.
    *
    * @param elapsedMs the time since the last call
    */
-  look(leaderId: NodeId | null, passedMs: number, requestTimeoutMs: number): boolean {
-    this.#forMs = leaderId === null ? this.#forMs + passedMs : 0;
-    return leaderId === null && this.#forMs >= requestTimeoutMs;
+  look(leaderId: NodeId | null, elapsedMs: number, requestTimeoutMs: number): boolean {
+    this.#durationMs = leaderId === null ? this.#durationMs + elapsedMs : 0;
+    return leaderId === null && this.#durationMs >= requestTimeoutMs;
   }
 }

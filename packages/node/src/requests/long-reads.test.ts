@@ -14,7 +14,7 @@ const request = {
 /**
  * Creates reads whose steps take one millisecond each. `run` executes turns until no work is left.
  */
-function rig() {
+function setUp() {
   let nowMs = 0;
   const later: (() => void)[] = [];
   const soon = (task: () => void): void => void later.push(task);
@@ -38,49 +38,49 @@ function rig() {
 }
 
 test("a turn starts only the waiting reads that have a free slot", () => {
-  const { reads, steps, run } = rig();
-  const answered = new Set<string>();
+  const { reads, steps, run } = setUp();
+  const completed = new Set<string>();
   for (let reader = 0; reader < 100; reader += 1) {
     const client = String(reader);
     reads.read(
       { ...request, client },
       () => steps(10),
-      () => answered.add(client),
+      () => completed.add(client),
     );
   }
   expect(run().longestMs).toBeLessThan(10);
-  expect(answered.size).toBe(100);
+  expect(completed.size).toBe(100);
 });
 
 test("waiting reads whose requests have ended are never started", () => {
-  const { reads, steps, run } = rig();
+  const { reads, steps, run } = setUp();
   let begun = 0;
-  let answered = 0;
-  const gone = { ...request };
-  const read = (asked: typeof request): void => {
+  let completed = 0;
+  const canceled = { ...request };
+  const read = (readRequest: typeof request): void => {
     const begin = (): Steps<string> => {
       begun += 1;
       return steps(20);
     };
-    reads.read(asked, begin, () => (answered += 1));
+    reads.read(readRequest, begin, () => (completed += 1));
   };
   read(request);
-  for (let count = 0; count < 10_000; count += 1) read(gone);
+  for (let count = 0; count < 10_000; count += 1) read(canceled);
   read(request);
-  gone.over = true;
+  canceled.over = true;
   begun = 0;
   run();
-  expect({ begun, answered }).toEqual({ begun: 1, answered: 2 });
+  expect({ begun, answered: completed }).toEqual({ begun: 1, answered: 2 });
 });
 
 test("many short waiting reads are spread over several turns", () => {
-  const { reads, steps, run } = rig();
-  let answered = 0;
+  const { reads, steps, run } = setUp();
+  let completed = 0;
   // The first read makes the others wait.
   for (let count = 0; count < 10_000; count += 1) {
-    const look = (): Steps<string> => steps(count === 0 ? 10 : 1);
-    reads.read(request, look, () => (answered += 1));
+    const execute = (): Steps<string> => steps(count === 0 ? 10 : 1);
+    reads.read(request, execute, () => (completed += 1));
   }
   expect(run().longestMs).toBeLessThan(10);
-  expect(answered).toBe(10_000);
+  expect(completed).toBe(10_000);
 });

@@ -62,8 +62,8 @@ export interface RequestTerms {
  * or `REJECT_EARLY_FRACTION` of the timeout if that is less. The client then gets a definite
  * failure instead of an unknown outcome.
  */
-const REFUSE_EARLY_MS_MAX = 300;
-const REFUSE_EARLY_PART = 0.25;
+const REJECT_EARLY_MS_MAX = 300;
+const REJECT_EARLY_FRACTION = 0.25;
 
 /**
  * The set of open requests. `close` ends them all, with an unknown outcome for those that may have
@@ -129,11 +129,11 @@ export abstract class OpenRequests<Failure> {
    */
   sweep(nowMs: number): number {
     let nextMs = Infinity;
-    const stoodMs = this.host.frozen?.() === true ? nowMs - this.#sweptMs : 0;
+    const frozenMs = this.host.frozen?.() === true ? nowMs - this.#sweptMs : 0;
     this.#sweptMs = nowMs;
     for (const request of this.#open.slice()) {
-      request.deadlineMs += stoodMs;
-      if (request.hasPatience) request.refuseMs += stoodMs;
+      request.deadlineMs += frozenMs;
+      if (request.hasPatience) request.refuseMs += frozenMs;
       if (nowMs >= request.dueMs) request.expire("timed-out");
       else nextMs = Math.min(nextMs, request.dueMs);
     }
@@ -169,16 +169,16 @@ export abstract class OpenRequest<Failure> {
   /** The request's index in the list of open requests, maintained by `OpenRequests`. */
   place = -1;
 
-  constructor(requests: OpenRequests<Failure>, terms: RequestTerms) {
-    const { patienceMs } = terms;
+  constructor(requests: OpenRequests<Failure>, metadata: RequestTerms) {
+    const { patienceMs: clientTimeoutMs } = metadata;
     this.requests = requests;
     this.startedMs = requests.nowMs();
     this.deadlineMs = this.startedMs + requests.host.requestTimeoutMs();
-    const earlyMs = Math.min(REFUSE_EARLY_MS_MAX, patienceMs * REFUSE_EARLY_PART);
-    this.refuseMs = this.startedMs + patienceMs - earlyMs;
-    this.hasPatience = terms.hasPatience;
-    this.forwardedBy = terms.forwardedBy;
-    this.#name = terms.name;
+    const earlyMs = Math.min(REJECT_EARLY_MS_MAX, clientTimeoutMs * REJECT_EARLY_FRACTION);
+    this.refuseMs = this.startedMs + clientTimeoutMs - earlyMs;
+    this.hasPatience = metadata.hasPatience;
+    this.forwardedBy = metadata.forwardedBy;
+    this.#name = metadata.name;
     requests.add(this);
   }
 
@@ -211,8 +211,8 @@ export abstract class OpenRequest<Failure> {
     this.observedId = requestId;
     if (this.forwardedBy !== null) return;
     const client = this.askedBy?.();
-    const facts = client === undefined ? describe() : { ...describe(), client };
-    requests.observe({ kind: "request-started", requestId, ...facts });
+    const description = client === undefined ? describe() : { ...describe(), client };
+    requests.observe({ kind: "request-started", requestId, ...description });
   }
 
   /** Records that the request was forwarded to the leader. */

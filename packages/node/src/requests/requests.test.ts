@@ -5,7 +5,7 @@ import type { ProposalOutcome, ReadOutcome } from "../api.ts";
 import { Attempts, type Unanswered, type Write } from "./attempts.ts";
 import { OpenRequest, OpenRequests, type RequestTerms } from "./open-request.ts";
 
-const CLIENTS: RequestTerms = {
+const FROM_CLIENT: RequestTerms = {
   forwardedBy: null,
   name: null,
   patienceMs: Infinity,
@@ -23,12 +23,12 @@ class Requests extends OpenRequests<string> {
 }
 
 class Request extends OpenRequest<string> {
-  readonly heard: string[] = [];
+  readonly responses: string[] = [];
   get over(): boolean {
     return this.finished;
   }
   protected refuse(failure: string): void {
-    this.heard.push(failure);
+    this.responses.push(failure);
   }
 }
 
@@ -36,11 +36,11 @@ class Request extends OpenRequest<string> {
  * Dispatches a write on node 1, whose proposals and forwarded attempts end with the given outcomes
  * in order.
  */
-function nodeOf(
+function dispatchWrite(
   leaderId: number | null,
   proposals: ProposalOutcome<unknown>[],
   forwards: Unanswered<string>[] = [],
-  terms: Partial<RequestTerms> = {},
+  metadata: Partial<RequestTerms> = {},
   exclusion: string | null = null,
 ) {
   const requests = new Requests(
@@ -53,23 +53,23 @@ function nodeOf(
     },
     0,
   );
-  const request = new Request(requests, { ...CLIENTS, ...terms });
+  const request = new Request(requests, { ...FROM_CLIENT, ...metadata });
   const tried: string[] = [];
   const node = {
     basicStatus: () => ({ id: 1, leaderId }) as never,
     read: (done: (outcome: ReadOutcome) => void) => done({ kind: "ready", index: 1 }),
   };
-  const attempts = new Attempts<Write<string>, string>(node, {
+  const dispatcher = new Attempts<Write<string>, string>(node, {
     later: (task) => task(),
-    forward(write, target, ended) {
+    forward(write, target, onFailure) {
       tried.push(`forward to ${target}`);
       write.request.forwarded(target);
-      const how = forwards.shift();
-      if (how !== undefined) ended(how);
+      const failure = forwards.shift();
+      if (failure !== undefined) onFailure(failure);
     },
     exclusion: () => exclusion,
   });
-  attempts.write({
+  dispatcher.write({
     request,
     ownCall: false,
     propose(done) {
@@ -77,7 +77,7 @@ function nodeOf(
       const outcome = proposals.shift();
       if (outcome !== undefined) done(outcome);
     },
-    answer: ({ index }) => void request.heard.push(`applied at ${index}`),
+    answer: ({ index }) => void request.responses.push(`applied at ${index}`),
     invalid: () => "invalid",
   });
   return { requests, request, tried };
@@ -89,17 +89,17 @@ const NOT_LEADER = { kind: "refused", reason: "not-leader", leaderId: null } as 
 describe("write dispatch", () => {
   test("a write is proposed again if the earlier attempt cannot have taken effect", () => {
     const outcomes = [NOT_LEADER, { kind: "superseded", leaderId: null } as const, APPLIED];
-    const { tried, request } = nodeOf(1, outcomes);
+    const { tried, request } = dispatchWrite(1, outcomes);
     expect(tried).toEqual(["propose", "propose", "propose"]);
-    expect(request.heard).toEqual(["applied at 7"]);
+    expect(request.responses).toEqual(["applied at 7"]);
   });
 
   test("a write is not retried if it may be in the leader's log", () => {
     const lost = { outcome: "unknown", failure: "lost", isPassing: true } as const;
-    const { tried, request } = nodeOf(2, [APPLIED], [lost]);
-    expect([tried, request.heard]).toEqual([["forward to 2"], ["lost"]]);
-    const unknown = nodeOf(1, [{ kind: "unknown", leaderId: 3 }, APPLIED]);
-    expect([unknown.tried, unknown.request.heard]).toEqual([
+    const { tried, request } = dispatchWrite(2, [APPLIED], [lost]);
+    expect([tried, request.responses]).toEqual([["forward to 2"], ["lost"]]);
+    const unknown = dispatchWrite(1, [{ kind: "unknown", leaderId: 3 }, APPLIED]);
+    expect([unknown.tried, unknown.request.responses]).toEqual([
       ["propose"],
       ["unknown: leader-failed"],
     ]);
@@ -107,38 +107,38 @@ describe("write dispatch", () => {
 
   test("a write is forwarded again after the leader has definitely rejected it", () => {
     const refused = { outcome: "failed", failure: "not leader", isPassing: true } as const;
-    const { tried } = nodeOf(2, [], [refused]);
+    const { tried } = dispatchWrite(2, [], [refused]);
     expect(tried).toEqual(["forward to 2", "forward to 2"]);
   });
 
   test("a removed node rejects a write with its exclusion error, although it still knows a leader", () => {
     const refused = { outcome: "failed", failure: "not leader", isPassing: true } as const;
-    const { tried, request } = nodeOf(2, [], [refused], {}, "was removed");
-    expect([tried, request.heard]).toEqual([["forward to 2"], ["was removed"]]);
+    const { tried, request } = dispatchWrite(2, [], [refused], {}, "was removed");
+    expect([tried, request.responses]).toEqual([["forward to 2"], ["was removed"]]);
   });
 
   test("a write that another node forwarded is not forwarded again", () => {
     const refusal = { ...NOT_LEADER, leaderId: 3 };
-    const { tried, request } = nodeOf(3, [refusal], [], { forwardedBy: 2 });
-    expect([tried, request.heard]).toEqual([["propose"], ["failed: not-leader"]]);
+    const { tried, request } = dispatchWrite(3, [refusal], [], { forwardedBy: 2 });
+    expect([tried, request.responses]).toEqual([["propose"], ["failed: not-leader"]]);
   });
 
   test("a write that times out while in flight has an unknown outcome", () => {
     for (const leaderId of [1, 2]) {
-      const { requests, request } = nodeOf(leaderId, []);
+      const { requests, request } = dispatchWrite(leaderId, []);
       requests.sweep(999);
-      expect(request.heard).toEqual([]);
+      expect(request.responses).toEqual([]);
       requests.sweep(1000);
-      expect([request.heard, requests.openCount]).toEqual([["unknown: timed-out"], 0]);
+      expect([request.responses, requests.openCount]).toEqual([["unknown: timed-out"], 0]);
     }
   });
 });
 
 test("a request that is not in flight is rejected shortly before its client's timeout", () => {
-  const { requests } = nodeOf(1, [APPLIED]);
-  const request = new Request(requests, { ...CLIENTS, patienceMs: 400 });
+  const { requests } = dispatchWrite(1, [APPLIED]);
+  const request = new Request(requests, { ...FROM_CLIENT, patienceMs: 400 });
   requests.sweep(299);
-  expect(request.heard).toEqual([]);
+  expect(request.responses).toEqual([]);
   requests.sweep(300);
-  expect(request.heard).toEqual(["failed: timed-out"]);
+  expect(request.responses).toEqual(["failed: timed-out"]);
 });

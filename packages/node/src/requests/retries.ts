@@ -68,12 +68,12 @@ export class Retries {
     this.#removedCount = isRemoved ? this.#removedCount + 1 : 0;
     // Pause once every endpoint has been tried.
     const pauseMs = this.attempts % endpointCount === 0 ? this.#rules.retryMs : 0;
-    const isOver =
+    const isExhausted =
       nowMs + pauseMs >= deadlineMs ||
       this.#removedCount >= endpointCount ||
       (!this.#isConnected && nowMs - startedMs >= connectMs) ||
       this.attempts >= this.#rules.attemptsMax;
-    if (isOver || (this.isDoubtful && kind !== "repeatable")) return null;
+    if (isExhausted || (this.isDoubtful && kind !== "repeatable")) return null;
     this.attempts += 1;
     return pauseMs;
   }

@@ -26,12 +26,12 @@ const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(res
 const never = (): boolean => false;
 
 test("many tasks share one time budget per turn, and all make progress", async () => {
-  const turns = new Turns(PORTS);
-  const drawn = Array.from({ length: 50 }, () => 0);
+  const scheduler = new Turns(PORTS);
+  const stepsRun = Array.from({ length: 50 }, () => 0);
   const done = vi.fn();
-  drawn.forEach((_, task) => {
-    turns.run(
-      steps(10, 1, () => (drawn[task]! += 1)),
+  stepsRun.forEach((_, task) => {
+    scheduler.run(
+      steps(10, 1, () => (stepsRun[task]! += 1)),
       never,
       done,
     );
@@ -44,27 +44,27 @@ test("many tasks share one time budget per turn, and all make progress", async (
     longestMs = Math.max(longestMs, nowMs - beforeMs);
     // Round-robin scheduling keeps all tasks within two steps of each other.
     if (count > 20 && done.mock.calls.length === 0) {
-      expect(Math.max(...drawn) - Math.min(...drawn)).toBeLessThanOrEqual(2);
+      expect(Math.max(...stepsRun) - Math.min(...stepsRun)).toBeLessThanOrEqual(2);
     }
   }
   expect(longestMs).toBeLessThanOrEqual(8);
-  expect(drawn.every((count) => count === 10)).toBe(true);
+  expect(stepsRun.every((count) => count === 10)).toBe(true);
 });
 
 test("a one-step task completes synchronously, and a canceled task runs no further steps", async () => {
-  const turns = new Turns(PORTS);
+  const scheduler = new Turns(PORTS);
   const short = vi.fn();
-  turns.run(steps(1, 1, vi.fn()), never, short);
+  scheduler.run(steps(1, 1, vi.fn()), never, short);
   expect(short).toHaveBeenCalledWith(1);
   const step = vi.fn();
-  const given = vi.fn();
-  let isOver = false;
-  turns.run(steps(1000, 1, step), () => isOver, given);
+  const onDone = vi.fn();
+  let isCanceled = false;
+  scheduler.run(steps(1000, 1, step), () => isCanceled, onDone);
   await turn();
-  isOver = true;
-  const drawn = step.mock.calls.length;
+  isCanceled = true;
+  const stepsRun = step.mock.calls.length;
   await turn();
   await turn();
-  expect(step).toHaveBeenCalledTimes(drawn);
-  expect(given.mock.calls).toEqual([[null]]);
+  expect(step).toHaveBeenCalledTimes(stepsRun);
+  expect(onDone.mock.calls).toEqual([[null]]);
 });

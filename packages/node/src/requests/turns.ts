@@ -11,27 +11,27 @@ import type { Steps } from "../steps.ts";
  */
 const TURN_MS_MAX = 4;
 
-export function isSteps<Result = unknown>(given: unknown): given is Steps<Result> {
-  return typeof (given as Partial<Steps<Result>> | null)?.next === "function";
+export function isSteps<Result = unknown>(value: unknown): value is Steps<Result> {
+  return typeof (value as Partial<Steps<Result>> | null)?.next === "function";
 }
 
 /** Runs one step of a task. Returns false when the task has finished. */
-type Draw = () => boolean;
+type RunStep = () => boolean;
 
-export interface TurnPorts {
+export interface CooperativeSchedulerPorts {
   nowMs(): number;
   /** Runs `task` in a later event loop turn, after other pending work. */
   soon(task: () => void): void;
 }
 
 export class Turns {
-  readonly #ports: TurnPorts;
+  readonly #ports: CooperativeSchedulerPorts;
   /** The round-robin queue. A task moves to the back after each step. */
-  #waiting: Draw[] = [];
-  #isDue = false;
+  #waiting: RunStep[] = [];
+  #isScheduled = false;
   #usedMs = 0;
 
-  constructor(ports: TurnPorts) {
+  constructor(ports: CooperativeSchedulerPorts) {
     this.#ports = ports;
   }
 
@@ -43,11 +43,11 @@ export class Turns {
    */
   run<Result>(
     steps: Steps<Result>,
-    isOver: () => boolean,
+    isCanceled: () => boolean,
     done: (result: Result | null) => void,
   ): void {
-    const draw = (): boolean => {
-      if (isOver()) {
+    const runStep = (): boolean => {
+      if (isCanceled()) {
         steps.return(undefined as never);
         done(null);
         return false;
@@ -57,8 +57,8 @@ export class Turns {
       return step.done !== true;
     };
     // Queue the task if this turn's budget is spent, or if it needs more than one step.
-    if (this.#usedMs >= TURN_MS_MAX || this.#drawTimed(draw)) this.#waiting.push(draw);
-    if (this.#usedMs > 0 || this.#waiting.length > 0) this.#goOnSoon();
+    if (this.#usedMs >= TURN_MS_MAX || this.#runTimed(runStep)) this.#waiting.push(runStep);
+    if (this.#usedMs > 0 || this.#waiting.length > 0) this.#scheduleTurn();
   }
 
   /** Queues a function to run in a later turn, never synchronously. */
@@ -67,29 +67,29 @@ export class Turns {
       task();
       return false;
     });
-    this.#goOnSoon();
+    this.#scheduleTurn();
   }
 
-  #drawTimed(draw: Draw): boolean {
+  #runTimed(runStep: RunStep): boolean {
     const startedMs = this.#ports.nowMs();
     try {
-      return draw();
+      return runStep();
     } finally {
       this.#usedMs += this.#ports.nowMs() - startedMs;
     }
   }
 
-  #goOnSoon(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
+  #scheduleTurn(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#ports.soon(() => {
-      this.#isDue = false;
+      this.#isScheduled = false;
       this.#usedMs = 0;
       while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX) {
-        const draw = this.#waiting.shift() as Draw;
-        if (this.#drawTimed(draw)) this.#waiting.push(draw);
+        const runStep = this.#waiting.shift() as RunStep;
+        if (this.#runTimed(runStep)) this.#waiting.push(runStep);
       }
-      if (this.#waiting.length > 0) this.#goOnSoon();
+      if (this.#waiting.length > 0) this.#scheduleTurn();
     });
   }
 }

@@ -13,7 +13,7 @@
 import { keepsLatest } from "@raftarium/bytes";
 import type { StateMachine } from "../ports.ts";
 import { loggedCommand, readCommand } from "./commands.ts";
-import { createOnce, notice, type ResultCodec, type SessionNotice } from "./once.ts";
+import { createDeduplicator, notice, type ResultCodec, type SessionNotice } from "./once.ts";
 import { SESSION_LIMITS, SessionTable, type SessionLimits } from "./table.ts";
 
 const MAGIC = [0x52, 0x53, 0x53, 1] as const;
@@ -31,22 +31,22 @@ export function withSessions<Result>(
 ): StateMachine<Result | SessionNotice> {
   let table = new SessionTable(limits);
 
-  const once = createOnce(machine, codec, limits.bytesPerSessionMax, () => table);
+  const deduplicator = createDeduplicator(machine, codec, limits.bytesPerSessionMax, () => table);
 
   /**
    * Caches the last result, because `apply` receives the command that `applyInSteps` has just
    * decoded.
    */
-  const readOnce = keepsLatest(readCommand);
+  const decode = keepsLatest(readCommand);
 
   return {
     apply(bytes, index) {
-      const read = readOnce(bytes);
+      const read = decode(bytes);
       switch (read.kind) {
         case "plain":
           return machine.apply(read.command, index);
         case "command":
-          return once.apply(read, read.command, index);
+          return deduplicator.apply(read, read.command, index);
         case "open":
           table.open(index, read.owner);
           return notice({ session: "opened", id: index });
@@ -58,19 +58,21 @@ export function withSessions<Result>(
       }
     },
     applyInSteps(bytes, index) {
-      const read = readOnce(bytes);
+      const read = decode(bytes);
       if (!("command" in read)) return null;
       const steps = machine.applyInSteps?.(read.command, index) ?? null;
-      return steps === null || read.kind === "plain" ? steps : once.inSteps(read, steps);
+      return steps === null || read.kind === "plain"
+        ? steps
+        : deduplicator.applyInSteps(read, steps);
     },
-    query: (question) => machine.query(question),
+    query: (query) => machine.query(query),
     snapshot: () => snapshotOf(table.encode(), machine.snapshot()),
     restore() {
       const restoring = machine.restore();
-      const head = new HeadReader(limits);
+      const head = new HeaderReader(limits);
       return {
-        write(piece) {
-          const rest = head.write(piece);
+        write(chunk) {
+          const rest = head.write(chunk);
           if (rest.length > 0) restoring.write(rest);
         },
         end() {
@@ -129,7 +131,7 @@ export function machineOffsetIn(start: Uint8Array): number | null {
  */
 function snapshotOf(
   sessions: Uint8Array,
-  pieces: IterableIterator<Uint8Array>,
+  chunks: IterableIterator<Uint8Array>,
 ): IterableIterator<Uint8Array> {
   const head = new Uint8Array(HEADER_BYTES + sessions.length);
   head.set(MAGIC);
@@ -138,11 +140,11 @@ function snapshotOf(
   let first = true;
   return {
     next() {
-      if (!first) return pieces.next();
+      if (!first) return chunks.next();
       first = false;
       return { done: false, value: head };
     },
-    return: () => pieces.return?.() ?? { done: true, value: undefined },
+    return: () => chunks.return?.() ?? { done: true, value: undefined },
     [Symbol.iterator]() {
       return this;
     },
@@ -150,7 +152,7 @@ function snapshotOf(
 }
 
 /** Reads the session table from the start of a snapshot whose chunks may be split at any byte. */
-class HeadReader {
+class HeaderReader {
   readonly #limits: SessionLimits;
   #bytes: Uint8Array = new Uint8Array(0);
   #table: SessionTable | null = null;
@@ -164,15 +166,15 @@ class HeadReader {
    *
    * @throws Error if the bytes are not part of a valid snapshot.
    */
-  write(piece: Uint8Array): Uint8Array {
-    if (this.#table !== null) return piece;
-    const bytes = new Uint8Array(this.#bytes.length + piece.length);
+  write(chunk: Uint8Array): Uint8Array {
+    if (this.#table !== null) return chunk;
+    const bytes = new Uint8Array(this.#bytes.length + chunk.length);
     bytes.set(this.#bytes);
-    bytes.set(piece, this.#bytes.length);
+    bytes.set(chunk, this.#bytes.length);
     this.#bytes = bytes;
     if (bytes.length < HEADER_BYTES) return new Uint8Array(0);
     if (MAGIC.some((byte, at) => bytes[at] !== byte)) {
-      throw damaged(MAGIC.join(" "), bytes.subarray(0, MAGIC.length).join(" "));
+      throw corruptSnapshotError(MAGIC.join(" "), bytes.subarray(0, MAGIC.length).join(" "));
     }
     const end = HEADER_BYTES + new DataView(bytes.buffer).getUint32(MAGIC.length);
     if (bytes.length < end) return new Uint8Array(0);
@@ -182,12 +184,12 @@ class HeadReader {
   }
 
   end(): SessionTable {
-    if (this.#table === null) throw damaged("sessions", `${this.#bytes.length} bytes`);
+    if (this.#table === null) throw corruptSnapshotError("sessions", `${this.#bytes.length} bytes`);
     return this.#table;
   }
 }
 
-function damaged(expected: string, found: string): Error {
+function corruptSnapshotError(expected: string, found: string): Error {
   return new Error(
     `cannot restore the sessions: expected ${expected}, found ${found}; ` +
       "the snapshot is corrupt or was written by a different version",

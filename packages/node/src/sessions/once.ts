@@ -5,7 +5,7 @@
 import type { Applied, StateMachine } from "../ports.ts";
 import type { Steps } from "../steps.ts";
 import type { SessionPosition } from "./commands.ts";
-import type { Remembered, SessionTable } from "./table.ts";
+import type { CacheLookup, SessionTable } from "./table.ts";
 
 /** A result that comes from the session layer instead of the state machine. */
 export type SessionNotice =
@@ -40,39 +40,39 @@ type OwnedPosition = SessionPosition & { readonly owner: string };
 
 const NO_CHANGES: Applied<never>["changes"] = [];
 
-export function notice(answer: SessionNotice): Applied<SessionNotice> {
-  return { result: answer, changes: NO_CHANGES };
+export function notice(result: SessionNotice): Applied<SessionNotice> {
+  return { result, changes: NO_CHANGES };
 }
 
 /**
  * Creates the deduplicator. `tableOf` returns the current session table, which is replaced when a
  * snapshot is restored.
  */
-export function createOnce<Result>(
+export function createDeduplicator<Result>(
   machine: Pick<StateMachine<Result>, "apply">,
   codec: ResultCodec<Result>,
   bytesPerSessionMax: number,
   tableOf: () => SessionTable,
 ) {
-  const use = (position: OwnedPosition): Remembered => {
+  const lookUp = (position: OwnedPosition): CacheLookup => {
     const { session, sequence, answeredThrough, owner } = position;
-    return tableOf().use(session, sequence, answeredThrough, owner);
+    return tableOf().lookUp(session, sequence, answeredThrough, owner);
   };
 
-  const remember = (
+  const cache = (
     { session, sequence }: SessionPosition,
     applied: Applied<Result>,
   ): Applied<Result> => {
-    tableOf().remember(session, sequence, codec.encode(applied.result, bytesPerSessionMax));
+    tableOf().cacheResponse(session, sequence, codec.encode(applied.result, bytesPerSessionMax));
     return applied;
   };
 
-  const repeated = (
-    remembered: Exclude<Remembered, { kind: "new" }>,
+  const duplicateResult = (
+    cached: Exclude<CacheLookup, { kind: "new" }>,
   ): Applied<Result | SessionNotice> =>
-    remembered.kind === "answered"
-      ? { result: codec.decode(remembered.answer), changes: NO_CHANGES }
-      : notice({ session: remembered.kind });
+    cached.kind === "answered"
+      ? { result: codec.decode(cached.response), changes: NO_CHANGES }
+      : notice({ session: cached.kind });
 
   return {
     apply(
@@ -80,16 +80,16 @@ export function createOnce<Result>(
       command: Uint8Array,
       index: number,
     ): Applied<Result | SessionNotice> {
-      const remembered = use(position);
-      if (remembered.kind !== "new") return repeated(remembered);
-      return remember(position, machine.apply(command, index));
+      const cached = lookUp(position);
+      if (cached.kind !== "new") return duplicateResult(cached);
+      return cache(position, machine.apply(command, index));
     },
-    *inSteps(
+    *applyInSteps(
       position: OwnedPosition,
       steps: Steps<Applied<Result>>,
     ): Steps<Applied<Result | SessionNotice>> {
-      const remembered = use(position);
-      return remembered.kind === "new" ? remember(position, yield* steps) : repeated(remembered);
+      const cached = lookUp(position);
+      return cached.kind === "new" ? cache(position, yield* steps) : duplicateResult(cached);
     },
   };
 }

@@ -24,8 +24,8 @@ function adder(): StateMachine & { readonly sum: () => number } {
     restore() {
       let restored = 0;
       return {
-        write(piece) {
-          for (const byte of piece) restored = byte;
+        write(chunk) {
+          for (const byte of chunk) restored = byte;
         },
         end() {
           sum = restored;
@@ -38,7 +38,7 @@ function adder(): StateMachine & { readonly sum: () => number } {
   };
 }
 
-class Subject {
+class Harness {
   readonly inner = adder();
   readonly machine: StateMachine<Uint8Array | SessionNotice>;
   #index = 0;
@@ -62,20 +62,20 @@ class Subject {
   }
 
   add(session: number, sequence: number, value: number, answeredThrough = 0): unknown {
-    const answer = this.apply(
+    const response = this.apply(
       loggedCommand(Uint8Array.of(value), { session, sequence, answeredThrough }),
     );
-    return "session" in answer ? answer.session : answer[0];
+    return "session" in response ? response.session : response[0];
   }
 
   snapshot(): Uint8Array {
-    return Uint8Array.from([...this.machine.snapshot()].flatMap((piece) => [...piece]));
+    return Uint8Array.from([...this.machine.snapshot()].flatMap((chunk) => [...chunk]));
   }
 
-  restore(bytes: Uint8Array, pieceLength: number): void {
+  restore(bytes: Uint8Array, chunkLength: number): void {
     const restoring = this.machine.restore();
-    for (let at = 0; at < bytes.length; at += pieceLength) {
-      restoring.write(bytes.slice(at, at + pieceLength));
+    for (let at = 0; at < bytes.length; at += chunkLength) {
+      restoring.write(bytes.slice(at, at + chunkLength));
     }
     restoring.end();
   }
@@ -83,86 +83,86 @@ class Subject {
 
 describe("session deduplication (thesis §6.3)", () => {
   test("[22] a duplicate command is not applied again and gets the original response", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    expect(subject.add(session, 1, 5)).toBe(5);
-    expect(subject.add(session, 2, 10)).toBe(15);
-    expect(subject.add(session, 1, 5)).toBe(5);
-    expect(subject.add(session, 2, 10)).toBe(15);
-    expect(subject.inner.sum()).toBe(15);
+    const harness = new Harness();
+    const session = harness.open();
+    expect(harness.add(session, 1, 5)).toBe(5);
+    expect(harness.add(session, 2, 10)).toBe(15);
+    expect(harness.add(session, 1, 5)).toBe(5);
+    expect(harness.add(session, 2, 10)).toBe(15);
+    expect(harness.inner.sum()).toBe(15);
   });
 
   test("a duplicate command reports no changes to observers", () => {
-    const subject = new Subject();
-    const session = subject.open();
+    const harness = new Harness();
+    const session = harness.open();
     const command = loggedCommand(Uint8Array.of(5), { session, sequence: 1, answeredThrough: 0 });
-    expect(subject.machine.apply(command, 2).changes).toHaveLength(1);
-    expect(subject.machine.apply(command, 3).changes).toEqual([]);
+    expect(harness.machine.apply(command, 2).changes).toHaveLength(1);
+    expect(harness.machine.apply(command, 3).changes).toEqual([]);
   });
 
   test("commands of a session that arrive out of order are each applied once", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    expect(subject.add(session, 3, 3)).toBe(3);
-    expect(subject.add(session, 1, 1)).toBe(4);
-    expect(subject.add(session, 3, 3)).toBe(3);
-    expect(subject.add(session, 2, 2)).toBe(6);
-    expect(subject.inner.sum()).toBe(6);
+    const harness = new Harness();
+    const session = harness.open();
+    expect(harness.add(session, 3, 3)).toBe(3);
+    expect(harness.add(session, 1, 1)).toBe(4);
+    expect(harness.add(session, 3, 3)).toBe(3);
+    expect(harness.add(session, 2, 2)).toBe(6);
+    expect(harness.inner.sum()).toBe(6);
   });
 
   test("sessions have distinct ids and independent sequence numbers", () => {
-    const subject = new Subject();
-    const [first, second] = [subject.open(), subject.open()];
+    const harness = new Harness();
+    const [first, second] = [harness.open(), harness.open()];
     expect(first).not.toBe(second);
-    expect(subject.add(first, 1, 1)).toBe(1);
-    expect(subject.add(second, 1, 1)).toBe(2);
+    expect(harness.add(first, 1, 1)).toBe(1);
+    expect(harness.add(second, 1, 1)).toBe(2);
   });
 
   test("a command without a session is applied unchanged, even if it starts with a zero byte", () => {
-    const subject = new Subject();
-    subject.apply(loggedCommand(Uint8Array.of(1, 2), null));
-    subject.apply(loggedCommand(Uint8Array.of(0, 1), null));
-    expect(subject.inner.sum()).toBe(4);
+    const harness = new Harness();
+    harness.apply(loggedCommand(Uint8Array.of(1, 2), null));
+    harness.apply(loggedCommand(Uint8Array.of(0, 1), null));
+    expect(harness.inner.sum()).toBe(4);
     const plain = Uint8Array.of(7);
     expect(loggedCommand(plain, null)).toBe(plain);
   });
 
   test("a maintenance command is encoded as a command without a session", () => {
-    const command = new Subject().machine.maintenance?.();
+    const command = new Harness().machine.maintenance?.();
     expect(readCommand(command!)).toEqual({ kind: "plain", command: Uint8Array.of(0, 9) });
   });
 
   test("a malformed session command returns an error result instead of throwing", () => {
-    const subject = new Subject();
+    const harness = new Harness();
     for (const bytes of [[0], [0, 9], [0, 1, 1], [0, 2, 1], [0, 3, 1, 2, 3]]) {
-      expect(subject.apply(Uint8Array.from(bytes))).toEqual({ session: "malformed" });
+      expect(harness.apply(Uint8Array.from(bytes))).toEqual({ session: "malformed" });
     }
     const negative = closeSession(-1);
-    expect(subject.apply(negative)).toEqual({ session: "malformed" });
+    expect(harness.apply(negative)).toEqual({ session: "malformed" });
   });
 
   test("only its owner can use or close an owned session, even after a restore", () => {
-    const subject = new Subject();
-    expect(subject.apply(ownedBy("ann", openSession()))).toEqual({ session: "opened", id: 1 });
+    const harness = new Harness();
+    expect(harness.apply(ownedBy("ann", openSession()))).toEqual({ session: "opened", id: 1 });
     const position = { session: 1, sequence: 1, answeredThrough: 0 };
     const add = (owner: string): unknown =>
-      subject.apply(ownedBy(owner, loggedCommand(Uint8Array.of(5), position)));
+      harness.apply(ownedBy(owner, loggedCommand(Uint8Array.of(5), position)));
     expect(add("ann")).toEqual(Uint8Array.of(5));
     for (const other of ["", "bob"]) {
-      expect(subject.apply(ownedBy(other, closeSession(1)))).toEqual({ session: "closed" });
+      expect(harness.apply(ownedBy(other, closeSession(1)))).toEqual({ session: "closed" });
       expect(add(other)).toEqual({ session: "expired" });
-      subject.restore(subject.snapshot(), 3);
+      harness.restore(harness.snapshot(), 3);
       expect(add("ann")).toEqual(Uint8Array.of(5));
     }
-    subject.apply(ownedBy("ann", closeSession(1)));
+    harness.apply(ownedBy("ann", closeSession(1)));
     expect(add("ann")).toEqual({ session: "expired" });
-    for (const nonsense of [Uint8Array.of(1), ownedBy("bob", openSession())]) {
-      expect(subject.apply(ownedBy("ann", nonsense))).toEqual({ session: "malformed" });
+    for (const malformed of [Uint8Array.of(1), ownedBy("bob", openSession())]) {
+      expect(harness.apply(ownedBy("ann", malformed))).toEqual({ session: "malformed" });
     }
   });
 
   test("describe shows the session and sequence number of a command", () => {
-    const { machine } = new Subject();
+    const { machine } = new Harness();
     const position = { session: 7, sequence: 3, answeredThrough: 0 };
     expect(machine.describe(loggedCommand(Uint8Array.of(5), position))).toBe(
       "add 5 (session 7, no. 3)",
@@ -175,78 +175,78 @@ describe("session deduplication (thesis §6.3)", () => {
 
 describe("session eviction", () => {
   test("an acknowledged response is discarded, and its command is still not applied again", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    subject.add(session, 1, 1);
-    subject.add(session, 2, 2, 1);
-    expect(subject.add(session, 1, 1)).toBe("forgotten");
-    expect(subject.add(session, 2, 2)).toBe(3);
-    expect(subject.inner.sum()).toBe(3);
+    const harness = new Harness();
+    const session = harness.open();
+    harness.add(session, 1, 1);
+    harness.add(session, 2, 2, 1);
+    expect(harness.add(session, 1, 1)).toBe("forgotten");
+    expect(harness.add(session, 2, 2)).toBe(3);
+    expect(harness.inner.sum()).toBe(3);
   });
 
   test("a command cannot acknowledge its own response", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    expect(subject.add(session, 1, 1, 9)).toBe(1);
-    expect(subject.add(session, 1, 1, 9)).toBe(1);
-    expect(subject.inner.sum()).toBe(1);
+    const harness = new Harness();
+    const session = harness.open();
+    expect(harness.add(session, 1, 1, 9)).toBe(1);
+    expect(harness.add(session, 1, 1, 9)).toBe(1);
+    expect(harness.inner.sum()).toBe(1);
   });
 
   test("a command in a closed session is rejected as expired", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    expect(subject.apply(closeSession(session))).toEqual({ session: "closed" });
-    expect(subject.apply(closeSession(session))).toEqual({ session: "closed" });
-    expect(subject.add(session, 1, 1)).toBe("expired");
-    expect(subject.inner.sum()).toBe(0);
+    const harness = new Harness();
+    const session = harness.open();
+    expect(harness.apply(closeSession(session))).toEqual({ session: "closed" });
+    expect(harness.apply(closeSession(session))).toEqual({ session: "closed" });
+    expect(harness.add(session, 1, 1)).toBe("expired");
+    expect(harness.inner.sum()).toBe(0);
   });
 
   test("opening a session beyond the limit evicts the least recently used one", () => {
-    const subject = new Subject({ sessionsMax: 2 });
-    const [first, second] = [subject.open(), subject.open()];
-    subject.add(first, 1, 1);
-    const third = subject.open();
-    expect(subject.add(second, 1, 1)).toBe("expired");
-    expect(subject.add(first, 1, 1)).toBe(1);
-    expect(subject.add(third, 1, 1)).toBe(2);
+    const harness = new Harness({ sessionsMax: 2 });
+    const [first, second] = [harness.open(), harness.open()];
+    harness.add(first, 1, 1);
+    const third = harness.open();
+    expect(harness.add(second, 1, 1)).toBe("expired");
+    expect(harness.add(first, 1, 1)).toBe(1);
+    expect(harness.add(third, 1, 1)).toBe(2);
   });
 
   test("exceeding the total response size evicts other sessions but not the one in use", () => {
-    const subject = new Subject({ bytesMax: 100 });
-    const [first, second] = [subject.open(), subject.open()];
-    for (const sequence of [1, 2, 3]) subject.add(first, sequence, 1);
-    subject.add(second, 1, 1);
-    expect(subject.add(first, 1, 1)).toBe("expired");
-    expect(subject.add(second, 1, 1)).toBe(4);
+    const harness = new Harness({ bytesMax: 100 });
+    const [first, second] = [harness.open(), harness.open()];
+    for (const sequence of [1, 2, 3]) harness.add(first, sequence, 1);
+    harness.add(second, 1, 1);
+    expect(harness.add(first, 1, 1)).toBe("expired");
+    expect(harness.add(second, 1, 1)).toBe(4);
   });
 
   test("a session that never acknowledges responses loses its oldest ones", () => {
-    const subject = new Subject({ answersPerSessionMax: 2 });
-    const session = subject.open();
-    for (const sequence of [1, 2, 3]) subject.add(session, sequence, 1);
-    expect(subject.add(session, 1, 1)).toBe("forgotten");
-    expect(subject.add(session, 2, 1)).toBe(2);
-    expect(subject.inner.sum()).toBe(3);
+    const harness = new Harness({ answersPerSessionMax: 2 });
+    const session = harness.open();
+    for (const sequence of [1, 2, 3]) harness.add(session, sequence, 1);
+    expect(harness.add(session, 1, 1)).toBe("forgotten");
+    expect(harness.add(session, 2, 1)).toBe(2);
+    expect(harness.inner.sum()).toBe(3);
   });
 
   test("an oversized response is not cached, but its command is still deduplicated", () => {
-    const subject = new Subject({ bytesPerSessionMax: 32 });
-    const session = subject.open();
-    expect(subject.add(session, 1, 5)).toBe(5);
-    expect(subject.add(session, 1, 5)).toBe("forgotten");
-    expect(subject.inner.sum()).toBe(5);
+    const harness = new Harness({ bytesPerSessionMax: 32 });
+    const session = harness.open();
+    expect(harness.add(session, 1, 5)).toBe(5);
+    expect(harness.add(session, 1, 5)).toBe("forgotten");
+    expect(harness.inner.sum()).toBe(5);
   });
 });
 
 describe("session snapshots", () => {
   test("a replica restored from a snapshot returns the same cached responses", () => {
-    for (const pieceLength of [1, 3, 1000]) {
-      const subject = new Subject();
-      const session = subject.open();
-      subject.add(session, 1, 5);
-      subject.add(session, 2, 6, 1);
-      const other = new Subject();
-      other.restore(subject.snapshot(), pieceLength);
+    for (const chunkLength of [1, 3, 1000]) {
+      const harness = new Harness();
+      const session = harness.open();
+      harness.add(session, 1, 5);
+      harness.add(session, 2, 6, 1);
+      const other = new Harness();
+      other.restore(harness.snapshot(), chunkLength);
       expect(other.add(session, 2, 6)).toBe(11);
       expect(other.add(session, 1, 5)).toBe("forgotten");
       expect(other.inner.sum()).toBe(11);
@@ -255,27 +255,27 @@ describe("session snapshots", () => {
   });
 
   test("a snapshot captures the sessions at the time of the call", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    subject.add(session, 1, 5);
-    const pieces = subject.machine.snapshot();
-    subject.apply(closeSession(session));
-    const other = new Subject();
-    other.restore(Uint8Array.from([...pieces].flatMap((piece) => [...piece])), 100);
+    const harness = new Harness();
+    const session = harness.open();
+    harness.add(session, 1, 5);
+    const chunks = harness.machine.snapshot();
+    harness.apply(closeSession(session));
+    const other = new Harness();
+    other.restore(Uint8Array.from([...chunks].flatMap((chunk) => [...chunk])), 100);
     expect(other.add(session, 1, 5)).toBe(5);
   });
 
   test("restoring an invalid snapshot throws and leaves the sessions unchanged", () => {
-    const subject = new Subject();
-    const session = subject.open();
-    subject.add(session, 1, 5);
-    expect(() => subject.restore(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8), 8)).toThrow(
+    const harness = new Harness();
+    const session = harness.open();
+    harness.add(session, 1, 5);
+    expect(() => harness.restore(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8), 8)).toThrow(
       "cannot restore the sessions: expected 82 83 83 1, found 1 2 3 4",
     );
-    expect(() => subject.restore(subject.snapshot().slice(0, 20), 20)).toThrow(
+    expect(() => harness.restore(harness.snapshot().slice(0, 20), 20)).toThrow(
       "cannot restore the sessions: expected sessions, found 20 bytes",
     );
-    expect(subject.add(session, 1, 5)).toBe(5);
+    expect(harness.add(session, 1, 5)).toBe(5);
   });
 
   test("a replica restored in the middle of the log agrees with one that applied the whole log", () => {
@@ -294,7 +294,7 @@ describe("session snapshots", () => {
     const limits = { sessionsMax: 3, bytesMax: 200, answersPerSessionMax: 3 };
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), fc.nat(), (log, cut) => {
-        const [whole, late] = [new Subject(limits), new Subject(limits)];
+        const [whole, late] = [new Harness(limits), new Harness(limits)];
         const at = cut % log.length;
         log.slice(0, at).forEach((command, index) => whole.machine.apply(command, index + 1));
         late.restore(whole.snapshot(), 7);

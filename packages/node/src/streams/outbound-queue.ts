@@ -79,8 +79,8 @@ export class OutboundQueue {
     else this.#overflow(this.#chunks.length > 0 ? this.#chunks : this.#urgent, 0);
   }
 
-  #overflow(line: Envelope[], at: number): void {
-    for (const envelope of line.splice(at, 1)) {
+  #overflow(queue: Envelope[], at: number): void {
+    for (const envelope of queue.splice(at, 1)) {
       this.bytes -= sizeOf(envelope);
       this.#onOverflow(envelope);
     }
@@ -91,8 +91,8 @@ export class OutboundQueue {
  * Removes the first message. The queue usually holds at most one, and `pop` then spares V8 from
  * reallocating the array.
  */
-function takeFirst(line: Envelope[]): Envelope | undefined {
-  return line.length > 1 ? line.shift() : line.pop();
+function takeFirst(queue: Envelope[]): Envelope | undefined {
+  return queue.length > 1 ? queue.shift() : queue.pop();
 }
 
 /** Returns the approximate size of a message: its payload plus a fixed overhead. */
