@@ -3,7 +3,7 @@
  * `nameOf`).
  */
 import { nameOf } from "@raftarium/bytes";
-import { partitionPoint } from "./mvcc/search.ts";
+import { partitionPoint } from "./mvcc/binary-search.ts";
 import type { KeyRange } from "./types.ts";
 
 /** Returns true if the range covers every possible key. */

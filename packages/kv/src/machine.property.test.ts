@@ -12,10 +12,10 @@ import {
   encodePut,
   encodeRange,
 } from "./codec/command.ts";
-import { createKv } from "./machine.ts";
-import type { KvMachine } from "./machine.ts";
+import { createKv } from "./state-machine.ts";
+import type { KvMachine } from "./state-machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";
-import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/model.ts";
+import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/reference-model.ts";
 import { validate } from "./validate.ts";
 
 // Each test has thousands of runs, which take many seconds on a busy host.

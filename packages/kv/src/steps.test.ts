@@ -3,9 +3,9 @@ import { bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeCommand, encodePut } from "./codec/command.ts";
-import { createKv, type KvMachine } from "./machine.ts";
+import { createKv, type KvMachine } from "./state-machine.ts";
 import { WorkBudget, finish, sortIndexes, type Steps } from "./steps.ts";
-import { normalizeResult } from "./testing/model.ts";
+import { normalizeResult } from "./testing/reference-model.ts";
 import { DEFAULT_LIMITS, type Command, type KeyValue, type RangeRequest } from "./types.ts";
 
 const KEYS = 4000;

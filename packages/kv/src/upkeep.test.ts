@@ -5,8 +5,8 @@ import { describe, expect, test } from "vitest";
 import { bytesOf, nameOf, textOf } from "@raftarium/bytes";
 import { encodeCommand, encodePut } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
-import { createKv } from "./machine.ts";
-import type { KvMachine } from "./machine.ts";
+import { createKv } from "./state-machine.ts";
+import type { KvMachine } from "./state-machine.ts";
 import type { Command, Compare, Operation } from "./types.ts";
 import { validate } from "./validate.ts";
 

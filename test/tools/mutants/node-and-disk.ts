@@ -98,7 +98,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "sessions/once.ts",
+        file: "sessions/deduplication.ts",
         from: "tableOf().use(session, sequence, answeredThrough, owner);",
         to: '(tableOf().use(session, sequence, answeredThrough, owner), { kind: "new" });',
       },
@@ -110,7 +110,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "sessions/machine.ts",
+        file: "sessions/with-sessions.ts",
         from: "          table = restored;",
         to: "          void restored;",
       },

@@ -9,7 +9,7 @@ export const REQUESTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/attempts.ts",
+        file: "requests/dispatcher.ts",
         from: '      if (outcome === "unknown") return request.fail(failure);\n',
         to: "      void outcome;\n",
       },
@@ -21,7 +21,7 @@ export const REQUESTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/attempts.ts",
+        file: "requests/dispatcher.ts",
         from: 'if (outcome.kind === "unknown") return',
         to: "if (outcome.kind === null) return",
       },
@@ -33,7 +33,7 @@ export const REQUESTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/attempts.ts",
+        file: "requests/dispatcher.ts",
         from: "    request.underWay = true;\n    write.propose",
         to: "    write.propose",
       },
@@ -95,7 +95,7 @@ export const REQUESTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/turns.ts",
+        file: "requests/cooperative-scheduler.ts",
         from: "while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX)",
         to: "while (this.#waiting.length > 0)",
       },

@@ -3,7 +3,7 @@
  * cache. A result starts with the response kind, or zero for a failure, followed by its fields.
  */
 import { ByteReader, ByteWriter, bytesOf, textOf } from "@raftarium/bytes";
-import { readLeaseId, writeLeaseId } from "../mvcc/entry-bytes.ts";
+import { readLeaseId, writeLeaseId } from "../mvcc/entry-codec.ts";
 import { malformed } from "../errors.ts";
 import type {
   KeyValue,

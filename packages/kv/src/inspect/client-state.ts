@@ -8,7 +8,7 @@ import { describeRequest } from "./describe.ts";
 import type { KvEvent } from "../watch/events.ts";
 import type { Lease } from "../lease/leases.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import type { KvMachine } from "../machine.ts";
+import type { KvMachine } from "../state-machine.ts";
 import type { WatchStream } from "../watch/watch-stream.ts";
 
 /**

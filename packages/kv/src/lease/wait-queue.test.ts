@@ -3,7 +3,7 @@ import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { encodeCommand } from "../codec/command.ts";
 import { giveUpPlace, takePlace, waitForTurn, type Line, type LineTxn } from "./wait-queue.ts";
-import { createKv } from "../machine.ts";
+import { createKv } from "../state-machine.ts";
 import type { KvResponse } from "../types.ts";
 
 const NAME = bytesOf("jobs");

@@ -1,5 +1,5 @@
 /** Raises the revision of a snapshot while it is restored, for `restore --bump-revision`. */
-import type { KvMachine } from "../machine.ts";
+import type { KvMachine } from "../state-machine.ts";
 import { readSnapshot, writeSnapshot } from "../codec/snapshot.ts";
 
 /** Half of the safe integer range, which leaves the other half for later writes. */

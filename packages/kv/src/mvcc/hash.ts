@@ -1,6 +1,6 @@
 /** Computes a checksum of the store at a revision, for comparing replicas (etcd's HashKV). */
 import { ByteWriter, crc32c } from "@raftarium/bytes";
-import { writeLeaseId } from "./entry-bytes.ts";
+import { writeLeaseId } from "./entry-codec.ts";
 import { checkRevision, visitRange } from "./range.ts";
 import { BYTES_PER_WORK, WorkBudget, READ_WORK, type Steps } from "../steps.ts";
 import type { Store } from "./store.ts";

@@ -2,7 +2,7 @@
 import { ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { newestOf, writeEntry } from "./entry-bytes.ts";
+import { newestOf, writeEntry } from "./entry-codec.ts";
 import { PACKED_BYTES_MAX, PackedKeys } from "./packed-keys.ts";
 
 function entryOf(name: string, valueLength: number): Uint8Array {

@@ -1,7 +1,7 @@
 /** Test helpers that build requests and unpack responses. */
 import { bytesOf, nameOf } from "@raftarium/bytes";
 import { encodeCommand } from "../codec/command.ts";
-import type { KvMachine } from "../machine.ts";
+import type { KvMachine } from "../state-machine.ts";
 import type {
   Command,
   KvResponse,

@@ -1,8 +1,8 @@
 /** Derives watch events from the MVCC history, in write order. */
 import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
 import { endNameOf } from "../key-range.ts";
-import { KeyValueList } from "../mvcc/key-values.ts";
-import { partitionPoint } from "../mvcc/search.ts";
+import { KeyValueList } from "../mvcc/key-value-list.ts";
+import { partitionPoint } from "../mvcc/binary-search.ts";
 import { READ_WORK, type WorkBudget, type Steps } from "../steps.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";

@@ -1,7 +1,7 @@
 /** Tests of the responses without events that a watch stream sends: creation and progress. */
 import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
-import { createKv } from "../machine.ts";
+import { createKv } from "../state-machine.ts";
 import { finish } from "../steps.ts";
 import { apply, put } from "../testing/requests.ts";
 import { WatchStream, type WatchNotice } from "./watch-stream.ts";

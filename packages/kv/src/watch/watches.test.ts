@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { KvEvent } from "./events.ts";
 import { encodeCommand } from "../codec/command.ts";
-import { createKv, type KvChange, type KvMachine } from "../machine.ts";
+import { createKv, type KvChange, type KvMachine } from "../state-machine.ts";
 import type { Steps } from "../steps.ts";
 import { Store } from "../mvcc/store.ts";
 import { commandArbitrary, keyArbitrary } from "../testing/arbitrary.ts";

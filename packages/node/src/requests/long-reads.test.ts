@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Steps } from "../steps.ts";
 import { LongReads } from "./long-reads.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "./cooperative-scheduler.ts";
 
 const request = {
   client: "one",

@@ -3,7 +3,7 @@
  * until it is built, so memory is bounded by running one such read per client and a few in total.
  */
 import type { Steps } from "../steps.ts";
-import { isSteps, type Turns } from "./turns.ts";
+import { isSteps, type Turns } from "./cooperative-scheduler.ts";
 
 const CONCURRENT_READS_MAX = 4;
 

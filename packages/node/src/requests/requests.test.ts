@@ -2,7 +2,7 @@
 import type { ObservationBody } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import type { ProposalOutcome, ReadOutcome } from "../api.ts";
-import { Attempts, type Unanswered, type Write } from "./attempts.ts";
+import { Attempts, type Unanswered, type Write } from "./dispatcher.ts";
 import { OpenRequest, OpenRequests, type RequestTerms } from "./open-request.ts";
 
 const FROM_CLIENT: RequestTerms = {

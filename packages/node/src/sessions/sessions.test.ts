@@ -3,8 +3,8 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "../ports.ts";
 import { closeSession, loggedCommand, openSession, ownedBy, readCommand } from "./commands.ts";
-import { withSessions } from "./machine.ts";
-import type { SessionNotice } from "./once.ts";
+import { withSessions } from "./with-sessions.ts";
+import type { SessionNotice } from "./deduplication.ts";
 import { SESSION_LIMITS } from "./table.ts";
 import type { SessionLimits } from "./table.ts";
 

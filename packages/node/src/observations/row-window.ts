@@ -3,7 +3,7 @@
  * change to any other row costs only a key comparison.
  */
 import { ROWS_IN_VIEW_MAX, type RowView } from "@raftarium/observer";
-import type { Change, StateRow } from "./ports.ts";
+import type { Change, StateRow } from "../ports.ts";
 import { textOf } from "@raftarium/bytes";
 
 export class RowWindow {

@@ -4,8 +4,8 @@ import { createFold, whyOfNode, type ClusterNode, type Observation } from "@raft
 import { nodeLabel, whyText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { ObservationEmitter } from "./observation-emitter.ts";
-import type { Ports, RaftNodeOptions } from "./options.ts";
-import { createRandom } from "./random.ts";
+import type { Ports, RaftNodeOptions } from "../options.ts";
+import { createRandom } from "../random.ts";
 
 const EMPTY_CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
 

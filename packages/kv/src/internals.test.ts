@@ -7,11 +7,11 @@ import { describe, expect, test, vi } from "vitest";
 import { bytesOf, compareBytes, decodedText, nameOf } from "@raftarium/bytes";
 import { decodeCommand, encodeCommand, encodePut } from "./codec/command.ts";
 import { NameRanges, endNameOf } from "./key-range.ts";
-import { createKv } from "./machine.ts";
+import { createKv } from "./state-machine.ts";
 import { decodeResult, encodeResult } from "./codec/result.ts";
-import type { KvMachine } from "./machine.ts";
+import type { KvMachine } from "./state-machine.ts";
 import { commandArbitrary } from "./testing/arbitrary.ts";
-import { normalizeResult } from "./testing/model.ts";
+import { normalizeResult } from "./testing/reference-model.ts";
 import { DEFAULT_LIMITS } from "./types.ts";
 import { validate } from "./validate.ts";
 

@@ -5,7 +5,7 @@
 import { crc32c } from "@raftarium/bytes";
 import type { Entry, Raft } from "@raftarium/raft";
 import type { StateMachine } from "../ports.ts";
-import { dumpCore, resumeCore, type CoreImage } from "./core-image.ts";
+import { dumpCore, resumeCore, type CoreImage } from "./core-dump.ts";
 
 /** The snapshot thresholds of `RaftNodeOptions`. */
 interface SnapshotLimits {

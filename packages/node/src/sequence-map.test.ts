@@ -1,7 +1,7 @@
 /** Tests that compare `SequenceMap` with a `Map`. */
 import { expect, test } from "vitest";
 import { createRandom } from "./random.ts";
-import { SequenceMap } from "./window.ts";
+import { SequenceMap } from "./sequence-map.ts";
 
 test("SequenceMap returns a stored value until it is taken", () => {
   const map = new SequenceMap<string>();

@@ -1,7 +1,7 @@
 /** Tests of the cooperative scheduler's time budget, fairness and cancellation. */
 import { beforeEach, expect, test, vi } from "vitest";
 import type { Steps } from "../steps.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "./cooperative-scheduler.ts";
 
 /** Creates a task with `count` steps, each of which advances the fake clock by `stepMs`. */
 function steps(count: number, stepMs: number, onStep: () => void): Steps<number> {

@@ -1,8 +1,8 @@
 /** Tests that compare the rows reported by the row window with the actual first rows of a state. */
 import { ROWS_IN_VIEW_MAX, createFold, type RowView } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import type { StateRow } from "./ports.ts";
-import { createRandom } from "./random.ts";
+import type { StateRow } from "../ports.ts";
+import { createRandom } from "../random.ts";
 import { RowWindow } from "./row-window.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
