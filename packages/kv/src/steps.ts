@@ -42,7 +42,7 @@ export class WorkBudget {
   }
 
   /**
-   * Ends the current step and refills the budget: `if (budget.isExhausted) yield* budget.pause()`.
+   * Ends the current step and refills the budget: `if (budget.isDue) yield* budget.rest()`.
    */
   *rest(): Steps<void> {
     yield;

@@ -99,8 +99,8 @@ export const CORNERS: readonly Mutant[] = [
     patches: [
       {
         file: "mvcc/store.ts",
-        from: "const unread = this.#unreadRevision();",
-        to: "const unread = this.#unreadRevision() + 1;",
+        from: "const prunable = this.#prunableRevision();",
+        to: "const prunable = this.#prunableRevision() + 1;",
       },
     ],
   },

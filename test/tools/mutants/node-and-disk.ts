@@ -99,8 +99,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     patches: [
       {
         file: "sessions/deduplication.ts",
-        from: "tableOf().use(session, sequence, answeredThrough, owner);",
-        to: '(tableOf().use(session, sequence, answeredThrough, owner), { kind: "new" });',
+        from: "tableOf().lookUp(session, sequence, answeredThrough, owner);",
+        to: '(tableOf().lookUp(session, sequence, answeredThrough, owner), { kind: "new" });',
       },
     ],
   },

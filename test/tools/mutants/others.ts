@@ -25,7 +25,7 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
       {
         file: "snapshot-taker.ts",
         from: "          this.#onSaved(snapshot.index, ",
-        to: "          if (isWanted) this.#onSaved(snapshot.index, ",
+        to: "          if (isCurrent) this.#onSaved(snapshot.index, ",
       },
     ],
   },

@@ -10,8 +10,8 @@ export const PROGRAMS: readonly Mutant[] = [
     patches: [
       {
         file: "watch/watches.ts",
-        from: "this.isSynced = this.next >= coming;",
-        to: "this.isSynced = this.next >= coming - 1;",
+        from: "this.isSynced = this.next >= nextRevision;",
+        to: "this.isSynced = this.next >= nextRevision - 1;",
       },
     ],
   },
@@ -58,7 +58,7 @@ export const PROGRAMS: readonly Mutant[] = [
     patches: [
       {
         file: "lease/lessor.ts",
-        from: "if (lease === undefined || this.#ending.has(lease) || this.#leftMs(lease) <= 0) return 0;",
+        from: "if (lease === undefined || this.#expired.has(lease) || this.#remainingMs(lease) <= 0) return 0;",
         to: "if (lease === undefined) return 0;",
       },
     ],
@@ -70,7 +70,7 @@ export const PROGRAMS: readonly Mutant[] = [
     patches: [
       {
         file: "lease/lessor.ts",
-        from: "      this.#endsAt = new WeakMap();\n",
+        from: "      this.#expiresAtMs = new WeakMap();\n",
         to: "",
       },
     ],

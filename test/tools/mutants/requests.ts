@@ -58,8 +58,8 @@ export const REQUESTS: readonly Mutant[] = [
     patches: [
       {
         file: "requests/retries.ts",
-        from: 'if (isOver || (this.isDoubtful && kind !== "repeatable")) return null;',
-        to: "if (isOver || kind === null) return null;",
+        from: 'if (isExhausted || (this.isDoubtful && kind !== "repeatable")) return null;',
+        to: "if (isExhausted || kind === null) return null;",
       },
     ],
   },

@@ -64,7 +64,7 @@ const lock = (lease: bigint, key: string) =>
   encodeCommand({ kind: "put", key: bytesOf(key), value: bytesOf("pg1"), lease });
 
 test("the reporter asks to be polled again while a stream or a lease exists", () => {
-  const { standing: reporter, streams, watch, apply } = setUp();
+  const { reporter, streams, watch, apply } = setUp();
   expect(reporter.look()).toBe(false);
   const stream = watch("order/");
   expect(reporter.look()).toBe(true);

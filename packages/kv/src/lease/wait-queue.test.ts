@@ -43,7 +43,7 @@ function cluster() {
 }
 
 test("cleanup on the node that a client left does not release a lock acquired through another node", () => {
-  const { write, walk: run, take: join } = cluster();
+  const { write, run, join } = cluster();
   const before = join(1n);
   // The client gets no response from the first node and retries on another.
   const now = join(1n);
@@ -56,7 +56,7 @@ test("cleanup on the node that a client left does not release a lock acquired th
 });
 
 test("a client that disconnects without retrying is removed from the wait queue", () => {
-  const { write, walk: run, take: join } = cluster();
+  const { write, run, join } = cluster();
   write(giveUpPlace(join(1n), true) as LineTxn);
   write(giveUpPlace(join(1n), false) as LineTxn);
   expect(run(waitForTurn(NAME, join(2n)))).toBe(true);

@@ -70,7 +70,7 @@ test("waiting reads whose requests have ended are never started", () => {
   canceled.over = true;
   begun = 0;
   run();
-  expect({ begun, answered: completed }).toEqual({ begun: 1, answered: 2 });
+  expect({ begun, completed }).toEqual({ begun: 1, completed: 2 });
 });
 
 test("many short waiting reads are spread over several turns", () => {
