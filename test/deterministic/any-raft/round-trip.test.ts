@@ -82,8 +82,8 @@ describe("mutated implementation", () => {
   test.each([
     ["votes are given without looking at the candidate's log", "leader completeness"],
     ["a node votes for two candidates in one term", "election safety"],
-    ["a follower keeps its own entry where the leader has another", "log matching"],
-    ["a vote is not on disk before it is given", "persist before promise"],
+    ["a follower keeps its own entry when it conflicts with the leader's", "log matching"],
+    ["a vote is not on disk before it is granted", "persist before promise"],
   ])("the reader detects the mutant '%s' as a violation of %s", async (bug, expectedInvariant) => {
     const mutant = MUTANTS.find((other) => other.bug === bug);
     if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);

@@ -56,7 +56,7 @@ describe("model checking of the correct core", () => {
 const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
   ["a vote is not on disk", "persist before promise"],
   ["a new term is not written", "persist before promise"],
-  ["promises are sent before", "persist before promise"],
+  ["acknowledgements are sent before", "persist before promise"],
   ["without looking at the candidate's log", "leader completeness"],
   ["votes for two candidates", "election safety"],
   ["votes of an earlier election", "election safety"],
@@ -65,7 +65,7 @@ const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
   ["prevLogTerm is not", "log matching"],
   ["commits beyond the last entry", "state-machine safety"],
   ["acknowledges its whole log", "committed is durable"],
-  ["reads without asking anybody", "linearizability"],
+  ["reads without confirming its leadership", "linearizability"],
   ["reads before it has committed", "linearizability"],
 ];
 
@@ -107,12 +107,12 @@ const SMALLER: readonly (readonly [preset: Preset, bounds: Partial<Bounds>, stat
 const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, invariant: string])[] =
   [
     ["before this term has a committed entry", REMOVALS, "leader completeness"],
-    ["taken while another is under way", MEMBERS, "state-machine safety"],
+    ["accepted while another is in progress", MEMBERS, "state-machine safety"],
     ["by a majority of all its voters together", JOINT, "leader completeness"],
-    ["in force though its entry was replaced", TRUNCATION, "state-machine safety"],
-    ["a later term made forget its leader", LEASES, "linearizability"],
-    ["campaigns out of turn counts its own vote", LEASES, "linearizability"],
-    ["reads by its lease after it has handed over", LEASES, "linearizability"],
+    ["stays active after its entry was truncated", TRUNCATION, "state-machine safety"],
+    ["sees a later term is free to vote", LEASES, "linearizability"],
+    ["forced to campaign counts its own vote", LEASES, "linearizability"],
+    ["lease reads after starting a leadership transfer", LEASES, "linearizability"],
     ["has just restarted votes", LEASES, "linearizability"],
   ];
 

@@ -1,14 +1,14 @@
 /**
- * Bugs at the seams: where a restart, a snapshot, a small limit or a lease meets something else that
- * happens at the same time.
+ * Mutants for corner cases, in which a restart, a snapshot, a small limit or a lease interacts with
+ * a concurrent event.
  */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const CORNERS: readonly Mutant[] = [
   {
-    bug: "a node writes its snapshots with an old configuration",
-    world: worlds.CHANGING_SNAPSHOTS,
+    bug: "a node writes its snapshots with a stale configuration",
+    world: presets.CHANGING_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -19,8 +19,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a configuration that only the log has is lost at a restart",
-    world: worlds.CHANGING_SNAPSHOTS,
+    bug: "a configuration that exists only in the log is lost on restart",
+    world: presets.CHANGING_SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -31,8 +31,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a segment is removed before the beginning of the next one is durable",
-    world: worlds.SEGMENTS,
+    bug: "a WAL segment is removed before the start of the next one is durable",
+    world: presets.SEGMENTS,
     packageName: "storage",
     patches: [
       {
@@ -43,8 +43,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a frame of the log says that it is durable itself, before any sync",
-    world: worlds.SEGMENTS,
+    bug: "a WAL frame marks itself as durable before any fsync",
+    world: presets.SEGMENTS,
     packageName: "storage",
     patches: [
       {
@@ -55,8 +55,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a restored table of sessions has lost who was silent for longest, and lets others go",
-    world: worlds.CROWDED_SESSIONS,
+    bug: "a restored session table loses its LRU order and evicts the wrong sessions",
+    world: presets.CROWDED_SESSIONS,
     packageName: "node",
     patches: [
       {
@@ -69,8 +69,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a snapshot has commands that were applied while it was written",
-    world: worlds.LONG_SNAPSHOTS,
+    bug: "a snapshot includes commands that were applied while it was being written",
+    world: presets.LONG_SNAPSHOTS,
     packageName: "kv",
     patches: [
       {
@@ -81,8 +81,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a revision that was compacted away can still be asked for",
-    world: worlds.OLD_REVISIONS,
+    bug: "a compacted revision can still be read",
+    world: presets.OLD_REVISIONS,
     packageName: "kv",
     patches: [
       {
@@ -93,8 +93,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "compaction forgets what was there at the oldest revision that can be read",
-    world: worlds.OLD_REVISIONS,
+    bug: "compaction discards the versions visible at the oldest readable revision",
+    world: presets.OLD_REVISIONS,
     packageName: "kv",
     patches: [
       {
@@ -105,8 +105,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a voter that has just restarted votes, though a lease may rest on what it answered before",
-    // Found by the package's own tests: a run that shows it is too rare to wait for.
+    bug: "a voter that has just restarted votes while a leader lease may still depend on it",
+    // The package's unit tests catch this bug. Simulation runs that expose it are too rare.
     world: null,
     packageName: "raft",
     patches: [
@@ -123,14 +123,14 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a leader reads by its lease after it has handed over",
-    world: worlds.HANDED_LEASES,
+    bug: "a leader serves lease reads after starting a leadership transfer",
+    world: presets.HANDED_LEASES,
     packageName: "raft",
     patches: [{ file: "transfer.ts", from: "core.reads.leaseVoid = true;", to: "" }],
   },
   {
-    bug: "a leader has its lease back when it gives up a handover that may still come about",
-    world: worlds.LATE_HANDOVERS,
+    bug: "a leader regains its lease after aborting a transfer that may still succeed",
+    world: presets.LATE_HANDOVERS,
     packageName: "raft",
     patches: [
       {
@@ -141,8 +141,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a store of which all but the newest revision was compacted is restored one revision back",
-    world: worlds.OLD_SNAPSHOTS,
+    bug: "a fully compacted store is restored one revision too early",
+    world: presets.OLD_SNAPSHOTS,
     packageName: "kv",
     patches: [
       {
@@ -153,8 +153,8 @@ export const CORNERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "the answers of closed sessions count against those that are open",
-    world: worlds.CROWDED_SESSIONS,
+    bug: "the cached responses of closed sessions still count toward the size limit",
+    world: presets.CROWDED_SESSIONS,
     packageName: "node",
     patches: [
       {

@@ -1,8 +1,8 @@
-/** Worlds of snapshots, disks and data directories. */
+/** Presets that stress snapshots, disks and data directories. */
 import { MS, faults, BUSY, QUICK_ELECTIONS, LATE, QUICK } from "./world-parts.ts";
 import type { World } from "./world-parts.ts";
 
-/** The log is gone soon, so whoever was away needs a snapshot. */
+/** The log is compacted quickly, so a node that was unreachable needs a snapshot. */
 export const SNAPSHOTS: World = {
   ...BUSY,
   network: LATE,
@@ -14,7 +14,9 @@ export const SNAPSHOTS: World = {
   faults: faults(500, 700, "isolate leader", "partition", "slow link"),
 };
 
-/** The same, in many chunks, so that a leader goes, or has a newer one, while they are sent. */
+/**
+ * Snapshots have many chunks, so the leader changes or takes a newer snapshot during a transfer.
+ */
 export const CHUNKS: World = {
   ...SNAPSHOTS,
   ...QUICK_ELECTIONS,
@@ -23,7 +25,7 @@ export const CHUNKS: World = {
   faults: faults(200, 200, "isolate leader", "transfer", "one-way cut"),
 };
 
-/** A machine restores for so long that the next snapshot comes meanwhile. */
+/** Restores are so slow that the next snapshot arrives before one finishes. */
 export const SLOW_RESTORES: World = {
   ...SNAPSHOTS,
   network: QUICK,
@@ -31,7 +33,7 @@ export const SLOW_RESTORES: World = {
   faults: faults(200, 150, "partial cut"),
 };
 
-/** A node's own snapshot is on its way to a slow disk when a leader's comes. */
+/** A leader's snapshot arrives while the node is still writing its own snapshot to a slow disk. */
 export const OVERTAKEN_SNAPSHOTS: World = {
   ...SNAPSHOTS,
   snapshotChunkBytes: 64,
@@ -41,7 +43,10 @@ export const OVERTAKEN_SNAPSHOTS: World = {
   faults: faults(300, 150, "slow disk"),
 };
 
-/** The same, and by then a snapshot has what the other side is not known to have. */
+/**
+ * Nodes crash and the leader receives responses late, so snapshots cover entries that a follower
+ * has not yet acknowledged.
+ */
 export const BROKEN_SNAPSHOTS: World = {
   ...SNAPSHOTS,
   ...QUICK_ELECTIONS,
@@ -49,7 +54,7 @@ export const BROKEN_SNAPSHOTS: World = {
   faults: [...faults(100, 50, "crash"), ...faults(100, 100, "leader hears late")],
 };
 
-/** A snapshot takes as long as several commands, and soon somebody starts from it. */
+/** Writing a snapshot takes as long as several commands, and nodes soon restart from it. */
 export const LONG_SNAPSHOTS: World = {
   ...BUSY,
   keyCount: 4,
@@ -61,7 +66,7 @@ export const LONG_SNAPSHOTS: World = {
   faults: faults(400, 100, "crash", "crash leader"),
 };
 
-/** Processes and their power come and go, and disks are slow. */
+/** Nodes crash and lose power frequently, and fsyncs are slow. */
 export const DISKS: World = {
   ...BUSY,
   syncUsMin: 5 * MS,
@@ -73,7 +78,9 @@ export const DISKS: World = {
   faults: faults(150, 80, "crash", "crash all", "crash leader"),
 };
 
-/** Now and then the power fails, of one or of all; between that, disks have time to work. */
+/**
+ * One or all nodes occasionally lose power, with enough time in between for disks to make progress.
+ */
 export const POWER: World = {
   ...BUSY,
   syncUsMin: MS,
@@ -84,7 +91,9 @@ export const POWER: World = {
   faults: faults(700, 60, "crash", "crash all", "crash leader"),
 };
 
-/** Members come and go, and nodes restart from snapshots taken every few entries. */
+/**
+ * Members are added and removed, and nodes restart from snapshots that are taken every few entries.
+ */
 export const CHANGING_SNAPSHOTS: World = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
@@ -93,13 +102,13 @@ export const CHANGING_SNAPSHOTS: World = {
   faults: faults(300, 200, "add member", "remove member", "swap members", "crash", "crash leader"),
 };
 
-/** Disks fail, and then the power does. */
+/** A disk failure is followed by a power loss. */
 export const FAILED_SYNCS: World = {
   ...POWER,
   faults: [...faults(300, 60, "failing disk"), ...faults(500, 60, "crash all")],
 };
 
-/** Segments are small, snapshots frequent, and the power fails. */
+/** WAL segments are small, snapshots are frequent, and nodes lose power. */
 export const SEGMENTS: World = {
   ...BUSY,
   syncUsMin: MS,
@@ -112,7 +121,7 @@ export const SEGMENTS: World = {
   faults: [...faults(100, 40, "segment interrupted"), ...faults(600, 40, "crash all")],
 };
 
-/** Data directories are lost while others are behind. */
+/** Nodes lose their data directories while other nodes lag behind. */
 export const LOST_DIRECTORIES: World = {
   ...BUSY,
   faults: [
@@ -121,7 +130,7 @@ export const LOST_DIRECTORIES: World = {
   ],
 };
 
-/** New members come with a cluster of their own behind them. */
+/** New members have already bootstrapped a cluster of their own. */
 export const SECOND_FOUNDERS: World = {
   ...BUSY,
   faults: faults(400, 1000, "second founder", "isolate leader", "crash leader"),

@@ -1,11 +1,11 @@
-/** Bugs in how leaders are elected, and how their entries come into the logs of others. */
+/** Mutants for leader election and log replication. */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   {
     bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
-    world: worlds.SHORT_TERMS,
+    world: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -16,8 +16,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a vote is not on disk before it is given",
-    world: worlds.ELECTIONS,
+    bug: "a vote is not on disk before it is granted",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -29,7 +29,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "a new term is not written to disk",
-    world: worlds.ELECTIONS,
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -40,8 +40,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "promises are sent before what they rest on is on disk",
-    world: worlds.ELECTIONS,
+    bug: "votes and acknowledgements are sent before their state is durable",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -53,7 +53,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "votes are given without looking at the candidate's log",
-    world: worlds.ELECTIONS,
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       { file: "election.ts", from: "if (!isUpToDate(core, message))", to: "if (!mayVote)" },
@@ -61,7 +61,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "logs are compared by length only, not by last term",
-    world: worlds.ELECTIONS,
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -73,7 +73,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "a node votes for two candidates in one term",
-    world: worlds.ELECTIONS,
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -85,7 +85,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "votes of an earlier election are counted",
-    world: worlds.CAMPAIGNS,
+    world: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {
@@ -96,8 +96,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a follower truncates on every append, conflict or not",
-    world: worlds.ELECTIONS,
+    bug: "a follower truncates on every append, even without a conflict",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -108,8 +108,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a follower keeps its own entry where the leader has another",
-    world: worlds.ELECTIONS,
+    bug: "a follower keeps its own entry when it conflicts with the leader's",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -121,7 +121,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "prevLogIndex is checked, prevLogTerm is not",
-    world: worlds.ELECTIONS,
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -132,8 +132,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a follower commits beyond the last entry that the leader has shown it",
-    world: worlds.ELECTIONS,
+    bug: "a follower commits beyond the last entry that the leader has sent it",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -149,8 +149,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a follower acknowledges its whole log, not what the append covers",
-    world: worlds.ELECTIONS,
+    bug: "a follower acknowledges its whole log instead of the appended entries",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -162,7 +162,7 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
   },
   {
     bug: "nextIndex backs up one entry too few",
-    world: worlds.SHORT_TERMS,
+    world: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -173,8 +173,8 @@ export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a leader takes no notice of a later term in a reply",
-    world: worlds.CAMPAIGNS,
+    bug: "a leader ignores a later term in a response",
+    world: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {

@@ -1,11 +1,11 @@
-/** Bugs in what leaders do besides: reads, snapshots, members, and the timers that guard their office. */
+/** Mutants for a leader's other duties: reads, snapshots, membership changes and timers. */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const LEADERS: readonly Mutant[] = [
   {
-    bug: "a leader answers reads without asking anybody",
-    world: worlds.LATE_ANSWERS,
+    bug: "a leader serves reads without confirming its leadership",
+    world: presets.LATE_ANSWERS,
     packageName: "raft",
     patches: [
       {
@@ -16,8 +16,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a leader answers reads before it has committed an entry of its own term",
-    world: worlds.READS,
+    bug: "a leader serves reads before it has committed an entry of its own term",
+    world: presets.READS,
     packageName: "raft",
     patches: [
       {
@@ -28,8 +28,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "any answer confirms the read round that is out, late ones too",
-    world: worlds.LATE_ANSWERS,
+    bug: "a stale response confirms the current read round",
+    world: presets.LATE_ANSWERS,
     packageName: "raft",
     patches: [
       {
@@ -45,8 +45,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "reads that come while a round is out join it",
-    world: worlds.LATE_ANSWERS,
+    bug: "new reads join a read round that is already in flight",
+    world: presets.LATE_ANSWERS,
     packageName: "raft",
     patches: [
       {
@@ -60,7 +60,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "a read does not wait for the state machine",
-    world: worlds.READS,
+    world: presets.READS,
     packageName: "raft",
     patches: [
       {
@@ -76,8 +76,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a snapshot older than what is committed is installed",
-    world: worlds.SNAPSHOTS,
+    bug: "a snapshot older than the commit index is installed",
+    world: presets.SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -88,8 +88,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a leader that hears no majority goes on leading",
-    world: worlds.SHORT_TERMS,
+    bug: "a leader that cannot reach a majority does not step down",
+    world: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -100,8 +100,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a change of the configuration is taken before this term has a committed entry",
-    world: worlds.REMOVALS,
+    bug: "a membership change is accepted before this term has a committed entry",
+    world: presets.REMOVALS,
     packageName: "raft",
     patches: [
       {
@@ -112,8 +112,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a change of the configuration is taken while another is under way",
-    world: worlds.MEMBERS,
+    bug: "a membership change is accepted while another is in progress",
+    world: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -125,7 +125,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "a joint configuration decides by a majority of all its voters together",
-    world: worlds.MEMBERS,
+    world: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -136,8 +136,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "learners count in majorities",
-    world: worlds.MEMBERS,
+    bug: "learners count toward majorities",
+    world: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -148,8 +148,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "matchIndex goes back when answers come in another order",
-    world: worlds.BROKEN_CONNECTIONS,
+    bug: "matchIndex decreases when responses arrive out of order",
+    world: presets.BROKEN_CONNECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -160,8 +160,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a candidate takes no notice of the leader of its term",
-    world: worlds.CAMPAIGNS,
+    bug: "a candidate ignores the leader of its term",
+    world: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {
@@ -172,8 +172,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "any message puts the election off",
-    world: worlds.GONE_LEADERS,
+    bug: "any message resets the election timer",
+    world: presets.GONE_LEADERS,
     packageName: "raft",
     patches: [
       {
@@ -187,7 +187,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "election timeouts are all the same",
-    world: worlds.TOGETHER,
+    world: presets.TOGETHER,
     packageName: "raft",
     patches: [
       {
@@ -198,8 +198,8 @@ export const LEADERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a vote needs a log that is longer, not as long",
-    world: worlds.ELECTIONS,
+    bug: "a vote is granted only to a strictly longer log",
+    world: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {

@@ -1,4 +1,4 @@
-/** Patches a copy of a package's source and loads the copy. */
+/** Patches a temporary copy of a package's source and imports the copy. */
 import type { Patch } from "./mutant.ts";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,7 +10,7 @@ import type { Mutant } from "./mutant.ts";
 const PACKAGES = new URL("../../../packages/", import.meta.url);
 
 export interface LoadedPackage extends Disposable {
-  /** What the package's `index.ts` exports. */
+  /** The exports of the package's `index.ts`. */
   readonly exports: unknown;
 }
 
@@ -18,7 +18,11 @@ export interface LoadedMutant extends Disposable {
   readonly sabotage: Sabotage;
 }
 
-/** @throws Error if a patch does not fit the files in `src` (any more). */
+/**
+ * Applies patches to the files in `src`.
+ *
+ * @throws Error if a patch does not match exactly once.
+ */
 export function patchSources(
   src: string,
   packageName: string,
@@ -38,7 +42,11 @@ export function patchSources(
   }
 }
 
-/** @throws Error if a patch does not fit the source any more; it names the patches by `title`. */
+/**
+ * Imports a patched copy of a package. `title` identifies the patches in error messages.
+ *
+ * @throws Error if a patch no longer matches the source.
+ */
 export async function loadPatched(
   packageName: string,
   patches: readonly Patch[],
@@ -61,7 +69,11 @@ export async function loadPatched(
   }
 }
 
-/** @throws Error if a patch does not fit the source any more. */
+/**
+ * Imports a mutant's patched package and returns the components that the simulator substitutes.
+ *
+ * @throws Error if a patch no longer matches the source.
+ */
 export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   const loaded = await loadPatched(mutant.packageName, mutant.patches, mutant.bug);
   try {
@@ -99,6 +111,7 @@ function pick({ packageName }: Mutant, loaded: Sabotage): Sabotage {
 }
 
 function present<Part>(part: Part | undefined): Part {
-  if (part === undefined) throw new Error("expected the package to export its part, found none");
+  if (part === undefined)
+    throw new Error("expected the patched package to export the component, found none");
   return part;
 }

@@ -1,4 +1,7 @@
-/** `pnpm mutants`: see `options.ts` for what it takes. */
+/**
+ * The `pnpm mutants` command, which reports the checks that detect each mutant. See `options.ts`
+ * for its flags.
+ */
 import { print, runCommand } from "../../support/command.ts";
 import { hunt } from "../../deterministic/explore/find-violation.ts";
 import { loadWindowedCore } from "../../deterministic/explore/inspectable-core.ts";
@@ -23,13 +26,13 @@ async function main(options: Options): Promise<number> {
 }
 
 function runWithoutBug({ seedsMax }: Options): number {
-  print(row(["World", `seeds 1 to ${seedsMax} of the code as it is`]));
+  print(row(["Preset", `seeds 1 to ${seedsMax} of the unmodified code`]));
   print(row(["---", "---"]));
   let accused = 0;
   for (const [name, world] of NAMED_WORLDS) {
     const found = firstAccusation(world, seedsMax);
     if (found !== null) accused += 1;
-    print(row([name, found === null ? "nothing accused" : `${found.seed}: ${found.invariant}`]));
+    print(row([name, found === null ? "no violation" : `${found.seed}: ${found.invariant}`]));
   }
   return accused === 0 ? 0 : 1;
 }
@@ -39,7 +42,7 @@ async function runMutants(options: Options): Promise<number> {
   const limits = { oracleSeeds, seedsMax, oraclesMsMax: ORACLES_MS_MAX, anyMsMax: ANY_MS_MAX };
   const { reportEnd } = progressOf(chosen.length);
   const heads = ["Bug", "killed by seed", ...ORACLES];
-  if (!options.simulationOnly) heads.push("`pnpm explore`: steps, promise", "own tests");
+  if (!options.simulationOnly) heads.push("`pnpm explore`: steps, invariant", "unit tests");
   print(row(heads));
   print(row(heads.map(() => "---")));
   let survivors = 0;
@@ -57,7 +60,7 @@ async function runMutants(options: Options): Promise<number> {
     reportEnd(mutant, isFound);
   }
   print("");
-  print(`${NONE}: in none of seeds 1 to ${oracleSeeds}, unless it says otherwise.`);
+  print(`${NONE}: not detected in seeds 1 to ${oracleSeeds}, unless the cell gives another count.`);
   const finders = options.simulationOnly ? "by simulation" : "by simulation or by tests";
   print(`${chosen.length - survivors} of ${chosen.length} found ${finders}.`);
   return survivors === 0 ? 0 : 1;
@@ -67,7 +70,7 @@ function row(cells: readonly string[]): string {
   return `| ${cells.join(" | ")} |`;
 }
 
-/** For people who wait: on stderr, so that stdout is the table alone. */
+/** Reports progress on stderr, so that stdout contains only the table. */
 function progressOf(total: number): { reportEnd: (mutant: Mutant, isFound: boolean) => void } {
   const startMs = performance.now();
   let ended = 0;
@@ -77,7 +80,7 @@ function progressOf(total: number): { reportEnd: (mutant: Mutant, isFound: boole
       const spentSeconds = (performance.now() - startMs) / 1000;
       const toGo = Math.round((spentSeconds / ended) * (total - ended));
       const verdict = isFound ? "found" : "NOT FOUND";
-      const time = ended === total ? "the last one" : `about ${toGo} s to go`;
+      const time = ended === total ? "done" : `about ${toGo} s remaining`;
       process.stderr.write(`${ended} of ${total}, ${time}: ${verdict}: ${bug}\n`);
     },
   };
@@ -85,7 +88,7 @@ function progressOf(total: number): { reportEnd: (mutant: Mutant, isFound: boole
 
 interface Simulated {
   readonly isFound: boolean;
-  /** Of the first seed that any oracle takes, then of each oracle. */
+  /** The first seed at which any oracle detects the bug, followed by one cell per oracle. */
   readonly cells: readonly string[];
 }
 

@@ -1,18 +1,21 @@
-/** A bug as patches of the source. */
+/** The definition of a mutant: a known bug, expressed as patches to the source. */
 import type { World } from "./worlds.ts";
 
 export interface Patch {
-  /** Relative to the package's `src`. */
+  /** The path of the file, relative to the package's `src`. */
   readonly file: string;
-  /** Must be there exactly once. */
+  /** The text to replace, which must occur exactly once in the file. */
   readonly from: string;
   readonly to: string;
 }
 
 export interface Mutant {
-  /** The bug as a sentence. */
+  /** A one-sentence description of the bug. */
   readonly bug: string;
-  /** In which it shows soon; null: the simulation has nothing that it could spoil. */
+  /**
+   * The simulator preset that exposes the bug quickly, or null if the simulation is not expected to
+   * find it.
+   */
   readonly world: World | null;
   readonly packageName: "raft" | "node" | "storage" | "kv";
   readonly patches: readonly Patch[];

@@ -1,6 +1,7 @@
 /**
- * The classic bugs of Raft implementations, each a small patch of the real source, applied to a
- * copy at test time. The simulator must kill every one; the shipped code never holds any.
+ * All mutants: classic Raft bugs, each a small patch that is applied to a copy of the source at
+ * test time. The simulator must kill every mutant that has a preset. The shipped code contains none
+ * of them.
  */
 import type { Mutant } from "./mutant.ts";
 import { CORNERS } from "./corners.ts";

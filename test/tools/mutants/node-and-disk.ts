@@ -1,11 +1,11 @@
-/** Bugs around the core: what clients are answered, what is on disk, and what the keys are. */
+/** Mutants outside the core: client responses, storage, sessions and the key-value store. */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const NODE_AND_DISK: readonly Mutant[] = [
   {
-    bug: "an answer is matched by index only: another client's command is acknowledged",
-    world: worlds.ELECTIONS,
+    bug: "a proposal is matched by index only, so another client's command is acknowledged",
+    world: presets.ELECTIONS,
     packageName: "node",
     patches: [
       {
@@ -16,8 +16,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a proposal that lost its place in the log is called failed before that is certain",
-    world: worlds.SNAPSHOTS,
+    bug: "a proposal with an unknown outcome is reported as superseded",
+    world: presets.SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -28,8 +28,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "the log is called durable without a sync",
-    world: worlds.POWER,
+    bug: "the WAL is reported as durable without an fsync",
+    world: presets.POWER,
     packageName: "storage",
     patches: [
       {
@@ -42,8 +42,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a snapshot takes the place of the log before its bytes are synced",
-    world: worlds.POWER,
+    bug: "a snapshot replaces the log before its data is fsynced",
+    world: presets.POWER,
     packageName: "storage",
     patches: [
       {
@@ -54,8 +54,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a snapshot's new name is not synced before the log is cut",
-    world: worlds.POWER,
+    bug: "a snapshot's rename is not fsynced before the log is compacted",
+    world: presets.POWER,
     packageName: "storage",
     patches: [
       {
@@ -69,8 +69,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "what a killed process left in the page cache is taken for durable",
-    world: worlds.DISKS,
+    bug: "data that a killed process left in the page cache is treated as durable",
+    world: presets.DISKS,
     packageName: "storage",
     patches: [
       {
@@ -81,8 +81,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "the first transactions succeed whatever their compares say",
-    world: worlds.BUSY,
+    bug: "the first transactions succeed regardless of their compares",
+    world: presets.BUSY,
     packageName: "kv",
     patches: [
       {
@@ -94,7 +94,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
   },
   {
     bug: "a retry is executed again",
-    world: worlds.RETRIES,
+    world: presets.RETRIES,
     packageName: "node",
     patches: [
       {
@@ -105,8 +105,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a snapshot brings no sessions along: a retry is executed again after it",
-    world: worlds.RETRIES_AFTER_SNAPSHOTS,
+    bug: "sessions are not restored from a snapshot, so a retry is executed again",
+    world: presets.RETRIES_AFTER_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -117,8 +117,8 @@ export const NODE_AND_DISK: readonly Mutant[] = [
     ],
   },
   {
-    bug: "what a failed sync gave up is relied on, because it can be read",
-    world: worlds.FAILED_SYNCS,
+    bug: "data whose fsync failed is treated as durable because it is readable",
+    world: presets.FAILED_SYNCS,
     packageName: "storage",
     patches: [
       {

@@ -1,4 +1,4 @@
-/** The command line of `pnpm mutants`. */
+/** Parses the command line of `pnpm mutants`. */
 import { parseArgs } from "node:util";
 import { MUTANTS } from "./mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -6,23 +6,23 @@ import { wholeNumber } from "../../support/command.ts";
 
 export const USAGE = `usage: pnpm mutants [options]
 
-Puts each of the classic bugs of Raft implementations into a copy of the source and shows what
-finds it: the simulation (for each of its oracles the first seed at which that one, by itself,
-accuses), the exhaustive search (in how many steps from the start), and the package's own tests
-(how many fail). What has ended is printed on stderr.
+Injects each classic Raft bug into a copy of the source and reports which checks detect it: the
+simulation (the first seed at which each oracle reports a violation), the model checker (the
+number of steps to a violation) and the package's unit tests (the number that fail). Progress
+is printed on stderr.
 
-  --only TEXT       only bugs whose sentence contains TEXT
-  --first N         begin with the Nth bug (default 1)
-  --count N         so many bugs (default: all)
-  --oracle-seeds N  give up asking each oracle after so many seeds (default 200)
-  --seeds N         if none accused by then: give up asking any after so many (default 1000)
-  --simulation      only the simulation: no search, no own tests
-  --no-bug          instead: --seeds N of each of their worlds without any bug, where nothing may
-                    accuse
-  --help            this text
+  --only TEXT       run only the bugs whose description contains TEXT
+  --first N         start at the Nth bug (default 1)
+  --count N         run at most N bugs (default: all)
+  --oracle-seeds N  run up to N seeds for each oracle to detect the bug (default 200)
+  --seeds N         if no oracle has detected it, continue up to seed N (default 1000)
+  --simulation      run only the simulation, without the model checker and unit tests
+  --no-bug          run the unmodified code for --seeds N under each preset, and expect
+                    no violation
+  --help            show this help
 
-Prints Markdown. Exit code 0: all were found (with --no-bug: nothing was accused). 1: one was not.
-64: bad options.
+Prints a Markdown table. Exit code 0: every bug was detected (with --no-bug: no violation occurred).
+1: a bug was missed (with --no-bug: a violation occurred). 64: invalid options.
 `;
 
 export interface Options {
@@ -34,7 +34,11 @@ export interface Options {
   readonly noBug: boolean;
 }
 
-/** @throws Error in words for the user. */
+/**
+ * Parses the arguments.
+ *
+ * @throws Error with a message for the user if an argument is invalid.
+ */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
@@ -69,7 +73,7 @@ function choose(only: string, first: number, count: number): readonly Mutant[] {
   if (chosen.length > 0) return chosen;
   if (named.length === 0) {
     throw new Error(
-      `cannot find the bug: expected part of a sentence of docs/proof/mutants.md, got "${only}"`,
+      `cannot find the bug: expected part of a description in docs/proof/mutants.md, got "${only}"`,
     );
   }
   throw new Error(`cannot begin with bug ${first}: expected 1 to ${named.length}`);

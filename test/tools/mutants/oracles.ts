@@ -1,51 +1,60 @@
-/** What in the simulation can find a bug, and the first seed at which each does, by itself. */
+/**
+ * The simulator's test oracles, and the first seed at which each one independently detects a bug.
+ */
 import type { Violation } from "@raftarium/checker";
 import { simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
 import { nodeCountOf } from "./worlds.ts";
 import type { World } from "./worlds.ts";
 
-/** Of each run. */
+/** The simulated duration of each run. */
 export const SIMULATED_SECONDS = 6;
 
-/** Heads of columns. The invariants are whatever the others are not. */
+/**
+ * The oracles, named as in the report's columns. "invariants" covers every violation that no other
+ * oracle does.
+ */
 export const ORACLES = [
-  "assertions of the code",
+  "assertions",
   "invariants",
-  "second oracle",
-  "search for an order",
-  "progress, one state",
+  "reference model",
+  "linearizability",
+  "liveness",
 ] as const;
 export type Oracle = (typeof ORACLES)[number];
 
 export interface Accusation {
   readonly seed: number;
-  /** The promise that was broken. */
+  /** The name of the violated invariant. */
   readonly invariant: string;
 }
 
 export interface Verdicts {
-  /** The first of each; who is missing accused nobody. */
+  /** The first detection by each oracle. Oracles that detected nothing are absent. */
   readonly first: ReadonlyMap<Oracle, Accusation>;
-  /** Runs that every oracle saw to their end, from seed 1 on. */
+  /**
+   * The number of seeds, starting at 1, whose runs continued past violations so that every oracle
+   * was evaluated.
+   */
   readonly seedsToTheEnd: number;
-  /** Runs in all. */
+  /** The total number of runs. */
   readonly seeds: number;
 }
 
 export interface Limits {
-  /** For each oracle. */
+  /** Maximum number of seeds spent waiting for every oracle to detect the bug. */
   readonly oracleSeeds: number;
-  /** For any of them. */
+  /** Maximum number of seeds spent waiting for any oracle to detect the bug. */
   readonly seedsMax: number;
-  /** No bug is worth more: a hopeless one would take an hour. */
+  /** Time limits for the two phases. Without them, an undetectable bug would take an hour. */
   readonly oraclesMsMax: number;
   readonly anyMsMax: number;
 }
 
 /**
- * Runs seeds whose runs go on after a broken promise, so that each oracle is asked as if it were
- * the only one, until all have accused. Then, if none has, seeds until any does.
+ * Runs seeds until every oracle has detected the bug. These runs continue past violations, so that
+ * each oracle is evaluated independently. If no oracle detects it, further seeds run until the
+ * first violation.
  */
 export function askOracles(world: World, sabotage: Sabotage, limits: Limits): Verdicts {
   const first = new Map<Oracle, Accusation>();
@@ -76,14 +85,14 @@ export function askOracles(world: World, sabotage: Sabotage, limits: Limits): Ve
 export function oracleOf(invariant: Violation["invariant"]): Oracle {
   switch (invariant) {
     case "no crash of its own":
-      return "assertions of the code";
+      return "assertions";
     case "client answers":
-      return "second oracle";
+      return "reference model";
     case "linearizability":
-      return "search for an order";
+      return "linearizability";
     case "progress":
     case "convergence":
-      return "progress, one state";
+      return "liveness";
     default:
       return "invariants";
   }

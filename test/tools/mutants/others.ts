@@ -1,12 +1,15 @@
-/** Bugs that other implementations had, and this one, too, until it was asked for them. */
+/**
+ * Mutants for bugs that other Raft implementations had, and that this one also had until it was
+ * tested for them.
+ */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const BUGS_OF_OTHERS: readonly Mutant[] = [
   {
-    bug: "entries are applied though the snapshot before them was replaced before its turn",
-    // Found by the package's own tests: leaders keep what a follower needs after its snapshot, so that
-    // three in a row are too rare to wait for.
+    bug: "entries are applied although the snapshot before them was never restored",
+    // The package's unit tests catch this bug. It needs three snapshots in a row, which is too rare
+    // in simulation because leaders retain the entries that a follower needs after a snapshot.
     world: null,
     packageName: "node",
     patches: [
@@ -18,8 +21,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "the core never hears of a snapshot that was given up when storage had all of it",
-    world: worlds.OVERTAKEN_SNAPSHOTS,
+    bug: "a snapshot abandoned after its last chunk is never reported to the core",
+    world: presets.OVERTAKEN_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -30,8 +33,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a voter that a later term made forget its leader is free to vote, whatever it promised",
-    world: worlds.LEASES,
+    bug: "a voter that sees a later term is free to vote during the leader lease",
+    world: presets.LEASES,
     packageName: "raft",
     patches: [
       {
@@ -42,8 +45,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "who campaigns out of turn counts its own vote, though it has just answered a leader",
-    world: worlds.LEASES,
+    bug: "a node forced to campaign counts its own vote during the leader lease",
+    world: presets.LEASES,
     packageName: "raft",
     patches: [
       {
@@ -54,8 +57,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "the log goes that a follower needs after the snapshot that it is being sent",
-    world: worlds.SNAPSHOTS,
+    bug: "the entries that a follower needs after an in-flight snapshot are compacted",
+    world: presets.SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -66,8 +69,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "who has nearly all entries is handed over to, though it acknowledges no more",
-    world: worlds.PREFERENCES,
+    bug: "leadership is transferred to a follower that has stopped acknowledging entries",
+    world: presets.PREFERENCES,
     packageName: "raft",
     patches: [
       {
@@ -78,8 +81,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a leader whose disk is full leads on, and refuses what others have room for",
-    world: worlds.BUSY,
+    bug: "a leader with a full disk keeps leading although other nodes have space",
+    world: presets.BUSY,
     packageName: "raft",
     patches: [
       {
@@ -90,8 +93,8 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a list of members made before another's change brings back who has left",
-    world: worlds.MEMBER_LISTS,
+    bug: "a stale member list adds a removed member again",
+    world: presets.MEMBER_LISTS,
     packageName: "raft",
     patches: [
       {

@@ -1,11 +1,11 @@
-/** Bugs in what nodes do for programs that watch keys, hold leases, or wait for a lock. */
+/** Mutants for watches, leases and locks. */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const PROGRAMS: readonly Mutant[] = [
   {
-    bug: "a watch loses an event between history and now",
-    world: worlds.WATCHES,
+    bug: "a watch loses an event between past and live events",
+    world: presets.WATCHES,
     packageName: "kv",
     patches: [
       {
@@ -16,8 +16,8 @@ export const PROGRAMS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "the header of a watch names a revision whose events are still to come",
-    world: worlds.WATCHES,
+    bug: "a progress response names a revision whose events are not yet delivered",
+    world: presets.WATCHES,
     packageName: "kv",
     patches: [
       {
@@ -29,7 +29,7 @@ export const PROGRAMS: readonly Mutant[] = [
   },
   {
     bug: "a lagging member reports progress below the start of a watch",
-    world: worlds.WATCHES,
+    world: presets.WATCHES,
     packageName: "kv",
     patches: [
       {
@@ -40,8 +40,8 @@ export const PROGRAMS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a watch of a slow client goes on after what it had no room for",
-    world: worlds.WATCHES,
+    bug: "a watch skips the revision at which its client applied backpressure",
+    world: presets.WATCHES,
     packageName: "kv",
     patches: [
       {
@@ -52,8 +52,8 @@ export const PROGRAMS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a late keep-alive revives a lease whose end is on its way",
-    world: worlds.LATE_ENDS,
+    bug: "a late keep-alive renews a lease whose revocation is pending",
+    world: presets.LATE_ENDS,
     packageName: "kv",
     patches: [
       {
@@ -64,8 +64,8 @@ export const PROGRAMS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a lease's time goes on while others lead",
-    world: worlds.LEASE_HOLDERS,
+    bug: "a lease's TTL is not reset when a node becomes leader again",
+    world: presets.LEASE_HOLDERS,
     packageName: "kv",
     patches: [
       {
@@ -76,8 +76,8 @@ export const PROGRAMS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "whoever waits for a lock has it once the one before has gone",
-    world: worlds.LEASE_HOLDERS,
+    bug: "a waiter acquires a lock as soon as its predecessor leaves the queue",
+    world: presets.LEASE_HOLDERS,
     packageName: "kv",
     patches: [
       {

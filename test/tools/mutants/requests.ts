@@ -1,11 +1,13 @@
-/** Bugs between a client and the leader: requests that are passed on, asked again, and held up. */
+/**
+ * Mutants in the request path between a client and the leader: forwarding, retries and scheduling.
+ */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const REQUESTS: readonly Mutant[] = [
   {
-    bug: "a write that was passed on is sent again, though the leader may have it in its log",
-    world: worlds.ORDINARY,
+    bug: "a forwarded write is sent again although it may be in the leader's log",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {
@@ -16,8 +18,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a write is proposed again, though a leader that lost its office has it in its log",
-    world: worlds.ORDINARY,
+    bug: "a write is proposed again although it is in a deposed leader's log",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {
@@ -28,8 +30,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a write that is in the log when its time is up is called failed",
-    world: worlds.ORDINARY,
+    bug: "a write that times out while it is in the log is reported as failed",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {
@@ -40,8 +42,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a client calls a write failed, though an earlier attempt may have done it",
-    world: worlds.RETRIES,
+    bug: "a client reports a write as failed although an earlier attempt may have succeeded",
+    world: presets.RETRIES,
     packageName: "node",
     patches: [
       {
@@ -52,8 +54,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a client sends a write again, though it has no session and the outcome is unknown",
-    world: worlds.ORDINARY,
+    bug: "a client without a session retries a write whose outcome is unknown",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {
@@ -64,8 +66,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a stream that was full when it broke stays full, whatever takes its place",
-    world: worlds.ORDINARY,
+    bug: "a stream's backpressure flag stays set after a reconnect",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {
@@ -76,8 +78,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a command that takes long is carried out in one go, and nobody hears from the node meanwhile",
-    world: worlds.ORDINARY,
+    bug: "a slow command is applied in one step and blocks the event loop",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {
@@ -90,8 +92,8 @@ export const REQUESTS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "a read that takes long lets nobody else have their turn",
-    world: worlds.ORDINARY,
+    bug: "a slow read never yields to the event loop",
+    world: presets.ORDINARY,
     packageName: "node",
     patches: [
       {

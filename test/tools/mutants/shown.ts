@@ -1,25 +1,31 @@
-/** Bugs that people can see caught on the page: `pnpm start --bug NAME`. */
+/**
+ * The bugs that `pnpm start --bug NAME` injects into node 1, so that users can see them caught in
+ * the web UI.
+ */
 import type { Patch } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
 
-/** `bug`: as in the list of all. `see`: what to do; node 1 has it. */
+/**
+ * The bugs by flag value. `bug` is the mutant's description, and `see` gives the steps that trigger
+ * the bug.
+ */
 const SHOWN: Readonly<Record<string, { readonly bug: string; readonly see: string }>> = {
   "votes-blindly": {
     bug: "votes are given without looking at the candidate's log",
     see:
-      "With 3 nodes, isolate one that is neither node 1 nor the leader, put a key, crash the leader, " +
-      "heal all, and let the one that was isolated time out.",
+      "With 3 nodes, isolate a follower other than node 1, put a key, crash the leader, " +
+      "heal all, and let the isolated node time out.",
   },
   "votes-twice": {
     bug: "a node votes for two candidates in one term",
     see:
-      "With 3 nodes, isolate all until nobody leads. Freeze, heal all, let nodes 2 and 3 time out, and " +
+      "With 3 nodes, isolate all nodes until there is no leader. Freeze, heal all, let nodes 2 and 3 time out, and " +
       "thaw.",
   },
   "keeps-entries": {
-    bug: "a follower keeps its own entry where the leader has another",
+    bug: "a follower keeps its own entry when it conflicts with the leader's",
     see:
-      "Hand leadership to node 1, isolate it, and put a key there. Once another leads, put a key there, too, " +
+      "Transfer leadership to node 1, isolate it, and put a key there. Once another node is the leader, put a key there too, " +
       "and heal all.",
   },
 };
@@ -33,7 +39,7 @@ export interface ShownBug {
   readonly patches: readonly Patch[];
 }
 
-/** null: there is none of this name. */
+/** Returns the bug with this `--bug` name, or null if there is none. */
 export function shownBug(name: string): ShownBug | null {
   const shown = Object.hasOwn(SHOWN, name) ? SHOWN[name] : undefined;
   const mutant = MUTANTS.find(({ bug }) => bug === shown?.bug);

@@ -1,11 +1,14 @@
-/** Bugs in knowing who a node is: its id alone doesn't say that it remembers what it promised. */
+/**
+ * Mutants for node identity. A node id alone does not prove that the node still has its votes and
+ * acknowledged entries.
+ */
 import type { Mutant } from "./mutant.ts";
-import * as worlds from "./worlds.ts";
+import * as presets from "./worlds.ts";
 
 export const STRANGERS: readonly Mutant[] = [
   {
     bug: "a node that lost its data directory votes and acknowledges under its old id",
-    world: worlds.LOST_DIRECTORIES,
+    world: presets.LOST_DIRECTORIES,
     packageName: "raft",
     patches: [
       {
@@ -21,8 +24,8 @@ export const STRANGERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "who founded a cluster of its own is taken for a member of another",
-    world: worlds.SECOND_FOUNDERS,
+    bug: "a node that bootstrapped its own cluster is accepted as a member of another",
+    world: presets.SECOND_FOUNDERS,
     packageName: "raft",
     patches: [
       {
@@ -33,8 +36,8 @@ export const STRANGERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "directories are forgotten when the members change",
-    world: worlds.LOST_DIRECTORIES,
+    bug: "directory ids are forgotten on a membership change",
+    world: presets.LOST_DIRECTORIES,
     packageName: "raft",
     patches: [
       {
@@ -46,7 +49,7 @@ export const STRANGERS: readonly Mutant[] = [
   },
   {
     bug: "a copy of a data directory votes for the original from another address",
-    world: worlds.COPIES,
+    world: presets.COPIES,
     packageName: "raft",
     patches: [
       {
@@ -57,8 +60,8 @@ export const STRANGERS: readonly Mutant[] = [
     ],
   },
   {
-    bug: "who catches up reads where members were long ago, and hears its leader no more",
-    world: worlds.MOVES,
+    bug: "a node that is catching up rejects its leader because of an outdated address",
+    world: presets.MOVES,
     packageName: "raft",
     patches: [
       {

@@ -1,4 +1,4 @@
-/** Runs a package's own tests (of the core: those named after the paper) on a patched copy. */
+/** Runs a package's unit tests on a patched copy of the package. */
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { symlinkSync, writeFileSync } from "node:fs";
@@ -13,11 +13,15 @@ const TIME_LIMIT_MS = 300_000;
 
 export interface UnitTestResult {
   readonly testCount: number;
-  /** Titles of the tests that fail. */
+  /** The titles of the failing tests. */
   readonly failed: readonly string[];
 }
 
-/** @throws Error if a patch does not fit the source any more, or no test ran. */
+/**
+ * Runs the unit tests of the mutant's package with its patches applied.
+ *
+ * @throws Error if a patch no longer matches the source, or if no test ran.
+ */
 export function runUnitTests({ packageName, patches, bug }: Mutant): UnitTestResult {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-mutant-"));
   try {

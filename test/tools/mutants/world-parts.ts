@@ -1,4 +1,4 @@
-/** What worlds are made of: faults, clients, clocks and networks. */
+/** Building blocks for presets: faults, client load, clocks and networks. */
 import type { FaultKind, FaultPlan, Swarm } from "@raftarium/simulator";
 
 export type World = Partial<Swarm>;
@@ -14,7 +14,7 @@ export function faults(
   return kinds.map((kind) => ({ kind, intervalUs, durationUs }));
 }
 
-/** Whatever a seed draws. */
+/** Overrides nothing, so every setting is sampled from the seed. */
 export const ORDINARY: World = {};
 
 export const BUSY: World = {
@@ -36,8 +36,8 @@ export const BUSY: World = {
 };
 
 /**
- * Elections take a fifth of the usual time, and so does all that belongs to them: what needs four
- * leaders in a row is seen in seconds.
+ * Elections and everything they depend on take a fifth of the usual time, so a bug that needs four
+ * consecutive leaders appears within seconds.
  */
 export const QUICK_ELECTIONS: World = {
   tickUs: 5 * MS,
@@ -48,7 +48,7 @@ export const QUICK_ELECTIONS: World = {
   syncJitterUs: 0,
 };
 
-/** Logs grow by little more than what each leader begins with. */
+/** A light client load, so logs grow by little more than each leader's no-op entry. */
 export const QUIET: World = {
   ...QUICK_ELECTIONS,
   clientCount: 1,
@@ -67,7 +67,9 @@ export const QUIET: World = {
   retryUs: 20 * MS,
 };
 
-/** Messages come late, twice, and in any order, even from beyond a cut. */
+/**
+ * A network that delays, duplicates and reorders messages. Messages in flight survive a link cut.
+ */
 export const LATE: Swarm["network"] = {
   delayUsMin: 500,
   jitterUs: 40 * MS,
@@ -77,7 +79,7 @@ export const LATE: Swarm["network"] = {
   cutsStopFlying: false,
 };
 
-/** Each message takes its own good part of a term. */
+/** A network on which each message takes a significant part of a term. */
 export const SLOW: Swarm["network"] = {
   delayUsMin: 2 * MS,
   jitterUs: 12 * MS,

@@ -1,4 +1,7 @@
-/** Worlds in which bugs show soon: each has much of what its bugs need, and little else. */
+/**
+ * Simulator presets that expose bugs quickly. Each one emphasizes the conditions that its bugs need
+ * and little else.
+ */
 import { MS, faults, BUSY, QUICK_ELECTIONS, QUIET, LATE, SLOW, QUICK } from "./world-parts.ts";
 import type { World } from "./world-parts.ts";
 
@@ -6,7 +9,7 @@ export { BUSY, ORDINARY } from "./world-parts.ts";
 export type { World } from "./world-parts.ts";
 export * from "./disk-worlds.ts";
 
-/** Leaders come and go, and leave behind what nobody else has. */
+/** Leaders change frequently and leave unreplicated entries behind. */
 export const ELECTIONS: World = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
@@ -14,7 +17,10 @@ export const ELECTIONS: World = {
   faults: faults(500, 700, "isolate leader", "partition", "campaign", "transfer", "crash leader"),
 };
 
-/** No leader leads for more than a round trip or two, and each entry travels alone: Figure 8. */
+/**
+ * Each leader lasts only one or two round trips and sends one entry per append, as in Figure 8 of
+ * the paper.
+ */
 export const SHORT_TERMS: World = {
   ...QUIET,
   entriesPerAppendMax: 1,
@@ -23,20 +29,23 @@ export const SHORT_TERMS: World = {
   faults: faults(30, 100, "isolate leader"),
 };
 
-/** Election upon election, so that votes outlive what they were given for. */
+/** Elections follow each other so quickly that votes arrive after their election has ended. */
 export const CAMPAIGNS: World = {
   ...QUIET,
   network: { ...LATE, delayUsMin: MS, jitterUs: 12 * MS, duplicateRate: 0 },
   faults: faults(8, 20, "campaign", "isolate leader"),
 };
 
-/** The same, and every message may come twice. */
+/** Like `CAMPAIGNS`, but messages may also be duplicated. */
 export const DOUBLES: World = {
   ...CAMPAIGNS,
   network: { ...LATE, delayUsMin: MS, jitterUs: 12 * MS },
 };
 
-/** Copies of data directories are started while their originals run, and while they don't; all want to lead. */
+/**
+ * Nodes start from copies of data directories, with or without the original running, and all nodes
+ * campaign often.
+ */
 export const COPIES: World = {
   ...CAMPAIGNS,
   nodeCount: 3,
@@ -47,7 +56,10 @@ export const COPIES: World = {
   ],
 };
 
-/** All begin again at once, and hear of each other late: only chance can part them. */
+/**
+ * All nodes restart at once and messages are slow, so only randomized timeouts can break a split
+ * vote.
+ */
 export const TOGETHER: World = {
   ...QUIET,
   network: { ...SLOW, delayUsMin: 6 * MS, jitterUs: 0 },
@@ -58,13 +70,16 @@ export const TOGETHER: World = {
   faults: faults(240, 400, "crash all"),
 };
 
-/** The clocks of some run twice as fast as those of others. */
+/** Some clocks run twice as fast as others. */
 export const CLOCKS: World = {
   ...QUIET,
   faults: [...faults(60, 800, "clock rate"), ...faults(100, 120, "isolate leader", "crash leader")],
 };
 
-/** Mostly nobody leads when a majority is healed, and somebody whom it hears asks for votes often. */
+/**
+ * There is usually no leader when a majority recovers, and a reachable node requests votes
+ * frequently.
+ */
 export const GONE_LEADERS: World = {
   ...CLOCKS,
   preVote: true,
@@ -72,7 +87,7 @@ export const GONE_LEADERS: World = {
   faults: faults(200, 800, "crash leader"),
 };
 
-/** Who led goes on answering, not knowing that others have gone on. */
+/** A deposed leader keeps serving requests, unaware that another leader was elected. */
 export const READS: World = {
   ...BUSY,
   keyCount: 1,
@@ -81,7 +96,10 @@ export const READS: World = {
   faults: faults(500, 500, "isolate leader", "pause leader", "slow link", "transfer"),
 };
 
-/** The leader hears late what others answer, and meanwhile hands on its office: it still reads. */
+/**
+ * The leader receives responses late and transfers leadership in the meantime, while it still
+ * serves reads.
+ */
 export const LATE_ANSWERS: World = {
   ...QUIET,
   clientCount: 12,
@@ -95,7 +113,10 @@ export const LATE_ANSWERS: World = {
   faults: [...faults(100, 200, "leader hears late"), ...faults(50, 100, "transfer")],
 };
 
-/** All messages are as late as elections take, so answers outlive the leader that was asked. */
+/**
+ * Message delays are as long as elections, so responses arrive after the leader that sent them was
+ * replaced.
+ */
 export const LONG_ROUNDS: World = {
   ...LATE_ANSWERS,
   ...QUICK_ELECTIONS,
@@ -103,7 +124,9 @@ export const LONG_ROUNDS: World = {
   faults: faults(60, 100, "transfer", "campaign"),
 };
 
-/** Leaders read by their lease, while nodes that a leader has just lost campaign out of turn. */
+/**
+ * Leaders serve lease reads while nodes that were just cut off from them are forced to campaign.
+ */
 export const LEASES: World = {
   ...QUIET,
   clientCount: 12,
@@ -117,7 +140,7 @@ export const LEASES: World = {
   faults: [...faults(100, 150, "isolate leader", "partial cut"), ...faults(20, 20, "campaign")],
 };
 
-/** Who should lead has a disk that hangs, and answers all the same. */
+/** The preferred leader has a hung disk but still responds to messages. */
 export const PREFERENCES: World = {
   ...BUSY,
   ...QUICK_ELECTIONS,
@@ -127,7 +150,7 @@ export const PREFERENCES: World = {
   faults: faults(600, 1500, "hung disk"),
 };
 
-/** Nobody knows what became of a write, and sends it again under its number. */
+/** Writes often have an unknown outcome and are retried with the same sequence number. */
 export const RETRIES: World = {
   ...BUSY,
   keyCount: 1,
@@ -138,21 +161,21 @@ export const RETRIES: World = {
   faults: faults(600, 500, "crash leader", "isolate leader"),
 };
 
-/** The same, and what is sent again may meet a node that began from a snapshot. */
+/** Like `RETRIES`, but a retry may reach a node that was restored from a snapshot. */
 export const RETRIES_AFTER_SNAPSHOTS: World = {
   ...RETRIES,
   snapshotEntries: 8,
   trailingEntries: 0,
 };
 
-/** The same, and there are more clients than sessions may be open. */
+/** Like `RETRIES_AFTER_SNAPSHOTS`, but with more clients than the session limit. */
 export const CROWDED_SESSIONS: World = {
   ...RETRIES_AFTER_SNAPSHOTS,
   sessionsMax: 4,
   faults: faults(600, 300, "crash", "crash leader"),
 };
 
-/** Answers come out of order, and connections break. */
+/** Responses arrive out of order, and connections break. */
 export const BROKEN_CONNECTIONS: World = {
   ...BUSY,
   network: { ...LATE, delayUsMin: MS },
@@ -160,8 +183,8 @@ export const BROKEN_CONNECTIONS: World = {
 };
 
 /**
- * Voters are back so soon that a lease goes on which rests on what they answered before, and the leader
- * hears late of another.
+ * Voters restart so quickly that a leader lease based on their earlier responses is still valid,
+ * and the leader learns of its successor late.
  */
 export const SHORT_RESTARTS: World = {
   ...LEASES,
@@ -176,16 +199,16 @@ export const SHORT_RESTARTS: World = {
   ],
 };
 
-/** Leaders hand over all the time, hear late of what comes of it, and have a lease. */
+/** Leaders use lease reads, transfer leadership frequently, and learn the outcome late. */
 export const HANDED_LEASES: World = { ...LATE_ANSWERS, leaseReads: true };
 
-/** They give it up, and it comes about after all. */
+/** A leader aborts a leadership transfer that then succeeds anyway. */
 export const LATE_HANDOVERS: World = {
   ...HANDED_LEASES,
   faults: faults(1500, 10, "late handover"),
 };
 
-/** Clients read what was, and have it forgotten. */
+/** Clients read past revisions while the history is being compacted. */
 export const OLD_REVISIONS: World = {
   ...BUSY,
   pastReadUs: 10 * MS,
@@ -194,7 +217,7 @@ export const OLD_REVISIONS: World = {
   faults: faults(600, 200, "crash", "isolate leader"),
 };
 
-/** The same, and nodes start from snapshots of what is left. */
+/** Like `OLD_REVISIONS`, but nodes also restart from snapshots of the compacted store. */
 export const OLD_SNAPSHOTS: World = {
   ...OLD_REVISIONS,
   keyCount: 1,
@@ -204,7 +227,9 @@ export const OLD_SNAPSHOTS: World = {
   faults: faults(300, 50, "crash", "isolate leader"),
 };
 
-/** Members come and go all the time, while messages are late and leaders are cut off. */
+/**
+ * Members are added and removed continually, while messages are delayed and leaders are isolated.
+ */
 export const MEMBERS: World = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
@@ -220,7 +245,7 @@ export const MEMBERS: World = {
   ),
 };
 
-/** Several change the members at once, by lists that were made before the others' changes. */
+/** Several operators change the membership concurrently, using stale member lists. */
 export const MEMBER_LISTS: World = {
   ...BUSY,
   thinkUs: 40 * MS,
@@ -233,8 +258,9 @@ export const MEMBER_LISTS: World = {
 };
 
 /**
- * Several remove members and do not know of each other, under leaders of short terms: of four, two
- * majorities of three need have nobody in common (Ongaro, raft-dev, 2015).
+ * Several operators remove members concurrently under short-lived leaders. Starting from four
+ * voters, majorities of two different three-voter configurations need not overlap (Ongaro,
+ * raft-dev, 2015).
  */
 export const REMOVALS: World = {
   ...QUIET,
@@ -248,7 +274,9 @@ export const REMOVALS: World = {
   ],
 };
 
-/** A disk takes so long that another leader's entries come before the first are written. */
+/**
+ * Disks are so slow that a new leader's entries arrive before the entries they replace are written.
+ */
 export const OVERTAKEN_WRITES: World = {
   ...ELECTIONS,
   syncUsMin: 40 * MS,
@@ -256,7 +284,7 @@ export const OVERTAKEN_WRITES: World = {
   faults: faults(300, 500, "isolate leader", "partition", "campaign", "slow disk"),
 };
 
-/** Nodes move, while others join them. */
+/** Nodes change their addresses while other nodes join. */
 export const MOVES: World = {
   ...BUSY,
   faults: [
@@ -266,13 +294,15 @@ export const MOVES: World = {
   ],
 };
 
-/** Whatever a seed draws, with clients that watch keys. */
+/** Settings sampled from the seed, plus clients that watch keys. */
 export const WATCHES: World = { watcherCount: 3 };
 
-/** Whatever a seed draws, with clients that take turns with a lock, by a lease each. */
+/**
+ * Settings sampled from the seed, plus clients that compete for a lock, each with its own lease.
+ */
 export const LEASE_HOLDERS: World = { lockUserCount: 3 };
 
-/** The same, and it takes a while until the end of a lease is on disk. */
+/** Clients compete for a lock, and slow fsyncs delay the revocation of their leases. */
 export const LATE_ENDS: World = {
   ...BUSY,
   clientCount: 1,
@@ -284,7 +314,7 @@ export const LATE_ENDS: World = {
   faults: [],
 };
 
-/** The cluster that a seed is run with. */
+/** Returns the cluster size for a seed: the preset's size if it has one, and otherwise 3 or 5. */
 export function nodeCountOf(seed: number, world: World | null): number {
   return world?.nodeCount ?? (seed % 2 === 0 ? 3 : 5);
 }

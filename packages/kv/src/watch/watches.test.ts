@@ -257,14 +257,14 @@ test("a delete at the compacted revision is delivered, or reported as compacted 
     return listener;
   };
   expect(watchFrom(4).events.map(formatEvent)).toEqual(["4 a: - > -"]);
-  expect(watchFrom(3)).toMatchObject({ compactedAt: 4, heard: [] });
+  expect(watchFrom(3)).toMatchObject({ compactedAt: 4, events: [] });
   const chunks = [...kv.snapshot()];
   const restoring = kv.restore();
   for (const chunk of chunks) restoring.write(chunk);
   restoring.end();
   // The snapshot does not contain the delete at the compacted revision.
-  expect(watchFrom(4)).toMatchObject({ compactedAt: 5, heard: [] });
-  expect(watchFrom(5)).toMatchObject({ compactedAt: 0, heard: [] });
+  expect(watchFrom(4)).toMatchObject({ compactedAt: 5, events: [] });
+  expect(watchFrom(5)).toMatchObject({ compactedAt: 0, events: [] });
 });
 
 test("a synced watch receives events that were written and compacted before the next advance", () => {
