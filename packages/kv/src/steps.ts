@@ -1,3 +1,5 @@
+/** Building blocks for incremental work: tasks, work budgets and an incremental sort. */
+
 /**
  * Long work runs as a generator, so that the caller can yield to the event loop between steps. The
  * work in a step is counted rather than timed, because this package has no clock.

@@ -1,3 +1,5 @@
+/** The type of incremental tasks. */
+
 /**
  * An incremental task: a generator that yields between steps so that other work can run. A step
  * should take about a millisecond.

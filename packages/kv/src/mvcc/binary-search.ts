@@ -1,3 +1,5 @@
+/** Binary search over a sorted array. */
+
 /**
  * Binary search: returns the number of leading items for which `holds` is true. Those items must
  * precede all others.

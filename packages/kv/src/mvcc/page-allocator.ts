@@ -1,8 +1,10 @@
 /**
- * A slab allocator for pages of different sizes. Pages are carved from large blocks, so that
+ * A pool allocator for pages of different sizes. Pages are carved from large blocks, so that
  * short-lived arrays do not fragment their memory. A freed allocation is reused for another page of
  * the same size.
  */
+
+/** A region of a block that one page uses. */
 export interface Allocation {
   block: Uint8Array;
   start: number;
