@@ -5,7 +5,7 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const CORNERS: readonly Mutant[] = [
+export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node writes its snapshots with a stale configuration",
     world: presets.CHANGING_SNAPSHOTS,
@@ -124,13 +124,13 @@ export const CORNERS: readonly Mutant[] = [
   },
   {
     bug: "a leader serves lease reads after starting a leadership transfer",
-    world: presets.HANDED_LEASES,
+    world: presets.LEASES_WITH_TRANSFERS,
     packageName: "raft",
     patches: [{ file: "transfer.ts", from: "core.reads.leaseVoid = true;", to: "" }],
   },
   {
     bug: "a leader regains its lease after aborting a transfer that may still succeed",
-    world: presets.LATE_HANDOVERS,
+    world: presets.LATE_TRANSFERS,
     packageName: "raft",
     patches: [
       {

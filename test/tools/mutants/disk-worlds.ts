@@ -1,11 +1,11 @@
 /** Presets that stress snapshots, disks and data directories. */
-import { MS, faults, BUSY, QUICK_ELECTIONS, LATE, QUICK } from "./world-parts.ts";
+import { MS, faults, BUSY, QUICK_ELECTIONS, LATE_NETWORK, FAST_NETWORK } from "./world-parts.ts";
 import type { World } from "./world-parts.ts";
 
 /** The log is compacted quickly, so a node that was unreachable needs a snapshot. */
 export const SNAPSHOTS: World = {
   ...BUSY,
-  network: LATE,
+  network: LATE_NETWORK,
   requestTimeoutUs: 5000 * MS,
   snapshotEntries: 8,
   trailingEntries: 0,
@@ -20,7 +20,7 @@ export const SNAPSHOTS: World = {
 export const CHUNKS: World = {
   ...SNAPSHOTS,
   ...QUICK_ELECTIONS,
-  network: { ...LATE, jitterUs: 10 * MS },
+  network: { ...LATE_NETWORK, jitterUs: 10 * MS },
   snapshotChunkBytes: 64,
   faults: faults(200, 200, "isolate leader", "transfer", "one-way cut"),
 };
@@ -28,7 +28,7 @@ export const CHUNKS: World = {
 /** Restores are so slow that the next snapshot arrives before one finishes. */
 export const SLOW_RESTORES: World = {
   ...SNAPSHOTS,
-  network: QUICK,
+  network: FAST_NETWORK,
   snapshotReadUsMax: 2000 * MS,
   faults: faults(200, 150, "partial cut"),
 };
@@ -37,7 +37,7 @@ export const SLOW_RESTORES: World = {
 export const OVERTAKEN_SNAPSHOTS: World = {
   ...SNAPSHOTS,
   snapshotChunkBytes: 64,
-  network: { ...QUICK, dropRate: 0.2 },
+  network: { ...FAST_NETWORK, dropRate: 0.2 },
   syncUsMin: 5 * MS,
   syncJitterUs: 20 * MS,
   faults: faults(300, 150, "slow disk"),
@@ -50,7 +50,7 @@ export const OVERTAKEN_SNAPSHOTS: World = {
 export const BROKEN_SNAPSHOTS: World = {
   ...SNAPSHOTS,
   ...QUICK_ELECTIONS,
-  network: QUICK,
+  network: FAST_NETWORK,
   faults: [...faults(100, 50, "crash"), ...faults(100, 100, "leader hears late")],
 };
 
@@ -81,7 +81,7 @@ export const DISKS: World = {
 /**
  * One or all nodes occasionally lose power, with enough time in between for disks to make progress.
  */
-export const POWER: World = {
+export const POWER_LOSS: World = {
   ...BUSY,
   syncUsMin: MS,
   syncJitterUs: MS,
@@ -104,7 +104,7 @@ export const CHANGING_SNAPSHOTS: World = {
 
 /** A disk failure is followed by a power loss. */
 export const FAILED_SYNCS: World = {
-  ...POWER,
+  ...POWER_LOSS,
   faults: [...faults(300, 60, "failing disk"), ...faults(500, 60, "crash all")],
 };
 

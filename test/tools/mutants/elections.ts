@@ -2,7 +2,7 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const ELECTIONS_AND_LOGS: readonly Mutant[] = [
+export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
     world: presets.SHORT_TERMS,

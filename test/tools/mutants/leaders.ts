@@ -2,10 +2,10 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const LEADERS: readonly Mutant[] = [
+export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader serves reads without confirming its leadership",
-    world: presets.LATE_ANSWERS,
+    world: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -29,7 +29,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "a stale response confirms the current read round",
-    world: presets.LATE_ANSWERS,
+    world: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -46,7 +46,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "new reads join a read round that is already in flight",
-    world: presets.LATE_ANSWERS,
+    world: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -173,7 +173,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "any message resets the election timer",
-    world: presets.GONE_LEADERS,
+    world: presets.CRASHED_LEADERS,
     packageName: "raft",
     patches: [
       {
@@ -187,7 +187,7 @@ export const LEADERS: readonly Mutant[] = [
   },
   {
     bug: "election timeouts are all the same",
-    world: presets.TOGETHER,
+    world: presets.SIMULTANEOUS_RESTARTS,
     packageName: "raft",
     patches: [
       {

@@ -77,7 +77,7 @@ export async function loadPatched(
 export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   const loaded = await loadPatched(mutant.packageName, mutant.patches, mutant.bug);
   try {
-    const sabotage = pick(mutant, loaded.exports as Sabotage);
+    const sabotage = selectComponents(mutant, loaded.exports as Sabotage);
     return { sabotage, [Symbol.dispose]: () => loaded[Symbol.dispose]() };
   } catch (error) {
     loaded[Symbol.dispose]();
@@ -85,33 +85,33 @@ export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   }
 }
 
-function pick({ packageName }: Mutant, loaded: Sabotage): Sabotage {
+function selectComponents({ packageName }: Mutant, loaded: Sabotage): Sabotage {
   switch (packageName) {
     case "raft":
-      return { createRaft: present(loaded.createRaft) };
+      return { createRaft: required(loaded.createRaft) };
     case "node":
       return {
-        startRaftNode: present(loaded.startRaftNode),
-        withSessions: present(loaded.withSessions),
-        Attempts: present(loaded.Attempts),
-        Retries: present(loaded.Retries),
-        Turns: present(loaded.Turns),
-        BoundedStream: present(loaded.BoundedStream),
+        startRaftNode: required(loaded.startRaftNode),
+        withSessions: required(loaded.withSessions),
+        Attempts: required(loaded.Attempts),
+        Retries: required(loaded.Retries),
+        Turns: required(loaded.Turns),
+        BoundedStream: required(loaded.BoundedStream),
       };
     case "storage":
-      return { openStorage: present(loaded.openStorage) };
+      return { openStorage: required(loaded.openStorage) };
     case "kv":
       return {
-        createKv: present(loaded.createKv),
-        Lessor: present(loaded.Lessor),
-        WatchStream: present(loaded.WatchStream),
-        waitForTurn: present(loaded.waitForTurn),
+        createKv: required(loaded.createKv),
+        Lessor: required(loaded.Lessor),
+        WatchStream: required(loaded.WatchStream),
+        waitForTurn: required(loaded.waitForTurn),
       };
   }
 }
 
-function present<Part>(part: Part | undefined): Part {
-  if (part === undefined)
+function required<Component>(component: Component | undefined): Component {
+  if (component === undefined)
     throw new Error("expected the patched package to export the component, found none");
-  return part;
+  return component;
 }

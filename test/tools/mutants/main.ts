@@ -28,32 +28,32 @@ async function main(options: Options): Promise<number> {
 function runWithoutBug({ seedsMax }: Options): number {
   print(row(["Preset", `seeds 1 to ${seedsMax} of the unmodified code`]));
   print(row(["---", "---"]));
-  let accused = 0;
-  for (const [name, world] of NAMED_WORLDS) {
-    const found = firstAccusation(world, seedsMax);
-    if (found !== null) accused += 1;
+  let violationCount = 0;
+  for (const [name, preset] of NAMED_WORLDS) {
+    const found = firstAccusation(preset, seedsMax);
+    if (found !== null) violationCount += 1;
     print(row([name, found === null ? "no violation" : `${found.seed}: ${found.invariant}`]));
   }
-  return accused === 0 ? 0 : 1;
+  return violationCount === 0 ? 0 : 1;
 }
 
 async function runMutants(options: Options): Promise<number> {
   const { chosen, oracleSeeds, seedsMax } = options;
   const limits = { oracleSeeds, seedsMax, oraclesMsMax: ORACLES_MS_MAX, anyMsMax: ANY_MS_MAX };
   const { reportEnd } = progressOf(chosen.length);
-  const heads = ["Bug", "killed by seed", ...ORACLES];
-  if (!options.simulationOnly) heads.push("`pnpm explore`: steps, invariant", "unit tests");
-  print(row(heads));
-  print(row(heads.map(() => "---")));
+  const headings = ["Bug", "killed by seed", ...ORACLES];
+  if (!options.simulationOnly) headings.push("`pnpm explore`: steps, invariant", "unit tests");
+  print(row(headings));
+  print(row(headings.map(() => "---")));
   let survivors = 0;
   for (const mutant of chosen) {
-    const simulated = await simulation(mutant, limits);
+    const simulated = await runSimulation(mutant, limits);
     const cells = [mutant.bug, ...simulated.cells];
     let { isFound } = simulated;
     if (!options.simulationOnly) {
-      const tested = tests(mutant);
+      const tested = runTests(mutant);
       isFound ||= tested.isFound;
-      cells.push(await search(mutant), tested.text);
+      cells.push(await runModelChecker(mutant), tested.text);
     }
     if (!isFound) survivors += 1;
     print(row(cells));
@@ -78,9 +78,9 @@ function progressOf(total: number): { reportEnd: (mutant: Mutant, isFound: boole
     reportEnd({ bug }, isFound) {
       ended += 1;
       const spentSeconds = (performance.now() - startMs) / 1000;
-      const toGo = Math.round((spentSeconds / ended) * (total - ended));
+      const remainingSeconds = Math.round((spentSeconds / ended) * (total - ended));
       const verdict = isFound ? "found" : "NOT FOUND";
-      const time = ended === total ? "done" : `about ${toGo} s remaining`;
+      const time = ended === total ? "done" : `about ${remainingSeconds} s remaining`;
       process.stderr.write(`${ended} of ${total}, ${time}: ${verdict}: ${bug}\n`);
     },
   };
@@ -92,12 +92,12 @@ interface Simulated {
   readonly cells: readonly string[];
 }
 
-async function simulation(mutant: Mutant, limits: Limits): Promise<Simulated> {
-  const { world } = mutant;
-  if (world === null)
+async function runSimulation(mutant: Mutant, limits: Limits): Promise<Simulated> {
+  const { world: preset } = mutant;
+  if (preset === null)
     return { isFound: false, cells: [NOT_TRIED, ...ORACLES.map(() => NOT_TRIED)] };
   using loaded = await loadMutant(mutant);
-  const verdicts = askOracles(world, loaded.sabotage, limits);
+  const verdicts = askOracles(preset, loaded.sabotage, limits);
   const seeds = [...verdicts.first.values()].map(({ seed }) => seed);
   const isFound = seeds.length > 0;
   const killedBy = isFound ? String(Math.min(...seeds)) : `none of ${verdicts.seeds}`;
@@ -106,16 +106,16 @@ async function simulation(mutant: Mutant, limits: Limits): Promise<Simulated> {
 
 function oracleCells({ first, seedsToTheEnd }: Verdicts, { oracleSeeds }: Limits): string[] {
   return ORACLES.map((oracle) => {
-    const accusation = first.get(oracle);
-    if (accusation === undefined) {
+    const detection = first.get(oracle);
+    if (detection === undefined) {
       return seedsToTheEnd < oracleSeeds ? `${NONE} in ${seedsToTheEnd}` : NONE;
     }
-    const { seed, invariant } = accusation;
+    const { seed, invariant } = detection;
     return oracle === "invariants" ? `${seed}: ${invariant}` : String(seed);
   });
 }
 
-async function search(mutant: Mutant): Promise<string> {
+async function runModelChecker(mutant: Mutant): Promise<string> {
   if (mutant.packageName !== "raft") return NOT_TRIED;
   const { found, states } = hunt(await loadWindowedCore(mutant.patches));
   if (found === null || found.found === null)
@@ -124,7 +124,7 @@ async function search(mutant: Mutant): Promise<string> {
   return `${path.length}: ${violation.invariant}`;
 }
 
-function tests(mutant: Mutant): { readonly isFound: boolean; readonly text: string } {
+function runTests(mutant: Mutant): { readonly isFound: boolean; readonly text: string } {
   const { testCount, failed } = runUnitTests(mutant);
   const text = failed.length === 0 ? `none of ${testCount}` : `${failed.length} of ${testCount}`;
   return { isFound: failed.length > 0, text };

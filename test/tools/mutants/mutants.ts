@@ -4,24 +4,24 @@
  * of them.
  */
 import type { Mutant } from "./mutant.ts";
-import { CORNERS } from "./corners.ts";
-import { ELECTIONS_AND_LOGS } from "./elections.ts";
-import { LEADERS } from "./leaders.ts";
-import { NODE_AND_DISK } from "./node-and-disk.ts";
-import { BUGS_OF_OTHERS } from "./others.ts";
-import { PROGRAMS } from "./programs.ts";
-import { REQUESTS } from "./requests.ts";
-import { STRANGERS } from "./strangers.ts";
-import { VARIANTS } from "./variants.ts";
+import { CORNER_CASE_MUTANTS } from "./corners.ts";
+import { ELECTION_AND_REPLICATION_MUTANTS } from "./elections.ts";
+import { LEADER_MUTANTS } from "./leaders.ts";
+import { NODE_AND_STORAGE_MUTANTS } from "./node-and-disk.ts";
+import { KNOWN_BUG_MUTANTS } from "./others.ts";
+import { WATCH_LEASE_LOCK_MUTANTS } from "./programs.ts";
+import { REQUEST_MUTANTS } from "./requests.ts";
+import { IDENTITY_MUTANTS } from "./strangers.ts";
+import { VARIANT_MUTANTS } from "./variants.ts";
 
 export const MUTANTS: readonly Mutant[] = [
-  ...ELECTIONS_AND_LOGS,
-  ...LEADERS,
-  ...NODE_AND_DISK,
-  ...VARIANTS,
-  ...CORNERS,
-  ...BUGS_OF_OTHERS,
-  ...STRANGERS,
-  ...REQUESTS,
-  ...PROGRAMS,
+  ...ELECTION_AND_REPLICATION_MUTANTS,
+  ...LEADER_MUTANTS,
+  ...NODE_AND_STORAGE_MUTANTS,
+  ...VARIANT_MUTANTS,
+  ...CORNER_CASE_MUTANTS,
+  ...KNOWN_BUG_MUTANTS,
+  ...IDENTITY_MUTANTS,
+  ...REQUEST_MUTANTS,
+  ...WATCH_LEASE_LOCK_MUTANTS,
 ];

@@ -3,7 +3,7 @@
  * presets.
  */
 import { simulate } from "@raftarium/simulator";
-import type { Accusation } from "./oracles.ts";
+import type { Detection } from "./oracles.ts";
 import { SIMULATED_SECONDS } from "./oracles.ts";
 import * as presets from "./worlds.ts";
 import type { World } from "./worlds.ts";
@@ -18,10 +18,10 @@ export const NAMED_WORLDS: readonly (readonly [name: string, preset: World])[] =
  * Runs the unmodified code with seeds 1 to `seeds`. Returns the first violation, or null if there
  * is none.
  */
-export function firstAccusation(world: World, seeds: number): Accusation | null {
+export function firstAccusation(preset: World, seeds: number): Detection | null {
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const nodeCount = presets.nodeCountOf(seed, world);
-    const run = { seed, nodeCount, seconds: SIMULATED_SECONDS, overrides: world };
+    const nodeCount = presets.nodeCountOf(seed, preset);
+    const run = { seed, nodeCount, seconds: SIMULATED_SECONDS, overrides: preset };
     const { violation } = simulate(run);
     if (violation !== null) return { seed, invariant: violation.invariant };
   }

@@ -2,7 +2,7 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const NODE_AND_DISK: readonly Mutant[] = [
+export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a proposal is matched by index only, so another client's command is acknowledged",
     world: presets.ELECTIONS,
@@ -29,7 +29,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
   },
   {
     bug: "the WAL is reported as durable without an fsync",
-    world: presets.POWER,
+    world: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -43,7 +43,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
   },
   {
     bug: "a snapshot replaces the log before its data is fsynced",
-    world: presets.POWER,
+    world: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -55,7 +55,7 @@ export const NODE_AND_DISK: readonly Mutant[] = [
   },
   {
     bug: "a snapshot's rename is not fsynced before the log is compacted",
-    world: presets.POWER,
+    world: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {

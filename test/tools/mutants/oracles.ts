@@ -23,7 +23,7 @@ export const ORACLES = [
 ] as const;
 export type Oracle = (typeof ORACLES)[number];
 
-export interface Accusation {
+export interface Detection {
   readonly seed: number;
   /** The name of the violated invariant. */
   readonly invariant: string;
@@ -31,7 +31,7 @@ export interface Accusation {
 
 export interface Verdicts {
   /** The first detection by each oracle. Oracles that detected nothing are absent. */
-  readonly first: ReadonlyMap<Oracle, Accusation>;
+  readonly first: ReadonlyMap<Oracle, Detection>;
   /**
    * The number of seeds, starting at 1, whose runs continued past violations so that every oracle
    * was evaluated.
@@ -56,15 +56,15 @@ export interface Limits {
  * each oracle is evaluated independently. If no oracle detects it, further seeds run until the
  * first violation.
  */
-export function askOracles(world: World, sabotage: Sabotage, limits: Limits): Verdicts {
-  const first = new Map<Oracle, Accusation>();
+export function askOracles(preset: World, sabotage: Sabotage, limits: Limits): Verdicts {
+  const first = new Map<Oracle, Detection>();
   const startMs = performance.now();
-  const passedMs = (): number => performance.now() - startMs;
+  const elapsedMs = (): number => performance.now() - startMs;
   let seed = 0;
   const run = (toTheEnd: boolean): void => {
     seed += 1;
-    const options = { seed, nodeCount: nodeCountOf(seed, world), seconds: SIMULATED_SECONDS };
-    const { violations } = simulate({ ...options, sabotage, overrides: world, toTheEnd });
+    const options = { seed, nodeCount: nodeCountOf(seed, preset), seconds: SIMULATED_SECONDS };
+    const { violations } = simulate({ ...options, sabotage, overrides: preset, toTheEnd });
     for (const { invariant } of violations) {
       const oracle = oracleOf(invariant);
       if (!first.has(oracle)) first.set(oracle, { seed, invariant });
@@ -73,12 +73,12 @@ export function askOracles(world: World, sabotage: Sabotage, limits: Limits): Ve
   while (
     seed < limits.oracleSeeds &&
     first.size < ORACLES.length &&
-    passedMs() < limits.oraclesMsMax
+    elapsedMs() < limits.oraclesMsMax
   ) {
     run(true);
   }
   const seedsToTheEnd = seed;
-  while (first.size === 0 && seed < limits.seedsMax && passedMs() < limits.anyMsMax) run(false);
+  while (first.size === 0 && seed < limits.seedsMax && elapsedMs() < limits.anyMsMax) run(false);
   return { first, seedsToTheEnd, seeds: seed };
 }
 

@@ -5,7 +5,7 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const BUGS_OF_OTHERS: readonly Mutant[] = [
+export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "entries are applied although the snapshot before them was never restored",
     // The package's unit tests catch this bug. It needs three snapshots in a row, which is too rare
@@ -70,7 +70,7 @@ export const BUGS_OF_OTHERS: readonly Mutant[] = [
   },
   {
     bug: "leadership is transferred to a follower that has stopped acknowledging entries",
-    world: presets.PREFERENCES,
+    world: presets.PRIORITIES,
     packageName: "raft",
     patches: [
       {

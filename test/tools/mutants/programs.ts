@@ -2,7 +2,7 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const PROGRAMS: readonly Mutant[] = [
+export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
     bug: "a watch loses an event between past and live events",
     world: presets.WATCHES,

@@ -5,7 +5,7 @@
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./worlds.ts";
 
-export const STRANGERS: readonly Mutant[] = [
+export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node that lost its data directory votes and acknowledges under its old id",
     world: presets.LOST_DIRECTORIES,

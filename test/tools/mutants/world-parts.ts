@@ -15,7 +15,7 @@ export function faults(
 }
 
 /** Overrides nothing, so every setting is sampled from the seed. */
-export const ORDINARY: World = {};
+export const DEFAULTS: World = {};
 
 export const BUSY: World = {
   tickUs: 50 * MS,
@@ -70,7 +70,7 @@ export const QUIET: World = {
 /**
  * A network that delays, duplicates and reorders messages. Messages in flight survive a link cut.
  */
-export const LATE: Swarm["network"] = {
+export const LATE_NETWORK: Swarm["network"] = {
   delayUsMin: 500,
   jitterUs: 40 * MS,
   dropRate: 0,
@@ -80,7 +80,7 @@ export const LATE: Swarm["network"] = {
 };
 
 /** A network on which each message takes a significant part of a term. */
-export const SLOW: Swarm["network"] = {
+export const SLOW_NETWORK: Swarm["network"] = {
   delayUsMin: 2 * MS,
   jitterUs: 12 * MS,
   dropRate: 0,
@@ -89,7 +89,7 @@ export const SLOW: Swarm["network"] = {
   cutsStopFlying: true,
 };
 
-export const QUICK: Swarm["network"] = {
+export const FAST_NETWORK: Swarm["network"] = {
   delayUsMin: 500,
   jitterUs: MS,
   dropRate: 0,

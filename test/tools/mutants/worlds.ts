@@ -2,10 +2,19 @@
  * Simulator presets that expose bugs quickly. Each one emphasizes the conditions that its bugs need
  * and little else.
  */
-import { MS, faults, BUSY, QUICK_ELECTIONS, QUIET, LATE, SLOW, QUICK } from "./world-parts.ts";
+import {
+  MS,
+  faults,
+  BUSY,
+  QUICK_ELECTIONS,
+  QUIET,
+  LATE_NETWORK,
+  SLOW_NETWORK,
+  FAST_NETWORK,
+} from "./world-parts.ts";
 import type { World } from "./world-parts.ts";
 
-export { BUSY, ORDINARY } from "./world-parts.ts";
+export { BUSY, DEFAULTS } from "./world-parts.ts";
 export type { World } from "./world-parts.ts";
 export * from "./disk-worlds.ts";
 
@@ -25,21 +34,21 @@ export const SHORT_TERMS: World = {
   ...QUIET,
   entriesPerAppendMax: 1,
   inflightAppendsMax: 1,
-  network: SLOW,
+  network: SLOW_NETWORK,
   faults: faults(30, 100, "isolate leader"),
 };
 
 /** Elections follow each other so quickly that votes arrive after their election has ended. */
 export const CAMPAIGNS: World = {
   ...QUIET,
-  network: { ...LATE, delayUsMin: MS, jitterUs: 12 * MS, duplicateRate: 0 },
+  network: { ...LATE_NETWORK, delayUsMin: MS, jitterUs: 12 * MS, duplicateRate: 0 },
   faults: faults(8, 20, "campaign", "isolate leader"),
 };
 
 /** Like `CAMPAIGNS`, but messages may also be duplicated. */
-export const DOUBLES: World = {
+export const DUPLICATE_VOTES: World = {
   ...CAMPAIGNS,
-  network: { ...LATE, delayUsMin: MS, jitterUs: 12 * MS },
+  network: { ...LATE_NETWORK, delayUsMin: MS, jitterUs: 12 * MS },
 };
 
 /**
@@ -60,9 +69,9 @@ export const COPIES: World = {
  * All nodes restart at once and messages are slow, so only randomized timeouts can break a split
  * vote.
  */
-export const TOGETHER: World = {
+export const SIMULTANEOUS_RESTARTS: World = {
   ...QUIET,
-  network: { ...SLOW, delayUsMin: 6 * MS, jitterUs: 0 },
+  network: { ...SLOW_NETWORK, delayUsMin: 6 * MS, jitterUs: 0 },
   tickUs: 2 * MS,
   electionTicksMin: 30,
   electionTicksMax: 60,
@@ -80,7 +89,7 @@ export const CLOCKS: World = {
  * There is usually no leader when a majority recovers, and a reachable node requests votes
  * frequently.
  */
-export const GONE_LEADERS: World = {
+export const CRASHED_LEADERS: World = {
   ...CLOCKS,
   preVote: true,
   nodeCount: 5,
@@ -91,7 +100,7 @@ export const GONE_LEADERS: World = {
 export const READS: World = {
   ...BUSY,
   keyCount: 1,
-  network: LATE,
+  network: LATE_NETWORK,
   requestTimeoutUs: 400 * MS,
   faults: faults(500, 500, "isolate leader", "pause leader", "slow link", "transfer"),
 };
@@ -100,7 +109,7 @@ export const READS: World = {
  * The leader receives responses late and transfers leadership in the meantime, while it still
  * serves reads.
  */
-export const LATE_ANSWERS: World = {
+export const LATE_RESPONSES: World = {
   ...QUIET,
   clientCount: 12,
   thinkUs: 40 * MS,
@@ -109,7 +118,7 @@ export const LATE_ANSWERS: World = {
   leaseReads: false,
   electionTicksMin: 40,
   electionTicksMax: 80,
-  network: QUICK,
+  network: FAST_NETWORK,
   faults: [...faults(100, 200, "leader hears late"), ...faults(50, 100, "transfer")],
 };
 
@@ -118,9 +127,9 @@ export const LATE_ANSWERS: World = {
  * replaced.
  */
 export const LONG_ROUNDS: World = {
-  ...LATE_ANSWERS,
+  ...LATE_RESPONSES,
   ...QUICK_ELECTIONS,
-  network: { ...LATE, delayUsMin: 5 * MS, jitterUs: 15 * MS, duplicateRate: 0 },
+  network: { ...LATE_NETWORK, delayUsMin: 5 * MS, jitterUs: 15 * MS, duplicateRate: 0 },
   faults: faults(60, 100, "transfer", "campaign"),
 };
 
@@ -136,17 +145,17 @@ export const LEASES: World = {
   leaseReads: true,
   electionTicksMin: 40,
   electionTicksMax: 80,
-  network: QUICK,
+  network: FAST_NETWORK,
   faults: [...faults(100, 150, "isolate leader", "partial cut"), ...faults(20, 20, "campaign")],
 };
 
 /** The preferred leader has a hung disk but still responds to messages. */
-export const PREFERENCES: World = {
+export const PRIORITIES: World = {
   ...BUSY,
   ...QUICK_ELECTIONS,
   thinkUs: 20 * MS,
   priorities: true,
-  network: QUICK,
+  network: FAST_NETWORK,
   faults: faults(600, 1500, "hung disk"),
 };
 
@@ -178,7 +187,7 @@ export const CROWDED_SESSIONS: World = {
 /** Responses arrive out of order, and connections break. */
 export const BROKEN_CONNECTIONS: World = {
   ...BUSY,
-  network: { ...LATE, delayUsMin: MS },
+  network: { ...LATE_NETWORK, delayUsMin: MS },
   faults: faults(200, 100, "crash"),
 };
 
@@ -200,11 +209,11 @@ export const SHORT_RESTARTS: World = {
 };
 
 /** Leaders use lease reads, transfer leadership frequently, and learn the outcome late. */
-export const HANDED_LEASES: World = { ...LATE_ANSWERS, leaseReads: true };
+export const LEASES_WITH_TRANSFERS: World = { ...LATE_RESPONSES, leaseReads: true };
 
 /** A leader aborts a leadership transfer that then succeeds anyway. */
-export const LATE_HANDOVERS: World = {
-  ...HANDED_LEASES,
+export const LATE_TRANSFERS: World = {
+  ...LEASES_WITH_TRANSFERS,
   faults: faults(1500, 10, "late handover"),
 };
 
@@ -250,7 +259,7 @@ export const MEMBER_LISTS: World = {
   ...BUSY,
   thinkUs: 40 * MS,
   operators: 3,
-  network: QUICK,
+  network: FAST_NETWORK,
   faults: [
     ...faults(150, 100, "add member", "remove member", "swap members"),
     ...faults(400, 300, "isolate leader", "transfer"),
@@ -266,7 +275,7 @@ export const REMOVALS: World = {
   ...QUIET,
   nodeCount: 4,
   operators: 3,
-  network: { ...LATE, delayUsMin: 8 * MS, jitterUs: 8 * MS, duplicateRate: 0 },
+  network: { ...LATE_NETWORK, delayUsMin: 8 * MS, jitterUs: 8 * MS, duplicateRate: 0 },
   faults: [
     ...faults(40, 100, "isolate leader"),
     ...faults(10, 20, "remove member"),
@@ -310,11 +319,11 @@ export const LATE_ENDS: World = {
   lockUserCount: 5,
   syncUsMin: 80 * MS,
   syncJitterUs: 40 * MS,
-  network: QUICK,
+  network: FAST_NETWORK,
   faults: [],
 };
 
 /** Returns the cluster size for a seed: the preset's size if it has one, and otherwise 3 or 5. */
-export function nodeCountOf(seed: number, world: World | null): number {
-  return world?.nodeCount ?? (seed % 2 === 0 ? 3 : 5);
+export function nodeCountOf(seed: number, preset: World | null): number {
+  return preset?.nodeCount ?? (seed % 2 === 0 ? 3 : 5);
 }
