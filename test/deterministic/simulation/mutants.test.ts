@@ -20,31 +20,31 @@ const CLEAN_SEEDS = 3;
  * seed stops exposing its bug, the test falls back to a search.
  */
 const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
-  ["though it acknowledges no more", 136],
+  ["has stopped acknowledging entries", 136],
   ["votes of an earlier election", 90],
-  ["stays full, whatever takes its place", 89],
+  ["backpressure flag stays set", 89],
   ["another client's command is acknowledged", 52],
-  ["reads that come while a round is out", 49],
-  ["directories are forgotten", 46],
+  ["new reads join a read round", 49],
+  ["directory ids are forgotten", 46],
   ["compared by length only", 37],
   ["election timeouts are all the same", 31],
   ["before this term has a committed entry", 26],
-  ["a leader that hears no majority", 25],
-  ["after what it had no room for", 25],
-  ["called failed before that is certain", 21],
+  ["a leader that cannot reach a majority", 25],
+  ["at which its client applied backpressure", 25],
+  ["is reported as superseded", 21],
   ["reads before it has committed", 20],
-  ["page cache is taken for durable", 20],
+  ["page cache is treated as durable", 20],
   ["acknowledges its whole log", 17],
-  ["taken for a member of another", 17],
-  ["refuses what others have room for", 14],
-  ["reads where members were long ago", 13],
+  ["accepted as a member of another", 17],
+  ["although other nodes have space", 14],
+  ["because of an outdated address", 13],
   ["prevLogTerm is not", 12],
-  ["after the snapshot that it is being sent", 12],
+  ["after an in-flight snapshot", 12],
   ["commits beyond the last entry", 12],
-  ["with the chunks of another one", 12],
-  ["any message puts the election off", 11],
-  ["an answer to a follower's earlier question", 11],
-  ["counts itself until that is committed", 11],
+  ["with the chunks of a different snapshot", 12],
+  ["any message resets the election timer", 11],
+  ["a follower's earlier ReadIndex request", 11],
+  ["a removed leader counts itself", 11],
 ];
 
 describe("the simulator detects an injected bug", () => {
@@ -83,7 +83,7 @@ test("each checker is evaluated independently of the others", { timeout: 60_000 
   const { first } = askOracles(world, loaded.sabotage, limits);
   expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
   // A run that stops at the first violation ends before the reference model detects the bug.
-  const { seed } = first.get("second oracle")!;
+  const { seed } = first.get("reference model")!;
   const options = { seed, nodeCount: nodeCountOf(seed, world), seconds: 6, overrides: world };
   const stopped = simulate({ ...options, sabotage: loaded.sabotage });
   expect(stopped.violations.map(({ invariant }) => oracleOf(invariant))).toEqual(["invariants"]);
@@ -121,7 +121,7 @@ test("--first, --count and --only select a subset of the mutants", () => {
 });
 
 test.each([
-  [["--only", "moon"], 'expected part of a sentence of docs/proof/mutants.md, got "moon"'],
+  [["--only", "moon"], 'expected part of a description in docs/proof/mutants.md, got "moon"'],
   [["--first", "1000"], `cannot begin with bug 1000: expected 1 to ${MUTANTS.length}`],
   [["--count", "0"], 'cannot read --count: expected a whole number from 1, got "0"'],
 ])("the mutants command rejects %o with an error message", (args, message) => {
