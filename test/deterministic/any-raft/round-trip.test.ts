@@ -8,7 +8,7 @@ import { watchLife, type Sabotage } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
 import { loadMutant } from "../../tools/mutants/load.ts";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import type { World } from "../../tools/mutants/worlds.ts";
+import type { World } from "../../tools/mutants/presets.ts";
 import { Printer } from "./printer.ts";
 
 const SECONDS = 5;

@@ -9,7 +9,7 @@ import { MUTANTS } from "../../tools/mutants/mutants.ts";
 import { firstAccusation, NAMED_WORLDS } from "../../tools/mutants/no-bug.ts";
 import { askOracles, oracleOf, ORACLES } from "../../tools/mutants/oracles.ts";
 import { readOptions } from "../../tools/mutants/options.ts";
-import { nodeCountOf } from "../../tools/mutants/worlds.ts";
+import { nodeCountOf } from "../../tools/mutants/presets.ts";
 
 const SEEDS_MAX = 1000;
 /** Number of seeds per preset for the false-positive check. `pnpm mutants --no-bug` runs more. */

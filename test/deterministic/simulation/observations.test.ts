@@ -5,7 +5,7 @@ import type { Sabotage } from "@raftarium/simulator";
 import { expect, test } from "vitest";
 import { loadMutant } from "../../tools/mutants/load.ts";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import { nodeCountOf } from "../../tools/mutants/worlds.ts";
+import { nodeCountOf } from "../../tools/mutants/presets.ts";
 
 /**
  * Runs a seed and returns the violations that the observation checker finds. The run stops at the

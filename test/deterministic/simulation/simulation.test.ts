@@ -4,7 +4,7 @@ import { checkLinearizable } from "@raftarium/linearizability";
 import { explain, FAULT_KINDS, simulate } from "@raftarium/simulator";
 import type { SimulationResult } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
-import { LATE_ENDS } from "../../tools/mutants/worlds.ts";
+import { LATE_ENDS } from "../../tools/mutants/presets.ts";
 
 const SECONDS = 20;
 

@@ -1,6 +1,6 @@
 /** Mutants for a leader's other duties: reads, snapshots, membership changes and timers. */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const LEADER_MUTANTS: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** The definition of a mutant: a known bug, expressed as patches to the source. */
-import type { World } from "./worlds.ts";
+import type { World } from "./presets.ts";
 
 export interface Patch {
   /** The path of the file, relative to the package's `src`. */

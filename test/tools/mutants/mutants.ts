@@ -4,14 +4,14 @@
  * of them.
  */
 import type { Mutant } from "./mutant.ts";
-import { CORNER_CASE_MUTANTS } from "./corners.ts";
-import { ELECTION_AND_REPLICATION_MUTANTS } from "./elections.ts";
+import { CORNER_CASE_MUTANTS } from "./corner-cases.ts";
+import { ELECTION_AND_REPLICATION_MUTANTS } from "./election-and-replication.ts";
 import { LEADER_MUTANTS } from "./leaders.ts";
-import { NODE_AND_STORAGE_MUTANTS } from "./node-and-disk.ts";
-import { KNOWN_BUG_MUTANTS } from "./others.ts";
-import { WATCH_LEASE_LOCK_MUTANTS } from "./programs.ts";
+import { NODE_AND_STORAGE_MUTANTS } from "./node-and-storage.ts";
+import { KNOWN_BUG_MUTANTS } from "./other-implementations.ts";
+import { WATCH_LEASE_LOCK_MUTANTS } from "./watches-leases-locks.ts";
 import { REQUEST_MUTANTS } from "./requests.ts";
-import { IDENTITY_MUTANTS } from "./strangers.ts";
+import { IDENTITY_MUTANTS } from "./identity.ts";
 import { VARIANT_MUTANTS } from "./variants.ts";
 
 export const MUTANTS: readonly Mutant[] = [

@@ -5,8 +5,8 @@
 import { simulate } from "@raftarium/simulator";
 import type { Detection } from "./oracles.ts";
 import { SIMULATED_SECONDS } from "./oracles.ts";
-import * as presets from "./worlds.ts";
-import type { World } from "./worlds.ts";
+import * as presets from "./presets.ts";
+import type { World } from "./presets.ts";
 
 export const NAMED_WORLDS: readonly (readonly [name: string, preset: World])[] = Object.entries(
   presets,

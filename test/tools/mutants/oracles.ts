@@ -4,8 +4,8 @@
 import type { Violation } from "@raftarium/checker";
 import { simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
-import { nodeCountOf } from "./worlds.ts";
-import type { World } from "./worlds.ts";
+import { nodeCountOf } from "./presets.ts";
+import type { World } from "./presets.ts";
 
 /** The simulated duration of each run. */
 export const SIMULATED_SECONDS = 6;

@@ -2,7 +2,7 @@
  * Mutants in the request path between a client and the leader: forwarding, retries and scheduling.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const REQUEST_MUTANTS: readonly Mutant[] = [
   {

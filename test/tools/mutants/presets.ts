@@ -11,12 +11,12 @@ import {
   LATE_NETWORK,
   SLOW_NETWORK,
   FAST_NETWORK,
-} from "./world-parts.ts";
-import type { World } from "./world-parts.ts";
+} from "./preset-parts.ts";
+import type { World } from "./preset-parts.ts";
 
-export { BUSY, DEFAULTS } from "./world-parts.ts";
-export type { World } from "./world-parts.ts";
-export * from "./disk-worlds.ts";
+export { BUSY, DEFAULTS } from "./preset-parts.ts";
+export type { World } from "./preset-parts.ts";
+export * from "./storage-presets.ts";
 
 /** Leaders change frequently and leave unreplicated entries behind. */
 export const ELECTIONS: World = {

@@ -3,7 +3,7 @@
  * a concurrent event.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {

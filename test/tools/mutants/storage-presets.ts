@@ -1,6 +1,6 @@
 /** Presets that stress snapshots, disks and data directories. */
-import { MS, faults, BUSY, QUICK_ELECTIONS, LATE_NETWORK, FAST_NETWORK } from "./world-parts.ts";
-import type { World } from "./world-parts.ts";
+import { MS, faults, BUSY, QUICK_ELECTIONS, LATE_NETWORK, FAST_NETWORK } from "./preset-parts.ts";
+import type { World } from "./preset-parts.ts";
 
 /** The log is compacted quickly, so a node that was unreachable needs a snapshot. */
 export const SNAPSHOTS: World = {

@@ -3,7 +3,7 @@
  * tested for them.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {

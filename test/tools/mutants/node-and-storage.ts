@@ -1,6 +1,6 @@
 /** Mutants outside the core: client responses, storage, sessions and the key-value store. */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   {

@@ -3,7 +3,7 @@
  * acknowledged entries.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {

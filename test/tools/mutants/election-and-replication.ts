@@ -1,6 +1,6 @@
 /** Mutants for leader election and log replication. */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./worlds.ts";
+import * as presets from "./presets.ts";
 
 export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   {
