@@ -1,4 +1,4 @@
-/** raft-node: one process, one Raft node. `pnpm raft-node --config FILE`. */
+/** The `raft-node` command: parses the arguments, and runs one Raft node in this process. */
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { outliveOutput, say } from "@raftarium/system";
@@ -11,35 +11,36 @@ import { startProcess } from "@raftarium/server/process";
 import { RESTORE_FLAGS, revisionBumpOf } from "@raftarium/server/commands/restore-flags";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
 
-const HELP = `raft-node --config FILE: one Raft node
+const HELP = `raft-node --config FILE: run one Raft node
 
-  --config FILE   its configuration, YAML or JSON (docs/configuration.md)
-  --check         say what the file means, and start nothing
-  --playground    obey a playground: wait for its settings, apply link faults, end with its pipe
-  --keep-running  go on when the terminal, or npx, npm or pnpm that started it ends
-  --recover       a majority of the members is lost for good: say what this one has, and what it would
-                  mean to go on with it alone (docs/recovery.md); with --accept-data-loss do it
-  --restore FILE  begin a new cluster from a snapshot that raft-client or etcdctl saved; once for each
-                  of its nodes, before they start (docs/backup.md)
+  --config FILE   the configuration file, in YAML or JSON (docs/configuration.md)
+  --check         validate the file and print the effective configuration, without starting the node
+  --playground    run under a playground: wait for its settings, apply its faults, exit when stdin closes
+  --keep-running  keep running when the terminal closes, or the parent npx, npm or pnpm process exits
+  --recover       after a majority of the members is permanently lost, print this node's state and the
+                  consequences of continuing with it alone (docs/recovery.md); add --accept-data-loss
+                  to perform the recovery
+  --restore FILE  initialize a new cluster from a snapshot saved by raft-client or etcdctl; run this once
+                  for each node, before starting it (docs/backup.md)
   --bump-revision N --mark-compacted
                   with --restore: add N to the snapshot's revision and compact all earlier ones, so
                   that watchers of the old cluster notice the restore
   --auto-compaction-mode, --auto-compaction-retention
-                  as in etcd; in place of what the file says (docs/configuration.md)
-  --kubernetes    it is a pod of a StatefulSet, and a member for as long as that wants it: then its file
-                  needs no id (docs/attach.md)
-  --starts N      it was started N times before, even if its data directory is new
-  --help          this text
+                  as in etcd; these flags override the configuration file (docs/configuration.md)
+  --kubernetes    run as a pod of a StatefulSet, and join or leave the cluster as it is scaled; the
+                  configuration file then needs no id (docs/attach.md)
+  --starts N      the number of earlier starts of this node, used if its data directory is new
+  --help          print this help
 
-SIGTERM and SIGINT hand leadership over and leave cleanly.`;
+SIGTERM and SIGINT transfer leadership and shut the node down gracefully.`;
 
 /**
- * How much the old generation may grow before it is collected, percent of what lives in it. V8's own
- * choice for a heap of our size is 300: of the memory of a leader under load most was then garbage.
+ * The percentage by which V8's old generation may outgrow its live objects before it is collected.
+ * With V8's default for a heap of this size, 300, most of a loaded leader's memory was garbage.
  */
 const HEAP_GROWING_PERCENT = 75;
 
-/** As in sysexits: the command line or the configuration can't be used. */
+/** EX_USAGE from sysexits.h: the command line or the configuration is invalid. */
 const EXIT_USAGE = 64;
 
 function complain(text: string): void {
@@ -74,7 +75,7 @@ function readArgs(): ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>["
   return values;
 }
 
-/** Null: the node runs. */
+/** Returns the exit code, or null if the node has started and keeps running. */
 async function main(): Promise<number | null> {
   let args: ReturnType<typeof readArgs>;
   try {
@@ -124,7 +125,7 @@ async function main(): Promise<number | null> {
       config: settled === null ? config : loadConfig(configFile, settled).config,
       configFile,
       playground,
-      // With a playground it ends with that.
+      // A playground's node exits when the playground closes its standard input.
       keepRunning: args["keep-running"] || playground,
       startsKnown: Number(starts),
       log: settled === null ? log : createLog(config.log.level, settled.id),

@@ -1,3 +1,4 @@
+/** Tests the validation of NodeControlService.Configure. */
 import { create } from "@bufbuild/protobuf";
 import { DEFAULT_TIMING, type RaftTiming } from "@raftarium/faults";
 import { ConfigureRequestSchema } from "@raftarium/protocol/control";
@@ -5,7 +6,7 @@ import { expect, test } from "vitest";
 import { controlService } from "./control-service.ts";
 import type { NodeSettings } from "./controls.ts";
 
-/** What the node's controls are given, or the text of the refusal. */
+/** Calls Configure, and returns the settings that reach the controls, or the error message. */
 function configured(timing: RaftTiming): Promise<NodeSettings | string> {
   return new Promise((resolve) => {
     const service = controlService({ configure: resolve } as never);
@@ -16,7 +17,7 @@ function configured(timing: RaftTiming): Promise<NodeSettings | string> {
   });
 }
 
-test("all of Raft's times and rules are taken, or refused", async () => {
+test("Configure passes valid Raft timing to the controls and rejects invalid timing", async () => {
   const timing = { ...DEFAULT_TIMING, preVote: false, entriesPerAppendMax: 1 };
   expect(await configured(timing)).toMatchObject({ timing });
   expect(await configured({ ...timing, heartbeatMs: 0 })).toContain("heartbeat_ms above 0");

@@ -1,8 +1,9 @@
+/** Tests how ObservationHub batches, samples and drops observations. */
 import { BLANK_SUMMARY, type Observation, type ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ObservationHub, type ObservationSink } from "./observation-hub.ts";
 
-/** A node that only talks. */
+/** A node that only emits observations. */
 class FakeNode {
   #observer: ((observation: Observation) => void) | null = null;
   #sequence = 0;
@@ -30,7 +31,7 @@ class FakeNode {
     return gathered;
   }
 
-  // Only that it is the node's view matters here.
+  // The tests do not inspect the view's content.
   view(): never {
     return { nodeId: 1 } as never;
   }
@@ -80,7 +81,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("the node is observed only while somebody reads", () => {
+test("the hub observes the node only while it has a subscriber", () => {
   expect(node.observed).toBe(false);
   const subscription = hub.subscribe(new Reader());
   expect(node.observed).toBe(true);
@@ -89,20 +90,20 @@ test("the node is observed only while somebody reads", () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("while nothing happens no timer runs, unless there is something to look at", () => {
+test("an idle hub runs no timer unless the poll callback asks to be called again", () => {
   const look = vi.fn(() => false);
-  hub.whileObserved(look);
+  hub.pollWhileObserved(look);
   hub.subscribe(new Reader());
   node.observe(truncated(3));
   vi.advanceTimersByTime(1000);
   expect([look.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
   look.mockReturnValue(true);
-  hub.lookSoon();
+  hub.schedulePoll();
   vi.advanceTimersByTime(1000);
   expect(look).toHaveBeenCalledTimes(11);
 });
 
-test("a reader gets a full view first, then what follows, together", () => {
+test("a subscriber receives a full view and the following observations in one batch", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   node.observe(truncated(3));
@@ -111,7 +112,7 @@ test("a reader gets a full view first, then what follows, together", () => {
   expect(reader.kinds).toEqual(["node-view", "log-truncated"]);
 });
 
-test("who joins later gets a view of its own, which the others are spared", () => {
+test("the full view for a late subscriber is not sent to existing subscribers", () => {
   const [first, second] = [new Reader(), new Reader()];
   hub.subscribe(first);
   hub.subscribe(second);
@@ -123,7 +124,7 @@ test("who joins later gets a view of its own, which the others are spared", () =
   }
 });
 
-test("numbers that only grow are sent once a batch, the last one", () => {
+test("a batch contains only the latest commit index", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   for (let index = 1; index <= 5; index += 1) node.observe(committed(index));
@@ -132,7 +133,7 @@ test("numbers that only grow are sent once a batch, the last one", () => {
   expect(reader.received.at(-1)?.body).toEqual(committed(5));
 });
 
-test("what is sent once a batch comes after what it speaks of", () => {
+test("a coalesced commit index is sent after the entries that it covers", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   for (const index of [1, 2]) {
@@ -144,7 +145,7 @@ test("what is sent once a batch comes after what it speaks of", () => {
   expect(reader.received.at(-1)?.body).toEqual(committed(2));
 });
 
-test("a slow reader gets the number of what it lost, then a fresh view", () => {
+test("a slow subscriber receives the number of dropped observations, then a new full view", () => {
   const reader = new Reader();
   const subscription = hub.subscribe(reader);
   reader.accepting = false;
@@ -159,7 +160,7 @@ test("a slow reader gets the number of what it lost, then a fresh view", () => {
   expect(reader.received[1]?.body).toEqual({ kind: "gap", droppedCount: 5000 });
 });
 
-test("messages beyond what anybody can see are counted, not sent", () => {
+test("message observations beyond the sample are counted instead of sent", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   for (let sequence = 1; sequence <= 1000; sequence += 1) node.observe(sent(sequence));
@@ -174,7 +175,7 @@ test("messages beyond what anybody can see are counted, not sent", () => {
   });
 });
 
-test("what was folded together or only counted leaves no hole in a reader's numbers", () => {
+test("coalesced and omitted observations leave no gap in a subscriber's sequence numbers", () => {
   for (let index = 1; index <= 10; index += 1) node.observe(committed(index));
   const reader = new Reader();
   hub.subscribe(reader);
@@ -193,7 +194,7 @@ const appended = (index: number): ObservationBody => ({
   entries: [{ index, term: 1, kind: "command", description: "" }],
 });
 
-test("a node of which there is more to report than can be seen gathers, until there is less", () => {
+test("the hub enables batching on a busy node and disables it when the load drops", () => {
   hub.subscribe(new Reader());
   for (let index = 1; index <= 30; index += 1) node.observe(appended(index));
   expect(node.gathering).toBe(false);
@@ -202,12 +203,12 @@ test("a node of which there is more to report than can be seen gathers, until th
   node.gathered = 1000;
   vi.advanceTimersByTime(250);
   expect(node.gathering).toBe(true);
-  // It reported a thousand in this window, of none in the next.
+  // The first window had 1,000 observations, and the next one has none.
   vi.advanceTimersByTime(250);
   expect(node.gathering).toBe(false);
 });
 
-test("at a pace that can be followed nothing is left out", () => {
+test("no observation is omitted below the busy threshold", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   for (let sequence = 1; sequence <= 2000; sequence += 1) {
@@ -220,7 +221,7 @@ test("at a pace that can be followed nothing is left out", () => {
   expect(reader.kinds.filter((kind) => kind.endsWith("omitted"))).toEqual([]);
 });
 
-test("of too many requests some are reported, and the others counted", () => {
+test("a busy node reports a sample of its requests and counts the rest", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   let received = 0;
@@ -242,7 +243,7 @@ test("of too many requests some are reported, and the others counted", () => {
   expect(hub.showsRequest(true)).toBe(true);
 });
 
-test("a busy node says with every batch that it left out messages: nobody waits for them", () => {
+test("a busy node reports its omitted messages with every batch", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   for (let sequence = 1; sequence <= 1000; sequence += 1) node.observe(sent(sequence));
@@ -255,7 +256,7 @@ test("a busy node says with every batch that it left out messages: nobody waits 
   }
 });
 
-test("nobody watches: no request is reported, and none is counted", () => {
+test("requests are neither reported nor counted while the hub has no subscriber", () => {
   expect(hub.showsRequest(false)).toBe(false);
   const reader = new Reader();
   hub.subscribe(reader);

@@ -1,42 +1,49 @@
 /**
- * Hands a node's observations to its subscribers without ever slowing the node down. If there are
- * too many, some are counted, merged or left out, and the stream says so.
+ * Distributes a node's observations to subscribers without slowing the node down. Excess
+ * observations are counted, merged or omitted, and the stream reports that.
  *
- * A node with more observations than anybody could follow is busy. Then its numbers and entries are
- * sent together a few times a second, and only a sample of its messages and requests: enough to see
- * that there are many. Everything else is sent as always.
+ * A node is "busy" when it produces more observations than a viewer can follow. It then batches its
+ * index updates and log entries a few times a second, and samples its messages and requests. Other
+ * observations are sent as usual.
  */
 import type { NodeApi } from "@raftarium/node";
 import { messageKey, type Observation, type ObservationBody } from "@raftarium/observer";
 import type { PeerTransport } from "@raftarium/transport";
 import { Sample } from "./sample.ts";
 
-/** A node is busy if it has more observations than this in one window. */
+/** A node counts as busy if it produces more observations than this in one window. */
 const OBSERVATIONS_PER_WINDOW_MAX = 100;
 const WINDOW_MS = 100;
-/** How often a busy node sends its numbers and entries. */
+/** The interval at which a busy node flushes its batched index updates and log entries. */
 const BUSY_WINDOW_MS = 250;
 /**
- * How many a busy node sends in one window: of messages, and of requests that their clients gave no
- * name.
+ * The sample sizes per window, while the node is busy, for messages and for requests without a
+ * request id.
  */
 const MESSAGES_PER_BUSY_WINDOW = 16;
 const REQUESTS_PER_BUSY_WINDOW = 4;
-/** Named requests: the client that named one looks for it. */
+/**
+ * Requests with a client-supplied id get a larger sample, because the client expects to see them.
+ */
 const NAMED_REQUESTS_PER_BUSY_WINDOW = 50;
-/** A request is started, proposed and finished. */
+/** Each request is observed when it starts, when it is proposed and when it finishes. */
 const OBSERVATIONS_PER_REQUEST = 3;
-/** A reader that has this many waiting is too slow: it gets a gap and a fresh view instead. */
+/**
+ * A subscriber with this many buffered observations is too slow. It gets a gap and a new full view
+ * instead.
+ */
 const BUFFERED_MAX = 4096;
-/** How often those look who report what has no event of its own. */
+/** The interval at which state without events of its own is polled. */
 const LOOK_MS = 100;
-/** How long observations are gathered before they are handed over together. */
+/** The time for which observations are buffered before they are sent as one batch. */
 const FLUSH_MS = 10;
 const BUSY_FLUSH_MS = 80;
 
-/** Where one reader's observations go. */
+/** The destination of one subscriber's observations. */
 export interface ObservationSink {
-  /** Takes a batch; false: full, `ready` will be called when there is room again. */
+  /**
+   * Writes a batch. Returns false to apply backpressure until the subscription's `ready` is called.
+   */
   write(observations: readonly Observation[]): boolean;
 }
 
@@ -44,10 +51,10 @@ interface Subscriber {
   readonly sink: ObservationSink;
   buffer: Observation[];
   droppedCount: number;
-  /** The newest of what was dropped: the gap takes its stamp. */
+  /** The most recently dropped observation. The gap is sent with its timestamp. */
   lastDropped: Observation | null;
   blocked: boolean;
-  /** The last sequence handed to it; 0: none yet. */
+  /** The last sequence number sent to this subscriber, or 0 if none was sent. */
   sequence: number;
 }
 
@@ -63,18 +70,21 @@ export class ObservationHub {
   readonly #messages = new Sample(MESSAGES_PER_BUSY_WINDOW);
   readonly #requests = new Sample(REQUESTS_PER_BUSY_WINDOW);
   readonly #namedRequests = new Sample(NAMED_REQUESTS_PER_BUSY_WINDOW);
-  /** Messages that were observed to wait: they are followed to their end, however busy the node is. */
+  /**
+   * The keys of messages that were observed as held. Their outcome is reported even if the node is
+   * busy.
+   */
   readonly #followed = new Set<string>();
-  /** If not null, only this subscriber gets the next observations. */
+  /** While this is set, new observations go to this subscriber only. */
   #only: Subscriber | null = null;
   #flushTimer: NodeJS.Timeout | null = null;
   #windowTimer: NodeJS.Timeout | null = null;
   #lookTimer: NodeJS.Timeout | null = null;
   #look: (() => boolean) | null = null;
   #busy = false;
-  /** Full views, to whomever. */
+  /** The number of full views sent, over all subscribers. */
   viewsSent = 0;
-  /** All observations in this window, sent or not. */
+  /** The number of observations in the current window, including omitted ones. */
   #countInWindow = 0;
   #omittedMessages = 0;
   #omittedBytes = 0;
@@ -90,23 +100,27 @@ export class ObservationHub {
   }
 
   /**
-   * While there are subscribers, calls `look` soon after each observation, at most ten times a second;
-   * and once when the last has left. True from it: it is to be called again, though nothing is observed.
+   * Registers `poll`, which is called shortly after each observation (at most ten times a second),
+   * and once after the last subscriber has left. If it returns true, it is called again even
+   * without a new observation.
    */
-  whileObserved(look: () => boolean): void {
+  pollWhileObserved(look: () => boolean): void {
     this.#look = look;
   }
 
-  /** There may be something new to look at, of which there is no observation. */
-  lookSoon(): void {
+  /** Schedules a poll, for state that may have changed without producing an observation. */
+  schedulePoll(): void {
     if (!this.observed) return;
     this.#lookTimer ??= setTimeout(() => {
       this.#lookTimer = null;
-      if (this.#look?.() === true) this.lookSoon();
+      if (this.#look?.() === true) this.schedulePoll();
     }, LOOK_MS);
   }
 
-  /** A full view first, then everything that follows. `ready`: the sink has room again. */
+  /**
+   * Sends the sink a full view, followed by all new observations. Call `ready` when the sink has
+   * drained.
+   */
   subscribe(sink: ObservationSink): { ready(): void; close(): void } {
     const subscriber: Subscriber = {
       sink,
@@ -132,7 +146,7 @@ export class ObservationHub {
     };
   }
 
-  /** Sends everybody a fresh full view, and the state of all connections. */
+  /** Sends every subscriber a new full view and the state of all peer connections. */
   refresh(): void {
     if (!this.observed) return;
     this.viewsSent += 1;
@@ -140,7 +154,9 @@ export class ObservationHub {
     this.#transport.setObserver((body) => this.#node.observe(body));
   }
 
-  /** A full view is large, so only the subscriber that joined or was slow gets it. */
+  /**
+   * Sends a full view to one new or slow subscriber. Views are large, so the others are skipped.
+   */
   #refreshOnly(subscriber: Subscriber): void {
     this.#only = subscriber;
     this.refresh();
@@ -148,8 +164,10 @@ export class ObservationHub {
   }
 
   /**
-   * Whether a new request is shown, from its start to its end; if not, it is counted. `named`: its
-   * client gave it a name, or the node that forwarded it shows it.
+   * Decides whether a new request is observed from start to finish, or only counted.
+   *
+   * @param named true if the client supplied a request id, or the forwarding node observes the
+   *   request
    */
   showsRequest(named: boolean): boolean {
     if (!this.observed) return false;
@@ -161,7 +179,7 @@ export class ObservationHub {
     return false;
   }
 
-  /** To those who don't watch the process itself: nothing more will come, and that is in order. */
+  /** Reports a clean shutdown to remote observers, which cannot see the process exit. */
   sayThatItLeaves(): void {
     if (!this.observed) return;
     const health = { health: "stopped", pid: process.pid, address: "", cause: "" } as const;
@@ -195,12 +213,15 @@ export class ObservationHub {
 
   #count(observations: number): void {
     this.#windowTimer ??= setTimeout(() => this.#nextWindow(), WINDOW_MS);
-    this.lookSoon();
+    this.schedulePoll();
     this.#countInWindow += observations;
     if (!this.#busy && this.#countInWindow > OBSERVATIONS_PER_WINDOW_MAX) this.#setBusy(true);
   }
 
-  /** The window begins anew; unless the node is busy, with the next observation: an idle one sleeps. */
+  /**
+   * Starts a new window. If the node is not busy, the timer starts with the next observation, so an
+   * idle node sleeps.
+   */
   #setBusy(busy: boolean): void {
     this.#busy = busy;
     for (const sample of [this.#messages, this.#requests, this.#namedRequests]) sample.begin(busy);
@@ -218,8 +239,8 @@ export class ObservationHub {
   }
 
   /**
-   * Sent with every batch, so that a viewer that waits for the sending of a message learns that it
-   * won't be shown.
+   * Emits the counts of omitted messages and requests. They accompany every batch, so that a viewer
+   * does not keep waiting for a `message-sent` observation that was omitted.
    */
   #emitOmitted(): void {
     if (this.#omittedMessages > 0) {
@@ -290,7 +311,7 @@ export class ObservationHub {
     subscriber.blocked = !subscriber.sink.write(renumbered(subscriber, batch));
   }
 
-  /** Says how much was lost, then how things are now. */
+  /** Sends the number of dropped observations, followed by a new full view. */
   #emitGap(subscriber: Subscriber): void {
     const { droppedCount, lastDropped } = subscriber;
     if (lastDropped === null) return;
@@ -302,8 +323,8 @@ export class ObservationHub {
 }
 
 /**
- * Numbers a subscriber's observations without gaps, beginning with the node's own number: what was
- * merged or counted is not lost, and only real losses may leave a gap.
+ * Renumbers a subscriber's observations consecutively, starting at the node's own sequence number.
+ * Merged and counted observations are not losses, so they must not leave gaps in the numbering.
  */
 function renumbered(subscriber: Subscriber, batch: readonly Observation[]): Observation[] {
   return batch.map((observation) => {
@@ -313,7 +334,7 @@ function renumbered(subscriber: Subscriber, batch: readonly Observation[]): Obse
   });
 }
 
-/** How many observations it counts as: one more for each entry. */
+/** Returns an observation's weight towards the busy threshold: 1, plus 1 for each log entry. */
 function weightOf(body: ObservationBody): number {
   return body.kind === "log-appended" ? 1 + body.entries.length : 1;
 }
@@ -326,18 +347,21 @@ function isOfOneMessage(body: ObservationBody): body is OfOneMessage {
     case "message-arriving":
     case "message-received":
       return true;
-    // How a message is lost is always reported.
+    // Message losses are never sampled.
     default:
       return false;
   }
 }
 
-/** How far back an observation of the same kind may be for a new one to take its place. */
+/**
+ * The number of buffered observations that are searched for one that a new observation supersedes.
+ */
 const FOLD_REACH = 12;
 
 /**
- * Numbers that only grow are sent once a batch: removes the older one from `buffer`. The newer one
- * keeps its own place, after what it refers to.
+ * Removes the older observation of the same monotonic value from `buffer`, so that each batch
+ * carries only the latest. The new observation is still appended at the end, after the entries that
+ * it refers to.
  */
 function foldInto(buffer: Observation[], { body }: Observation): void {
   if (

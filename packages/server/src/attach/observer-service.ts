@@ -1,14 +1,17 @@
-/** ObserverService: a node's observations as a stream. */
+/** Implements ObserverService, which streams a node's observations. */
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import type { ObserverService } from "@raftarium/protocol/observer";
 import { observationToWire } from "@raftarium/protocol";
 import { nowUs } from "../base/clock.ts";
 import type { ObservationHub } from "./observation-hub.ts";
 
-/** In the environment of nodes that an agent started: GetProcessResponse.agent. */
+/**
+ * The environment variable that an agent sets for the nodes it starts. It is returned as
+ * `GetProcessResponse.agent`.
+ */
 export const AGENT_VARIABLE = "RAFTARIUM_AGENT";
 
-/** What this process is, for those who watch it from elsewhere. */
+/** The description of this process that remote observers receive. */
 export interface WatchedProcess {
   readonly nodeId: number;
   readonly incarnation: number;

@@ -1,7 +1,8 @@
+/** Tests which items Sampler selects. */
 import { expect, test } from "vitest";
 import { Sample } from "./sample.ts";
 
-/** The numbers that are shown of those from 1 to `count`. */
+/** Offers the numbers from 1 to `count`, and returns those that the sampler admits. */
 function admitted(sample: Sample, count: number): number[] {
   const numbers: number[] = [];
   for (let number = 1; number <= count; number += 1) {
@@ -10,14 +11,14 @@ function admitted(sample: Sample, count: number): number[] {
   return numbers;
 }
 
-test("all are shown while nothing is chosen", () => {
+test("a sampler admits every item while sampling is off", () => {
   const sample = new Sample(4);
   sample.begin(false);
   expect(admitted(sample, 1000)).toHaveLength(1000);
   expect(sample.seen).toBe(1000);
 });
 
-test("about as many as wanted are shown, from the whole window", () => {
+test("a sampler admits about the target number of items, spread over the window", () => {
   const sample = new Sample(4);
   sample.begin(true);
   admitted(sample, 1000);
@@ -25,13 +26,13 @@ test("about as many as wanted are shown, from the whole window", () => {
   expect(admitted(sample, 1000)).toEqual([256, 512, 768]);
 });
 
-test("never more than twice as many as wanted, however many come unforeseen", () => {
+test("a sampler admits at most twice the target number during an unexpected burst", () => {
   const sample = new Sample(4);
   sample.begin(true);
   expect(admitted(sample, 1000)).toHaveLength(8);
 });
 
-test("who chooses from more chooses among what others choose from fewer", () => {
+test("the sample at a high rate is a subset of the sample at a lower rate", () => {
   const [few, many] = [new Sample(16), new Sample(16)];
   few.begin(true);
   many.begin(true);

@@ -1,7 +1,7 @@
 /**
- * Chooses a sample of numbered things: all while they are few, then only those whose number is a
- * multiple of a power of two. So other nodes that sample the same things choose the same ones, or a
- * superset or subset: a message whose sending is shown is mostly one whose arrival is shown.
+ * Samples numbered items: all of them at a low rate, and otherwise those whose number is a multiple
+ * of a power of two. The samples of different nodes are therefore subsets of one another, so a
+ * message that is shown as sent is usually also shown as received.
  */
 export class Sample {
   readonly #perWindow: number;
@@ -11,18 +11,18 @@ export class Sample {
   #chosen = 0;
 
   /**
-   * @param perWindow about how many of a window are chosen when not all are; never twice as many.
+   * @param perWindow the target sample size per window; at most twice as many items are selected
    */
   constructor(perWindow: number) {
     this.#perWindow = perWindow;
   }
 
-  /** How many there were in this window. */
+  /** The number of items seen in the current window. */
   get seen(): number {
     return this.#seen;
   }
 
-  /** A window begins. How many there were in the last one says how many to choose in this one. */
+  /** Starts a window. The number of items in the previous window determines the stride. */
   begin(choosing: boolean): void {
     const excess = choosing ? this.#seen / this.#perWindow : 1;
     this.#stride = 2 ** Math.max(0, Math.ceil(Math.log2(excess)));
@@ -31,7 +31,7 @@ export class Sample {
     this.#chosen = 0;
   }
 
-  /** Counts one; true: it belongs to the sample. */
+  /** Counts an item, and returns true if it belongs to the sample. */
   admits(number: number): boolean {
     this.#seen += 1;
     if (!this.#choosing) return true;

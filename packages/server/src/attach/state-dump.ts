@@ -1,4 +1,4 @@
-/** All that is in this node's memory, as text, so that a simulation can go on from there. */
+/** Serializes a node's in-memory state, so that a simulation can continue from it. */
 import { plainCopy, type NodeApi } from "@raftarium/node";
 import { memoryToText } from "@raftarium/protocol/cluster-copy";
 import type { LinkGate } from "@raftarium/transport";
@@ -12,20 +12,28 @@ export interface CopyingOptions {
   readonly gate: Pick<LinkGate, "waiting">;
 }
 
-/** At least this much is left of what is due, as it has not happened yet. */
+/**
+ * The minimum remaining time of a pending event. It is above 0 because the event has not happened
+ * yet.
+ */
 const SOON_US = 1;
 
-/** @throws Error saying what can't be copied, or not now. */
+/**
+ * Returns the state dump as text.
+ *
+ * @throws Error if the state machine is a custom one, or a disk write is in flight
+ */
 export function copyMemory({ config, node, ticks, gate }: CopyingOptions): string {
   const { stateMachine, timing, limits } = config;
   if (stateMachine !== "kv") {
     throw new Error(
-      "expected the key-value store, which a page can run, but this cluster has a state machine of " +
-        `its own (${stateMachine})`,
+      "expected the key-value store, which the web UI can run, but this cluster has a custom " +
+        `state machine (${stateMachine})`,
     );
   }
   const image = node.image();
-  if (image === null) throw new Error("expected its disk to be done, but it still writes");
+  if (image === null)
+    throw new Error("expected the node's disk to be idle, but a write is in flight");
   const messages = gate.waiting().map(({ envelope, leftUs }) => ({
     envelope,
     leftUs: leftUs === null ? null : Math.max(SOON_US, leftUs),

@@ -1,3 +1,4 @@
+/** Tests single-stepping of a frozen node's clock and timer. */
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { Stepping } from "./stepping.ts";
@@ -10,7 +11,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A node whose timer ends after so many ticks, and then after as many again. */
+/** Creates a fake node whose timer expires every `timeoutTicks` ticks. */
 function scripted(timeoutTicks: number, leaseReads = false) {
   const observed: ObservationBody[] = [];
   let left = timeoutTicks;
@@ -49,7 +50,7 @@ function scripted(timeoutTicks: number, leaseReads = false) {
 }
 
 describe("frozen time", () => {
-  test("keeps the part of a tick that had passed, however often it stands", () => {
+  test("repeated freezing preserves the elapsed fraction of a tick", () => {
     const { ticks, leftUs, ended } = scripted(3);
     for (let times = 0; times < 4; times += 1) {
       ticks.set(1, false);
@@ -61,7 +62,7 @@ describe("frozen time", () => {
     expect(leftUs()).toBe(6000);
   });
 
-  test("passes by as much as is asked for, and not a tick more", () => {
+  test("a time step advances a frozen clock by exactly the requested amount", () => {
     const { stepping, leftUs, ended } = scripted(3);
     stepping.pass(29_999);
     expect([leftUs(), ended()]).toEqual([1, 0]);
@@ -70,14 +71,14 @@ describe("frozen time", () => {
   });
 });
 
-describe("to fire a timer", () => {
-  test("is to let this node's time run up to its end", () => {
+describe("fireTimer", () => {
+  test("firing the timer advances the node's clock until the timer expires", () => {
     const { stepping, ended, campaigns } = scripted(7);
     expect(stepping.fireTimer()).toBe(true);
     expect([ended(), campaigns()]).toEqual([1, 0]);
   });
 
-  test("is only to campaign where others rely on this node's clock", () => {
+  test("with lease reads, firing a follower's timer starts a campaign without advancing its clock", () => {
     const { stepping, ended, campaigns } = scripted(7, true);
     stepping.fireTimer();
     expect([ended(), campaigns()]).toEqual([0, 1]);

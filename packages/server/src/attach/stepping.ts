@@ -1,4 +1,4 @@
-/** One thing at a time, while this node's time is frozen. */
+/** Single-steps a frozen node: one message, timer or time interval at a time. */
 import type { NodeApi } from "@raftarium/node";
 import type { MessageId, ObservationBody } from "@raftarium/observer";
 import type { LinkGate, StepAction } from "@raftarium/transport";
@@ -8,12 +8,16 @@ export interface SteppingOptions {
   readonly node: Pick<NodeApi<never>, "tick" | "campaign" | "waitsFor" | "basicStatus" | "observe">;
   readonly ticks: Pick<TickSource, "pass" | "usUntil">;
   readonly gate: Pick<LinkGate, "step" | "pass">;
-  /** With lease reads nobody's time may run ahead of the leader's. */
+  /**
+   * True if lease reads are enabled. A follower's clock must then not run ahead of the leader's.
+   */
   readonly leaseReads: boolean;
   readonly isFrozen: () => boolean;
 }
 
-/** What follows from a step is done when the disk is; a broken or very slow one is not waited for. */
+/**
+ * The longest time that a step waits for its disk writes, in case the disk is broken or very slow.
+ */
 const SETTLE_MS_MAX = 1000;
 
 export class Stepping {
@@ -24,12 +28,15 @@ export class Stepping {
     this.#options = options;
   }
 
-  /** False: no such message waits here. */
+  /** Applies an action to a held message. Returns false if the link gate holds no such message. */
   message(id: MessageId, action: StepAction): boolean {
     return this.#options.gate.step(id, action);
   }
 
-  /** The election timeout, or a leader's next heartbeat. False: this node has no timer. */
+  /**
+   * Fires the election timeout, or a leader's next heartbeat. Returns false if the node has no
+   * timer.
+   */
   fireTimer(): boolean {
     const { node, leaseReads } = this.#options;
     const { timerTicks } = node.waitsFor();
@@ -44,18 +51,22 @@ export class Stepping {
     this.#options.gate.pass(us);
   }
 
-  /** Resolves once what this node was given has had its effect and its timer is reported. */
+  /** Resolves once the last step has taken effect and the node's timer has been reported. */
   async settled(): Promise<void> {
     const { node } = this.#options;
     const untilMs = performance.now() + SETTLE_MS_MAX;
     do {
-      // A turn, in which the core hears what is durable, and messages leave.
+      // Yield to the event loop, so that the core learns of completed writes and messages are sent.
       await new Promise<void>((resolve) => setTimeout(resolve, 1));
     } while (node.waitsFor().writes && performance.now() < untilMs);
     this.reportTimer();
   }
 
-  /** @param again even if nothing has changed. */
+  /**
+   * Reports the time left on a frozen node's timer.
+   *
+   * @param force reports it even if it has not changed
+   */
   reportTimer(again = false): void {
     const { node, ticks, isFrozen } = this.#options;
     if (!isFrozen()) return;

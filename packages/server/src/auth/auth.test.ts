@@ -1,6 +1,6 @@
 /**
- * Every method of every service, asked by nobody, by a user with rights to other keys, and by root. A new
- * method is in here by itself; one that looks at rights needs a request for what ann may not touch.
+ * Tests RBAC by calling every method anonymously and as a user with permissions for other keys. New
+ * methods are covered automatically; one that checks key permissions needs an entry in `FORBIDDEN`.
  */
 import { create, fromBinary, type DescMethod } from "@bufbuild/protobuf";
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
@@ -19,7 +19,10 @@ const secret = bytesOf("secret");
 const lease = 7n;
 const leader = { name: secret, key: secret, rev: 2n, lease };
 
-/** By service and method: what ann may not do. */
+/**
+ * For each method that checks key permissions, a request that the user ann is not permitted to
+ * make.
+ */
 const FORBIDDEN: Readonly<Record<string, object>> = {
   "KV.Range": { key: secret },
   "KV.RangeStream": { key: secret },
@@ -78,7 +81,7 @@ beforeAll(async () => {
 
 afterAll(() => node[Symbol.asyncDispose]());
 
-/** What the user hears: a refusal, or "" for anything else. */
+/** Calls a method as `user`. Returns the error message or cancel reason, or "" on success. */
 function answerTo(method: DescMethod, request: object, user: string): Promise<string> {
   const { client } = node;
   const settings = asking(user);
@@ -103,7 +106,7 @@ function answerTo(method: DescMethod, request: object, user: string): Promise<st
   });
 }
 
-test("each method answers only who may ask", async () => {
+test("every method rejects callers that lack its required permission", async () => {
   const denied = "etcdserver: permission denied";
   const nameless = "etcdserver: user name is empty";
   const methods = [...node.services.descriptors, RenewalService, TokenService].flatMap(
@@ -114,22 +117,22 @@ test("each method answers only who may ask", async () => {
     const name = `${method.parent.name}.${method.name}`;
     const request = FORBIDDEN[name] ?? {};
     const need = needOf(method)(create(method.input, request as never));
-    // Without a request for what is forbidden nothing would be shown.
-    if (need === "rights") expect(Object.keys(FORBIDDEN)).toContain(name);
+    // Without a forbidden request, the test would prove nothing about this method.
+    if (need === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
     const byNobody = await answerTo(method, request, "");
     const byAnn = await answerTo(method, request, "ann");
     expect({ name, need, byNobody, byAnn }).toEqual({
       name,
       need,
-      byNobody: need === "nobody" ? byNobody : nameless,
-      byAnn: need === "rights" || need === "root" ? denied : byAnn,
+      byNobody: need === "none" ? byNobody : nameless,
+      byAnn: need === "per-key" || need === "root" ? denied : byAnn,
     });
     if (need === "user") expect([denied, nameless]).not.toContain(byAnn);
   }
   expect(await answerTo(Watch.method.watch, FORBIDDEN["Watch.Watch"]!, "root")).toBe("");
 });
 
-test("followers pass on who asks, also for a client that says it twice", async () => {
+test("a follower forwards the caller's identity, even if the token header is sent twice", async () => {
   await using follower = await serveScriptedNode(2);
   const restoring = follower.machine.restore();
   for (const piece of node.machine.snapshot()) restoring.write(piece);
@@ -137,7 +140,7 @@ test("followers pass on who asks, also for a client that says it twice", async (
   follower.leaderId = 1;
   follower.addresses[1] = node.address;
   const settings = asking("ann");
-  // As Python's etcd3 does.
+  // Python's etcd3 client sends the header twice.
   settings.metadata.add(TOKEN_HEADER, tokens.get("ann")!);
   const put = (key: string) =>
     callUnary(follower.client, KV.method.put, { key: bytesOf(key) }, settings);
@@ -145,7 +148,7 @@ test("followers pass on who asks, also for a client that says it twice", async (
   await expect(put("secret")).rejects.toMatchObject({ details: "etcdserver: permission denied" });
 });
 
-test("who logs in at a node that only checks tokens hears where to", async () => {
+test("a login at a node that can only verify tokens returns the signing error", async () => {
   const sign = (): never => {
     throw failed(Status.FAILED_PRECONDITION, "only checks tokens");
   };
@@ -158,7 +161,7 @@ test("who logs in at a node that only checks tokens hears where to", async () =>
   await expect(answer).rejects.toMatchObject({ details: "only checks tokens" });
 });
 
-test("a user whose hash nobody can make again can't log in, however often they try", async () => {
+test("logins of a user whose hash has invalid scrypt parameters always fail", async () => {
   const name = "eve";
   const hashedPassword = "$scrypt$N=3,r=8,p=1$c2FsdA$a2V5";
   const { method } = Auth;
@@ -171,10 +174,10 @@ test("a user whose hash nobody can make again can't log in, however often they t
   }
 });
 
-test("a password goes no further than the node that was asked", async () => {
+test("a follower forwards only the hash of a password", async () => {
   const passed: Uint8Array[] = [];
   await using follower = await serveScriptedNode(2, {
-    ask(_target, { message }, onAnswer) {
+    sendToPeer(_target, { message }, onAnswer) {
       passed.push(message);
       onAnswer({ id: 1, code: 0, details: "", message: new Uint8Array(0), headers: [] });
       return true;
@@ -187,7 +190,7 @@ test("a password goes no further than the node that was asked", async () => {
   expect([password, hashedPassword]).toEqual(["", expect.stringContaining("scrypt")]);
 });
 
-test("nobody uses or closes another's session, and no password is ever shown", async () => {
+test("a user cannot use or close another user's session, and observations contain no password", async () => {
   const { client } = node;
   const { session: id } = await callUnary(
     client,
@@ -204,16 +207,16 @@ test("nobody uses or closes another's session, and no password is ever shown", a
   const { prevKv } = await put("root", "secret");
   expect(prevKv).toBeDefined();
   expect(await put("root", "secret")).toMatchObject({ prevKv });
-  // For others it is as if there were no such session.
+  // To other users, the session appears not to exist.
   await callUnary(client, SessionService.method.closeSession, { session: id }, asking("ann"));
   await expect(put("ann", "a")).rejects.toMatchObject({ code: Status.FAILED_PRECONDITION });
   expect(await put("root", "secret")).toMatchObject({ prevKv });
   expect(node.observed.length).toBeGreaterThan(10);
-  // As in `beforeAll`: "ann's".
+  // The passwords set in `beforeAll` end in "'s".
   expect(JSON.stringify(node.observed)).not.toMatch(/'s|scrypt/);
 });
 
-test("a watch ends with the right to it, before it sends what was written since", async () => {
+test("revoking a role cancels the user's watch before later writes are delivered", async () => {
   const call = callBothWays(node.client, Watch.method.watch, asking("ann"));
   const heard: object[] = [];
   call.on("data", ({ created, cancelReason, events }: WatchResponse) => {

@@ -1,4 +1,4 @@
-/** Handlers that answer only who may ask. */
+/** Wraps a service's handlers in the per-method authorization check. */
 import type { DescService } from "@bufbuild/protobuf";
 import { withCheck, type ServiceHandlers } from "@raftarium/grpc";
 import type { Askers } from "./principals.ts";
@@ -13,7 +13,7 @@ export function guardedBy<S extends DescService>(
     const needOfRequest = needOf(method);
     return (call) => {
       const need = needOfRequest(call.request);
-      const isOpen = need === "nobody" || need === "rights";
+      const isOpen = need === "none" || need === "per-key";
       const refusal = isOpen ? null : askers.refusal(call, { kind: need });
       if (refusal !== null) throw refusal;
     };

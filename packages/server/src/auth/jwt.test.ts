@@ -1,3 +1,4 @@
+/** Tests authentication with JWTs. */
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +8,7 @@ import { expect, test } from "vitest";
 import { Askers } from "./principals.ts";
 import { openJsonTokens } from "./jwt.ts";
 
-test("who has the public key checks tokens; a change of users ends them", () => {
+test("a JWT is verified with the public key, and expires when the auth store changes", () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-jwt-"));
   const [privKeyFile, pubKeyFile, otherFile] = ["private", "public", "other"].map((name) =>
     join(directory, name),

@@ -1,6 +1,7 @@
 /**
- * What each method needs once users have rights; docs/client-api.md says it to users. A method that isn't
- * here does not compile, and a service that isn't here is not served.
+ * The RBAC requirement of each RPC method when auth is enabled, as documented in
+ * docs/client-api.md. A method that is missing here is a compile error, and a missing service
+ * cannot be served.
  */
 import type { DescMethod, DescService, MessageShape } from "@bufbuild/protobuf";
 import { NodeControlService } from "@raftarium/protocol/control";
@@ -26,14 +27,17 @@ import {
 import { ObserverService } from "@raftarium/protocol/observer";
 
 export type Need =
-  /** Anybody may. */
-  | "nobody"
-  /** Every user may. */
+  /** The method needs no authentication. */
+  | "none"
+  /** Any authenticated user may call the method. */
   | "user"
-  /** Only who has the role `root`. */
+  /** The caller must have the role `root`. */
   | "root"
-  /** It depends on the keys, and is found out where the request is carried out: see `rights.ts` of packages/kv. */
-  | "rights";
+  /**
+   * The permission depends on the request's keys, and is checked on execution by `auth/` in
+   * packages/kv.
+   */
+  | "per-key";
 
 type NeedOf<Method extends DescMethod> = Need | ((request: MessageShape<Method["input"]>) => Need);
 type Needs<S extends DescService> = {
@@ -47,29 +51,29 @@ function decide<S extends DescService>(service: S, needs: Needs<S>): void {
 }
 
 decide(KV, {
-  range: "rights",
-  rangeStream: "rights",
-  put: "rights",
-  deleteRange: "rights",
-  txn: "rights",
+  range: "per-key",
+  rangeStream: "per-key",
+  put: "per-key",
+  deleteRange: "per-key",
+  txn: "per-key",
   compact: "root",
 });
-decide(Watch, { watch: "rights" });
+decide(Watch, { watch: "per-key" });
 decide(Lease, {
   leaseGrant: "user",
-  leaseRevoke: "rights",
-  leaseKeepAlive: "rights",
-  leaseTimeToLive: "rights",
-  leaseLeases: "rights",
+  leaseRevoke: "per-key",
+  leaseKeepAlive: "per-key",
+  leaseTimeToLive: "per-key",
+  leaseLeases: "per-key",
 });
-decide(RenewalService, { renew: "rights" });
-decide(Lock, { lock: "rights", unlock: "rights" });
+decide(RenewalService, { renew: "per-key" });
+decide(Lock, { lock: "per-key", unlock: "per-key" });
 decide(Election, {
-  campaign: "rights",
-  proclaim: "rights",
-  leader: "rights",
-  observe: "rights",
-  resign: "rights",
+  campaign: "per-key",
+  proclaim: "per-key",
+  leader: "per-key",
+  observe: "per-key",
+  resign: "per-key",
 });
 decide(Cluster, {
   memberAdd: "root",
@@ -89,33 +93,33 @@ decide(Maintenance, {
   downgrade: "root",
 });
 decide(Auth, {
-  // A client asks these before it has a token.
-  authStatus: "nobody",
-  authenticate: "nobody",
+  // Clients call these two methods before they have a token.
+  authStatus: "none",
+  authenticate: "none",
   authEnable: "root",
   authDisable: "root",
   userAdd: "root",
-  // Of themselves and their own roles users may know.
-  userGet: "rights",
+  // Users may read their own record and their own roles.
+  userGet: "per-key",
   userList: "root",
   userDelete: "root",
   userChangePassword: "root",
   userGrantRole: "root",
   userRevokeRole: "root",
   roleAdd: "root",
-  roleGet: "rights",
+  roleGet: "per-key",
   roleList: "root",
   roleDelete: "root",
   roleGrantPermission: "root",
   roleRevokePermission: "root",
 });
 decide(TokenService, { listTokenUses: "root" });
-// A write in a session needs what it would need without one.
+// A write in a session needs the same permissions as one without.
 decide(SessionService, { openSession: "user", closeSession: "user" });
 decide(MembershipService, { setVoters: "root" });
-// Only a cluster without the key-value machine has it, and that one has no users.
+// This service exists only with a custom state machine, and such a cluster has no users.
 decide(StateMachineService, { propose: "root", query: "root" });
-// It shows every key and value.
+// Observations reveal every key and value.
 decide(ObserverService, { observe: "root", getProcess: "root" });
 decide(NodeControlService, {
   configure: "root",
@@ -124,20 +128,20 @@ decide(NodeControlService, {
   transferLeadership: "root",
   copy: "root",
 });
-// A load balancer has no user.
-decide(Health, { check: "nobody", watch: "nobody" });
+// Load balancers do not authenticate.
+decide(Health, { check: "none", watch: "none" });
 
 /**
- * Gives what a request of this method needs.
+ * Returns a function that gives the RBAC requirement of a request to `method`.
  *
- * @throws Error if nobody decided it
+ * @throws Error if the method has no entry in the table
  */
 export function needOf(method: DescMethod): (request: unknown) => Need {
   const need = table.get(method.parent)?.[method.localName];
   if (need === undefined) {
     const name = `${method.parent.typeName}/${method.name}`;
     throw new Error(
-      `cannot serve ${name}: expected what it needs in rights/needs.ts, found nothing`,
+      `cannot serve ${name}: expected its requirement in auth/permissions.ts, found none`,
     );
   }
   return typeof need === "function" ? (request) => need(request as never) : () => need;

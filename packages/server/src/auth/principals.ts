@@ -1,4 +1,6 @@
-/** Who a call is from, whichever way it came, and whether they may do what they ask for. */
+/**
+ * Authenticates the principal of a call on any transport, and checks the principal's permissions.
+ */
 import { timingSafeEqual } from "node:crypto";
 import { status as Status } from "@grpc/grpc-js";
 import { ERRORS, type Asked, type Asker, type KvMachine, type User } from "@raftarium/kv";
@@ -8,15 +10,21 @@ import { failed, kvFailure } from "../base/errors.ts";
 import type { JsonTokens } from "./jwt.ts";
 import { Tokens } from "./tokens.ts";
 
-/** As much of a call as says who asks. */
+/** The part of a call that carries its credentials. */
 export type AskingCall = Pick<Call, "caller">;
 
 export interface AskersOptions {
-  /** What the playground that started this node shows: it may do everything. Left out: there is none. */
+  /**
+   * The secret of the playground that started this node, if any. A call that presents it has full
+   * access.
+   */
   readonly operatorKey?: string | undefined;
-  /** Tokens that others can check. Left out: the nodes' own. */
+  /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
   readonly jwt?: JsonTokens | undefined;
-  /** The user that a client's certificate names. Left out: none does. */
+  /**
+   * Returns the user name in a client's certificate. If omitted, certificates do not authenticate
+   * users.
+   */
   readonly certifiedName?: ((call: AskingCall) => string | undefined) | undefined;
 }
 
@@ -26,10 +34,10 @@ export class Askers {
   readonly tokens: Tokens;
   readonly #machine: Pick<KvMachine, "users" | "refusal" | "from"> | null;
   readonly #options: AskersOptions;
-  /** Whoever began a call has it to its end, though its token grows old. */
+  /** The principal of each open call. A call keeps its principal even if its token expires. */
   readonly #known = new WeakMap<Caller, Asker>();
 
-  /** @param machine null: it knows no users, and everybody may do everything */
+  /** @param machine the store that holds the users, or null to disable auth */
   constructor(
     machine: Pick<KvMachine, "users" | "refusal" | "from"> | null,
     options: AskersOptions = {},
@@ -48,7 +56,7 @@ export class Askers {
     return asker;
   }
 
-  /** null: they may. */
+  /** Returns the error to reject the call with, or null if its principal has the permission. */
   refusal(call: AskingCall, asked: Asked): StatusError | null {
     const asker = this.of(call);
     return asker instanceof StatusError ? asker : this.refusalFor(asker, asked);
@@ -74,22 +82,30 @@ export class Askers {
     return refused === null ? null : kvFailure(refused);
   }
 
-  /** A command as the log needs it. */
+  /**
+   * Attaches the principal to a command, for the permission check when the log entry is applied.
+   */
   from(asker: Asker, command: Uint8Array): Uint8Array {
     return this.#machine?.from(asker, command) ?? command;
   }
 
-  /** For a client that has logged in. @throws StatusError if this node may only check tokens */
+  /**
+   * Issues a token for a user who has logged in.
+   *
+   * @throws StatusError if this node can only verify tokens
+   */
   tokenFor(user: User): string {
     const { jwt } = this.#options;
     if (jwt === undefined) return this.tokens.sign(user);
     return jwt.sign({ username: user.name, revision: this.#machine!.users().revision });
   }
 
-  /** For the node that a call is passed on to; undefined: nobody said who they are. */
+  /**
+   * Returns the token to send with a forwarded call, or undefined if the call has no credentials.
+   */
   tokenOf(call: AskingCall): string | undefined {
     const asker = this.of(call);
-    // This node may not know yet that there are rights.
+    // Forward the original token: this node may not yet know that auth is enabled.
     if (asker instanceof StatusError || asker === "nobody") return tokenIn(call);
     return this.tokens.sign(asker);
   }
@@ -111,8 +127,9 @@ export class Askers {
 }
 
 /**
- * etcd's gRPC clients send one header, those of its JSON gateway the other. Python's etcd3 sends it twice,
- * which node:http2 joins.
+ * Returns the call's token. etcd's gRPC clients send it in `token`, and JSON clients in
+ * `authorization`. Python's etcd3 sends the header twice, and node:http2 joins the values with a
+ * comma.
  */
 function tokenIn({ caller }: AskingCall): string | undefined {
   const token = caller.header(TOKEN_HEADER) ?? caller.header("authorization");

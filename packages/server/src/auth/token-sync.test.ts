@@ -23,7 +23,7 @@ test("a node that starts later accepts an old token in use at a peer, until it i
 
   let isPolled = false;
   await using second = await serveScriptedNode(2, {
-    ask(target, request, onAnswer) {
+    sendToPeer(target, request, onAnswer) {
       if (target !== 1) return false;
       const add: Answering["add"] = (response) => {
         onAnswer(response);

@@ -19,7 +19,7 @@ const CHECK_INTERVAL_MS = 250;
 
 const { listTokenUses } = TokenService.method;
 
-type SyncHost = Pick<ServiceHost, "nodeId" | "ask" | "isCut">;
+type SyncHost = Pick<ServiceHost, "nodeId" | "sendToPeer" | "isCut">;
 
 export class TokenSync {
   readonly handlers: ServiceHandlers<typeof TokenService>;
@@ -62,11 +62,11 @@ export class TokenSync {
     };
     const sentMs = performance.now();
     this.#nextPollMs.set(peerId, Infinity);
-    const isSent = this.#host.ask?.(peerId, request, (response) => {
+    const isSent = this.#host.sendToPeer?.(peerId, request, (response) => {
       this.#nextPollMs.set(peerId, performance.now() + POLL_INTERVAL_MS);
       // Older versions respond with UNIMPLEMENTED.
       if (response?.code !== Status.OK) return;
-      // Counting the round trip keeps nodes from extending a token's life by echoing each other.
+      // Adding the round trip keeps nodes from extending a token's lifetime by echoing each other.
       const roundTripMs = performance.now() - sentMs;
       for (const { digest, idleMs } of fromBinary(listTokenUses.output, response.message).uses) {
         this.#tokens.recordUse({ digest, idleMs: idleMs + roundTripMs });

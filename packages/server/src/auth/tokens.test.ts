@@ -1,3 +1,4 @@
+/** Tests the signing and expiry of the built-in auth tokens. */
 import { expect, test } from "vitest";
 import { createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
 import { Tokens } from "./tokens.ts";
@@ -62,7 +63,7 @@ test("a shared use keeps a token valid for five minutes, however often it is ech
   expect(one.read(active)).not.toBe(null);
 });
 
-test("a token ends with the password, and nobody else can make one", () => {
+test("a forged token is rejected, and a password change invalidates existing tokens", () => {
   const { kv, change, nodes } = guarded();
   const [one, other] = nodes;
   const sign = (): string => one.sign(kv.users().get("root")!);
@@ -84,7 +85,7 @@ test("a token ends with the password, and nobody else can make one", () => {
   expect(other.read(before)).toBe(null);
   const after = sign();
   expect(other.read(after)).not.toBe(null);
-  // Rights were off in between.
+  // Enabling auth replaces the signing secret.
   change("enable", { secret: "signs" });
   expect(other.read(after)).toBe(null);
 });

@@ -1,13 +1,13 @@
 /**
- * What a client shows in place of its password once it has logged in. Tokens are signed with a secret that
- * is replicated with the users, so every node knows them, also after a restart. A token expires when no node
- * has seen it for five minutes (see `token-sync.ts`); its client then logs in again.
+ * The built-in auth tokens. They are signed with a secret that is replicated with the auth store,
+ * so every node can verify them, even after a restart. A token expires when no node has seen it for
+ * five minutes (see `token-sync.ts`), and its client then logs in again.
  */
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { Asker, Users } from "@raftarium/kv";
 
 const LIFE_MS = 300_000;
-/** How exactly it is known when a token was used last. */
+/** The resolution at which a token's last use is recorded. */
 const USED_MS = 1000;
 /** Uses this soon after the login are not shared. That excludes the tokens of forwarded requests. */
 const SHARED_AFTER_MS = 10_000;
@@ -30,7 +30,7 @@ interface Known {
 export class Tokens {
   readonly #users: () => Users;
   readonly #nowMs: () => number;
-  /** The one that was used last comes last. */
+  /** The verified tokens, from least to most recently used. */
   readonly #known = new Map<string, Known>();
   /** The time of the last use at any node, by the token's digest. */
   readonly #sharedUseMs = new Map<string, number>();
@@ -40,14 +40,20 @@ export class Tokens {
     this.#nowMs = nowMs;
   }
 
-  /** "cluster": only between nodes, for what a playground asks. */
+  /**
+   * Issues a token. Tokens for "cluster" are used only between nodes, such as for a playground's
+   * requests.
+   */
   sign(asker: Exclude<Asker, "nobody">): string {
     const { name, since } = asker === "cluster" ? { name: "", since: 0 } : asker;
     const facts = Buffer.from(JSON.stringify([name, since, this.#nowMs()])).toString("base64url");
     return `${facts}.${signatureOf(facts, this.#users().secret)}`;
   }
 
-  /** null: it is none, or too old, or its user has another password or is gone. */
+  /**
+   * Returns the token's principal, or null if the token is invalid or expired, or if its user was
+   * deleted or has changed the password.
+   */
   read(token: string): Asker | null {
     const nowMs = this.#nowMs();
     const { secret } = this.#users();

@@ -115,7 +115,7 @@ interface SecureNode extends ServedNode {
   readonly tlsAddress: string;
 }
 
-/** Serves a scripted node behind the TLS front and the protocol split of a real one. */
+/** Serves a scripted node behind the same TLS listener and protocol detection as a real node. */
 async function serve(id: number, host: Partial<ServiceHost>): Promise<SecureNode> {
   const node = await serveScriptedNode(id, { certifiedName, ...host }, SERVER_OPTIONS);
   const grpc = node.server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -144,7 +144,7 @@ let all: Credential[];
 const asRoot = { metadata: new Metadata() };
 
 /** Passes a request to the leader as the peer stream does. */
-const ask: NonNullable<ServiceHost["ask"]> = (_target, request, onAnswer) => {
+const sendToPeer: NonNullable<ServiceHost["sendToPeer"]> = (_target, request, onAnswer) => {
   const add: Parameters<typeof primary.services.take>[2]["add"] = (answer, onSent) => {
     onAnswer(answer);
     onSent?.();
@@ -156,7 +156,7 @@ const ask: NonNullable<ServiceHost["ask"]> = (_target, request, onAnswer) => {
 beforeAll(async () => {
   const { secure } = createPeerSecurity(certificates.peers, false);
   primary = await serve(1, { jwt });
-  streamFollower = await serve(2, { jwt, ask, secureFor: () => secure });
+  streamFollower = await serve(2, { jwt, sendToPeer, secureFor: () => secure });
   callFollower = await serve(3, { jwt, secureFor: () => secure });
   // A node without JWT settings issues the cluster's own kind of token.
   const issuer = await serve(4, {});
@@ -325,7 +325,7 @@ test.each(Object.keys(TRANSPORTS))(
       const need = needOf(method)(create(method.input, (await prepare(method)) as never));
       const admitted = await sendAsRoot(method, await prepare(method));
       expect([NO_USER, DENIED, INVALID_TOKEN], title).not.toContain(admitted);
-      if (need === "rights") {
+      if (need === "per-key") {
         expect(REQUESTS, "a method that checks key permissions needs a request").toHaveProperty([
           title,
         ]);
@@ -336,7 +336,7 @@ test.each(Object.keys(TRANSPORTS))(
         // As in etcd, JSON requests are not authenticated by certificate.
         const principal = isJson && credential.token === undefined ? NO_USER : credential.principal;
         const mayCall =
-          (need === "nobody" &&
+          (need === "none" &&
             (principal !== INVALID_TOKEN || method === Auth.method.authenticate)) ||
           principal === "root" ||
           (principal === "ann" && need === "user");

@@ -1,13 +1,13 @@
-/** `host:port`, the host of an IPv6 address in brackets. */
+/** Parses and validates `host:port` addresses. An IPv6 host is written in brackets. */
 import { BlockList, isIP } from "node:net";
 
-/** A name has 253 characters at most (RFC 1035). */
+/** A host name has at most 253 characters (RFC 1035), and the port adds a few more. */
 const LENGTH_MAX = 260;
 const FORM = /^(\[[0-9a-fA-F:.]+\]|[^\s:/?#@[\]\\]+):\d{1,5}$/;
 
-/** Whether it looks like an address, whatever its port. */
+/** Returns true if the text has the syntax of an address. The range of the port is not checked. */
 export function hasAddressForm(text: string): boolean {
-  // The URL parser knows which hosts are valid: what it can't read, nobody can dial.
+  // The URL parser validates the host: a host that it rejects cannot be dialled.
   return (
     text.length <= LENGTH_MAX &&
     FORM.test(text) &&
@@ -15,12 +15,12 @@ export function hasAddressForm(text: string): boolean {
   );
 }
 
-/** Whether it can be listened on and dialled. */
+/** Returns true if the text is a valid address with a port in range. */
 export function isAddress(text: string): boolean {
   return hasAddressForm(text) && splitAddress(text).port <= 65_535;
 }
 
-/** The host and port of a valid address. */
+/** Splits a valid address into its host and port. */
 export function splitAddress(address: string): { host: string; port: number } {
   const colon = address.lastIndexOf(":");
   return {
@@ -33,7 +33,7 @@ const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet("127.0.0.0", 8);
 LOOPBACK.addAddress("::1", "ipv6");
 
-/** Whether only this machine reaches that host. */
+/** Returns true for `localhost` and for loopback IP addresses. */
 export function isLoopback(host: string): boolean {
   return host === "localhost" || LOOPBACK.check(host, isIP(host) === 6 ? "ipv6" : "ipv4");
 }

@@ -1,7 +1,10 @@
 /**
- * Errors as clients meet them: etcd's code and text, and in the trailing metadata
- * `raftarium-outcome: failed` (it has not taken effect and never will) or `unknown`, and where a
- * program may act on it, `raftarium-reason`; for people, what to do: `raftarium-advice`.
+ * Builds the gRPC errors that clients receive. Each has etcd's code and message, plus trailing
+ * metadata:
+ *
+ * - `raftarium-outcome`: `failed` (the request has not taken effect and never will) or `unknown`
+ * - `raftarium-reason`: a machine-readable cause, if a program can act on it
+ * - `raftarium-advice`: what the operator can do
  */
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { ADVICE, REFUSALS, type KvErrorCode, type KvFailure } from "@raftarium/kv";
@@ -9,7 +12,7 @@ import type { DoubtReason, FailureReason, NodeApi, RequestEnd } from "@raftarium
 import { StatusError } from "@raftarium/grpc";
 import { ADVICE_HEADER, OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
 import type { RefusalReason } from "@raftarium/protocol/refusal";
-import { exclusionText, membershipOf, misplacedText } from "../telemetry/membership-log.ts";
+import { exclusionText, membershipOf, misplacedText } from "./membership.ts";
 
 type Outcome = "failed" | "unknown";
 
@@ -27,7 +30,7 @@ function withOutcome(
   return new StatusError(code, text, metadata);
 }
 
-/** It has definitely not taken effect. */
+/** Returns an error for a request that has definitely not taken effect. */
 export function failed(
   code: Status,
   text: string,
@@ -37,7 +40,10 @@ export function failed(
   return withOutcome(code, text, "failed", reason, advice);
 }
 
-/** It may or may not have taken effect, and we will not send it again. */
+/**
+ * Returns an error for a request that may have taken effect. The node does not retry such a
+ * request.
+ */
 export function unknown(
   text: string,
   code: Status = Status.UNAVAILABLE,
@@ -46,19 +52,19 @@ export function unknown(
   return withOutcome(code, text, "unknown", reason);
 }
 
-/** `raftarium-outcome` of an error that came from another node; null: it has none. */
+/** Returns the `raftarium-outcome` of an error from another node, or null if it has none. */
 export function outcomeOf(error: Pick<ServiceError, "metadata">): Outcome | null {
   const [value] = error.metadata?.get(OUTCOME_HEADER) ?? [];
   return value === "failed" || value === "unknown" ? value : null;
 }
 
-/** `raftarium-reason` of an error that came from another node, whatever it is. */
+/** Returns the `raftarium-reason` of an error from another node, without validating it. */
 export function reasonOf(error: Pick<ServiceError, "metadata">): RefusalReason | undefined {
   const [value] = error.metadata?.get(REASON_HEADER) ?? [];
   return value === undefined ? undefined : (String(value) as RefusalReason);
 }
 
-/** `raftarium-advice` of an error, from here or from another node. */
+/** Returns the `raftarium-advice` of a local or remote error. */
 export function adviceOf(error: Pick<ServiceError, "metadata">): string | undefined {
   return error.metadata?.get(ADVICE_HEADER)[0]?.toString();
 }
@@ -79,28 +85,28 @@ export function kvFailure({ code, message }: KvFailure): StatusError {
 }
 
 /**
- * Why this node can't serve, if it was removed or takes no part; null: it is a member, or may yet
- * become one. The error makes clients turn to other nodes that they know.
+ * Returns the error for requests to a node that was removed or excluded, which makes clients fail
+ * over to another node. Returns null if the node is a member or may still become one.
  */
 export function removalOf(node: Pick<NodeApi<unknown>, "status">): StatusError | null {
   const status = node.status();
   const { id, exclusion, configuration } = status;
   if (membershipOf(status) === "removed") {
-    // An id without an address is only remembered, so that nobody gets it again.
+    // An id with an empty address is a removed member, kept only so that the id is not reused.
     const others = Object.entries(configuration.addresses)
       .filter(([nodeId, address]) => Number(nodeId) !== id && address !== "")
       .map(([, address]) => address);
     const names = others.length === 0 ? "" : `, such as ${others.join(", ")}`;
     const text =
-      `raftarium: node ${id} was removed from the cluster; ask one of its members${names} ` +
-      "(to take part again this node needs an empty data directory and a new id)";
+      `raftarium: node ${id} was removed from the cluster; use one of its members${names} ` +
+      "(to rejoin, this node needs an empty data directory and a new id)";
     return failed(Status.UNAVAILABLE, text, "removed");
   }
   const misplaced = misplacedText(status);
   if (misplaced !== null) return failed(Status.UNAVAILABLE, `raftarium: node ${id} ${misplaced}`);
   if (exclusion === undefined) return null;
   const text = `raftarium: node ${id} ${exclusionText(exclusion, id)}`;
-  // Others may be members, as after a removal.
+  // As after a removal, the client should look for the current members at other nodes.
   return failed(Status.UNAVAILABLE, text, exclusion === "superseded" ? "removed" : undefined);
 }
 
@@ -116,7 +122,7 @@ const FAILURES: Readonly<Record<FailureReason, readonly [Status, string]>> = {
   "configuration-pending": [Status.UNAVAILABLE, TEXT.changing],
   invalid: [
     Status.FAILED_PRECONDITION,
-    "cannot change the membership: expected a change that fits the members as they are",
+    "cannot change the membership: expected a change that is valid for the current members",
   ],
 };
 
@@ -127,17 +133,17 @@ const DOUBTS: Readonly<Record<DoubtReason, string>> = {
   stopped: TEXT.stopped,
 };
 
-/** The request has not taken effect, for this reason. */
+/** Returns the error for a request that definitely failed for this reason. */
 export function failureOf(reason: FailureReason): StatusError {
   return failed(...FAILURES[reason]);
 }
 
-/** Nobody knows whether it has, for this reason. */
+/** Returns the error for a request whose outcome is indeterminate for this reason. */
 export function doubtOf(reason: DoubtReason): StatusError {
   return unknown(DOUBTS[reason]);
 }
 
-/** What people read of a request that ended so. */
+/** Converts an error to the outcome and text that observers are shown. */
 export function endOf(error: StatusError): RequestEnd {
   const detail = [error.details, adviceOf(error) ?? []].flat().join(": ");
   return { outcome: outcomeOf(error) ?? "unknown", detail };

@@ -1,3 +1,4 @@
+/** Tests the incarnation counter and its backup file. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ beforeEach(() => {
 const lose = (name: string): void => rmSync(join(directory, name));
 const damage = (name: string): void => writeFileSync(join(directory, name), "");
 
-test("every start has a higher number than all before", () => {
+test("each start gets a higher incarnation than all earlier starts", () => {
   expect(hasStartedBefore(directory)).toBe(false);
   expect(nextIncarnation(directory, true)).toBe(1);
   expect(hasStartedBefore(directory)).toBe(true);
@@ -21,12 +22,12 @@ test("every start has a higher number than all before", () => {
   expect(readdirSync(directory).toSorted()).toEqual(FILES);
 });
 
-test("a new directory of a node that was started before goes on counting; an old copy does not", () => {
+test("a new directory continues from the known start count, and an existing directory ignores it", () => {
   expect(nextIncarnation(directory, true, 6)).toBe(7);
   expect(nextIncarnation(directory, false, 50)).toBe(8);
 });
 
-test("also when one of the files is lost or damaged", () => {
+test("the incarnation keeps increasing if one counter file is lost or corrupt", () => {
   let last = nextIncarnation(directory, true);
   for (const spoil of [lose, damage]) {
     for (const name of FILES) {
@@ -37,10 +38,12 @@ test("also when one of the files is lost or damaged", () => {
   }
 });
 
-test("when both are, the node does not start, and says what to do", () => {
+test("startup fails with advice if both counter files are lost or corrupt", () => {
   nextIncarnation(directory, true);
   for (const name of FILES) damage(name);
-  expect(() => nextIncarnation(directory, true)).toThrow('how often this node was started, got ""');
+  expect(() => nextIncarnation(directory, true)).toThrow(
+    'the number of times this node was started, got ""',
+  );
   for (const name of FILES) lose(name);
   expect(() => nextIncarnation(directory, false)).toThrow("got no such file; write a whole number");
   writeFileSync(join(directory, FILES[0]), "100000\n");

@@ -1,16 +1,19 @@
-/** Structured logs: one JSON object a line, on standard error. */
+/** The node's structured logger, which writes one JSON object per line to standard error. */
 import { destination, pino, type Logger } from "pino";
 
 export type Log = Logger;
 
-/** What can't be written, as on a full disk, is kept for later up to this size, and then lost. */
+/**
+ * Output that cannot be written, for example to a full disk, is buffered up to this size and then
+ * dropped.
+ */
 const UNWRITTEN_BYTES_MAX = 1024 * 1024;
 
-/** @param nodeId undefined: not known yet. */
+/** @param nodeId omitted if the id is not known yet */
 export function createLog(level: string, nodeId?: number): Log {
-  // Synchronous: the last words of a process that ends must not be lost.
+  // Write synchronously, so that the last lines before an exit are not lost.
   const output = destination({ dest: 2, sync: true, maxLength: UNWRITTEN_BYTES_MAX });
-  // No log is no reason to end.
+  // A failure to log must not crash the node.
   output.on("error", () => {});
   return pino({ level, base: { nodeId } }, output);
 }

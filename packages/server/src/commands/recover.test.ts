@@ -1,4 +1,4 @@
-/** `--recover`, on a directory of its own and with a member that answers or not. */
+/** Tests `--recover` on a real data directory, with a peer that is reachable or not. */
 import { mkdtempSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -13,7 +13,10 @@ import { recover } from "./recover.ts";
 
 const log = createLog("silent", 1);
 
-/** Node 1 of two, with two entries in its log; the other one runs until it is ended. */
+/**
+ * Configures node 1 of a two-node cluster. The peer's port accepts connections until `end` is
+ * called.
+ */
 async function pair() {
   const other = createServer();
   const port = await listen(other);
@@ -42,18 +45,20 @@ async function write(config: NodeConfig): Promise<void> {
   await opened.close();
 }
 
-test("says what there is, and changes nothing until the loss is accepted and nobody else runs", async () => {
+test("--recover reports the state, and changes it only if data loss is accepted and no peer is running", async () => {
   const { config, end } = await pair();
-  await expect(recover(config, true, log)).rejects.toThrow("found nothing of an earlier start");
+  await expect(recover(config, true, log)).rejects.toThrow("found no data from an earlier start");
   await write(config);
   const recovered = await recover(config, false, log);
   expect(recovered).toContain("last entry  2, of term 4");
-  expect(recovered).toMatch(/node 2 +127\.0\.0\.1:\d+ answers/);
-  await expect(recover(config, true, log)).rejects.toThrow("expected no other member to run");
-  await end();
-  expect(await recover(config, false, log)).toMatch(/node 2 +127\.0\.0\.1:\d+ does not answer/);
-  expect(await recover(config, true, log)).toContain(
-    "From entry 3 on node 1 is a cluster of its own",
+  expect(recovered).toMatch(/node 2 +127\.0\.0\.1:\d+ is reachable/);
+  await expect(recover(config, true, log)).rejects.toThrow(
+    "expected no other member to be running",
   );
-  await expect(recover(config, true, log)).rejects.toThrow("it needs nobody else");
+  await end();
+  expect(await recover(config, false, log)).toMatch(/node 2 +127\.0\.0\.1:\d+ is unreachable/);
+  expect(await recover(config, true, log)).toContain(
+    "Node 1 is a single-node cluster as of entry 3",
+  );
+  await expect(recover(config, true, log)).rejects.toThrow("it needs no recovery");
 });

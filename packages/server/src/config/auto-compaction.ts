@@ -1,11 +1,14 @@
-/** How much history is kept, in etcd's words: they stand for `limits`, which have the say. */
+/** Translates etcd's auto-compaction settings into the equivalent history limits. */
 
 const UNITS = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const;
-/** `8h`, `1h30m`, `0.5h`: as Go reads them, down to milliseconds. */
+/** Matches a Go duration such as `8h`, `1h30m` or `0.5h`, with units down to milliseconds. */
 const DURATION = /^(\d+(\.\d+)?(h|ms|m|s))+$/;
 const WHOLE = /^\d+$/;
 
-/** `10` is ten hours, or ten revisions. */
+/**
+ * Returns true for a duration or a whole number. A number means hours or revisions, depending on
+ * the mode.
+ */
 export function isRetention(text: string): boolean {
   return WHOLE.test(text) || DURATION.test(text);
 }
@@ -20,14 +23,15 @@ interface Asked {
   readonly autoCompactionRetention?: string | undefined;
 }
 
-/** What it means, nothing if nothing is said; text: what is wrong with it. */
+/** Returns the equivalent limits (empty if neither setting is present), or an error message. */
 export function limitsOf(asked: Asked): Partial<Limits> | string {
   const { autoCompactionMode: mode = "periodic", autoCompactionRetention: text } = asked;
   if (text === undefined) {
     if (asked.autoCompactionMode === undefined) return {};
-    return "autoCompactionRetention: expected how much is kept, beside autoCompactionMode, got nothing";
+    return "autoCompactionRetention: expected a value, since autoCompactionMode is set, got nothing";
   }
-  // As in etcd: then only its clients compact, and want of memory.
+  // As in etcd, 0 disables auto-compaction. Only clients and the memory limit then trigger
+  // compactions.
   if (/^0+$/.test(text)) return { historyRevisionsMax: 1, historyMsMin: Number.MAX_SAFE_INTEGER };
   if (mode === "periodic") return { historyRevisionsMax: 1, historyMsMin: msOf(text) };
   return WHOLE.test(text)

@@ -1,4 +1,4 @@
-/** The members as a node's file has them, for a cluster that has no log yet. */
+/** Builds the initial Raft configuration from `peers`, for a node whose log has none yet. */
 import type { Configuration } from "@raftarium/node";
 import type { NodeConfig } from "./load.ts";
 

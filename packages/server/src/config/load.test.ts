@@ -1,3 +1,4 @@
+/** Tests the parsing and validation of configuration files, and the output of `--check`. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -23,8 +24,8 @@ function mistakesIn(source: string): string {
   return "none";
 }
 
-describe("a node's configuration", () => {
-  test("what it does not say has a default", () => {
+describe("configuration schema", () => {
+  test("omitted settings get their defaults", () => {
     const { config } = parseConfig(good, "node.yaml");
     expect(config.timing.heartbeatMs).toBe(50);
     expect(config.features).toEqual({
@@ -36,7 +37,7 @@ describe("a node's configuration", () => {
     expect(config.stateMachine).toBe("kv");
   });
 
-  test("an unknown key is named, with those that there are", () => {
+  test("the error for an unknown key lists the valid keys", () => {
     expect(mistakesIn(`${good}tming: {}\n`)).toContain(
       "tming: unknown key; expected one of cluster,",
     );
@@ -48,7 +49,7 @@ describe("a node's configuration", () => {
     );
   });
 
-  test("a value of the wrong kind is named with its path, what was expected and what was found", () => {
+  test("the error for an invalid value gives its path, the expected value and the actual value", () => {
     expect(mistakesIn(good.replace("id: 1\n", "id: one\n"))).toContain(
       'id: expected a whole number from 1 to 2^53 - 1, got "one"',
     );
@@ -74,7 +75,7 @@ describe("a node's configuration", () => {
     ["300.1.1.1:7102", "an address such as 127.0.0.1:7101"],
     ["[1::2::3]:7102", "an address such as 127.0.0.1:7101"],
     ["node-2:7101,:7102", "an address such as 127.0.0.1:7101"],
-  ])("%s is no address, and it is said once", (found, expected) => {
+  ])("the invalid address %s produces exactly one error", (found, expected) => {
     const message = mistakesIn(good.replace("127.0.0.1:7102", `"${found}"`));
     expect(message).toBe(
       `cannot use node.yaml:\n  peers[1].address: expected ${expected}, got "${found}"`,
@@ -82,20 +83,20 @@ describe("a node's configuration", () => {
   });
 
   test.each(["[::1]:7102", "node-2.example:7102", "localhost:0", "my_node:7102"])(
-    "%s is an address",
+    "%s is accepted as a peer address",
     (address) => {
       expect(mistakesIn(good.replace("127.0.0.1:7102", `"${address}"`))).toBe("none");
     },
   );
 
-  test("no request and no append may be larger than what fits a message between nodes", () => {
+  test("request and append size limits may not exceed what fits in a peer message", () => {
     const limits = "limits: { requestBytesMax: 4194305, bytesPerAppendMax: 4194305 }\n";
     const expected = "expected a whole number from 1 to 4194304, got 4194305";
     expect(mistakesIn(good + limits)).toContain(`limits.requestBytesMax: ${expected}`);
     expect(mistakesIn(good + limits)).toContain(`limits.bytesPerAppendMax: ${expected}`);
   });
 
-  test("every mistake is named, not only the first", () => {
+  test("all errors in a file are reported together", () => {
     const message = mistakesIn(
       good.replace("id: 1\n", "id: x\n").replace("cluster: demo", "cluster: 7"),
     );
@@ -103,11 +104,11 @@ describe("a node's configuration", () => {
     expect(message).toContain("cluster: expected the cluster's name, got 7");
   });
 
-  test("contradictions are mistakes", () => {
+  test("settings that contradict each other are rejected", () => {
     expect(mistakesIn(`${good}timing: { heartbeatMs: 200 }\n`)).toContain(
       "timing.electionTimeoutMinMs: expected at least twice timing.heartbeatMs (400), got 300",
     );
-    // In ticks of 10 ms these are 2 and 3, and 30 and 30.
+    // In 10 ms ticks, the next two cases round to 2 and 3 ticks, and to 30 and 30 ticks.
     expect(mistakesIn(`${good}timing: { heartbeatMs: 15, electionTimeoutMinMs: 30 }\n`)).toContain(
       "timing.electionTimeoutMinMs: expected at least twice timing.heartbeatMs (40), got 30",
     );
@@ -116,14 +117,14 @@ describe("a node's configuration", () => {
         "timing.electionTimeoutMinMs (300), got 301",
     );
     expect(mistakesIn(good.replace("{ id: 2,", "{ id: 1,"))).toContain(
-      "peers[1].id: expected one that no other peer has, got 1, which is peers[0]'s",
+      "peers[1].id: expected a unique value, got 1, which peers[0] also has",
     );
     expect(mistakesIn(good.replace("id: 1\n", "id: 9\n"))).toContain(
-      "peers: expected node 9 itself among them (or join: true), got 1, 2",
+      "peers: expected node 9 itself in the list (or join: true), got 1, 2",
     );
   });
 
-  test("what is not YAML, not a mapping or not there is refused", () => {
+  test("a file that is missing, is not YAML or is not a mapping is rejected", () => {
     expect(mistakesIn("a: [1")).toContain("cannot use node.yaml:\n  not YAML:");
     expect(mistakesIn("[]")).toContain("the file: expected a mapping, got []");
     expect(mistakesIn("")).toContain("the file: expected a mapping, got null");
@@ -143,7 +144,7 @@ const bomb = Array.from({ length: 12 }, (_, at) => {
   }]\n`;
 }).join("");
 
-describe("as people write it", () => {
+describe("hand-written files", () => {
   const surroundings = {
     home: "/users/ann",
     variables: { HOME: "/users/ann", POD: "raft-0" },
@@ -152,7 +153,7 @@ describe("as people write it", () => {
   const read = (source: string) => parseConfig(source, "node.yaml", surroundings);
   const withDataDir = (dataDir: string): string => good.replace(".raftarium/node-1", dataDir);
 
-  test("a key with nothing under it, or nothing after it, leaves its default", () => {
+  test("a key without a value keeps its default", () => {
     const gaps = "timing:\n  # heartbeatMs: 20\nmetrics:\nlimits:\n  segmentBytes:\n";
     expect(read(good + gaps).config).toEqual(read(good).config);
     expect(mistakesIn(`${good}tming:\n`)).toContain("tming: unknown key");
@@ -167,18 +168,20 @@ describe("as people write it", () => {
     ["./~/raft", "./~/raft"],
     ["cost$/a~b", "cost$/a~b"],
     [String.raw`a\$HOME/b\$`, "a$HOME/b$"],
-  ])("dataDir: %s is %s", (written, meant) => {
+  ])("dataDir: %s expands to %s", (written, meant) => {
     expect(read(withDataDir(written))).toMatchObject({ config: { dataDir: meant }, warnings: [] });
   });
 
-  test("a variable that is not set, and somebody's home, are refused", () => {
+  test("a path with an unset variable or with ~user is rejected", () => {
     expect(() => read(withDataDir("${NONE}/raft"))).toThrow(
       "dataDir: expected ${NONE} to be set, got nothing",
     );
-    expect(() => read(withDataDir("~bob/raft"))).toThrow("dataDir: expected a whole path, or ~/");
+    expect(() => read(withDataDir("~bob/raft"))).toThrow(
+      "dataDir: expected an absolute path, or ~/",
+    );
   });
 
-  test("~ is refused where nobody knows a home directory", () => {
+  test("a path with ~ is rejected if there is no home directory", () => {
     const homeless = { ...surroundings, home: null };
     expect(() => parseConfig(withDataDir("~/raft"), "node.yaml", homeless)).toThrow(
       "dataDir: expected a home directory for ~/raft, found none; set HOME",
@@ -186,37 +189,45 @@ describe("as people write it", () => {
     expect(parseConfig(good, "node.yaml", homeless).warnings).toEqual([]);
   });
 
-  test("data in a folder that is really named so stays the node's", () => {
+  test("an existing directory whose literal name contains ~ or $ is used, with a warning", () => {
     for (const name of ["~/old", "$OLD"]) {
       const { config, warnings } = read(withDataDir(name));
       expect(config.dataDir).toBe(name);
-      expect(warnings.join()).toContain("a folder of exactly this name exists and is used");
+      expect(warnings.join()).toContain("a directory with this literal name exists and is used");
     }
   });
 
   test.each([
+    ["a repeated key", `${good}dataDir: other\n`, "line 7: duplicate key dataDir"],
     [
-      "a repeated key",
-      `${good}dataDir: other\n`,
-      "line 7: dataDir stands here for the second time",
+      "tabs",
+      "peers:\n\t- 1\n\t- 2\n",
+      "line 2: the line is indented with a tab; YAML requires spaces",
     ],
-    ["tabs", "peers:\n\t- 1\n\t- 2\n", "line 2: a tab at its beginning; YAML indents with spaces"],
     ["two documents", `---${good}---${good}`, "line 7: a second document begins here"],
-    ["a blank from a web page", good.replace("id: 1", "id:\u00A01"), "line 3: a special blank"],
     [
-      "a list within itself",
-      good.replace("peers: [", "peers: &p [*p, "),
-      "line 6: *p stands within",
+      "a non-breaking space",
+      good.replace("id: 1", "id:\u00A01"),
+      "line 3: found a non-ASCII space",
     ],
-    ["a merge of itself", `a: &a\n  <<: *a\n${good}`, "line 2: *a stands within what it repeats"],
-    ["aliases that multiply", bomb, "not YAML: Excessive alias count"],
     [
-      "nesting without end",
+      "a list that contains itself",
+      good.replace("peers: [", "peers: &p [*p, "),
+      "line 6: the alias *p refers to",
+    ],
+    [
+      "a mapping that merges itself",
+      `a: &a\n  <<: *a\n${good}`,
+      "line 2: the alias *a refers to a value that contains it",
+    ],
+    ["exponential alias expansion", bomb, "not YAML: Excessive alias count"],
+    [
+      "excessive nesting",
       `a: ${"[".repeat(100_000)}`,
       "line 1: lists or mappings are nested too deeply",
     ],
-    ["a fence", `\`\`\`yaml${good}\`\`\`\n`, "line 1: ``` marks code in a text"],
-  ])("%s: one sentence with the line", (_what, source, sentence) => {
+    ["a Markdown code fence", `\`\`\`yaml${good}\`\`\`\n`, "line 1: ``` is a Markdown code fence"],
+  ])("a file with %s produces a single error line", (_what, source, sentence) => {
     const message = mistakesIn(source);
     expect(message).toContain(`\n  ${sentence}`);
     expect(message.split("\n")).toHaveLength(2);
@@ -226,15 +237,15 @@ describe("as people write it", () => {
     ["datadir", "dataDir"],
     ["data_dir", "dataDir"],
     ["heartbeatMs", "timing.heartbeatMs"],
-  ])("%s: did you mean %s?", (written, meant) => {
+  ])("the error for the key %s suggests %s", (written, meant) => {
     expect(mistakesIn(`${good}${written}: 1\n`)).toContain(`Did you mean ${meant}?`);
   });
 
-  test("a name like no other gets no suggestion", () => {
+  test("an unknown key that resembles no valid key gets no suggestion", () => {
     expect(mistakesIn(`${good}remarks: 1\n`)).not.toContain("Did you mean");
   });
 
-  test("JSON will do", () => {
+  test("a configuration can be written as JSON", () => {
     const json = JSON.stringify(read(good).said, null, "\t");
     expect(read(json)).toEqual(read(good));
   });
@@ -242,34 +253,34 @@ describe("as people write it", () => {
   test.each([
     [
       good.replace("listen: 127.0.0.1:7101", "listen: 127.0.0.1:7111"),
-      "the others dial 127.0.0.1:7101",
+      "its peers dial 127.0.0.1:7101",
     ],
     [
       good.replace("address: 127.0.0.1:7101", "address: 10.0.0.1:7101"),
-      "only this machine reaches",
+      "is reachable only from this host",
     ],
     [good.replace("cluster: demo", "cluster: “demo”"), "curly quotes"],
-  ])("what works, but looks wrong, is a warning (%#)", (source, warning) => {
+  ])("a valid but suspicious setting produces a warning (%#)", (source, warning) => {
     const { warnings } = read(source);
     expect(warnings).toEqual([expect.stringContaining(warning)]);
   });
 
-  test("a state machine that doesn't exist is refused", () => {
+  test("a stateMachine module that does not exist is rejected", () => {
     const missing = (name: string) => () => read(`${good}stateMachine: ${name}\n`);
     expect(missing("KV")).toThrow(
-      /stateMachine: expected kv, the built-in one, or a module, got KV: .*\/KV: no such file/,
+      /stateMachine: expected kv \(the built-in store\) or a module, got KV: .*\/KV: no such file/,
     );
     expect(missing("./mine.js")).toThrow("mine.js: no such file");
     const there = `${good}stateMachine: config.ts\n`;
     expect(parseConfig(there, import.meta.filename).config.stateMachine).toBe("config.ts");
   });
 
-  test("to listen on every interface is fine", () => {
+  test("listening on all interfaces produces no warning", () => {
     expect(read(good.replace("listen: 127.0.0.1", "listen: 0.0.0.0")).warnings).toEqual([]);
   });
 });
 
-describe("a file's bytes", () => {
+describe("files on disk", () => {
   let directory = "";
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), "raftarium-config-"));
@@ -284,24 +295,24 @@ describe("a file's bytes", () => {
   };
 
   test.each([
-    ["UTF-8 with a mark", Buffer.from(`\uFEFF${source}`)],
-    ["UTF-16 with a mark", Buffer.from(`\uFEFF${source}`, "utf16le")],
-    ["UTF-16 without a mark", Buffer.from(source, "utf16le")],
-    ["big-endian UTF-16 with a mark", swapped(Buffer.from(`\uFEFF${source}`, "utf16le"))],
-    ["big-endian UTF-16 without a mark", swapped(Buffer.from(source, "utf16le"))],
-    ["Windows' line ends", Buffer.from(source.replaceAll("\n", "\r\n"))],
-    ["an old Mac's line ends", Buffer.from(source.replaceAll("\n", "\r"))],
-  ])("%s is read", (_what, bytes) => {
+    ["UTF-8 with a BOM", Buffer.from(`\uFEFF${source}`)],
+    ["UTF-16 with a BOM", Buffer.from(`\uFEFF${source}`, "utf16le")],
+    ["UTF-16 without a BOM", Buffer.from(source, "utf16le")],
+    ["big-endian UTF-16 with a BOM", swapped(Buffer.from(`\uFEFF${source}`, "utf16le"))],
+    ["big-endian UTF-16 without a BOM", swapped(Buffer.from(source, "utf16le"))],
+    ["CRLF line endings", Buffer.from(source.replaceAll("\n", "\r\n"))],
+    ["CR line endings", Buffer.from(source.replaceAll("\n", "\r"))],
+  ])("a configuration file in %s is read correctly", (_what, bytes) => {
     expect(load(bytes).config.dataDir).toBe("data/café");
   });
 
-  test("a file that is no configuration by its size is refused unread", () => {
+  test("a file above 256 KiB is rejected without being parsed", () => {
     expect(() => load(`${source}#${" ".repeat(256 * 1024)}`)).toThrow(
       "expected at most 256 KiB, got more",
     );
   });
 
-  test("another code page is refused with its line", () => {
+  test("the error for a file in a legacy encoding names the line", () => {
     expect(() => load(Buffer.from(source, "latin1"))).toThrow(
       "line 5: expected UTF-8, got other bytes; save the file as UTF-8 " +
         "(in Windows-1252 it says dataDir: data/café)",
@@ -314,7 +325,7 @@ describe("a file's bytes", () => {
     [{ autoCompactionMode: "periodic", autoCompactionRetention: "1h30m10s" }, 1, 5_410_000],
     [{ autoCompactionMode: "revision", autoCompactionRetention: 1000 }, 1000, 0],
     [{ autoCompactionMode: "revision", autoCompactionRetention: "0" }, 1, Infinity],
-  ])("history as etcd has it: %o", (asked, revisions, ms) => {
+  ])("etcd's auto-compaction settings %o set the history limits", (asked, revisions, ms) => {
     const lines = Object.entries(asked).map(([key, value]) => `${key}: ${value}\n`);
     const { limits } = load(`${source}${lines.join("")}`).config;
     const { historyRevisionsMax, historyMsMin } = limits;
@@ -324,22 +335,22 @@ describe("a file's bytes", () => {
     ]);
   });
 
-  test("the command line wins over the file; what makes no sense is refused", () => {
+  test("auto-compaction flags override the file, and invalid flags are rejected", () => {
     const file = join(directory, "node.yaml");
     writeFileSync(file, `${source}autoCompactionRetention: 1h\n`);
     const { config } = loadConfig(file, { autoCompactionRetention: "2h" });
     expect(config.limits.historyMsMin).toBe(7_200_000);
     const refused = (flags: Record<string, string>) => () => loadConfig(file, flags);
-    expect(refused({ autoCompactionRetention: "soon" })).toThrow("expected a time such as 8h");
+    expect(refused({ autoCompactionRetention: "soon" })).toThrow("expected a duration such as 8h");
     expect(refused({ autoCompactionMode: "revision" })).toThrow("expected a number of revisions");
   });
 
-  test("--check says what the file means", () => {
+  test("--check prints the effective configuration", () => {
     const text = describeConfig("node.yaml", load(`${good}timing: { heartbeatMs: 40 }\n`));
-    expect(text).toMatch(/^node.yaml is in order: node 1 of cluster demo\n/);
-    expect(text).toContain(`${resolve(".raftarium/node-1")} (a first start)`);
-    expect(text).toMatch(/dials +node 2 at 127\.0\.0\.1:7102\n/);
-    expect(text).toMatch(/Set in the file:\n {2}timing\.heartbeatMs: 40\n\nBy default:\n/);
+    expect(text).toMatch(/^node.yaml is valid: node 1 of cluster demo\n/);
+    expect(text).toContain(`${resolve(".raftarium/node-1")} (new)`);
+    expect(text).toMatch(/peers +node 2 at 127\.0\.0\.1:7102\n/);
+    expect(text).toMatch(/Set in the file:\n {2}timing\.heartbeatMs: 40\n\nDefaults:\n/);
     expect(text).toContain("  timing.tickMs: 10\n");
   });
 });

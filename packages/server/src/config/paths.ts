@@ -1,10 +1,10 @@
-/** Paths as people write them in a file that no shell reads: `~/raft`, `$HOME/raft`. */
+/** Expands `~` and environment variables in configured paths, such as `~/raft` and `$HOME/raft`. */
 import { homedir } from "node:os";
 import { join } from "node:path";
 
-/** What a path may refer to. */
+/** The environment in which a path is expanded. */
 export interface PathContext {
-  /** Null: there is none. */
+  /** The home directory, or null if the user has none. */
   readonly home: string | null;
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly exists: (path: string) => boolean;
@@ -12,16 +12,19 @@ export interface PathContext {
 
 export interface ExpandedPath {
   readonly path: string;
-  /** Why it can't be used. */
+  /** The reason why the path is invalid. */
   readonly mistake?: string;
-  /** What the reader should know of it. */
+  /** A note for the operator about a path that is valid but ambiguous. */
   readonly warning?: string;
 }
 
-/** `\$` is a dollar sign, as in a shell. */
+/** Matches `$NAME`, `${NAME}` or the escape `\$`, which stands for a dollar sign as in a shell. */
 const VARIABLE = /\\\$|\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
 
-/** Null for a user whom the system doesn't know, as in a container, if HOME is not set either. */
+/**
+ * Returns the home directory, or null if HOME is unset and the user has no passwd entry, as in some
+ * containers.
+ */
 export function homeOf(): string | null {
   try {
     return homedir();
@@ -30,7 +33,7 @@ export function homeOf(): string | null {
   }
 }
 
-/** `~` and variables stand for what a shell would put there; `./~` and `\$` for themselves. */
+/** Expands `~` and variables as a shell would. `./~` and `\$` are taken literally. */
 export function expandPath(text: string, context: PathContext): ExpandedPath {
   const { home, variables, exists } = context;
   const unset: string[] = [];
@@ -44,23 +47,23 @@ export function expandPath(text: string, context: PathContext): ExpandedPath {
   const path = isAtHome && home !== null ? join(home, filled.slice(1)) : filled;
   const isNamed = /^~[^/]/.test(text);
   if (path === text && !isNamed && !isAtHome) return { path };
-  // Released versions took it literally: data that a node has there must stay its own.
+  // Earlier releases took paths literally, so a node must keep using data that it stored there.
   if (exists(text)) {
     const meant = isNamed || unset.length > 0 || path === text ? "" : `, not ${path}`;
     return {
       path: text,
-      warning: `${text}: a folder of exactly this name exists and is used${meant}`,
+      warning: `${text}: a directory with this literal name exists and is used${meant}`,
     };
   }
   if (isNamed) {
-    const mistake = `expected a whole path, or ~/ for ${home ?? "your home"}, got ${text} (./${text} is a folder of that name)`;
+    const mistake = `expected an absolute path, or ~/ for ${home ?? "your home directory"}, got ${text} (write ./${text} for a directory with that name)`;
     return { path: text, mistake };
   }
   if (unset.length > 0) {
     return { path: text, mistake: `expected ${unset.join(" and ")} to be set, got nothing` };
   }
   if (isAtHome && home === null) {
-    const mistake = `expected a home directory for ${text}, found none; set HOME, or write the whole path`;
+    const mistake = `expected a home directory for ${text}, found none; set HOME, or use an absolute path`;
     return { path: text, mistake };
   }
   return { path };

@@ -1,13 +1,16 @@
-/** YAML, and so JSON, with its mistakes in sentences for people. */
+/** Parses YAML (and therefore JSON), and turns syntax errors into readable messages. */
 import { parseDocument, visit, type Document, type YAMLParseError } from "yaml";
 
 export interface ReadYaml {
   readonly value: unknown;
-  /** A sentence for each mistake; if there is none, the value can be used. */
+  /** One message for each error. `value` is valid only if this is empty. */
   readonly mistakes: readonly string[];
 }
 
-/** The reader calls itself for each, and a configuration has three within each other. */
+/**
+ * Detects nesting that would overflow the recursive parser's stack. A valid configuration has three
+ * levels.
+ */
 const TOO_DEEP = /(?:[[{]\s*|- ){100}/;
 
 export function readYaml(source: string): ReadYaml {
@@ -34,26 +37,28 @@ function readDocument(source: string): ReadYaml {
     try {
       return { value: document.toJS(), mistakes: [] };
     } catch (error) {
-      // An alias without its anchor.
+      // For example, an alias has no anchor.
       return { value: null, mistakes: [`not YAML: ${(error as Error).message}`] };
     }
   }
-  // Later errors mostly follow from the first one; but each repeated key is a mistake of its own.
+  // Later errors usually result from the first one, but each duplicate key is a separate error.
   const mistakes = document.errors.filter(({ code }, at) => at === 0 || code === "DUPLICATE_KEY");
   return { value: null, mistakes: mistakes.map((error) => sentenceOf(error, source)) };
 }
 
-/** What is repeated within itself has no end. */
+/**
+ * Returns an error message if an alias occurs inside its own anchor, which would create a cycle.
+ */
 function aliasWithinItself(document: Document.Parsed, source: string): string | null {
   let mistake: string | null = null;
   visit(document, {
     Alias(_key, alias, path) {
       const { source: name, range } = alias;
-      // An anchor may be given again: the nearest one before the alias counts.
+      // An anchor can be redefined, so resolve the alias to the nearest preceding one.
       const repeated = alias.resolve(document);
       if (!path.some((node) => node === repeated)) return undefined;
       const line = source.slice(0, range?.[0]).split("\n").length;
-      mistake = `line ${line}: *${name} stands within what it repeats; write it out`;
+      mistake = `line ${line}: the alias *${name} refers to a value that contains it; write the value out`;
       return visit.BREAK;
     },
   });
@@ -65,12 +70,12 @@ function sentenceOf(error: YAMLParseError, source: string): string {
   switch (error.code) {
     case "DUPLICATE_KEY": {
       const [key = ""] = /^[^\s:,}]+/.exec(source.slice(error.pos[0])) ?? [];
-      return `line ${line}: ${key} stands here for the second time; leave one of them`;
+      return `line ${line}: duplicate key ${key}; remove one of the two`;
     }
     case "TAB_AS_INDENT":
-      return `line ${line}: a tab at its beginning; YAML indents with spaces`;
+      return `line ${line}: the line is indented with a tab; YAML requires spaces`;
     case "MULTIPLE_DOCS":
-      return `line ${line}: a second document begins here; a file holds one, for one node`;
+      return `line ${line}: a second document begins here; a file configures exactly one node`;
     default: {
       const cause = causeIn(source.split("\n")[line - 1] ?? "");
       if (cause !== null) return `line ${line}: ${cause}`;
@@ -79,12 +84,12 @@ function sentenceOf(error: YAMLParseError, source: string): string {
   }
 }
 
-/** Characters that were copied along with the text, and look right. */
+/** Explains a syntax error that is caused by text pasted from a document or another language. */
 function causeIn(line: string): string | null {
-  if (/^\s*```/.test(line)) return "``` marks code in a text; it is no part of the file";
-  if (/^\s*\/[/*]/.test(line)) return "a comment begins with #";
+  if (/^\s*```/.test(line)) return "``` is a Markdown code fence; remove this line";
+  if (/^\s*\/[/*]/.test(line)) return "a YAML comment begins with #";
   const blank = /[\u00A0\u2000-\u200B\u202F\u3000\uFEFF]/.exec(line)?.[0];
   if (blank === undefined) return null;
   const code = blank.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0");
-  return `a special blank (U+${code}); YAML takes ordinary ones only`;
+  return `found a non-ASCII space (U+${code}); replace it with an ordinary space`;
 }

@@ -1,4 +1,4 @@
-/** The data directory, opened: its disk and the log in it. */
+/** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
 import { FaultyDisk, openDisk } from "@raftarium/disk";
 import { openStorage, type Disk, type OpenedStorage } from "@raftarium/storage";
@@ -11,14 +11,17 @@ export interface OpenedData {
    * seen, because a request must not wait for a disk that hangs.
    */
   readonly freeBytes: () => number;
-  /** The disk, where a playground may break it; null: no playground. */
+  /** The fault-injecting wrapper around the disk, or null if fault injection is disabled. */
   readonly faulty: FaultyDisk | null;
   readonly storage: OpenedStorage;
-  /** Writes what waits, and lets another process in. */
+  /** Flushes pending writes and releases the directory's lock. */
   close(): Promise<void>;
 }
 
-/** @param speed of the cluster, for a playground's delays; null: no playground. */
+/**
+ * @param speed returns the cluster's speed, which scales injected disk delays; null disables fault
+ *   injection
+ */
 export async function openData(
   config: NodeConfig,
   log: Log,
@@ -38,7 +41,10 @@ export async function openData(
     onFatal: (error) => fail(log, error.message),
   }))!;
   if (storage.torn !== null)
-    log.warn({ torn: storage.torn }, "cut off what a crash left unfinished");
+    log.warn(
+      { torn: storage.torn },
+      "truncated a torn write that a crash left at the end of the WAL",
+    );
   const diskFreeBytes = lastKnownFreeBytes(disk);
   return {
     freeBytes() {
@@ -55,15 +61,18 @@ export async function openData(
 }
 
 /**
- * The first failed write or sync ends the process, and nothing is tried again: after a failed sync
- * nobody can know what is durable.
+ * Exits on the first failed write or fsync, without a retry. After a failed fsync it is unknown
+ * which data is durable.
  */
 function fail(log: Log, message: string): never {
   log.fatal(message);
   process.exit(1);
 }
 
-/** Returns a function that gives what was free at its last call, and looks again. */
+/**
+ * Returns a function that gives the free space as of its previous call, and starts a new
+ * measurement.
+ */
 function lastKnownFreeBytes(disk: Disk): () => number {
   let known = 0;
   let looking = false;

@@ -1,4 +1,7 @@
-/** Where this node is, and where its file has the others, for the core to compare with its log. */
+/**
+ * Determines this node's address and the peer addresses in its configuration file, which the core
+ * compares with those in the log.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { newsOf, placesOf } from "@raftarium/node";
@@ -9,7 +12,10 @@ import { writeDurably } from "../base/durable-file.ts";
 
 type Addresses = Configuration["addresses"];
 
-/** What a node's file said when it was last read, and of whom the log has said the same since. */
+/**
+ * The content of the `addresses` file: the peer addresses as last configured, and the members for
+ * which the log has since agreed with them.
+ */
 interface Noted {
   readonly file: Addresses;
   readonly settled: readonly NodeId[];
@@ -18,8 +24,8 @@ interface Noted {
 const ANY_HOST: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 
 /**
- * Where the others reach this node: as `peers` has it, if that can be where it listens. `:7101` stands
- * for port 7101 of this machine, by whatever name.
+ * Returns the address at which peers reach this node: its entry in `peers` if that has the port it
+ * listens on, or else `listen`. `:7101` means port 7101 of this host under any name.
  */
 export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "listen" | "peers">) {
   const own = peers.find((peer) => peer.id === id)?.address;
@@ -30,7 +36,10 @@ export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "liste
   return ANY_HOST.has(host) ? `:${port}` : listen;
 }
 
-/** The members that the file has elsewhere than the log, where the file is the newer one. */
+/**
+ * Returns the configured addresses that differ from those in the log and are newer, so they
+ * override them.
+ */
 export function newsOfFile(config: FileOfNode, recovered: Storage["recovered"]): Addresses {
   const file = addressesIn(config);
   const noted = readNoted(pathIn(config));
@@ -40,7 +49,10 @@ export function newsOfFile(config: FileOfNode, recovered: Storage["recovered"]):
   return namedAddresses;
 }
 
-/** Returns what is to be called with the node's status: the log may have caught up with the file. */
+/**
+ * Returns a function to call with the node's status. It records each override that the log has
+ * caught up with.
+ */
 export function createSettling(
   config: FileOfNode,
 ): (status: Pick<RaftStatus, "namedAddresses">) => void {
@@ -68,7 +80,10 @@ function note(config: FileOfNode, settled: readonly NodeId[]): void {
   writeDurably(pathIn(config), `${JSON.stringify(noted)}\n`);
 }
 
-/** null: there is none that can be read, so the file counts as new. */
+/**
+ * Returns null if the `addresses` file is missing or corrupt. All configured addresses then count
+ * as new.
+ */
 function readNoted(path: string): Noted | null {
   try {
     const found = JSON.parse(readFileSync(path, "utf8")) as Partial<Noted> | null;

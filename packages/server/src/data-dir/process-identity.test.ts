@@ -1,3 +1,4 @@
+/** Tests how a data directory gets and keeps its id. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ const NOTHING = {
 };
 
 function dataDirectory(): string {
-  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-life-"));
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-identity-"));
   writeFileSync(join(dataDir, "incarnation"), "5\n");
   return dataDir;
 }
@@ -21,7 +22,10 @@ function configOf(dataDir: string) {
   return { dataDir, id: 1, peers: [{ id: 1, address: "127.0.0.1:7101" }] };
 }
 
-/** What storage finds in a directory in which node 1 has voted, and maybe knows its own name. */
+/**
+ * Returns the recovered state of a directory in which node 1 has voted, optionally with its
+ * directory id in the log.
+ */
 function voted(directoryId?: number) {
   const members = { voters: [1], votersOutgoing: [], learners: [], addresses: {} };
   const identities = { clusterId: 7, directories: { 1: directoryId ?? 0 } };
@@ -31,7 +35,7 @@ function voted(directoryId?: number) {
   return { ...NOTHING, hardState: { term: 2, votedFor: 1, commitIndex: 5 }, snapshot };
 }
 
-test("a data directory keeps its identity, also one of a version that gave it none", () => {
+test("a directory from an older version gets an id and keeps it across restarts", () => {
   const dataDir = dataDirectory();
   const first = identifyProcess(configOf(dataDir), voted());
   expect(first).toMatchObject({ isNew: false, incarnation: 6 });
@@ -40,13 +44,13 @@ test("a data directory keeps its identity, also one of a version that gave it no
   expect(second).toEqual({ ...first, incarnation: 7 });
 });
 
-test("one whose file was lost has it from its own log", () => {
+test("a directory that lost its id file recovers the id from its log", () => {
   const dataDir = dataDirectory();
   expect(identifyProcess(configOf(dataDir), voted(4711)).directoryId).toBe(4711);
   expect(readFileSync(join(dataDir, "identity"), "utf8")).toBe("4711\n");
 });
 
-test("where the log is gone a file that stayed behind says nothing", () => {
+test("a directory that lost its log gets a new id even if the id file remains", () => {
   const dataDir = dataDirectory();
   writeFileSync(join(dataDir, "identity"), "4711\n");
   const { directoryId, isNew } = identifyProcess(configOf(dataDir), NOTHING);

@@ -1,4 +1,4 @@
-/** Identifies a process by its data directory and by which start of it this is. */
+/** Identifies a process by its data directory's id and its incarnation. */
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { loggedDirectory } from "@raftarium/node";
@@ -11,15 +11,18 @@ import { newsOfFile } from "./own-address.ts";
 export interface ProcessIdentity {
   readonly incarnation: number;
   readonly directoryId: DirectoryId;
-  /** The directory has no trace of an earlier start. */
+  /** True if the directory has no data from an earlier start. */
   readonly isNew: boolean;
-  /** The term and the end of the log, as they were in the directory. */
+  /** The term and the last log index that were recovered from the directory. */
   readonly started: { readonly term: Term; readonly index: LogIndex };
-  /** Where the node's file has members, if that is news to its log. */
+  /** The addresses in the configuration file that override those in the log. */
   readonly namedAddresses: Configuration["addresses"];
 }
 
-/** Runs once, after the log was opened, and so may block. */
+/**
+ * Increments the incarnation and returns the identity. This blocks, and runs once after the WAL is
+ * opened.
+ */
 export function identifyProcess(
   config: Pick<NodeConfig, "dataDir" | "id" | "peers">,
   recovered: Storage["recovered"],
@@ -44,9 +47,10 @@ export function identifyProcess(
 export const DIRECTORY_ID_MAX = 2 ** 48 - 1;
 
 /**
- * The id of a data directory: drawn when the directory is made, and kept in it. A directory of an
- * earlier version gets one now, and one whose id file was lost gets its id from its own log. In a
- * directory without data of an earlier start an id is no longer valid: what it stood for is gone.
+ * Returns the data directory's id, which is generated at random and stored in the directory. A
+ * directory from an older version gets an id now, and one that lost its id file recovers the id
+ * from its log. A directory without data gets a new id, because the state that the old id vouched
+ * for is gone.
  */
 function directoryIdOf(dataDir: string, isNew: boolean, logged?: DirectoryId): DirectoryId {
   const file = join(dataDir, "identity");

@@ -1,4 +1,4 @@
-/** By HTTP and JSON; test/e2e/parity holds the answers to requests of a kind against etcd's own. */
+/** Tests the HTTP API. The tests in test/e2e/parity compare its responses with etcd's. */
 import { bind, listen } from "@raftarium/grpc/testing/servers";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -13,18 +13,18 @@ import { serveScriptedNode } from "../testing/scripted-node.ts";
 import { Gateway } from "./gateway.ts";
 import { serveHttp2Requests } from "./http2.ts";
 
-/** As an answer may be: its status, and its text up to where it was read. */
+/** A response's status, and as much of its body as was read. */
 type Answer = readonly [status: number, text: string];
 
 async function serve(
   overrides: Partial<ServiceHost> = {},
-  listener: "answer" | "answerMonitoring" = "answer",
+  listener: "handle" | "handleMonitoring" = "handle",
 ) {
   const node = await serveScriptedNode(1, overrides);
   const host = { diskFull: () => false, requestTimeoutMs: () => 50, ...overrides };
   const { jsonCalls: calls } = node.services;
   const isOwnName = (name: string): boolean => name === "node-1.example";
-  const metrics = () => Promise.reject(new Error("nobody asks"));
+  const metrics = () => Promise.reject(new Error("metrics are not available in this test"));
   const gateway = new Gateway({ calls, host, node: node.api, metrics, isOwnName });
   const server = createServer(gateway[listener]);
   const port = await listen(server);
@@ -33,7 +33,7 @@ async function serve(
     server.close();
     await node[Symbol.asyncDispose]();
   });
-  /** Until it has ended, or has that many lines. */
+  /** Sends a request, and reads the response until it ends or has `lines` lines. */
   const ask = (path: string, body?: string, headers = {}, lines = Infinity): Promise<Answer> =>
     new Promise((resolve, reject) => {
       const method = body === undefined ? "GET" : "POST";
@@ -52,7 +52,7 @@ async function serve(
   return { node, port, ask, gateway };
 }
 
-test("a lease's id is never rounded, and several requests of a stream may come in one body", async () => {
+test("JSON requests keep 64-bit lease ids exact, and one body can carry several stream messages", async () => {
   const { ask } = await serve();
   const id = "9223372036854775807";
   const [status, granted] = await ask("/v3/lease/grant", `{"ID": ${id}, "TTL": "60"}`);
@@ -66,10 +66,10 @@ test("a lease's id is never rounded, and several requests of a stream may come i
   ]);
 });
 
-test("a watch sends each event at once, and goes on after its request has ended", async () => {
+test("a JSON watch delivers events immediately and stays open after the request body ends", async () => {
   const { ask } = await serve();
   const watch = ask("/v3/watch", '{"create_request": {"key": "YQ=="}}', {}, 2);
-  // The watch begins with what comes after it, and both are on their way.
+  // The watch may be created after the first put, so keep writing until it sees an event.
   const over = watch.then(() => true);
   const put = () => ask("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}').then(() => false);
   while (!(await Promise.race([over, put()])));
@@ -78,7 +78,7 @@ test("a watch sends each event at once, and goes on after its request has ended"
   expect(event).toMatchObject({ result: { events: [{ kv: { key: "YQ==", value: "Yg==" } }] } });
 });
 
-test("each message of a stream is one chunk, however long: clients parse them one by one", async () => {
+test("each message of a JSON stream is one HTTP chunk, regardless of its size", async () => {
   const { port, ask } = await serve();
   const value = "A".repeat(400_000);
   expect((await ask("/v3beta/kv/put", `{"key": "YQ==", "value": "${value}"}`))[0]).toBe(200);
@@ -142,7 +142,7 @@ test.each([
 });
 
 test("the metrics port serves the health checks, and rejects API calls and web pages", async () => {
-  const { node, ask } = await serve({}, "answerMonitoring");
+  const { node, ask } = await serve({}, "handleMonitoring");
   const statuses = (...paths: string[]): Promise<number[]> =>
     Promise.all(paths.map(async (path) => (await ask(path))[0]));
   expect(await statuses("/health", "/livez", "/readyz?verbose")).toEqual([200, 200, 200]);
@@ -152,7 +152,7 @@ test("the metrics port serves the health checks, and rejects API calls and web p
   expect(await statuses("/health", "/livez", "/readyz")).toEqual([503, 200, 503]);
 });
 
-test("health, as etcd reports it", async () => {
+test("/health, /livez and /readyz respond in etcd's format", async () => {
   const { node, ask } = await serve();
   expect(await ask("/health")).toEqual([200, '{"health":"true","reason":""}']);
   expect(await ask("/readyz")).toEqual([200, "ok\n"]);
@@ -194,7 +194,7 @@ test("the Kubernetes manifest's readiness probe needs a leader, and its bootstra
   expect((await ask(path))[0]).toBe(503);
 });
 
-test("a path that is no URL has an answer like any other", async () => {
+test("a malformed path gets status 404, and a failing endpoint gets 500", async () => {
   const { ask } = await serve();
   for (const path of ["//", "//[", "/%"]) expect((await ask(path))[0]).toBe(404);
   expect((await ask("/metrics"))[0]).toBe(500);

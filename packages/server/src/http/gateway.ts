@@ -1,14 +1,16 @@
-/** What the node answers to HTTP: etcd's JSON gateway, and the pages that etcd has beside it. */
+/** The node's HTTP API: etcd's JSON gateway, and its health, metrics and version endpoints. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { status as Status } from "@grpc/grpc-js";
 import type { JsonCalls } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "@raftarium/transport";
-import { API_VERSION } from "../services/maintenance.ts";
+import { API_VERSION } from "../base/api-version.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import { refusal } from "./origin-guard.ts";
 import { checkHealth, type HealthParts } from "./health.ts";
 
-/** A request's message, its bytes as base64. */
+/**
+ * The size limit of a request body. It allows for the base64 encoding of the largest gRPC message.
+ */
 const BODY_BYTES_MAX = (FRAME_BYTES_MAX * 4) / 3;
 
 const NO_PAGE = "404 page not found\n";
@@ -18,7 +20,7 @@ const MONITORING_PATH = /^\/(metrics|health|livez|readyz)(\/|$)/;
 export interface GatewayOptions extends HealthParts {
   readonly calls: JsonCalls;
   readonly metrics: () => Promise<Pick<Metrics, "text">>;
-  /** Whether a name is known to stand for a node of this cluster. */
+  /** Returns true if a host name is known to belong to a node of this cluster. */
   readonly isOwnName: (name: string) => boolean;
 }
 
@@ -42,7 +44,7 @@ export class Gateway {
       if (request.aborted) return;
       const url = URL.parse(request.url ?? "/", "http://node");
       if (url === null) return sendText(response, 404, NO_PAGE);
-      // etcd's own name for it before version 3.4, which it still answers to.
+      // etcd used the prefix `/v3beta/` before version 3.4, and still accepts it.
       const pathname = url.pathname.replace(/^\/v3beta\//, "/v3/");
       if (!pathname.startsWith("/v3/")) this.#sendPage(url, request, response);
       else if (length > BODY_BYTES_MAX) {
@@ -64,7 +66,7 @@ export class Gateway {
   /** Returns false, after responding with 403, if the request comes from a web page. */
   #admit(request: IncomingMessage, response: ServerResponse): boolean {
     response.setHeader("x-content-type-options", "nosniff");
-    // By TLS, the certificate says whether a name is ours.
+    // Over TLS, the client has already checked the host name against the node's certificate.
     const isOwnName = "encrypted" in request.socket ? () => true : this.#options.isOwnName;
     const reason = refusal(request, isOwnName);
     if (reason === null) return true;

@@ -8,7 +8,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 
-/** The name or IP address in a Host, without its port. */
+/** Returns the host name or IP address in a Host header, without the port. */
 export function nameIn(host: string): string {
   return host
     .toLowerCase()
@@ -19,7 +19,8 @@ export function nameIn(host: string): string {
 /**
  * Returns the reason to reject a request, or null if the request may be served.
  *
- * @param isOwnName whether a name is known to stand for a node: nobody else can make it point here
+ * @param isOwnName returns true for a node's host name, whose DNS record an attacker does not
+ *   control
  */
 export function refusal(
   { method, headers }: Pick<IncomingMessage, "method" | "headers">,
@@ -27,11 +28,11 @@ export function refusal(
 ): string | null {
   const { origin, host = String(headers[":authority"] ?? "") } = headers;
   if (origin !== undefined) {
-    return `raftarium: a node answers programs, and no web pages: expected no header Origin, got ${origin}`;
+    return `raftarium: a node does not serve requests from web pages: expected no header Origin, got ${origin}`;
   }
   if (!isFromBrowser(method, headers)) return null;
   const name = nameIn(host);
-  // Browsers always name a host, and look nothing up for an address.
+  // These hosts cannot be rebound: browsers always send a Host, and do not resolve IP addresses.
   if (name === "" || name === "localhost" || isIP(name) !== 0 || isOwnName(name)) return null;
   return (
     `raftarium: expected a browser's Host header to be an IP address, localhost or the name of a member, got ${host}; ` +

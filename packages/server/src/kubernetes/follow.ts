@@ -1,14 +1,14 @@
 /**
- * `--kubernetes`: the node is a pod of a StatefulSet. Its id is no part of its file, and it is a member
- * for as long as the StatefulSet wants a pod of its number: a new one joins, one that is scaled away
- * leaves the members before it ends, and a restart changes nothing.
+ * Implements `--kubernetes`, which keeps the cluster's membership in line with a StatefulSet. A new
+ * pod joins and is assigned an id, a pod that is scaled down removes itself before it exits, and a
+ * restart changes nothing.
  */
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeApi } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
-import { membershipOf } from "../telemetry/membership-log.ts";
+import { membershipOf } from "../base/membership.ts";
 import { askMembers, type Members } from "./members.ts";
 import {
   beginAnew,
@@ -24,28 +24,37 @@ import { isWanted, ownApiServer, readStatefulSet, type ApiServer } from "./state
 
 const LOOK_MS = 1000;
 const RETRY_MS = 500;
-/** How often a leader looks for members whose pods ended without leaving. */
+/**
+ * The interval at which the leader checks for members whose pods exited without removing
+ * themselves.
+ */
 const SWEEP_MS = 5000;
-/** How long a pod that ends asks the API server, should that be busy. */
+/** The time for which a terminating pod retries a request to a busy API server. */
 const ASK_MS_MAX = 12_000;
-/** Several may leave at once, one after the other: within the manifest's terminationGracePeriodSeconds. */
+/**
+ * The time allowed for a pod to remove itself. Several pods may have to go in sequence, all within
+ * the manifest's terminationGracePeriodSeconds.
+ */
 const LEAVE_MS_MAX = 45_000;
 
 type Node = Pick<NodeApi<never>, "status">;
 
-/** Requests to the members that there are now. */
+/** Runs `request` with a client that is connected to the current members. */
 type Ask = (request: (members: Members) => Promise<void>) => Promise<void>;
 
-/** What a pod's configuration gets from us. */
+/** The configuration keys that are determined at run time for a pod. */
 type PodSettings = Pick<NodeConfig, "id" | "join" | "peers">;
 
-/** As in every container of a pod. */
+/** Returns the pod's name, which Kubernetes sets as the host name of each of its containers. */
 const ownName = (): string => process.env["HOSTNAME"] ?? hostname();
 
-/** For a look at the file, before it is known which member this pod is. */
+/**
+ * Returns placeholder settings for validating the configuration file before the pod's member id is
+ * known.
+ */
 export const anyMember = (): Omit<PodSettings, "peers"> => ({ id: 1, join: true });
 
-/** Resolves once it is known which member this pod is: a new one waits until it is added. */
+/** Determines which member this pod is. A new pod waits until it has been added to the cluster. */
 export async function settleIn(config: NodeConfig, log: Log): Promise<PodSettings> {
   const { peers, dataDir } = config;
   const pod = podOf(ownName(), peers);
@@ -55,20 +64,23 @@ export async function settleIn(config: NodeConfig, log: Log): Promise<PodSetting
   const others = peers.filter((peer) => peer !== first).map(({ address }) => address);
   const founder = known === null && first !== undefined && { id: first.id, join: false, peers };
   if (founder && (others.length === 0 || isStarted(dataDir))) return founder;
-  const members = askMembers(config, others, (text) => log.info(`waits to join: ${text}`));
-  // Its volume may be new, and the cluster not: founded anew, it would answer clients without their data.
+  const members = askMembers(config, others, (text) =>
+    log.info(`waiting to join the cluster: ${text}`),
+  );
+  // The volume may be new while the cluster exists. Bootstrapping again would serve clients an
+  // empty store.
   if (founder && (await members.count(founder.id, isLastToLeave(pod, peers)))) {
     members.close();
     return founder;
   }
   const joined = await members.join(pod.address);
   members.close();
-  log.info({ nodeId: joined.id, address: pod.address }, "joins the cluster");
+  log.info({ nodeId: joined.id, address: pod.address }, "joining the cluster");
   beginAnew(dataDir, joined);
   return { ...joined, join: true };
 }
 
-/** @returns what is to be awaited before the node ends. */
+/** Starts reconciling the membership. Returns a hook to await before the node shuts down. */
 export function follow(config: NodeConfig, node: Node, log: Log): () => Promise<void> {
   const pod = podOf(ownName(), config.peers);
   const server = ownApiServer(process.env);
@@ -78,19 +90,23 @@ export function follow(config: NodeConfig, node: Node, log: Log): () => Promise<
     const members = askMembers(config, [...others, pod.address], (text) => log.info(text));
     await request(members).finally(() => members.close());
   };
-  // Else a missing Role is noticed only when a pod should leave, and can't.
+  // Report a missing Role now. Otherwise it would go unnoticed until a pod fails to remove itself.
   readStatefulSet(server, pod.set).catch(({ message }: Error) => log.warn(message));
   const stopTakingPart = repeatedly(LOOK_MS, log, () => takePart(config, node, ask, log));
   const stopSweeping = repeatedly(SWEEP_MS, log, () => sweep(pod, server, node, ask, log));
   return async () => {
     stopTakingPart();
-    // A leader goes on sweeping: while members are silent, nobody else may be able to leave.
+    // A leader keeps sweeping meanwhile, because unresponsive members can block every other
+    // removal.
     await leave(config, pod, server, ask, log);
     stopSweeping();
   };
 }
 
-/** A learner asks for its vote, and a node that was removed comes again as a new member. */
+/**
+ * Asks for promotion if this node is a learner. If it was removed, exits so that the pod rejoins as
+ * a new member.
+ */
 async function takePart(
   { id, dataDir }: NodeConfig,
   node: Node,
@@ -100,12 +116,15 @@ async function takePart(
   const membership = membershipOf(node.status());
   if (membership === "learner") await ask((members) => members.promote(id));
   if (membership !== "removed" && membership !== "forgotten") return;
-  log.warn("ends, to begin anew as a new member");
+  log.warn("exiting in order to rejoin as a new member");
   writeMembership(dataDir, { id: null });
   process.exit(1);
 }
 
-/** The leader removes those whose pods were scaled away while they were down, or ended by force. */
+/**
+ * On the leader, removes members whose pods were scaled down while they were not running, or were
+ * killed.
+ */
 async function sweep(pod: Pod, server: ApiServer, node: Node, ask: Ask, log: Log): Promise<void> {
   const { role, progress, configuration } = node.status();
   const silent = progress.filter(({ recentlyActive }) => !recentlyActive);
@@ -114,7 +133,7 @@ async function sweep(pod: Pod, server: ApiServer, node: Node, ask: Ask, log: Log
   for (const { nodeId } of silent) {
     const ordinal = ordinalAt(configuration.addresses[nodeId] ?? "", pod.set);
     if (ordinal === null || isWanted(ordinal, set)) continue;
-    log.info({ nodeId }, `removes a member: ${pod.set}-${ordinal} was scaled away`);
+    log.info({ nodeId }, `removing a member: ${pod.set}-${ordinal} was scaled down`);
     await ask((members) => members.remove(nodeId, 0));
   }
 }
@@ -128,11 +147,11 @@ async function leave(
 ): Promise<void> {
   try {
     if (isWanted(pod.ordinal, await insist(() => readStatefulSet(server, pod.set)))) return;
-    log.info(`leaves the members: ${pod.name} was scaled away`);
+    log.info(`leaving the cluster: ${pod.name} was scaled down`);
     await ask((members) => members.remove(id, LEAVE_MS_MAX));
     writeMembership(dataDir, { id: null });
   } catch (error) {
-    log.warn(`ends as a member: ${(error as Error).message}`);
+    log.warn(`shutting down without leaving the cluster: ${(error as Error).message}`);
   }
 }
 
@@ -148,7 +167,10 @@ async function insist<T>(ask: () => Promise<T>): Promise<T> {
   }
 }
 
-/** One after the other; what fails is logged once, and tried again. Returns what ends it. */
+/**
+ * Runs `task` periodically, never concurrently, and logs each distinct failure once. Returns a
+ * function that stops it.
+ */
 function repeatedly(everyMs: number, log: Log, act: () => Promise<void>): () => void {
   let busy = false;
   let said = "";

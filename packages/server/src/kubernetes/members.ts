@@ -1,4 +1,4 @@
-/** What a pod asks of the cluster: to be a member, to vote, and not to be one any more. */
+/** The client with which a pod joins the cluster, requests its promotion and removes members. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { explain, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
@@ -8,26 +8,33 @@ import type { NodeConfig } from "../config/load.ts";
 import { clientFilesOf } from "../net/tls-certificates.ts";
 
 const RETRY_MS = 500;
-/** Two of the longest election timeouts, and a change that waits for another. */
+/**
+ * The request timeout. It covers two long election timeouts and a wait for another membership
+ * change.
+ */
 const ANSWER_MS_MAX = 5000;
 
 export interface Members {
   /**
-   * Whether they have this member, as those of a first start have each other.
+   * Returns true if the other nodes list this member, as the nodes of a bootstrapping cluster do.
    *
-   * @param unanswered what counts if none of them answers; `false`: it waits until one does
+   * @param assumeIfUnreachable true to return true if no node responds; false to wait for a
+   *   response
    */
   count(id: number, unanswered: boolean): Promise<boolean>;
-  /** Resolves once there is a learner at this address that never ran, with its id and the other members. */
+  /** Adds a new learner at this address, and resolves to its id and the other members. */
   join(address: string): Promise<{ readonly id: number; readonly peers: NodeConfig["peers"] }>;
-  /** Asks once: it is refused while the learner is behind. */
+  /** Requests the promotion once. The leader rejects it while the learner is behind. */
   promote(id: number): Promise<void>;
-  /** Resolves once it is none, or rejects, saying why, when the time is over. */
+  /**
+   * Resolves once the member is removed. Rejects with the last error if that takes more than
+   * `timeoutMs`.
+   */
   remove(id: number, msMax: number): Promise<void>;
   close(): void;
 }
 
-/** @param say what is waited for, each time that it changes */
+/** @param onWait is called with the reason for a retry, whenever the reason changes */
 export function askMembers(
   config: Pick<NodeConfig, "tls">,
   addresses: readonly string[],
@@ -51,7 +58,7 @@ export function askMembers(
   return {
     async count(id, unanswered) {
       for (;;) {
-        // Without a leader, too: at a first start there is none.
+        // This read is serializable, because a bootstrapping cluster has no leader yet.
         const listed = await client.memberList({}, { attemptsMax: addresses.length });
         if (listed.outcome === "ok") {
           return listed.value.members.some(({ ID }) => ID === BigInt(id));
@@ -67,10 +74,11 @@ export function askMembers(
         const members = listed.outcome === "ok" ? listed.value.members : [];
         const own = members.find((member) => addressOf(member) === address);
         const peers = peersOf(members, own);
-        // A member without a name never ran: an earlier attempt added it.
+        // A member without a name has never started, so an earlier attempt must have added it.
         if (own?.name === "") return { id: Number(own.ID), peers };
         if (own !== undefined) {
-          // The pod's former self lost its data, or was left behind.
+          // The member at this address is an earlier instance of this pod, which lost its data or
+          // was not removed.
           await wait(await client.memberRemove({ ID: own.ID }));
           continue;
         }

@@ -1,3 +1,4 @@
+/** Tests how pods are mapped to addresses and members. */
 import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +9,7 @@ const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };
 });
 
-test("a pod is where its StatefulSet's first ones are, by its own name", () => {
+test("a pod's address is a configured peer's address with the pod's name substituted", () => {
   expect(podOf("my-raft-4", peers)).toEqual({
     name: "my-raft-4",
     set: "my-raft",
@@ -18,12 +19,12 @@ test("a pod is where its StatefulSet's first ones are, by its own name", () => {
   expect(() => podOf("other-0", peers)).toThrow("such as other-0.SERVICE:7101, got my-raft-0");
 });
 
-test("a pod's number is known by its address, that of others is none", () => {
+test("ordinalAt returns a pod's ordinal, and null for an address outside the StatefulSet", () => {
   const addresses = ["my-raft-12.my-raft:7101", "my-raft-x-1.my-raft:7101", "my-1.raft:7101", ""];
   expect(addresses.map((address) => ordinalAt(address, "my-raft"))).toEqual([12, null, null, null]);
 });
 
-test("a new member begins without its predecessor's data, even where that is a volume's root", () => {
+test("resetting the data directory deletes the old member's data, even at the root of a volume", () => {
   const volume = mkdtempSync(join(tmpdir(), "raftarium-volume-"));
   expect(readMembership(volume)).toBeNull();
   mkdirSync(join(volume, "log"));

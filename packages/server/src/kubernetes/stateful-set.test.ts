@@ -1,3 +1,4 @@
+/** Tests reading a StatefulSet from a fake API server, and which pods it keeps. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
@@ -28,27 +29,27 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 test.each([
-  { replicas: 3, start: 0, wanted: [0, 1, 2], why: "the first ones" },
-  { replicas: 2, start: 1, wanted: [1, 2], why: "its numbers may begin later" },
-  { replicas: 0, start: 0, wanted: [0, 1, 2, 3], why: "scaled to none, all will be back" },
-])("of $replicas pods from $start on: $why", ({ replicas, start, wanted }) => {
+  { replicas: 3, start: 0, wanted: [0, 1, 2], rule: "ordinals start at 0" },
+  { replicas: 2, start: 1, wanted: [1, 2], rule: "ordinals may have an offset" },
+  { replicas: 0, start: 0, wanted: [0, 1, 2, 3], rule: "scaling to zero keeps every member" },
+])("isWanted with $replicas replicas from ordinal $start: $rule", ({ replicas, start, wanted }) => {
   const set = { spec: { replicas, ordinals: { start } } };
   expect([0, 1, 2, 3].filter((ordinal) => isWanted(ordinal, set))).toEqual(wanted);
 });
 
-test("a pod reads its StatefulSet with its own account", async () => {
+test("a pod reads its StatefulSet with its service account's token", async () => {
   expect(await readStatefulSet(api, "raftarium")).toEqual({ spec: { replicas: 3 } });
   expect(asked).toEqual([
     "/apis/apps/v1/namespaces/demo/statefulsets/raftarium Bearer of-this-pod",
   ]);
 });
 
-test("one that was deleted leaves its volumes, and so its members", async () => {
+test("a deleted StatefulSet keeps its members, because its volumes remain", async () => {
   const set = await readStatefulSet(api, "gone");
   expect([set, isWanted(2, set)]).toEqual([null, true]);
 });
 
-test("without a Role it says which one is missing; without a server, where it looked", async () => {
+test("a failed StatefulSet read names the missing Role or the API server's address", async () => {
   await expect(readStatefulSet(api, "hidden")).rejects.toThrow("expected a Role");
   await expect(readStatefulSet(api, "torn")).rejects.toThrow("cannot read StatefulSet torn");
   const nobody = { ...api, port: "1" };

@@ -1,9 +1,12 @@
-/** A pod's StatefulSet, as Kubernetes' API server has it: whether it still wants this pod. */
+/**
+ * Reads a pod's StatefulSet from the Kubernetes API server, to learn whether the pod was scaled
+ * down.
+ */
 import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 
-/** The parts that count of apps/v1 StatefulSet. */
+/** The fields of an apps/v1 StatefulSet that are used here. */
 export interface StatefulSet {
   readonly spec: { readonly replicas?: number; readonly ordinals?: { readonly start?: number } };
 }
@@ -11,13 +14,13 @@ export interface StatefulSet {
 export interface ApiServer {
   readonly host: string;
   readonly port: string;
-  /** The folder with a pod's `token`, `ca.crt` and `namespace`. */
+  /** The service account's directory, which contains `token`, `ca.crt` and `namespace`. */
   readonly account: string;
 }
 
 const ANSWER_MS_MAX = 3000;
 
-/** Where every pod finds it. */
+/** Returns the in-cluster API server, from the environment that Kubernetes gives every pod. */
 export function ownApiServer({
   KUBERNETES_SERVICE_HOST: host = "kubernetes.default.svc",
   KUBERNETES_SERVICE_PORT: port = "443",
@@ -26,8 +29,8 @@ export function ownApiServer({
 }
 
 /**
- * Whether the pod of this number stays, or would come back. Scaled to none, or deleted, a StatefulSet
- * keeps its volumes for all of its pods.
+ * Returns true if the pod with this ordinal should remain a member. That includes a StatefulSet
+ * that was scaled to zero or deleted, because it keeps the volumes of all its pods.
  */
 export function isWanted(ordinal: number, set: StatefulSet | null): boolean {
   if (set === null) return true;
@@ -36,9 +39,9 @@ export function isWanted(ordinal: number, set: StatefulSet | null): boolean {
   return replicas === 0 || (ordinal >= first && ordinal < first + replicas);
 }
 
-/** null: there is none of this name any more. Rejects, saying why, if that can't be known. */
+/** Resolves to the StatefulSet, or to null if it does not exist. Rejects if the request fails. */
 export function readStatefulSet(server: ApiServer, name: string): Promise<StatefulSet | null> {
-  // Read each time: Kubernetes renews the token.
+  // Read the files for each request, because Kubernetes rotates the token.
   const read = (file: string): string => readFileSync(join(server.account, file), "utf8").trim();
   return new Promise((resolve, reject) => {
     const path = `/apis/apps/v1/namespaces/${read("namespace")}/statefulsets/${name}`;
@@ -69,13 +72,17 @@ export function readStatefulSet(server: ApiServer, name: string): Promise<Statef
         });
       },
     );
-    asked.on("timeout", () => asked.destroy(new Error(`no answer within ${ANSWER_MS_MAX} ms`)));
+    asked.on("timeout", () => asked.destroy(new Error(`no response within ${ANSWER_MS_MAX} ms`)));
     asked.on("error", (error) => fail(error.message));
     asked.end();
   });
 }
 
-/** @throws Error if it is neither a StatefulSet nor says that there is none. */
+/**
+ * Parses the API server's response.
+ *
+ * @throws Error unless the response is a StatefulSet or a 404
+ */
 function setIn(status: number | undefined, text: string): StatefulSet | null {
   if (status === 404) return null;
   if (status === 403) throw new Error(`expected a Role that lets this pod get it, ${text}`);

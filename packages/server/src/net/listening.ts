@@ -1,10 +1,14 @@
-/** The addresses that a node listens on, and what to do if it can't. */
+/** Opens the node's main and metrics ports, and explains a failure to do so. */
 import type { Socket } from "node:net";
 import { splitAddress } from "../base/address.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { listenForConnections, type ListeningPort } from "./port.ts";
 
-/** @throws Error naming the address and what to do if it can't be listened on. */
+/**
+ * Listens on the node's main address.
+ *
+ * @throws Error with the address and advice if that fails
+ */
 export function listen(
   { id, listen: address }: NodeConfig,
   take: (connection: Socket) => void,
@@ -14,7 +18,11 @@ export function listen(
   });
 }
 
-/** @throws Error as `listen` does. */
+/**
+ * Listens on the metrics address.
+ *
+ * @throws Error with the address and advice if that fails
+ */
 export function listenForMetrics(
   { id, metrics }: NodeConfig,
   take: (connection: Socket) => void,
@@ -32,11 +40,13 @@ function cannotListen(nodeId: number, doing: string, address: string, error: Err
   return new Error(`cannot start node ${nodeId}: expected to ${doing} ${address}, but ${found}`);
 }
 
-/** The system may give an outgoing connection the very port that we want to listen on. */
+/**
+ * Explains EADDRINUSE. The port may also be in use as the ephemeral port of an outgoing connection.
+ */
 function portTaken(port: number): string {
   return (
     "another process listens there or has an outgoing connection from this port " +
-    `(\`lsof -nP -i :${port}\` shows which); end that one, or choose another address: ` +
-    "ports below 32768 are not given to outgoing connections"
+    `(\`lsof -nP -i :${port}\` shows which); stop that process, or choose another address: ` +
+    "ports below 32768 are not used for outgoing connections"
   );
 }

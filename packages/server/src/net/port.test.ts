@@ -1,3 +1,4 @@
+/** Tests protocol detection and TCP keep-alive on the node's port. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -11,22 +12,25 @@ test.each([
   ["http2", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"],
   ["http1", "PUT /v3/kv/put HTTP/1.1\r\n\r\n"],
   ["http1", "GET"],
-])("%s is known by its first bytes, however they come, and loses none", async (protocol, text) => {
-  for (const pieces of [[text], text.split("")]) {
-    const connection = new PassThrough();
-    const taken: [string, unknown][] = [];
-    const take = (name: string) => () => void taken.push([name, connection.read()]);
-    splitByProtocol(connection, { http1: take("http1"), http2: take("http2") });
-    let said = "";
-    for (const piece of pieces) {
-      connection.write(piece);
-      said += piece;
-      await turn();
-      if (taken.length > 0) break;
+])(
+  "%s is detected from the first bytes however they are split, and no byte is lost",
+  async (protocol, text) => {
+    for (const pieces of [[text], text.split("")]) {
+      const connection = new PassThrough();
+      const taken: [string, unknown][] = [];
+      const take = (name: string) => () => void taken.push([name, connection.read()]);
+      splitByProtocol(connection, { http1: take("http1"), http2: take("http2") });
+      let said = "";
+      for (const piece of pieces) {
+        connection.write(piece);
+        said += piece;
+        await turn();
+        if (taken.length > 0) break;
+      }
+      expect(taken).toEqual([[protocol, Buffer.from(said)]]);
     }
-    expect(taken).toEqual([[protocol, Buffer.from(said)]]);
-  }
-});
+  },
+);
 
 test.runIf(process.platform === "linux")("an accepted connection has TCP keep-alive", async () => {
   const listening = await listenForConnections("127.0.0.1:0", (socket) => socket.resume());

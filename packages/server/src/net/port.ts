@@ -1,11 +1,12 @@
 /**
- * The node's one port: gRPC and HTTP/1.1 both come to it, and a connection's first bytes show which it is.
+ * The node's single port, which serves both gRPC and HTTP/1.1. A connection's first bytes select
+ * the protocol.
  *
  *     const { port } = await listenForConnections("127.0.0.1:7101", (connection) => {
  *       splitByProtocol(connection, { http1, http2 });
  *     });
  *
- * Whatever unwraps connections (TLS) goes between the two.
+ * TLS termination goes between the two calls.
  */
 import { lookup } from "node:dns/promises";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
@@ -14,7 +15,10 @@ import { splitAddress } from "../base/address.ts";
 
 type Take = (connection: Duplex) => void;
 
-/** How HTTP/2 begins (RFC 9113, section 3.4), and no request of HTTP/1.1. */
+/**
+ * The start of the HTTP/2 connection preface (RFC 9113, section 3.4). No HTTP/1.1 request begins
+ * with it.
+ */
 const HTTP2_START = Buffer.from("PRI ");
 
 /**
@@ -25,7 +29,9 @@ export const TCP_KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 }
 
 const ignore = (): void => undefined;
 
-/** Hands a connection on by its protocol, once the client has said enough. */
+/**
+ * Passes a connection to the handler for its protocol, once enough bytes have arrived to detect it.
+ */
 export function splitByProtocol(
   connection: Duplex,
   { http1, http2 }: { readonly http1: Take; readonly http2: Take },
@@ -38,9 +44,9 @@ export function splitByProtocol(
 }
 
 /**
- * Hands a connection on with all that came.
+ * Peeks at a connection's first bytes, and passes it to a handler with those bytes still unread.
  *
- * @param choose who takes it, by its first bytes; null: there must be more of them
+ * @param choose returns the handler for the bytes so far, or null if it needs more
  */
 export function handOn<Connection extends Duplex>(
   connection: Connection,
@@ -57,21 +63,21 @@ export function handOn<Connection extends Duplex>(
     connection.unshift(start);
     take(connection);
   };
-  // It closes after an error, and whoever has it by then learns of that.
+  // An error closes the connection, and its handler sees the close event.
   connection.on("error", ignore);
   connection.on("readable", look);
 }
 
 export interface ListeningPort {
   readonly port: number;
-  /** Takes no more connections; those that there are go on. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): void;
 }
 
 /**
- * Listens on all that the address stands for: `localhost` is 127.0.0.1 and ::1.
+ * Listens on every IP address that the host resolves to, such as 127.0.0.1 and ::1 for `localhost`.
  *
- * @throws what the first one failed with, if it can listen on none.
+ * @throws the first error if all addresses fail
  */
 export async function listenForConnections(
   address: string,

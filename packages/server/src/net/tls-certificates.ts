@@ -1,4 +1,4 @@
-/** The certificates that a node's configuration names: one for clients, and one for the other nodes. */
+/** Loads and validates the node's TLS certificates: one for clients, and one for its peers. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { placesOf } from "@raftarium/node";
@@ -21,9 +21,10 @@ export interface NodeCertificates {
 }
 
 /**
- * @param onNews is called when files were read again, and what is wrong with them
- * @returns null: the configuration has no TLS.
- * @throws Error that names the key, if a file can't be used.
+ * Loads the configured certificates. Returns null if TLS is disabled.
+ *
+ * @param onReload is called with a message when the files are reloaded, or have a problem
+ * @throws Error with the configuration key if a file is unusable
  */
 export function openCertificates(
   config: NodeConfig,
@@ -54,9 +55,9 @@ export function openCertificates(
 }
 
 /**
- * Adds what looks wrong in the files, but may be used.
+ * Validates the certificates, and adds a warning for each problem that does not prevent startup.
  *
- * @throws Error as `openCertificates` does.
+ * @throws Error as `openCertificates` does
  */
 export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
   const { config, warnings } = loaded;
@@ -74,8 +75,8 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
   }
   if (own !== undefined && !names(certificate, own.address)) {
     found.add(
-      `${certFile}: expected it to name ${splitAddress(own.address).host}, where the others dial this ` +
-        "node, found other names: they will refuse it (subjectAltName)",
+      `${certFile}: expected the certificate to name ${splitAddress(own.address).host}, where peers dial this ` +
+        "node, found other names in subjectAltName; peers will reject it",
     );
   }
   return { ...loaded, warnings: [...found] };
@@ -131,7 +132,10 @@ function names(certificate: X509Certificate, address: string): boolean {
   return found !== undefined;
 }
 
-/** What `peerTls` leaves out is as for clients. */
+/**
+ * Returns the files for connections between nodes. Each setting in `peerTls` defaults to the one in
+ * `tls`.
+ */
 function peerFilesOf({ tls, peerTls }: NodeConfig) {
   return {
     certFile: peerTls?.certFile ?? tls?.certFile ?? "",

@@ -1,4 +1,4 @@
-/** The user that a client's certificate names, by its common name, as in etcd. */
+/** Authenticates a client by the common name in its TLS certificate, as etcd does. */
 import type { Call } from "@raftarium/grpc";
 import { PEER_NAME } from "@raftarium/transport";
 

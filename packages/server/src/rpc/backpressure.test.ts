@@ -1,3 +1,4 @@
+/** Tests the limits on buffered responses. */
 import { CloseListeners, type Caller } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import {
@@ -8,7 +9,7 @@ import {
 } from "./backpressure.ts";
 
 const KIB = 1024;
-/** A large answer; a turn makes several. */
+/** The size of a large response. Several of them fit in the budget of one event loop turn. */
 const ANSWER = 256 * KIB;
 const PER_CLIENT = 4 * ANSWER;
 const LIMITS = { unsentBytesPerClientMax: PER_CLIENT, unsentBytesMax: 64 * ANSWER };
@@ -34,12 +35,15 @@ class FakeCall {
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
-/** So many that whatever is allowed has happened. */
+/** Waits for enough event loop turns that every permitted request has been resumed. */
 async function settle(): Promise<void> {
   for (let count = 0; count < 200; count += 1) await turn();
 }
 
-/** Asks for `count` answers at once; those that are made are on their way until they end. */
+/**
+ * Sends `count` requests at once. Returns the calls that got a response, which stays buffered until
+ * `end`.
+ */
 function ask(unsent: UnsentAnswers, peer: string, count: number, bytes = ANSWER): FakeCall[] {
   const made: FakeCall[] = [];
   for (let asked = 0; asked < count; asked += 1) {
@@ -52,7 +56,7 @@ function ask(unsent: UnsentAnswers, peer: string, count: number, bytes = ANSWER)
   return made;
 }
 
-test("a client that doesn't read gets as much as its bound, and the rest as it reads", async () => {
+test("a slow client gets responses up to its limit, and the rest as it reads", async () => {
   const unsent = new UnsentAnswers(LIMITS);
   const made = ask(unsent, "slow", 10);
   await settle();
@@ -69,7 +73,7 @@ test("a client that doesn't read gets as much as its bound, and the rest as it r
   expect([unsent.bytes, unsent.size]).toEqual([0, 0]);
 });
 
-test("others are served meanwhile, and however many don't read, something is left", async () => {
+test("a new client is served while many slow clients hold buffered responses", async () => {
   const unsent = new UnsentAnswers(LIMITS);
   for (let client = 0; client < 12; client += 1) ask(unsent, `slow ${client}`, 100);
   await settle();
@@ -80,7 +84,7 @@ test("others are served meanwhile, and however many don't read, something is lef
   expect(unsent.bytes).toBeLessThanOrEqual(LIMITS.unsentBytesMax);
 });
 
-test("when nothing is left, small answers are still sent, and large ones are not", async () => {
+test("when the total limit is used up, small responses are sent and large ones are rejected", async () => {
   const unsent = new UnsentAnswers(LIMITS);
   for (let client = 0; client < 100; client += 1) ask(unsent, `slow ${client}`, 2);
   await settle();
@@ -91,13 +95,13 @@ test("when nothing is left, small answers are still sent, and large ones are not
   expect(unsent.reason(call)).toContain(`${SMALL_BYTES_MAX} bytes on this connection`);
 });
 
-test("an answer of any size is sent while there is room", () => {
+test("a response of any size is sent while some of the total limit remains", () => {
   const unsent = new UnsentAnswers(LIMITS);
   expect(unsent.add(new FakeCall("one"), 10 * LIMITS.unsentBytesMax)).toBe(true);
   expect(unsent.add(new FakeCall("two"), ANSWER)).toBe(false);
 });
 
-test("what is made in one turn is bounded, and clients take turns", async () => {
+test("the response bytes per event loop turn are bounded, and clients are served round-robin", async () => {
   const unsent = new UnsentAnswers({ unsentBytesPerClientMax: 2 ** 30, unsentBytesMax: 2 ** 31 });
   const first = ask(unsent, "first", 100);
   const second = ask(unsent, "second", 100);
@@ -109,7 +113,7 @@ test("what is made in one turn is bounded, and clients take turns", async () => 
   expect([first.length, second.length]).toEqual([100, 100]);
 });
 
-test("of calls that are cancelled nothing is kept, whether they wait, are sent, or are over", async () => {
+test("cancelled calls leave no state behind, whether they were waiting, buffered or not yet counted", async () => {
   const unsent = new UnsentAnswers(LIMITS);
   const made = ask(unsent, "gone", 4);
   const waiting = new FakeCall("gone");
@@ -131,7 +135,7 @@ test("of calls that are cancelled nothing is kept, whether they wait, are sent, 
   expect([went, unsent.bytes, unsent.size]).toEqual([false, 0, 0]);
 });
 
-test("a client that leaves while all its requests wait is forgotten", async () => {
+test("a client's account is deleted if it disconnects while its requests are waiting", async () => {
   const unsent = new UnsentAnswers({ ...LIMITS, unsentBytesPerClientMax: SMALL_BYTES_MAX });
   const [blocking] = ask(unsent, "gone", 1);
   const waiting = Array.from({ length: 50 }, () => new FakeCall("gone"));
@@ -148,7 +152,7 @@ test("a client that leaves while all its requests wait is forgotten", async () =
   expect([unsent.bytes, unsent.size]).toEqual([0, 0]);
 });
 
-test("small answers are not counted", () => {
+test("small responses are not counted against the limits", () => {
   const unsent = new UnsentAnswers(LIMITS);
   expect(unsent.add(new FakeCall("one"), COUNTED_BYTES_MIN - 1)).toBe(true);
   expect([unsent.bytes, unsent.size]).toEqual([0, 0]);

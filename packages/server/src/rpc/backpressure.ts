@@ -1,46 +1,48 @@
 /**
- * Limits the answers that clients have yet to read. Each stays in memory until its client takes it,
- * so answers for a client that asks for much and reads nothing must not all be made: beyond a limit
- * its requests wait, while those of others go on.
+ * Backpressure for unary responses. A response stays in memory until its client reads it, so once a
+ * connection has too many buffered bytes, its further requests wait while those of other
+ * connections proceed.
  */
 import type { Call } from "@raftarium/grpc";
 
 export interface UnsentLimits {
-  /** The limit for one connection. */
+  /** The limit on buffered response bytes for one connection. */
   readonly unsentBytesPerClientMax: number;
-  /** The limit for all connections together. */
+  /** The limit on buffered response bytes for all connections together. */
   readonly unsentBytesMax: number;
 }
 
 /**
- * Answers up to this size are not counted: the call itself takes more memory. Most answers are that
- * small.
+ * Smaller responses, which are the majority, are not counted: the call itself takes more memory.
  */
 export const COUNTED_BYTES_MIN = 1024;
 /**
- * Answers up to this size are sent even when others have used up the limit: a put, or a get of one
- * key.
+ * Responses up to this size, such as to a put or a single-key get, are sent even if the total limit
+ * is used up.
  */
 export const SMALL_BYTES_MAX = 64 * 1024;
 
-/** The share of what is left that one client may take. */
+/** The share of the remaining total limit that one connection may use. */
 const PART_OF_REST_MAX = 0.25;
 /**
- * How many bytes of answers are made in one turn of the event loop, so that other work of the node
- * gets its turn. Making 1 MiB takes some milliseconds.
+ * The response bytes built per turn of the event loop, so that other work is not starved. Building
+ * 1 MiB takes a few milliseconds.
  */
 export const BYTES_PER_TURN_MAX = 2 * 1024 * 1024;
 
-/** The part of a call that is needed here. */
+/** The part of a call that backpressure needs. */
 export type Answered = Pick<Call, "caller" | "cancelled" | "onClose">;
 
 interface Waiting {
-  /** Nobody waits for it any more. */
+  /** Returns true if the request has ended and need not be resumed. */
   readonly over: () => boolean;
   readonly go: () => void;
 }
 
-/** One connection, while it has answers to read or requests that wait. */
+/**
+ * The state of one connection. It exists while the connection has buffered responses or waiting
+ * requests.
+ */
 interface Account {
   readonly peer: string;
   bytes: number;
@@ -49,7 +51,7 @@ interface Account {
 
 export class UnsentAnswers {
   readonly #limits: UnsentLimits;
-  /** The connection that was served last comes last. */
+  /** The accounts by connection, from least to most recently served. */
   readonly #accounts = new Map<string, Account>();
   bytes = 0;
   #bytesInTurn = 0;
@@ -59,14 +61,15 @@ export class UnsentAnswers {
     this.#limits = limits;
   }
 
-  /** Connections that are kept in mind. */
+  /** The number of connections that are being tracked. */
   get size(): number {
     return this.#accounts.size;
   }
 
   /**
-   * Calls `go` now, or once this client has read enough of what it asked for before; never, if the
-   * request is over by then. False: it waits.
+   * Calls `resume` immediately and returns true if the connection is within its limits. Otherwise
+   * returns false, and calls `resume` once the client has read enough, unless the request has ended
+   * by then.
    */
   whenRoom(call: Answered, over: () => boolean, go: () => void): boolean {
     if (this.bytes > 0) {
@@ -82,11 +85,11 @@ export class UnsentAnswers {
   }
 
   /**
-   * Counts an answer that is about to be sent, until it is sent or its call has ended. False: there
-   * is no room for it, and it must not be sent.
+   * Counts a response as buffered until it has been sent or its call has ended. Returns false if
+   * the response exceeds the limits and must not be sent.
    */
   add(call: Answered, bytes: number): boolean {
-    // A call that has ended needs no memory, and its end won't be reported again.
+    // A cancelled call holds no memory, and would never report its close.
     if (bytes < COUNTED_BYTES_MIN || call.cancelled) return true;
     const account = this.#accountOf(call);
     if (bytes > SMALL_BYTES_MAX && !this.#takes(account)) return false;
@@ -104,18 +107,18 @@ export class UnsentAnswers {
     return true;
   }
 
-  /** Why this client's request waits, or got no answer, and what to do. */
+  /** Returns the error message for a request that was delayed or rejected by backpressure. */
   reason(call: Answered): string {
     const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
     return (
-      "raftarium: too many answers wait to be read: " +
+      "raftarium: too many responses are waiting to be read: " +
       `${this.#accountOf(call).bytes} bytes on this connection ` +
       `(limits.unsentBytesPerClientMax: ${unsentBytesPerClientMax}), ${this.bytes} on all ` +
-      `(limits.unsentBytesMax: ${unsentBytesMax}); read them, or ask for less at a time`
+      `(limits.unsentBytesMax: ${unsentBytesMax}); read them, or request less at a time`
     );
   }
 
-  /** Drops the requests that nobody waits for any more. */
+  /** Drops the waiting requests that have ended. */
   sweep(): void {
     for (const account of this.#accounts.values()) {
       if (account.waiting.length === 0) continue;
@@ -134,8 +137,8 @@ export class UnsentAnswers {
   }
 
   /**
-   * Whether an answer may be made. No client gets more than a share of what is left, so that others
-   * get their answers even if many clients don't read.
+   * Returns true if a response may be built for this connection. Each connection is limited to a
+   * share of the remaining budget, so that many slow clients cannot starve the others.
    */
   #hasRoom({ bytes }: Account): boolean {
     if (this.#bytesInTurn >= BYTES_PER_TURN_MAX) return false;
@@ -145,9 +148,9 @@ export class UnsentAnswers {
   }
 
   /**
-   * Whether an answer that was made may be sent. Writes that were in progress together may exceed
-   * their client's limit: they took effect, and their client must learn it. While there is room, an
-   * answer may have any size.
+   * Returns true if a response that is already built may be sent. Concurrent writes may exceed
+   * their connection's limit, because they have taken effect and the client must learn that. As
+   * long as some budget remains, a response of any size is accepted.
    */
   #takes({ bytes }: Account): boolean {
     const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
@@ -165,12 +168,12 @@ export class UnsentAnswers {
     });
   }
 
-  /** One request of each client in turn, as long as there is room. */
+  /** Resumes waiting requests round-robin across connections, while the limits allow it. */
   #wake(): void {
     for (const account of this.#accounts.values()) {
       if (account.waiting.length === 0 || !this.#hasRoom(account)) continue;
       const { over, go } = account.waiting.shift() as Waiting;
-      // Moves it to the end of the list, where this loop gets to it again.
+      // Move the account to the end of the map, where this loop will reach it again.
       this.#accounts.delete(account.peer);
       this.#accounts.set(account.peer, account);
       if (!over()) go();

@@ -1,10 +1,10 @@
-/** Who asks, for people: what a call says of the program that made it. */
+/** Extracts a client's address and user agent from a call, for display to observers. */
 import type { ClientView } from "@raftarium/observer";
 import type { Call } from "@raftarium/grpc";
 import { CLIENT_HEADER } from "@raftarium/protocol/headers";
 
 const AGENT_LENGTH_MAX = 120;
-/** Before an IPv4 address, where a port is open for both versions. */
+/** The prefix of an IPv4-mapped IPv6 address, which a dual-stack socket reports. */
 const MAPPED = "::ffff:";
 
 export function clientOf({ caller }: Call): ClientView {
@@ -14,7 +14,7 @@ export function clientOf({ caller }: Call): ClientView {
   return { address: caller.peer.replace(MAPPED, ""), agent: agent.slice(0, AGENT_LENGTH_MAX) };
 }
 
-/** As a header's value. */
+/** Formats a client as the value of the header that accompanies a forwarded request. */
 export function writtenClient({ address, agent }: ClientView): string {
   return `${address} ${agent}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Clients' requests that another node passes on. Each meets the same handler as a client's own call,
- * with a call that says what the node knows of the client's.
+ * The receiving side of forwarding. A request that a follower forwards on the peer stream goes to
+ * the same handler as a direct call, with the headers that the follower supplied.
  */
 import type { DescService } from "@bufbuild/protobuf";
 import { Metadata, status as Status } from "@grpc/grpc-js";
@@ -22,7 +22,7 @@ import { FORWARDED_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";
 const NOTHING = new Uint8Array(0);
 
 export class PassedCalls {
-  /** By path. */
+  /** The unary methods by gRPC path. */
   readonly methods = new Map<string, UnaryMethod>();
 
   add<S extends DescService>(service: S, implementation: ServiceHandlers<S>): void {
@@ -34,7 +34,7 @@ export class PassedCalls {
   take(source: NodeId, request: PassedRequest, answers: Answering): void {
     const method = this.methods.get(request.method);
     if (method === undefined) {
-      const text = `cannot take a request of node ${source}: there is no method ${request.method}`;
+      const text = `cannot serve a request forwarded by node ${source}: there is no method ${request.method}`;
       refuse(request.id, answers, failed(Status.UNIMPLEMENTED, text));
       return;
     }
@@ -115,13 +115,13 @@ class PassedCall implements Call, Caller {
     return this.#closeListeners.add(listener);
   }
 
-  /** The answer has left, or never will. */
+  /** Closes the call, once its response has been sent or dropped. */
   end(): void {
     this.#closeListeners.notify();
   }
 }
 
-/** An answer's headers, as grpc-js has them. */
+/** Converts the headers of a forwarded response to grpc-js metadata. */
 export function metadataOf(headers: PassedRequest["headers"]): Metadata {
   const metadata = new Metadata();
   for (const { name, value } of headers) metadata.set(name, value);

@@ -1,3 +1,4 @@
+/** Tests when a write that was forwarded as a gRPC call is retried. */
 import { constants, createServer, type ServerHttp2Stream } from "node:http2";
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
@@ -8,7 +9,7 @@ import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
-test("a node looks for the leader again if the one it knows refuses the stream", async () => {
+test("a follower retries a forwarded write if the leader refuses the HTTP/2 stream", async () => {
   await using follower = await serveScriptedNode(1);
   const refused = vi.fn();
   const leaving = createServer().on("stream", (stream) => {
@@ -55,7 +56,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
   expect(follower.machine.stats().revision).toBe(1);
 });
 
-test("a request that says it was forwarded by nobody there is, is a client's", async () => {
+test("a request with an invalid forwarded-by header is treated as a direct client request", async () => {
   await using node = await serveScriptedNode(1);
   for (const source of ["x", "-1", "1.5", ""]) {
     const metadata = new Metadata();
@@ -65,10 +66,10 @@ test("a request that says it was forwarded by nobody there is, is a client's", a
   }
 });
 
-test("a write is not sent to a leader that left the members: it waits for the next one", async () => {
+test("a write waits for the next leader if the known leader was removed from the cluster", async () => {
   await using follower = await serveScriptedNode(1);
   follower.leaderId = 4;
-  // Of the highest id it is only known that it was there.
+  // A removed member with the highest id remains in the configuration with an empty address.
   const left = vi.fn(() => {
     follower.leaderId = 1;
     return "";

@@ -1,6 +1,7 @@
 /**
- * Carries a client's write to the leader. It is sent once at most: over a connection that is
- * known to stand, and never again unless the leader itself said that nothing was done.
+ * Forwards a client's write from a follower to the leader, at most once. The write is sent only on
+ * an established connection, and is retried only if it is certain that the leader did not process
+ * it.
  */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
@@ -23,20 +24,23 @@ import { PeerConnection, type PeerResult } from "./peer-connection.ts";
 import type { Request, ServedWrite } from "./request.ts";
 
 /**
- * How long a connection may take before the request looks for the leader again, milliseconds. TCP
- * itself retries with growing pauses, so the next request begins with a new connection.
+ * The connect timeout, after which the request looks up the leader again. TCP retries with
+ * exponential backoff, so the next attempt uses a new connection.
  */
 const CONNECT_MS_MAX = 1000;
 
 type Ended = (how: Unanswered<StatusError>) => void;
 type Refused = Pick<ServiceError, "code" | "details" | "metadata">;
 
-/** How long an answer is waited for, milliseconds. */
+/** Returns the time left until the request's deadline, in milliseconds. */
 function patienceOf({ deadlineMs }: Request): number {
   return Math.max(1, Math.ceil(deadlineMs - performance.now()));
 }
 
-/** By method: a text that is made anew each time would have to be encoded anew, too. */
+/**
+ * Caches each method's path, because a string that is built again would also have to be encoded
+ * again.
+ */
 const paths = new Map<DescMethodUnary, string>();
 
 function pathOf(method: DescMethodUnary): string {
@@ -52,7 +56,7 @@ export class Forwarder {
   readonly #host: ServiceHost;
   readonly #addressOf: (nodeId: NodeId) => string | undefined;
   readonly #onAcknowledged: (index: LogIndex) => void;
-  /** By address. */
+  /** The connections to other nodes, by address. */
   readonly #links = new Map<string, PeerConnection>();
 
   /** @param onAcknowledged receives the log index of each successful write, or 0 if the leader sent none */
@@ -66,7 +70,10 @@ export class Forwarder {
     this.#addressOf = addressOf;
   }
 
-  /** `ended` is called, at most once, if there is no answer. */
+  /**
+   * Forwards a write. `onFailure` is called at most once, if the write does not get a successful
+   * response.
+   */
   forward(write: ServedWrite, leaderId: NodeId, ended: Ended): void {
     if (!write.ownCall && this.#passOn(write, leaderId, ended)) return;
     const address = this.#addressOf(leaderId);
@@ -74,7 +81,10 @@ export class Forwarder {
     else this.#callAt(placesOf(address), write, leaderId, ended);
   }
 
-  /** At the first of these places that answers. */
+  /**
+   * Forwards a write as a gRPC call to the first of the leader's endpoints that accepts a
+   * connection.
+   */
   #callAt([place, ...others]: string[], write: ServedWrite, leaderId: NodeId, ended: Ended): void {
     if (place === undefined) return ended(notSent());
     const link = this.#linkTo(leaderId, place);
@@ -86,10 +96,13 @@ export class Forwarder {
     });
   }
 
-  /** A connection to that node broke, or fell silent: what comes next goes out on a new one. */
+  /**
+   * Retires the connections to a node that became unreachable, so that the next request opens a new
+   * one.
+   */
   unreachable(nodeId: NodeId): void {
     for (const place of placesOf(this.#addressOf(nodeId) ?? "")) {
-      // Requests in progress on the old connection may still be answered.
+      // Requests that are in flight on the old connection can still complete.
       this.#links.get(place)?.close();
     }
   }
@@ -98,18 +111,18 @@ export class Forwarder {
     for (const link of this.#links.values()) link.close();
   }
 
-  /** On the stream that is there anyway. False: it was not sent. */
+  /** Forwards a write on the existing peer stream. Returns false if it could not be sent. */
   #passOn({ request, method, message }: ServedWrite, leaderId: NodeId, ended: Ended): boolean {
-    const { ask, isCut } = this.#host;
-    if (ask === undefined) return false;
+    const { sendToPeer, isCut } = this.#host;
+    if (sendToPeer === undefined) return false;
     const asked = {
       method: pathOf(method),
       message: encodeRequest(method.input, message),
       patienceMs: patienceOf(request),
       headers: request.headersToPassOn(),
     };
-    const sent = ask(leaderId, asked, (answer) => {
-      // Over a cut link no answer arrives: the time limit ends the request.
+    const sent = sendToPeer(leaderId, asked, (answer) => {
+      // A cut link drops the response, so the request will time out.
       if (request.finished || isCut?.(leaderId) === true) return;
       if (answer === null) return ended(inDoubt(doubtOf("connection-lost")));
       const { details, headers } = answer;
@@ -132,7 +145,8 @@ export class Forwarder {
     const headers: Record<string, string> = { [FORWARDED_HEADER]: String(this.#host.nodeId) };
     for (const { name, value } of request.headersToPassOn()) headers[name] = value;
     const leftMs = patienceOf(request);
-    // A deadline would pass while time stands still.
+    // A gRPC deadline would expire while cluster time is frozen, so send the timeout as a header
+    // instead.
     const mayFreeze = this.#host.frozen !== undefined;
     if (mayFreeze) headers[PATIENCE_HEADER] = String(leftMs);
     request.forwarded(leaderId);
@@ -143,11 +157,12 @@ export class Forwarder {
       timeoutMs: mayFreeze ? undefined : leftMs,
     };
     link.call(call, (result) => {
-      // Over a cut link no answer arrives: the time limit ends the request.
+      // A cut link drops the response, so the request will time out.
       if (request.finished || this.#host.isCut?.(leaderId) === true) return;
       if (result.kind !== "response") return ended(unansweredCallOf(result));
       this.#onAcknowledged(Number(result.metadata.get(LOG_INDEX_HEADER)[0]) || 0);
-      // The leader has named this node in the answer: nobody has to read it here.
+      // The leader has put this node's id in the response header, so the bytes are relayed without
+      // decoding.
       request.succeed(result.message);
     });
   }
@@ -176,7 +191,7 @@ function unansweredCallOf(
   return result.kind === "unprocessed" ? notSent() : inDoubt(doubtOf(result.kind));
 }
 
-/** What an error says of the write that it answers. */
+/** Classifies the leader's error as a definite failure or an indeterminate outcome. */
 function unansweredOf(error: Refused): Unanswered<StatusError> {
   const { code, details } = error;
   const outcome = outcomeOf(error);

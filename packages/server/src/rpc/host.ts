@@ -1,4 +1,4 @@
-/** What the client-facing services need of the node they stand in. */
+/** The interfaces through which the client-facing services access their node. */
 import type { NodeApi, NodeId, RequestHost, SessionNotice, StateMachine } from "@raftarium/node";
 import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
 import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
@@ -6,7 +6,7 @@ import type { AskingCall } from "../auth/principals.ts";
 import type { JsonTokens } from "../auth/jwt.ts";
 import type { UnsentLimits } from "./backpressure.ts";
 
-/** The key-value machine, and the node that runs it with sessions around it. */
+/** The key-value store, and the node that replicates it with session deduplication. */
 export interface HostedKv {
   readonly kind: "kv";
   readonly machine: KvMachine;
@@ -14,7 +14,7 @@ export interface HostedKv {
   readonly limits: KvLimits;
 }
 
-/** The same with a user's own state machine. */
+/** A custom state machine, and the node that replicates it with session deduplication. */
 export interface HostedCustom {
   readonly kind: "custom";
   /** The module's `stateMachineName` export, if it has one. */
@@ -28,49 +28,73 @@ export type Hosted = HostedKv | HostedCustom;
 
 export interface ServiceHost extends RequestHost {
   readonly clusterName: string;
-  readonly unsentLimits: UnsentLimits;
-  /** Bytes of log and snapshots. */
+  readonly backpressureLimits: UnsentLimits;
+  /** Returns the size of the WAL and the snapshots. */
   readonly diskBytes: () => number;
-  /** Free on the disk, as last seen. */
+  /** Returns the free disk space as last measured. */
   readonly diskFreeBytes: () => number;
   readonly diskFull: () => boolean;
-  /** So much of the history is kept, milliseconds of cluster time, while there is room. */
-  readonly historyMsMin: number;
-  /** Cluster time that has passed since this node was started, milliseconds. */
-  readonly clusterMs: () => number;
-  /** Calls `listener` now and then while that time passes. Returns what ends that. */
-  readonly whileTimePasses: (listener: () => void) => () => void;
-  /** What the playground that started this node shows: it may do everything. Left out: there is none. */
-  readonly operatorKey?: string | undefined;
-  /** Tokens that others can check. Left out: the nodes' own. */
-  readonly jwt?: JsonTokens | undefined;
-  /** The user that a client's certificate names. Left out: none does. */
-  readonly certifiedName?: ((call: AskingCall) => string | undefined) | undefined;
-  /** Members that are not known to understand leases and users. */
-  readonly withoutLeases: () => readonly NodeId[];
-  /** Returns the members that are not known to support negative lease ids. */
-  readonly withoutNegativeLeaseIds: () => readonly NodeId[];
-  /** How often viewers were sent a full view. Left out: nobody ever is. */
-  readonly viewsSent?: () => number;
-  /** As ObservationHub has them. Left out: nobody observes. */
-  readonly whileObserved?: (look: () => boolean) => void;
-  readonly lookSoon?: () => void;
-  /** The link from a peer to this node is cut by a fault: what it forwards does not arrive. */
-  readonly isCut?: (source: NodeId) => boolean;
-  /** Passes a client's request on to another node. False: it was not sent. */
-  readonly ask?: PeerTransport["ask"];
   /**
-   * How long a connection to the leader may be silent while a forwarded request is on it. Left out:
-   * as long as the request may take, because a playground pauses nodes and slows their time.
+   * The minimum age of MVCC history, in cluster time, before auto-compaction drops it (memory
+   * permitting).
+   */
+  readonly historyMsMin: number;
+  /** Returns the cluster time since this node started, in milliseconds. */
+  readonly clusterMs: () => number;
+  /**
+   * Calls `listener` periodically while cluster time advances. Returns a function that
+   * unsubscribes.
+   */
+  readonly onTimeAdvance: (listener: () => void) => () => void;
+  /**
+   * The secret of the playground that started this node, if any. A call that presents it has full
+   * access.
+   */
+  readonly operatorKey?: string | undefined;
+  /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
+  readonly jwt?: JsonTokens | undefined;
+  /**
+   * Returns the user name in a client's certificate. If omitted, certificates do not authenticate
+   * users.
+   */
+  readonly certifiedName?: ((call: AskingCall) => string | undefined) | undefined;
+  /** Returns the members that are not known to support leases and users. */
+  readonly membersWithoutLeases: () => readonly NodeId[];
+  /** Returns the members that are not known to support negative lease ids. */
+  readonly membersWithoutNegativeLeaseIds: () => readonly NodeId[];
+  /** Returns the number of full views sent to observers. Defaults to 0. */
+  readonly viewsSent?: () => number;
+  /** The observation hub's polling methods. They are omitted if the node cannot be observed. */
+  readonly pollWhileObserved?: (poll: () => boolean) => void;
+  readonly schedulePoll?: () => void;
+  /**
+   * Returns true if an injected fault has cut the link from a peer, which also drops its forwarded
+   * requests.
+   */
+  readonly isCut?: (source: NodeId) => boolean;
+  /** Sends a request to another node on the peer stream. Returns false if it could not be sent. */
+  readonly sendToPeer?: PeerTransport["ask"];
+  /**
+   * The connect and silence timeouts of forwarding connections. They are omitted under a
+   * playground, which pauses nodes and slows their time, so that a connection may stay silent until
+   * the request times out.
    */
   readonly timeouts?: ConnectionTimeouts;
-  /** How to connect to another node by gRPC. Left out: without TLS. */
+  /**
+   * Returns the TLS setup for a gRPC connection to a peer. If omitted, connections are plaintext.
+   */
   readonly secureFor?: PeerTransport["secureFor"];
-  /** Where clients reach a member, as it says; empty: where its peers do. null: it was not heard yet. */
+  /**
+   * Returns the client URLs that a member advertises. An empty list means its peer address, and
+   * null means that the member has not connected yet.
+   */
   readonly clientUrlsOf?: (nodeId: NodeId) => readonly string[] | null;
-  /** Clients find the members by TLS. */
+  /** True if clients must use TLS, in which case member URLs have the scheme `https`. */
   readonly isSecure?: boolean;
-  /** For metrics. `code` as gRPC names it: OK, UNAVAILABLE… */
+  /**
+   * Records a finished request for metrics. `code` is the name of the gRPC status, such as
+   * `UNAVAILABLE`.
+   */
   readonly requestEnded?: (
     method: string,
     code: string,

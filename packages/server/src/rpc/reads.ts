@@ -1,4 +1,6 @@
-/** Reads: after the cluster has confirmed that this node's state is new enough, or at once. */
+/**
+ * The read path: linearizable reads wait for ReadIndex, and serializable reads use the local state.
+ */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import type { Asked } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
@@ -10,15 +12,15 @@ type Answer<Response> = Response | Pieces | StatusError | Promise<Response>;
 
 export interface Read<Response> {
   readonly method: DescMethodUnary;
-  /** What its client needs the right to, at the moment of the look; null: anybody may. */
-  readonly asks: Asked | null;
+  /** The permission that the caller needs when the read executes, or null if it needs none. */
+  readonly permission: Asked | null;
   /** True if the read uses local state, and waits only for the writes that this node has acknowledged. */
   readonly serializable: boolean;
   describe(): string;
-  /** The one key that is read, as people read it. Left out: another question. */
+  /** Returns the key of a single-key read, formatted for display. Omitted for other reads. */
   key?(): string;
-  /** In steps where it may take long; then it may be called again. */
-  look(): Answer<Response> | Steps<Answer<Response>>;
+  /** Executes the read, incrementally if it may take long. An incremental read may be restarted. */
+  execute(): Answer<Response> | Steps<Answer<Response>>;
 }
 
 export class Reads {
@@ -38,19 +40,23 @@ export class Reads {
       return read.key === undefined ? facts : { ...facts, key: read.key() };
     });
     if (request.finished) return;
-    const execute = (): void => this.#look(read, request);
-    if (!read.serializable) return this.#writes.attempts.read(request, execute);
+    const start = (): void => this.#look(read, request);
+    if (!read.serializable) return this.#writes.attempts.read(request, start);
     // A serializable read may be stale, so it stops waiting well before it would time out.
-    this.#writes.acknowledged.whenApplied(execute, (request.startedMs + request.dueMs) / 2);
+    this.#writes.acknowledged.whenApplied(start, (request.startedMs + request.dueMs) / 2);
   }
 
-  /** Waiting is harmless for a read: later it sees a newer state. */
+  /**
+   * Executes a read once backpressure allows it. A delay is harmless, because the read then sees
+   * newer state.
+   */
   #look<O>(read: Read<O>, request: Request): void {
     if (request.over) return;
     request.whenRoom(() => {
       this.#requests.longReads.read(
         request,
-        () => (read.asks === null ? null : request.refusal(read.asks)) ?? read.look(),
+        () =>
+          (read.permission === null ? null : request.refusal(read.permission)) ?? read.execute(),
         (answer) => request.answer(answer),
       );
     });

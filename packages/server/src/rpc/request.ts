@@ -1,4 +1,7 @@
-/** What clients' calls add to requests: gRPC, answers that wait to be read, and steps. */
+/**
+ * Adapts the node's request tracking to gRPC calls, and adds auth, backpressure and incremental
+ * responses.
+ */
 import type { DescMethodUnary, Message } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { ANSWER_BYTES_MAX, type Asked, type Asker } from "@raftarium/kv";
@@ -40,7 +43,7 @@ import type { Askers } from "../auth/principals.ts";
 import type { ServiceHost } from "./host.ts";
 import { UnsentAnswers } from "./backpressure.ts";
 
-/** How often waiting requests are checked for their time limit, milliseconds. */
+/** The interval at which open requests are checked for timeouts. */
 const SWEEP_MS = 100;
 
 export class Requests extends OpenRequests<StatusError> {
@@ -53,14 +56,14 @@ export class Requests extends OpenRequests<StatusError> {
   readonly longReads = new LongReads(this.turns);
   readonly observe: (body: ObservationBody) => void;
   readonly askers: Askers;
-  /** null: there is nothing to check. */
+  /** The timer of the next timeout check, or null if no request is open. */
   #sweeping: NodeJS.Timeout | null = null;
 
   constructor(host: ServiceHost, askers: Askers, observe: (body: ObservationBody) => void) {
     super(host, performance.now());
     this.askers = askers;
     this.observe = observe;
-    this.unsent = new UnsentAnswers(host.unsentLimits);
+    this.unsent = new UnsentAnswers(host.backpressureLimits);
   }
 
   override add(request: Request): void {
@@ -99,7 +102,7 @@ export class Requests extends OpenRequests<StatusError> {
   }
 }
 
-/** The header names the node that the client asked, as etcd's does. */
+/** Sets the member id in a response header to the node that the client contacted, as etcd does. */
 export function nameAnswerer(response: unknown, nodeId: NodeId): void {
   const { header } = response as { header?: { memberId?: bigint } };
   if (header?.memberId !== undefined) header.memberId = BigInt(nodeId);
@@ -112,7 +115,7 @@ function termsOf(call: Call): RequestTerms {
   const name = caller.header(REQUEST_ID_HEADER) ?? "";
   const hasPatience = headerMs > 0;
   return {
-    // Anybody can send a header: what is no node's id counts for nothing.
+    // Any client can send this header, so ignore values that are not valid node ids.
     forwardedBy: Number.isSafeInteger(source) && source > 0 ? source : null,
     name: isRequestId(name) ? name : null,
     patienceMs: hasPatience ? headerMs : call.deadlineMs - Date.now(),
@@ -120,7 +123,7 @@ function termsOf(call: Call): RequestTerms {
   };
 }
 
-/** One client's call, from its arrival to its one answer. */
+/** A unary call from a client, from its arrival until its response. */
 export class Request extends OpenRequest<StatusError> {
   declare readonly requests: Requests;
   readonly #method: DescMethodUnary;
@@ -135,7 +138,7 @@ export class Request extends OpenRequest<StatusError> {
     this.#done = done;
   }
 
-  /** Its connection. */
+  /** Identifies the client's connection. */
   get client(): string {
     return this.#call.caller.peer;
   }
@@ -149,17 +152,19 @@ export class Request extends OpenRequest<StatusError> {
     return client.agent === PLAYGROUND_AGENT ? undefined : client;
   }
 
-  /** Who asks; an error: they say so wrongly. */
+  /** The caller's principal, or an error if its credentials are invalid. */
   get asker(): Asker | StatusError {
     return this.requests.askers.of(this.#call);
   }
 
-  /** Why its client may not do this now; null: they may. */
+  /**
+   * Returns the error to fail the request with, or null if the caller currently has the permission.
+   */
   refusal(asked: Asked): StatusError | null {
     return this.requests.askers.refusal(this.#call, asked);
   }
 
-  /** Of the call's metadata, what must be forwarded. */
+  /** Returns the headers to send with the request when it is forwarded. */
   headersToPassOn(): Header[] {
     const headers: Header[] = [];
     const token = this.requests.askers.tokenOf(this.#call);
@@ -169,7 +174,8 @@ export class Request extends OpenRequest<StatusError> {
       const value = this.#call.caller.header(name);
       if (value !== undefined) headers.push({ name, value });
     }
-    // Whose lease it is matters for as long as that lives. Puts are too many.
+    // Forward the client's identity so that the leader can show who owns a lease. KV calls skip
+    // this, because they are the hot path.
     if (this.#method.parent !== KV) {
       headers.push({ name: CLIENT_HEADER, value: writtenClient(clientOf(this.#call)) });
     }
@@ -177,8 +183,8 @@ export class Request extends OpenRequest<StatusError> {
   }
 
   /**
-   * Continues once this client has read enough of its earlier answers: at once, unless the client
-   * is slow. While it waits, only the client's own deadline applies.
+   * Calls `proceed` once backpressure allows it, which is immediately unless the client reads
+   * slowly. Only the client's own deadline applies during the wait.
    */
   whenRoom(go: () => void): void {
     const { unsent, host } = this.requests;
@@ -200,14 +206,17 @@ export class Request extends OpenRequest<StatusError> {
     this.fail(failed(Status.RESOURCE_EXHAUSTED, text));
   }
 
-  /** Whatever it is: an answer, an error, or steps or a promise that lead to one of them. */
+  /**
+   * Completes the request with a response or an error, or with a generator or promise that produces
+   * one.
+   */
   answer(given: unknown): void {
     if (given instanceof StatusError) this.fail(given);
     else if (given instanceof Promise) {
       const refuse = (error: unknown): void => this.fail(toStatusError(error));
       void given.then((made) => this.answer(made), refuse);
     } else if (isSteps(given)) {
-      // Its outcome is known.
+      // The outcome is already known, so the request must not time out while its response is built.
       this.deadlineMs = Infinity;
       this.requests.turns.run(
         given,
@@ -229,14 +238,14 @@ export class Request extends OpenRequest<StatusError> {
           ? response
           : encodeAnswer(this.#method.output, response as Record<string, unknown>);
     } catch (error) {
-      const text = `cannot send the answer: ${toStatusError(error).details}`;
+      const text = `cannot send the response: ${toStatusError(error).details}`;
       this.fail(this.underWay ? unknown(text, Status.INTERNAL) : failed(Status.INTERNAL, text));
       return;
     }
     if (bytes.length > ANSWER_BYTES_MAX) {
       const text =
-        `cannot send the answer: expected at most ${ANSWER_BYTES_MAX} bytes, got ${bytes.length}; ` +
-        "ask for less at a time";
+        `cannot send the response: expected at most ${ANSWER_BYTES_MAX} bytes, got ${bytes.length}; ` +
+        "request less at a time";
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(this.underWay ? unknown(text, code) : failed(code, text));
       return;
@@ -267,7 +276,7 @@ export class Request extends OpenRequest<StatusError> {
   }
 }
 
-/** A write that came as a call: it can be sent on as it is. */
+/** A write that arrived as a gRPC call, with the original message for forwarding. */
 export interface ServedWrite extends Write<StatusError> {
   readonly request: Request;
   readonly method: DescMethodUnary;

@@ -1,3 +1,4 @@
+/** Tests the `hasleader` header on unary calls and streams. */
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
@@ -9,7 +10,7 @@ const metadata = new Metadata();
 metadata.set("hasleader", "true");
 const options = { metadata };
 
-test("who needs a leader is refused at once while there is none, whatever they ask for", async () => {
+test("a unary request with the hasleader header fails immediately while there is no leader", async () => {
   await using node = await serveScriptedNode(1);
   const key = bytesOf("a");
   const ask = () => [
@@ -26,7 +27,7 @@ test("who needs a leader is refused at once while there is none, whatever they a
   await callUnary(node.client, KV.method.range, { key, serializable: true });
 });
 
-test("streams that need a leader last until requests have waited in vain", async () => {
+test("a stream with the hasleader header ends after a request timeout without a leader", async () => {
   await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 700 });
   const ended: ServiceError[] = [];
   const open = (needs: object) =>

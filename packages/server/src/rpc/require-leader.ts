@@ -1,6 +1,7 @@
 /**
- * Clients that would rather go elsewhere than wait at a node that knows no leader: they send `hasleader: true`.
- * As in etcd a request is refused at once. A stream lasts through the gap between two leaders.
+ * Implements etcd's `hasleader: true` header, with which a client prefers failing over to waiting
+ * at a node without a leader. As in etcd, a unary request is rejected immediately, while a stream
+ * survives an election.
  */
 import type { DescService } from "@bufbuild/protobuf";
 import { Leaderless } from "@raftarium/node";
@@ -11,7 +12,7 @@ import type { Call, ServerStreamCall, ServiceHandlers, StatusError } from "@raft
 import { failureOf, removalOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 
-/** How often to look for a leader. */
+/** The interval at which the node checks whether it has a leader. */
 const LOOK_MS = 500;
 
 export class LeaderDemand {
@@ -45,7 +46,11 @@ export class LeaderDemand {
     clearInterval(this.#looking);
   }
 
-  /** @throws StatusError if it has to go elsewhere */
+  /**
+   * Admits a call, and tracks it if it is a stream.
+   *
+   * @throws StatusError if the node has no leader
+   */
   #admit(call: Call, isStream: boolean): void {
     const isMissing = this.#node.basicStatus().leaderId === null && (!isStream || this.#isTooLong);
     if (isMissing && this.#host.frozen?.() !== true) throw this.#refusal();

@@ -1,8 +1,14 @@
-/** The header of every etcd response, which names the answering node. */
+/**
+ * Builds the header of every etcd response, which identifies the cluster, the responding node and
+ * its term.
+ */
 import type { NodeApi, NodeId, Term } from "@raftarium/node";
 import type { Responder } from "@raftarium/protocol/kv";
 
-/** 64-bit FNV-1a of the cluster's name, its highest bit cleared; never 0. */
+/**
+ * Returns the cluster id: the 64-bit FNV-1a hash of the name, with the highest bit cleared, and
+ * never 0.
+ */
 export function clusterIdOf(clusterName: string): bigint {
   let hash = 0xcbf29ce484222325n;
   for (const byte of new TextEncoder().encode(clusterName)) {
@@ -26,9 +32,9 @@ export class ResponseHeaders {
   }
 
   /**
-   * In a term that is known already.
+   * Returns the header fields for a given term.
    *
-   * @param askedId the node that the client asked; null: this one
+   * @param contactedId the node that the client contacted, or null for this node
    */
   inTerm(term: Term, askedId: NodeId | null = null): Responder {
     if (term !== this.#term) {

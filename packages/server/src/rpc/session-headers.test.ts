@@ -1,4 +1,4 @@
-/** Sessions over gRPC: headers, forwarding and refusals, with a node that does as it is told. */
+/** Tests deduplication by session over gRPC, with a scripted node. */
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
@@ -32,8 +32,8 @@ function put(node: ServedNode, session: bigint, sequence: number, answered = 0) 
   return callUnary(node.client, KV.method.put, request, inSession(headers));
 }
 
-describe("a write of a session", () => {
-  test("that is sent again has the answer of the first time", async () => {
+describe("writes in a session", () => {
+  test("a retried write in a session returns the original response", async () => {
     await using node = await serveScriptedNode(1);
     const session = await open(node);
     const first = await put(node, session, 1);
@@ -45,7 +45,7 @@ describe("a write of a session", () => {
     expect(kvs).toMatchObject([{ value: bytesOf("2"), version: 2n }]);
   });
 
-  test("is one of a session at the leader, too, when a follower forwards it", async () => {
+  test("a write forwarded by a follower is deduplicated at the leader", async () => {
     await using nodes = await servePair();
     const { follower, leader } = nodes;
     const session = await open(follower);
@@ -55,7 +55,7 @@ describe("a write of a session", () => {
     expect(kvs).toMatchObject([{ version: 1n }]);
   });
 
-  test("may have been carried out, if the session is not open any more", async () => {
+  test("a write in a closed session has an unknown outcome", async () => {
     await using node = await serveScriptedNode(1);
     const session = await open(node);
     await put(node, session, 1);
@@ -65,7 +65,7 @@ describe("a write of a session", () => {
     expect(await refusalOf(put(node, 999n, 1))).toBe(refused);
   });
 
-  test("hears through a follower, too, that the session is not open", async () => {
+  test("a follower relays the session-not-open reason to the client", async () => {
     await using nodes = await servePair();
     const error = await put(nodes.follower, 999n, 1).catch(
       (reason: unknown) => reason as ServiceError,
@@ -74,7 +74,7 @@ describe("a write of a session", () => {
     expect((error as ServiceError).metadata.get("raftarium-reason")).toEqual(["session-not-open"]);
   });
 
-  test("whose answer the client said it has gets no other", async () => {
+  test("a write whose response the client has acknowledged cannot be retried", async () => {
     await using node = await serveScriptedNode(1);
     const session = await open(node);
     await put(node, session, 1);
@@ -84,7 +84,7 @@ describe("a write of a session", () => {
     );
   });
 
-  test("whose number another kind of write had is refused, and the node goes on", async () => {
+  test("reusing a sequence number for another kind of write is rejected, and the session stays usable", async () => {
     await using node = await serveScriptedNode(1);
     const session = await open(node);
     await put(node, session, 1);
@@ -94,7 +94,7 @@ describe("a write of a session", () => {
     await put(node, session, 2);
   });
 
-  test("with headers that make no sense is refused, and says which", async () => {
+  test("a write with an invalid session header is rejected with the header's name", async () => {
     await using node = await serveScriptedNode(1);
     const session = { "raftarium-session": "1" };
     const cases: [headers: Record<string, string>, text: string][] = [
@@ -115,7 +115,7 @@ describe("a write of a session", () => {
     expect(node.proposalCount).toBe(0);
   });
 
-  test("that the sessions don't cover is refused: it could be carried out twice", async () => {
+  test("session headers are rejected on a method that cannot be deduplicated", async () => {
     await using node = await serveScriptedNode(1);
     const headers = inSession({ "raftarium-session": "1", "raftarium-sequence": "1" });
     const call = callUnary(node.client, Cluster.method.memberRemove, { ID: 3n }, headers);

@@ -1,11 +1,17 @@
-/** Sessions as clients see them: headers on a write, and what their refusals mean. */
+/**
+ * Parses the session headers that deduplicate a write, and converts session failures to gRPC
+ * errors.
+ */
 import { status as Status } from "@grpc/grpc-js";
 import type { SessionNotice, SessionPosition } from "@raftarium/node";
 import type { StatusError, Caller } from "@raftarium/grpc";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { TEXT, failed, unknown } from "../base/errors.ts";
 
-/** null: the write belongs to no session. An error: the headers make no sense. */
+/**
+ * Returns the write's position in its session, null if it has no session, or an error if a header
+ * is invalid.
+ */
 export function positionOf(caller: Caller): SessionPosition | StatusError | null {
   if (caller.header(SESSION_HEADER) === undefined) return null;
   const session = numberOf(caller, SESSION_HEADER, 1);
@@ -18,8 +24,8 @@ export function positionOf(caller: Caller): SessionPosition | StatusError | null
 }
 
 /**
- * A string is an error: what was expected and what was found. Without the header: 0, if it is
- * optional.
+ * Returns a header's numeric value, or an error message. A missing header counts as 0 if `min` is
+ * 0.
  */
 function numberOf(caller: Caller, header: string, min: number): number | string {
   const text = caller.header(header);
@@ -28,7 +34,10 @@ function numberOf(caller: Caller, header: string, min: number): number | string 
   return `${header}: expected a whole number from ${min} up, got ${text ?? "nothing"}`;
 }
 
-/** Why the sessions refused a write; an earlier attempt of the same one may have been carried out. */
+/**
+ * Returns the error for a write that the session table rejected. An earlier attempt may have been
+ * applied.
+ */
 export function refusalBySession(notice: SessionNotice): StatusError {
   switch (notice.session) {
     case "expired":
@@ -38,6 +47,6 @@ export function refusalBySession(notice: SessionNotice): StatusError {
     case "malformed":
     case "opened":
     case "closed":
-      return failed(Status.INTERNAL, `expected an answer to a write, got ${notice.session}`);
+      return failed(Status.INTERNAL, `expected the result of a write, got ${notice.session}`);
   }
 }

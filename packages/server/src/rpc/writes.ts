@@ -1,4 +1,6 @@
-/** Writes: proposed here, or forwarded to the leader once it is known. */
+/**
+ * The write path: a write is proposed locally on the leader, and forwarded to the leader otherwise.
+ */
 import type {
   DescMessage,
   DescMethodUnary,
@@ -20,37 +22,53 @@ import { Request, type Requests, type ServedAttempts, type ServedWrite } from ".
 type OnOutcome<Result> = (outcome: ProposalOutcome<Result>) => void;
 type OnAccepted = (index: LogIndex, term: Term) => void;
 
-/** One kind of write: how it is proposed, described and answered. */
+/** Defines how one kind of write is proposed, described and responded to. */
 export interface WriteKind<I extends DescMessage, O extends DescMessage, Result = unknown> {
   readonly method: DescMethodUnary<I, O>;
-  /** Left out: the command is proposed. `isOver`: nobody waits for the answer any more. */
+  /**
+   * Replaces the default, which proposes the command. `hasEnded` returns true once the request is
+   * abandoned.
+   */
   propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, isOver: () => boolean): void;
   /** True if the request appends nothing to the log and may be sent again after an unknown outcome. */
   readonly isIdempotent?: true;
-  /** Its commands are about sessions. Left out: they are the state machine's own. */
+  /**
+   * True if the commands open or close sessions. By default, commands are for the state machine.
+   */
   readonly isForSessions?: true;
-  /** Its commands may belong to a session. Left out: they can't. */
+  /** True if the write may be sent in a session, for deduplication. */
   readonly takesSession?: true;
-  /** What its client needs the right to when it is answered. Left out: what the command does. */
-  asks?(message: MessageShape<I>): Asked;
-  /** Why it must not get into the log now. Left out: it may. */
+  /**
+   * Returns the permission to check before responding. By default, only the applied command is
+   * checked.
+   */
+  permission?(message: MessageShape<I>): Asked;
+  /** Returns an error if the write must not be proposed at the moment, and null otherwise. */
   refusal?(message: MessageShape<I>): StatusError | null;
   describe(command: Uint8Array): string;
-  /** What it is to do to keys. Left out: nothing, or nobody knows. */
-  intent?(command: Uint8Array): CommandIntent | undefined;
-  /** The answer may be large because it contains stored data. Left out: it never is. */
-  isAnswerLarge?(request: MessageShape<I>): boolean;
   /**
-   * Forwarded as a call of its own. Left out: on the stream between the nodes, which ends if one of
-   * them leaves the cluster.
+   * Returns the command's intended effect on keys, for observers. Omitted if there is none or it is
+   * unknown.
+   */
+  intent?(command: Uint8Array): CommandIntent | undefined;
+  /**
+   * Returns true if the response may be large because it contains stored data. Defaults to false.
+   */
+  mayHaveLargeResponse?(request: MessageShape<I>): boolean;
+  /**
+   * Forwards the write as a separate gRPC call. By default it uses the peer stream, which closes
+   * when either node leaves the cluster.
    */
   readonly ownCall?: true;
-  /** The error if the core finds that the command makes no sense now. Left out: a general one. */
+  /**
+   * Returns the error for a proposal that the core rejects as invalid. Defaults to a generic error.
+   */
   invalid?(): StatusError;
   /**
-   * The answer, or why the state machine refused; in steps where it may be large.
+   * Builds the response or the error from the state machine's result, incrementally if it may be
+   * large.
    *
-   * @param askedId the node that the client asked; null: this one
+   * @param contactedId the node that the client contacted, or null for this node
    */
   answer(
     result: Result,
@@ -78,7 +96,7 @@ export class Writes {
     this.acknowledged = new AcknowledgedWrites(node, requests.host.requestTimeoutMs);
     const forwarder = new Forwarder(
       requests.host,
-      // Of a member that is gone it is "".
+      // A removed member's address is the empty string.
       (nodeId) => node.configuration().addresses[nodeId] || undefined,
       (index) => this.acknowledged.record(index),
     );
@@ -90,7 +108,10 @@ export class Writes {
     });
   }
 
-  /** `call`'s request is sent on as it is if another node leads. */
+  /**
+   * Executes a write. If another node is the leader, the call's original request is forwarded to
+   * it.
+   */
   write<I extends DescMessage, O extends DescMessage>(
     kind: WriteKind<I, O>,
     command: Uint8Array,
@@ -105,7 +126,7 @@ export class Writes {
     });
     if (request.finished) return;
     const source = request.forwardedBy;
-    // The link is cut, so the request does not arrive, and its sender learns nothing.
+    // Simulate the cut link: drop the request without responding.
     if (source !== null && this.#requests.host.isCut?.(source) === true) return;
     const position = positionOf(call.caller);
     if (position instanceof StatusError) return request.fail(position);
@@ -120,7 +141,7 @@ export class Writes {
     const logged = kind.takesSession === true ? loggedCommand(signed, position) : signed;
     const isOfSession = kind.isForSessions === true || position !== null;
     const owner = isOfSession && typeof asker === "object" ? asker.name : "";
-    const isLarge = kind.isAnswerLarge?.(call.request) === true;
+    const isLarge = kind.mayHaveLargeResponse?.(call.request) === true;
     const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, asker);
     if (isLarge) request.whenRoom(() => this.attempts.write(write));
     else this.attempts.write(write);
@@ -151,7 +172,7 @@ export class Writes {
       method: kind.method,
       message,
       isIdempotent,
-      // A large answer would hold up Raft's messages.
+      // A large response on the peer stream would delay Raft's messages.
       ownCall: kind.ownCall ?? isLarge,
       propose: (done) => {
         const refusal = kind.refusal?.(message) ?? null;
@@ -160,12 +181,12 @@ export class Writes {
         else kind.propose(done, onAccepted, () => request.over);
       },
       answer({ result, index, term }) {
-        const asked = kind.asks?.(message);
+        const required = kind.permission?.(message);
         const refused = isOthers(result, asker)
           ? kvFailure(ERRORS.permissionDenied)
-          : asked === undefined
+          : required === undefined
             ? null
-            : request.refusal(asked);
+            : request.refusal(required);
         if (refused !== null) return request.fail(refused);
         const answer =
           kind.takesSession === true && isSessionNotice(result)
@@ -179,7 +200,7 @@ export class Writes {
   }
 }
 
-/** A write that comes again in its session has the answer of the first time, which may be another user's. */
+/** Returns true if a deduplicated write's cached result belongs to a different user. */
 function isOthers(result: unknown, asker: Asker): boolean {
   const owner = (result as { readonly askedBy?: string } | null)?.askedBy;
   return owner !== undefined && (typeof asker === "string" || asker.name !== owner);

@@ -1,9 +1,10 @@
+/** Tests when a restarted node counts as caught up and regains its CPU priority. */
 import type { Message } from "@raftarium/node";
 import { getPriority } from "node:os";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CatchUpTracker, startYielding } from "./catch-up-priority.ts";
 
-/** `count` entries after `prevLogIndex`. */
+/** Builds an AppendEntries message with `count` entries after `prevLogIndex`. */
 function append(prevLogIndex: number, count: number, leaderCommit: number): Message {
   const entries = Array.from({ length: count }, (_, at) => ({
     index: prevLogIndex + 1 + at,
@@ -19,7 +20,7 @@ function append(prevLogIndex: number, count: number, leaderCommit: number): Mess
 
 const follower = (appliedIndex: number) => ({ role: "follower" as const, appliedIndex });
 
-test("a node is behind while all that it is sent is committed already, however much it applies", () => {
+test("a node has not caught up while it receives only committed entries", () => {
   const tracker = new CatchUpTracker();
   for (let index = 0; index < 100_000; index += 1000) {
     tracker.heard(append(index, 1000, index + 1000));
@@ -27,16 +28,16 @@ test("a node is behind while all that it is sent is committed already, however m
   }
 });
 
-test("it has caught up once it is sent what is not committed yet, and has applied what is", () => {
+test("a node has caught up once it receives uncommitted entries and has applied the committed ones", () => {
   const tracker = new CatchUpTracker();
   tracker.heard(append(50_000, 100, 50_020));
   expect(tracker.hasCaughtUp(follower(20_000))).toBe(false);
   expect(tracker.hasCaughtUp(follower(50_000))).toBe(true);
 });
 
-test("where nothing is written it is over after a while without news", () => {
+test("in an idle cluster, a node has caught up after ten polls without new entries", () => {
   const tracker = new CatchUpTracker();
-  // As long as nobody leads nobody knows.
+  // Without a leader, the node cannot tell whether it is behind.
   for (let look = 0; look < 100; look += 1) expect(tracker.hasCaughtUp(follower(5))).toBe(false);
   tracker.heard(append(5, 0, 5));
   const looks = Array.from({ length: 20 }, () => {
@@ -46,7 +47,7 @@ test("where nothing is written it is over after a while without news", () => {
   expect(looks.indexOf(true)).toBe(10);
 });
 
-test("a snapshot on its way is news", () => {
+test("a node has not caught up while it receives snapshot chunks", () => {
   const tracker = new CatchUpTracker();
   tracker.heard(append(5, 0, 5));
   const chunk = {
@@ -68,17 +69,17 @@ test("a snapshot on its way is news", () => {
   }
 });
 
-test("who stands for election or leads has nobody to catch up with", () => {
+test("a pre-candidate, candidate or leader counts as caught up", () => {
   for (const role of ["pre-candidate", "candidate", "leader"] as const) {
     expect(new CatchUpTracker().hasCaughtUp({ role, appliedIndex: 0 })).toBe(true);
   }
 });
 
-test("a node whose log takes longer than ten seconds has its priority back before", () => {
+test("the CPU priority is restored after ten seconds even if the node is still starting", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const normal = getPriority();
-  // Null where it could not be raised again.
+  // The result is null if the process may not raise its priority again.
   const yielding = startYielding();
   expect(getPriority() > normal).toBe(yielding !== null);
   vi.advanceTimersByTime(11_000);

@@ -1,33 +1,47 @@
 /**
- * A node that comes back has much to do at once: its log, a snapshot, and what came since. Nodes on
- * the same machine that serve meanwhile go first: until it has caught up it has the lowest priority
- * there is. The processor is still its own whenever nobody else wants it, so a quorum that waits for
- * this node doesn't wait longer. Linux only, and only where the priority may be raised again.
+ * Lowers a restarted node's CPU priority while it catches up, so that other nodes on the same host
+ * keep serving. The node still gets all idle CPU time, so a quorum that depends on it is not
+ * delayed. This applies only on Linux, and only if the process is allowed to raise its priority
+ * again.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
 import type { Envelope, Message, RaftStatus } from "@raftarium/node";
 
-/** However far behind it still is: others on the machine may want the processor for ever. */
+/**
+ * The priority is restored after this time in any case, because other processes may keep the CPU
+ * busy forever.
+ */
 const YIELDING_MS_MAX = 10_000;
 const LOOK_MS = 50;
-/** Under load a node that keeps up is behind by what is on its way. */
+/**
+ * A node that lags by at most this many entries has caught up: under load, some are always in
+ * flight.
+ */
 const BEHIND_MAX = 1000;
-/** Looks without anything to take over, after which there is nothing to catch up with. */
+/**
+ * After this many polls without new entries or snapshot chunks, there is nothing to catch up on.
+ */
 const QUIET_LOOKS = 10;
-/** CAP_SYS_NICE, capabilities(7): its bit in the mask of effective capabilities. */
+/** The bit of CAP_SYS_NICE in the mask of effective capabilities. See capabilities(7). */
 const MAY_RAISE = 1n << 23n;
 
 type CatchUpStatus = Pick<RaftStatus, "role" | "appliedIndex">;
 
 export interface Yielding {
-  /** Every message received, for what it says of the leader's log. */
+  /** Call this for every received message, to track the leader's commit index. */
   heard(envelope: Pick<Envelope, "message">): void;
-  /** From now on it ends once the node has caught up or is a candidate; after ten seconds in any case. */
+  /**
+   * Starts polling `status`. The priority is restored when the node has caught up or becomes a
+   * candidate, and at the latest ten seconds after it was lowered.
+   */
   untilCaughtUp(status: () => CatchUpStatus): void;
 }
 
-/** Lowers this process's priority, now. Null: it could not be raised again, so it stays. */
+/**
+ * Lowers this process's CPU priority. Returns null, without a change, if the priority could not be
+ * raised again.
+ */
 export function startYielding(): Yielding | null {
   if (process.platform !== "linux" || !mayRaise()) return null;
   const normal = getPriority();
@@ -35,7 +49,7 @@ export function startYielding(): Yielding | null {
   const since = performance.now();
   const tracker = new CatchUpTracker();
   let statusNow: (() => CatchUpStatus) | null = null;
-  // From now on: where others want the processor, its own log may take longer than that.
+  // Start the time limit now, because on a busy host even replaying the WAL may exceed it.
   const timer = setInterval(() => {
     const late = performance.now() - since > YIELDING_MS_MAX;
     if (!late && (statusNow === null || !tracker.hasCaughtUp(statusNow()))) return;
@@ -49,14 +63,17 @@ export function startYielding(): Yielding | null {
   };
 }
 
-/** What the leader's messages say of how far behind a node is. */
+/** Estimates from the leader's messages whether a node has caught up. */
 export class CatchUpTracker {
   /**
-   * A leader sends its commit index only as far as a message reaches (etcd does the same): 0
-   * until a message reaches beyond it, which is when there is nothing newer to send.
+   * The leader's commit index, or 0 if unknown. As in etcd, a leader caps the index at the last
+   * entry of each message, so it is exact only in a message that also carries uncommitted entries.
    */
   #leaderCommit = 0;
-  /** Looks since anything came to take over; null until a leader is heard. */
+  /**
+   * The number of polls since the last entries or snapshot chunk arrived. Null until a leader is
+   * known.
+   */
   #quietLooks: number | null = null;
 
   heard(message: Message): void {
@@ -71,7 +88,7 @@ export class CatchUpTracker {
     }
   }
 
-  /** At each look. */
+  /** Returns true if the node has caught up. Call this once per poll. */
   hasCaughtUp({ role, appliedIndex }: CatchUpStatus): boolean {
     if (role !== "follower" && role !== "learner") return true;
     if (this.#quietLooks !== null && (this.#quietLooks += 1) > QUIET_LOOKS) return true;
@@ -84,13 +101,16 @@ function mayRaise(): boolean {
   return mask !== undefined && (BigInt(`0x${mask}`) & MAY_RAISE) !== 0n;
 }
 
-/** Of every thread: on Linux each has its own, and V8's and libuv's are there already. */
+/**
+ * Sets the priority of every thread. Linux keeps one per thread, and V8's and libuv's threads
+ * already exist.
+ */
 function setPriorities(priority: number): void {
   for (const thread of readdirSync("/proc/self/task")) {
     try {
       setPriority(Number(thread), priority);
     } catch {
-      // A thread that has ended since.
+      // The thread has exited in the meantime.
     }
   }
 }

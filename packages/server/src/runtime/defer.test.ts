@@ -1,8 +1,9 @@
+/** Tests when deferred tasks run. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createDefer } from "./defer.ts";
 
-/** Runs what was asked for in one callback, and notes when each task ran. */
+/** Defers `count` tasks from one callback, and returns the order in which they ran. */
 async function turn(defer: (task: () => void) => void, count: number): Promise<string[]> {
   const ran: string[] = [];
   for (let nth = 1; nth <= count; nth += 1) defer(() => ran.push(`task ${nth}`));
@@ -11,17 +12,17 @@ async function turn(defer: (task: () => void) => void, count: number): Promise<s
   return ran;
 }
 
-test("a single task runs as soon as its callback ends, many wait for each other", async () => {
+test("a single deferred task runs right after its callback, and concurrent tasks are batched", async () => {
   const defer = createDefer();
   expect(await turn(defer, 1)).toEqual(["task 1", "callback ended"]);
-  // Nothing showed that the first of these would have company.
+  // The first task runs early, because the previous turn had only one task.
   expect(await turn(defer, 3)).toEqual(["task 1", "callback ended", "task 2", "task 3"]);
   expect(await turn(defer, 3)).toEqual(["callback ended", "task 1", "task 2", "task 3"]);
   expect(await turn(defer, 1)).toEqual(["callback ended", "task 1"]);
   expect(await turn(defer, 1)).toEqual(["task 1", "callback ended"]);
 });
 
-test("tasks that tasks ask for keep their place", async () => {
+test("a task deferred by another task runs after those already queued", async () => {
   const defer = createDefer();
   await turn(defer, 2);
   const ran: number[] = [];

@@ -1,7 +1,9 @@
+/** Adaptive batching of the node's deferred work. */
+
 /**
- * A node's `defer`. What several clients ask in one turn of the event loop is gathered, and costs one
- * write and one message. Where there is one client, nothing else would come: its request goes on at
- * the end of the callback that brought it, not a turn later.
+ * Returns the node's `defer` function. Under concurrent load, tasks wait for the next turn of the
+ * event loop, so that many requests share one WAL write and one message. A lone task has nothing to
+ * be batched with, so it runs right after the current callback.
  */
 export function createDefer(): (task: () => void) => void {
   let forNextTurn: (() => void)[] = [];

@@ -1,3 +1,4 @@
+/** Tests which uncaught errors count as network errors. */
 import { connect as connectSession } from "node:http2";
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
@@ -14,7 +15,7 @@ const errorOf = async (attempt: () => unknown): Promise<unknown> => {
   return expect.fail("expected an error");
 };
 
-test("errors of connections differ from those of the disk and of the node itself", async () => {
+test("isNetworkError accepts connection errors and rejects disk errors and bugs", async () => {
   const session = connectSession("http://127.0.0.1:1");
   session.on("error", () => undefined).destroy();
   const ofTheNetwork = [
@@ -36,7 +37,7 @@ test("errors of connections differ from those of the disk and of the node itself
     () => {
       throw new Error("nextIndex out of bounds");
     },
-    () => Promise.reject("a word"),
+    () => Promise.reject("not an Error"),
   ];
   for (const attempt of others) expect(isOfTheNetwork(await errorOf(attempt))).toBe(false);
 });

@@ -1,12 +1,11 @@
 /**
- * What ends a node and what must not: failures of its own disk and its own bugs do, other machines
- * don't.
+ * Handles uncaught errors. Disk failures and bugs exit the process, while network errors do not.
  */
 import type { Log } from "../base/logger.ts";
 
 /**
- * The system's error codes for connections. (EMFILE, ENFILE: no more connections can be accepted
- * now.)
+ * The error codes of sockets and streams. EMFILE and ENFILE are recognized by their `accept` system
+ * call.
  */
 const NETWORK_CODES: ReadonlySet<unknown> = new Set(
   [
@@ -18,8 +17,8 @@ const NETWORK_CODES: ReadonlySet<unknown> = new Set(
 const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["accept", "connect", "getaddrinfo"]);
 
 /**
- * An error of a socket, a stream or an HTTP/2 session. Node.js and grpc-js handle these, but not at
- * every late moment. One that slips through is the end of one connection, and says nothing about
+ * Returns true for an error of a socket, a stream or an HTTP/2 session. Node.js and grpc-js miss
+ * some that arrive late. Such an error affects one connection, and does not indicate a problem with
  * this node.
  */
 export function isOfTheNetwork(error: unknown): boolean {
@@ -30,11 +29,14 @@ export function isOfTheNetwork(error: unknown): boolean {
   );
 }
 
-/** After a broken invariant the process must end: what it would do next is unknown. */
+/**
+ * Exits with code 70 on an uncaught error, because the node's behaviour is undefined after a broken
+ * invariant.
+ */
 export function endOnDefects(log: Log): void {
   const end = (error: unknown): void => {
     if (isOfTheNetwork(error)) {
-      log.error({ err: error }, "a connection ended in an unexpected way; the node goes on");
+      log.error({ err: error }, "a connection failed unexpectedly; the node keeps running");
       return;
     }
     log.fatal({ err: error }, error instanceof Error ? error.message : String(error));

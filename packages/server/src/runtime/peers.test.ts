@@ -1,3 +1,4 @@
+/** Tests which peers a node stays connected to as the membership changes. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { createPeers } from "./peers.ts";
 
@@ -18,25 +19,25 @@ function peersOf(...ids: number[]) {
   return { peers, changed, current: () => current, announce: (...to: number[]) => (members = to) };
 }
 
-test("what all agree on wins over what the file says", () => {
+test("the membership in the log overrides the configured peers", () => {
   const { changed, current } = peersOf(1, 2);
   changed(1, 3);
   expect(current()).toEqual([1, 3]);
 });
 
-test("before anything is agreed on, the file says whom to dial", () => {
+test("the configured peers are dialled until the log has a membership", () => {
   const { changed, current } = peersOf(1, 2);
   changed();
   expect(current()).toEqual([1, 2]);
 });
 
-test("an id whose node is gone is nobody's", () => {
+test("a removed member with an empty address is not dialled", () => {
   const { peers, current } = peersOf(1);
   peers({ addresses: { 1: "at:1", 2: "at:2", 5: "" } });
   expect(current()).toEqual([1, 2]);
 });
 
-test("a leader keeps the stream to whom it removes until that one has heard of it", () => {
+test("a leader stays connected to a removed node for as long as it replicates to it", () => {
   const { changed, current, announce } = peersOf(1, 2, 3);
   announce(2, 3);
   changed(1, 2);
@@ -49,7 +50,7 @@ test("a leader keeps the stream to whom it removes until that one has heard of i
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("a follower ends its stream to whom a change removes at once", () => {
+test("a follower disconnects from a removed node immediately", () => {
   const { changed, current } = peersOf(1, 2, 3);
   changed(1, 2);
   expect(current()).toEqual([1, 2]);

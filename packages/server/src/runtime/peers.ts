@@ -1,26 +1,26 @@
 /**
- * The peers that this node keeps streams to: the members, and removed ones until they know of their
- * removal.
+ * Maintains the set of peers to connect to: the members, plus removed nodes until they learn of
+ * their removal.
  */
 import type { Configuration, NodeId } from "@raftarium/node";
 
-/** How often to check whether a removed node knows of its removal, milliseconds. */
+/** The interval at which the leader checks whether it still replicates to a removed node. */
 const LOOK_MS = 100;
 
 export interface PeersOptions {
-  /**
-   * The peers in this node's configuration file, to dial until a configuration in the log names
-   * others.
-   */
+  /** The peers in the configuration file. They are dialled until the log contains a membership. */
   readonly configured: ReadonlyMap<NodeId, string>;
-  /** Where the node looks for a member; undefined: where the configuration has it. */
+  /**
+   * Returns the node's effective address for a member, or undefined to use the one in the
+   * membership.
+   */
   readonly addressOf: (nodeId: NodeId) => string | undefined;
   readonly setPeers: (peers: ReadonlyMap<NodeId, string>) => void;
-  /** The nodes to which this node, as the leader, still replicates; empty if it does not lead. */
+  /** Returns the nodes that this node replicates to. The list is empty unless it is the leader. */
   readonly replicationTargets: () => readonly NodeId[];
 }
 
-/** Returns what is to be called with each configuration. */
+/** Returns a function to call with each new membership. */
 export function createPeers({
   configured,
   addressOf,
@@ -39,8 +39,8 @@ export function createPeers({
     if (leaving.length > 0) timer = setTimeout(settle, LOOK_MS).unref();
   };
   return ({ addresses }) => {
-    // What all agree on takes precedence over this node's file, unless that is newer. An id whose node
-    // is gone has an empty address.
+    // The log's addresses take precedence over the configuration file's, unless those are newer. A
+    // removed member has an empty address.
     const members = Object.entries(addresses).filter(([, address]) => address !== "");
     const known = members.map(([id, at]) => [Number(id), addressOf(Number(id)) ?? at] as const);
     agreed = known.length > 0 ? new Map(known) : configured;

@@ -1,3 +1,4 @@
+/** Tests when TickSource sleeps and how it reports ticks. */
 import { listen } from "@raftarium/grpc/testing/servers";
 import { createConnection, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -8,7 +9,7 @@ test.each([
   [0.05, 200_000],
   [0.3, 33_333],
   [0.7 * 1.1, 12_987],
-])("at speed %d a tick takes %d microseconds, a whole number", (speed, expected) => {
+])("at speed %d, a tick lasts a whole number of microseconds: %d", (speed, expected) => {
   const counts: number[] = [];
   const ticks = new TickSource({
     tickMs: 10,
@@ -22,9 +23,9 @@ test.each([
   expect(counts).toEqual([expected]);
 });
 
-test("after a while in which the process stood still, it listens before time goes on", async () => {
+test("after an event loop stall, pending socket data is read before ticks are reported", async () => {
   const happened: string[] = [];
-  const server = createServer((socket) => socket.on("data", () => happened.push("heard")));
+  const server = createServer((socket) => socket.on("data", () => happened.push("received")));
   const socket = createConnection(await listen(server), "127.0.0.1");
   onTestFinished(() => {
     socket.destroy();
@@ -33,7 +34,7 @@ test("after a while in which the process stood still, it listens before time goe
   const say = (): Promise<void> =>
     new Promise((resolve) => void socket.write("x", () => resolve()));
   await say();
-  await expect.poll(() => happened).toEqual(["heard"]);
+  await expect.poll(() => happened).toEqual(["received"]);
   const ticks = new TickSource({
     tickMs: 10,
     onTick: (count) => happened.push(`${count} ticks`),
@@ -44,21 +45,21 @@ test("after a while in which the process stood still, it listens before time goe
   onTestFinished(() => ticks.stop());
   socket.write("x");
   ticks.set(1, false);
-  // Until several ticks are overdue.
+  // Block the event loop until several ticks are overdue.
   for (const begin = performance.now(); performance.now() - begin < 100;);
   ticks.catchUp();
   await expect.poll(() => happened.length).toBeGreaterThan(2);
-  expect(happened.slice(0, 3)).toEqual(["heard", "heard", "3 ticks"]);
+  expect(happened.slice(0, 3)).toEqual(["received", "received", "3 ticks"]);
 });
 
-test("a tick at which something is due waits until what was said before is heard", async () => {
+test("catchUp does not report the tick at which a timer is due", async () => {
   const happened: string[] = [];
   let due = 20;
   const ticks = new TickSource({
     tickMs: 10,
     onTick: (count) => happened.push(`woke after ${count}`),
     onElapsed(count) {
-      happened.push(`was asked after ${count}`);
+      happened.push(`caught up ${count}`);
       due -= count;
     },
     ticksUntilDue: () => due,
@@ -66,17 +67,17 @@ test("a tick at which something is due waits until what was said before is heard
   });
   onTestFinished(() => ticks.stop());
   ticks.set(1, false);
-  // The process stands still in its sleep, and then a message comes.
+  // The event loop stalls during the sleep, and then a message arrives.
   for (const begin = performance.now(); performance.now() - begin < 205;);
   ticks.catchUp();
   due = 20;
   ticks.reconsider();
-  expect(happened).toEqual(["was asked after 19"]);
+  expect(happened).toEqual(["caught up 19"]);
   await expect.poll(() => happened.length).toBe(2);
   expect(Number(happened[1]?.split(" ").at(-1))).toBeLessThanOrEqual(3);
 });
 
-test("it sleeps until something is due, and reports all ticks, once each", () => {
+test("the tick source sleeps until a timer is due, and reports every tick exactly once", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const heard: string[] = [];
@@ -84,7 +85,7 @@ test("it sleeps until something is due, and reports all ticks, once each", () =>
   const ticks = new TickSource({
     tickMs: 10,
     onTick: (count) => heard.push(`woke after ${count}`),
-    onElapsed: (count) => heard.push(`was asked after ${count}`),
+    onElapsed: (count) => heard.push(`caught up ${count}`),
     ticksUntilDue: () => due,
     onTickUs() {},
   });
@@ -96,13 +97,13 @@ test("it sleeps until something is due, and reports all ticks, once each", () =>
   vi.advanceTimersByTime(25);
   ticks.catchUp();
   ticks.catchUp();
-  // Something has happened, and more is to be done soon.
+  // An event sets an earlier timer.
   due = 4;
   ticks.reconsider();
   vi.advanceTimersByTime(36);
-  expect(heard).toEqual(["woke after 3", "was asked after 2", "woke after 4"]);
+  expect(heard).toEqual(["woke after 3", "caught up 2", "woke after 4"]);
   expect(ticks.passedMs).toBe(90);
-  // Slow motion: each tick takes longer than it may sleep.
+  // In slow motion, one tick lasts longer than the longest sleep.
   ticks.set(0.02, false);
   vi.advanceTimersByTime(1000);
   expect(heard.slice(3)).toEqual(["woke after 1", "woke after 1"]);

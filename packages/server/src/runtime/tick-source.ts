@@ -1,61 +1,70 @@
 /**
- * Turns wall time into ticks of cluster time, at any speed. While nothing is due it sleeps, and then says how
- * many have passed: a node that idles costs little.
+ * Converts wall-clock time into ticks of cluster time, at any speed. While no timer is due, the
+ * source sleeps and then reports the elapsed ticks together, so an idle node uses little CPU.
  */
 
-/** Ticks made up for when a timer comes late; the rest of the time is forgotten. */
+/**
+ * The number of ticks that are made up for when a timer fires late. Any further delay is discarded.
+ */
 const CATCH_UP_TICKS_MAX = 2;
-/** Nobody sleeps longer than this, though nothing be due. */
+/** The longest sleep, even if no timer is due. */
 const SLEEP_MS_MAX = 250;
-/** A tick that is so nearly over has passed. */
+/**
+ * The tolerance for floating-point error: a tick with only this fraction left counts as elapsed.
+ */
 const ROUNDING = 1e-6;
 
 export interface TickSourceOptions {
-  /** Cluster time of one tick, milliseconds. */
+  /** The length of a tick in cluster time. */
   readonly tickMs: number;
-  /** So many ticks have passed, and something may be due. */
+  /** Reports elapsed ticks on waking, when a timer may be due. */
   readonly onTick: (count: number) => void;
-  /** So many ticks have passed, and are reported because somebody asked (`catchUp`). */
+  /** Reports elapsed ticks on a call of `catchUp`. No timer is due in them. */
   readonly onElapsed: (count: number) => void;
-  /** After how many ticks something is due, as far as is known: until then it may sleep. */
+  /** Returns the number of ticks until the next known timer. The source may sleep until then. */
   readonly ticksUntilDue: () => number;
-  /** The wall time of one tick changed, microseconds; 0: frozen. */
+  /**
+   * Reports a change in the wall-clock length of a tick, in microseconds. 0 means that time is
+   * frozen.
+   */
   readonly onTickUs: (tickUs: number) => void;
 }
 
-/** Frozen until the first `set`. */
+/** The node's clock. It is frozen until the first call of `set`. */
 export class TickSource {
   readonly #options: TickSourceOptions;
-  /** It sleeps. */
+  /** Set while the source sleeps. */
   #timer: NodeJS.Timeout | null = null;
-  /** It has woken, and listens first. */
+  /** Set between the timer and the tick, while pending I/O is processed. */
   #listening: NodeJS.Immediate | null = null;
   #intervalMs = 0;
-  /** performance.now() at which the next tick ends that was not counted. */
+  /** The `performance.now()` time at which the first uncounted tick ends. */
   #dueAt = 0;
-  /** The same of the tick at which it wakes. */
+  /** The `performance.now()` time at which the source will wake. */
   #wakeAt = 0;
   #isRunning = false;
   #count = 0;
   readonly #followers = new Set<() => void>();
-  /** While frozen: the part of a tick that is left until the next. */
+  /** The fraction of the current tick that remains. Valid while time is frozen. */
   #left = 1;
 
   constructor(options: TickSourceOptions) {
     this.#options = options;
   }
 
-  /** Cluster time that has passed, by whole ticks, milliseconds. */
+  /** The elapsed cluster time, rounded down to whole ticks. */
   get passedMs(): number {
     return this.#count * this.#options.tickMs;
   }
 
-  /** Whole, like all microseconds in observations. */
+  /** The wall-clock length of a tick, rounded because observations carry whole microseconds. */
   get tickUs(): number {
     return Math.round(this.#intervalMs * 1000);
   }
 
-  /** `speed` 1: real time. The part of a tick that has passed is kept, in cluster time. */
+  /**
+   * Sets the speed, where 1 is real time. The elapsed fraction of the current tick is preserved.
+   */
   set(speed: number, frozen: boolean): void {
     const intervalMs = frozen ? 0 : this.#options.tickMs / speed;
     if (intervalMs === this.#intervalMs) return;
@@ -71,22 +80,26 @@ export class TickSource {
     this.#sleep();
   }
 
-  /** Calls `listener` after each tick at which it was awake. Returns what ends that. */
+  /** Calls `listener` after each `onTick`. Returns a function that unsubscribes. */
   follow(listener: () => void): () => void {
     this.#followers.add(listener);
     return () => this.#followers.delete(listener);
   }
 
-  /** Reports ticks that have passed while it sleeps. */
+  /** Reports the ticks that have elapsed during the current sleep. */
   catchUp(): void {
     if (!this.#isRunning) return;
-    // The tick at which something is due is left to `#wake`: what comes now may change that.
+    // Leave the tick with the due timer to `#wake`, because the event being handled may reset that
+    // timer.
     const beforeDue = this.#wakeAt - this.#intervalMs / 2;
     const count = this.#countUntil(Math.min(performance.now(), beforeDue));
     if (count > 0) this.#options.onElapsed(count);
   }
 
-  /** To be called when something has happened: what is due may be due sooner. */
+  /**
+   * Shortens the current sleep if necessary. Call this after an event that may have set an earlier
+   * timer.
+   */
   reconsider(): void {
     if (this.#timer === null || this.#wakeFor(this.#options.ticksUntilDue()) >= this.#wakeAt)
       return;
@@ -94,12 +107,15 @@ export class TickSource {
     this.#sleep();
   }
 
-  /** Cluster time until so many ticks have passed, microseconds. While frozen. */
+  /**
+   * Returns the cluster time until `ticks` more ticks have elapsed, in microseconds. Valid while
+   * time is frozen.
+   */
   usUntil(ticks: number): number {
     return Math.round((ticks - 1 + this.#left) * this.#options.tickMs * 1000);
   }
 
-  /** While frozen: so much cluster time passes at once. */
+  /** Advances frozen time by `us` microseconds of cluster time. */
   pass(us: number): void {
     if (this.#intervalMs > 0) return;
     this.#left -= us / 1000 / this.#options.tickMs;
@@ -117,7 +133,7 @@ export class TickSource {
     this.#listening = null;
   }
 
-  /** Counts the ticks that have ended since it counted last. */
+  /** Counts and returns the ticks that have ended since the last count. */
   #countUntil(now: number): number {
     const count = Math.max(0, 1 + Math.floor((now - this.#dueAt) / this.#intervalMs));
     this.#dueAt += count * this.#intervalMs;
@@ -125,7 +141,9 @@ export class TickSource {
     return count;
   }
 
-  /** When the tick ends after which so many have passed. */
+  /**
+   * Returns the time at which `ticks` more ticks will have elapsed, capped by the longest sleep.
+   */
   #wakeFor(ticks: number): number {
     const most = Math.floor(SLEEP_MS_MAX / this.#intervalMs);
     return this.#dueAt + (Math.max(1, Math.min(ticks, most)) - 1) * this.#intervalMs;
@@ -133,12 +151,12 @@ export class TickSource {
 
   #sleep(): void {
     this.#wakeAt = this.#wakeFor(this.#options.ticksUntilDue());
-    // Node.js drops parts of a millisecond, and would wake it too early.
+    // Round up: Node.js truncates fractions of a millisecond, and would fire the timer too early.
     const leftMs = Math.ceil(Math.max(0, this.#wakeAt - performance.now()));
     this.#timer = setTimeout(() => {
       this.#timer = null;
-      // What peers said meanwhile waits in the sockets, and is heard first: a node that did not listen,
-      // because the process stood still, must not find that nobody spoke.
+      // Read the sockets before ticking. After a stall, heartbeats may be waiting there, and the
+      // node must not mistake its own pause for silence from its peers.
       this.#listening = setImmediate(() => this.#wake());
     }, leftMs);
   }
@@ -147,12 +165,12 @@ export class TickSource {
     this.#listening = null;
     const now = performance.now();
     const interval = this.#intervalMs;
-    // Half a tick more, for sums of such fractions may be a little less than whole ticks.
+    // Add half a tick, because sums of fractional intervals may fall just short of a whole tick.
     const mostAt = this.#wakeAt + (CATCH_UP_TICKS_MAX + 0.5) * interval;
     const count = this.#countUntil(Math.min(now, mostAt));
     this.#dueAt += interval * Math.max(0, 1 + Math.floor((now - this.#dueAt) / interval));
     if (count > 0) this.#report(count);
-    // It may have been stopped meanwhile, or set anew.
+    // A callback may have stopped or rescheduled the source.
     if (this.#isRunning && this.#timer === null && this.#listening === null) this.#sleep();
   }
 

@@ -1,6 +1,7 @@
 /**
- * Alarms, which `etcdctl endpoint health` and `alarm list` ask for: members whose disks are full. The leader
- * knows of all; another node of its own.
+ * Implements etcd's alarms, which `etcdctl endpoint health` and `alarm list` query. The only alarm
+ * is NOSPACE, for a full disk. The leader knows the alarms of all members, and a follower only its
+ * own.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
@@ -13,7 +14,7 @@ import type { ServiceHost } from "../rpc/host.ts";
 
 type Alarm = MessageInitShape<typeof AlarmMemberSchema>;
 
-/** Whose disks are full, as far as this node knows. */
+/** Returns the members whose disks are known to be full. */
 export function fullDisks(
   { nodeId: ownId, diskFull }: Pick<ServiceHost, "nodeId" | "diskFull">,
   { progress }: Pick<RaftStatus, "progress">,
@@ -22,7 +23,9 @@ export function fullDisks(
   return [...(diskFull() ? [ownId] : []), ...others].toSorted((left, right) => left - right);
 }
 
-/** The alarms that the request is about, as they are now. */
+/**
+ * Returns the active alarms that match the request, or an error if the request cannot be honoured.
+ */
 export function alarmsOf(full: readonly NodeId[], request: AlarmRequest): Alarm[] | StatusError {
   const { action, memberID, alarm } = request;
   if (
@@ -33,21 +36,22 @@ export function alarmsOf(full: readonly NodeId[], request: AlarmRequest): Alarm[
     return failed(Status.INVALID_ARGUMENT, text);
   }
   if (action === Action.ACTIVATE) {
-    const text = "cannot raise an alarm: a node raises its own, and ends it when the cause is gone";
+    const text =
+      "cannot raise an alarm: a node raises its own alarms, and clears them when the cause is gone";
     return failed(Status.UNIMPLEMENTED, text);
   }
   const isOfDisks = alarm === AlarmType.NONE || alarm === AlarmType.NOSPACE;
   const asked = full.filter((id) => isOfDisks && (memberID === 0n || memberID === BigInt(id)));
   if (action === Action.DEACTIVATE && asked.length > 0) {
     const text =
-      `cannot end the alarm: the disk of node ${asked.join(", ")} is still full; ` +
-      "free some space there, or delete keys and compact: then it ends by itself";
+      `cannot clear the alarm: the disk of node ${asked.join(", ")} is still full; ` +
+      "free some space there, or delete keys and compact, and the alarm clears automatically";
     return failed(Status.FAILED_PRECONDITION, text);
   }
   return asked.map((id) => ({ memberID: BigInt(id), alarm: AlarmType.NOSPACE }));
 }
 
-/** The same for Status, in etcd's words. */
+/** Formats the alarms for the `errors` field of Status, as etcd does. */
 export function alarmTexts(full: readonly NodeId[]): string[] {
   return full.map((id) => `memberID:${id} alarm:NOSPACE`);
 }

@@ -1,4 +1,7 @@
-/** Whatever a client asks, it has an answer, and the node goes on: an error that nobody expects would end it. */
+/**
+ * Fuzzes every RPC with arbitrary requests. An unexpected exception in a handler would crash a real
+ * node.
+ */
 import { ScalarType, type DescField, type DescMessage, type DescMethod } from "@bufbuild/protobuf";
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
@@ -11,11 +14,13 @@ import { expect, test } from "vitest";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
 const REQUESTS = 20;
-/** Some wait for what never comes: the end of a lock, or of a watch. */
+/** The deadline of each call. Some calls, such as locks and watches, would otherwise never end. */
 const PATIENCE_MS = 300;
 
 const numbers = fc.constantFrom(0n, 1n, 2n, 7n, 2n ** 53n, 2n ** 63n - 1n);
-/** Few enough of each that requests meet one another. */
+/**
+ * The values for each scalar type. They are few, so that requests refer to the same keys and ids.
+ */
 const SCALARS: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
   [ScalarType.UINT64]: numbers,
   [ScalarType.INT64]: fc.oneof(numbers, fc.constantFrom(-1n, -(2n ** 63n))),
@@ -35,7 +40,7 @@ const SCALARS: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
 function messageOf(desc: DescMessage, depth = 4): fc.Arbitrary<object> {
   const one = ({ scalar, enum: words, message }: DescField): fc.Arbitrary<unknown> => {
     if (message !== undefined) return messageOf(message, depth - 1);
-    // 99: of a later version.
+    // 99 stands for an enum value from a later version.
     if (words != null) return fc.constantFrom(...words.values.map((word) => word.number), 99);
     return SCALARS[scalar]!;
   };
@@ -90,7 +95,7 @@ async function ask(
   });
 }
 
-test("each method answers whatever it is asked", { timeout: 120_000 }, async () => {
+test("the node survives arbitrary requests to every method", { timeout: 120_000 }, async () => {
   await using node = await serveScriptedNode(1);
   await callUnary(node.client, SessionService.method.openSession, {});
   const methods = node.services.descriptors.flatMap((service) => service.methods);

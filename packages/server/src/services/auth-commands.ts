@@ -1,4 +1,7 @@
-/** Changes of users and roles: etcd's messages as commands. */
+/**
+ * Converts the requests of etcd's Auth service that change users and roles into state machine
+ * commands.
+ */
 import { randomBytes } from "node:crypto";
 import type { MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
@@ -56,7 +59,7 @@ export const COMMANDS: {
 };
 
 /**
- * The order of `ACCESSES` is that of etcd's numbers.
+ * Converts a permission from its wire form. `ACCESSES` is indexed by etcd's enum values.
  *
  * @throws StatusError if the permission type is unknown
  */

@@ -1,4 +1,7 @@
-/** etcdserverpb.Auth: users and their rights, which are a part of the replicated state, and logging in. */
+/**
+ * Implements etcdserverpb.Auth: logins, and the users, roles and permissions in the replicated auth
+ * store.
+ */
 import {
   create,
   type DescMessage,
@@ -111,16 +114,16 @@ export class AuthService {
 
   #read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
-    asks: Asked | ((request: MessageShape<I>) => Asked),
+    permission: Asked | ((request: MessageShape<I>) => Asked),
     answer: (request: MessageShape<I>) => object,
   ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
     const { reads } = this.#parts;
     const describe = (): string => "look up users and roles";
     return (call, done) => {
       const { request } = call;
-      const look = () => this.#withHeader(answer(request));
-      const asked = typeof asks === "function" ? asks(request) : asks;
-      const read = { method, asks: asked, serializable: false, describe, look };
+      const execute = () => this.#withHeader(answer(request));
+      const asked = typeof permission === "function" ? permission(request) : permission;
+      const read = { method, permission: asked, serializable: false, describe, execute };
       reads.read(read, call, done as Respond<object>);
     };
   }
@@ -163,13 +166,16 @@ export class AuthService {
     }
   }
 
-  /** What is passed on, replicated and kept is the hash: the password itself goes no further. */
+  /**
+   * Wraps a handler so that it receives the password's hash. The password is never forwarded,
+   * replicated or stored.
+   */
   #hashing<I extends DescMessage, O>(
     { input }: DescMethodUnary<I>,
     handle: UnaryHandler<MessageShape<I>, O>,
   ): UnaryHandler<MessageShape<I>, O> {
     return (call, done) => {
-      // A new message, or the one that came would be passed on.
+      // Build a new message, because the original one would be forwarded with the password in it.
       const request = call.request as unknown as WithPassword;
       const { $typeName: _, password, hashedPassword, ...facts } = request;
       if (password === "" && hashedPassword !== "") {
@@ -194,7 +200,10 @@ export class AuthService {
   }
 }
 
-/** What a client hears of a cluster that can't have users: it goes on without logging in. */
+/**
+ * Returns the Auth handlers for a cluster that cannot have users. They report that auth is
+ * disabled, so clients continue without logging in.
+ */
 export function withoutUsers(
   headers: ResponseHeaders,
   reason: string,

@@ -1,3 +1,4 @@
+/** Tests the time-based retention of MVCC history. */
 import { bytesOf, createKv, encodePut } from "@raftarium/kv";
 import { expect, test } from "vitest";
 import { HistoryKeeper } from "./auto-compaction.ts";
@@ -12,7 +13,7 @@ function maintain(kv: ReturnType<typeof createKv>): number {
   return kv.stats().compactedRevision;
 }
 
-test("what was written in the last five minutes is kept, however much that is", () => {
+test("auto-compaction keeps the last five minutes of history regardless of the revision limit", () => {
   const kv = createKv({ historyRevisionsMax: 10 });
   const keeper = new HistoryKeeper(kv, 300_000);
   const compactedAt: number[] = [];
@@ -22,7 +23,7 @@ test("what was written in the last five minutes is kept, however much that is", 
     keeper.look(minute * 60_000 + 59_000);
     compactedAt.push(maintain(kv));
   }
-  // At the end of each minute the five before it are there, and little more.
+  // At the end of each minute, the history covers the last five minutes and little more.
   expect(compactedAt.slice(0, 5)).toEqual([-1, -1, -1, -1, -1]);
   for (const [minute, revision] of compactedAt.entries()) {
     expect(revision).toBeLessThanOrEqual(Math.max(-1, (minute - 4) * 100 + 1));
@@ -30,7 +31,7 @@ test("what was written in the last five minutes is kept, however much that is", 
   }
 });
 
-test("within its memory: then the older half goes", () => {
+test("the older half of the history is compacted when it exceeds its memory limit", () => {
   const kv = createKv({ historyRevisionsMax: 10, historyBytesMax: 200_000 });
   new HistoryKeeper(kv, 300_000).look(0);
   put(kv, 100, "x".repeat(1000));

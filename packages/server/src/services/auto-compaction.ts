@@ -1,12 +1,13 @@
 /**
- * Keeps what is younger than a time out of the machine's own compactions: programs go on from where they were
- * some minutes ago. Every node knows since when it has had which revision, so a new leader does, too.
+ * Protects recent MVCC history from auto-compaction, so that clients can resume from a revision
+ * that is a few minutes old. Every node records when it reached each revision, so a new leader
+ * knows this too.
  */
 import type { KvMachine } from "@raftarium/kv";
 
-/** How often it looks, milliseconds of cluster time. */
+/** The interval between two updates, in cluster time. */
 const LOOK_MS = 1000;
-/** Marks for the time that is kept. */
+/** The number of revision samples per retention period. */
 const MARKS = 30;
 
 interface Mark {
@@ -25,7 +26,7 @@ export class HistoryKeeper {
     this.#keptMs = keptMs;
   }
 
-  /** To be called now and then. `nowMs`: cluster time. */
+  /** Tells the store which revisions to retain. Call this periodically with the cluster time. */
   look(nowMs: number): void {
     if (this.#keptMs === 0 || nowMs < this.#lookAtMs) return;
     this.#lookAtMs = nowMs + LOOK_MS;

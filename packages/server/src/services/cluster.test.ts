@@ -1,4 +1,4 @@
-/** Who takes part: etcd's Cluster service, and MembershipService beside it. */
+/** Tests membership changes through etcd's Cluster service and through MembershipService. */
 import { Metadata } from "@grpc/grpc-js";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -6,7 +6,7 @@ import { MembershipService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
-test("lists the members", async () => {
+test("MemberList returns every member with its name and URLs", async () => {
   await using node = await serveScriptedNode(2);
   const { members } = await callUnary(node.client, Cluster.method.memberList, {});
   expect(members.map(({ ID, isLearner }) => [ID, isLearner])).toEqual([
@@ -21,7 +21,7 @@ test("lists the members", async () => {
   });
 });
 
-test("members are asked where they say; one that never started has no name, and no place", async () => {
+test("MemberList returns advertised client URLs, and no name or URL for an unstarted member", async () => {
   const published: Record<number, readonly string[]> = { 2: ["http://two.example"], 3: [] };
   await using node = await serveScriptedNode(2, { clientUrlsOf: (id) => published[id] ?? null });
   node.learners = [4, 5];
@@ -40,7 +40,7 @@ test("members are asked where they say; one that never started has no name, and 
   ]);
 });
 
-test("names what is wrong with a change of the members", async () => {
+test("an invalid membership change is rejected with etcd's error", async () => {
   await using node = await serveScriptedNode(2);
   const add = (url: string) =>
     callUnary(node.client, Cluster.method.memberAdd, { peerURLs: [url], isLearner: true });
@@ -61,7 +61,7 @@ test("names what is wrong with a change of the members", async () => {
   );
 });
 
-test("refuses a change after which too few of the voters would run", async () => {
+test("a membership change is rejected if a majority of the new voters would not be running", async () => {
   await using node = await serveScriptedNode(2);
   const changes: string[] = [];
   node.onChange = ({ kind }) => changes.push(kind);
@@ -77,24 +77,24 @@ test("refuses a change after which too few of the voters would run", async () =>
     `FAILED_PRECONDITION, failed: ${text}; 2 of the 4 voters would run; start them, or add the new one as a learner and promote it once it runs`,
   );
   expect(await refusalOf(remove(3n))).toBe(
-    `FAILED_PRECONDITION, failed: ${text}; 1 of the 2 voters would run; bring others back first`,
+    `FAILED_PRECONDITION, failed: ${text}; 1 of the 2 voters would run; restart the unavailable members first`,
   );
   expect(changes).toEqual([]);
-  // A learner holds nobody up, and who is dead may always go.
+  // Adding a learner does not affect the quorum, and an inactive voter can always be removed.
   await add(true);
   await remove(1n);
   node.active = [1, 3];
   await add(false);
   await remove(3n);
   expect(changes).toEqual(["add-learner", "remove", "replace", "remove"]);
-  // Who doesn't lead can't know; the leader sees.
+  // A follower cannot tell which voters are active, so it leaves the check to the leader.
   node.active = [];
   node.leaderId = 1;
   await remove(3n);
   expect(changes).toHaveLength(5);
 });
 
-test("makes exactly these members voters, the others learners", async () => {
+test("SetVoters makes exactly the given members voters, and the others learners", async () => {
   await using node = await serveScriptedNode(2);
   node.learners = [4];
   const changes: unknown[] = [];
@@ -105,7 +105,7 @@ test("makes exactly these members voters, the others learners", async () => {
     "INVALID_ARGUMENT, failed: cannot set the voters: expected at least one member, got none",
   );
   expect(await refusalOf(set(2n, 9n))).toContain("etcdserver: member not found");
-  // A learner that is not heard is no voter that runs.
+  // An inactive learner does not count as a running voter.
   expect(await refusalOf(set(2n, 4n))).toContain("1 of the 2 voters would run");
   node.active = [1, 3, 4];
   await set(2n, 4n, 4n);
@@ -114,12 +114,12 @@ test("makes exactly these members voters, the others learners", async () => {
   ]);
   node.behind = 1001;
   expect(await refusalOf(set(2n, 4n))).toContain("in sync with leader");
-  // Who votes already may lag: the others need not wait for it.
+  // A member that is already a voter may lag, because the others can commit without it.
   await set(1n, 2n, 3n);
   expect(changes).toHaveLength(2);
 });
 
-test("says why the core refuses a change", async () => {
+test("a membership change that the core rejects fails with a specific error", async () => {
   await using node = await serveScriptedNode(2);
   node.learners = [4];
   const promote = callUnary(node.client, Cluster.method.memberPromote, { ID: 4n });
@@ -132,7 +132,7 @@ test("says why the core refuses a change", async () => {
   );
 });
 
-test("gives a new member an id that no node ever had, or the one that is asked for", async () => {
+test("MemberAdd assigns an id that was never used, or the requested id", async () => {
   await using node = await serveScriptedNode(2);
   const added: unknown[] = [];
   node.onChange = (change) => added.push(change);
@@ -160,12 +160,12 @@ test("gives a new member an id that no node ever had, or the one that is asked f
     "FAILED_PRECONDITION, failed: etcdserver: member ID already exist",
   );
   expect(await refusalOf(add(true, "7"))).toBe(
-    "FAILED_PRECONDITION, failed: cannot add node 7: a node that is gone may have had this id; expected 10 or more",
+    "FAILED_PRECONDITION, failed: cannot add node 7: a removed node may have had this id; expected 10 or more",
   );
   expect(await refusalOf(add(true, "-3"))).toMatch(/^INVALID_ARGUMENT/);
 });
 
-test("a member has several peer URLs, in order; nobody else has one of them", async () => {
+test("a member can have several peer URLs, which are sorted and must be unique in the cluster", async () => {
   await using node = await serveScriptedNode(2);
   const changes: unknown[] = [];
   node.onChange = (change) => changes.push(change);
@@ -173,7 +173,7 @@ test("a member has several peer URLs, in order; nobody else has one of them", as
   const peerURLs = ["http://10.1.0.3:7101", "http://10.0.0.3:7101"];
   const update = (ID: bigint, urls: string[]) =>
     callUnary(node.client, Cluster.method.memberUpdate, { ID, peerURLs: urls });
-  // It stays where it is, so nobody else needs to be there.
+  // The member keeps its old address, so it still counts towards the quorum.
   node.active = [3];
   await update(3n, peerURLs);
   const address = "10.0.0.3:7101,10.1.0.3:7101";
@@ -193,7 +193,7 @@ test("a member has several peer URLs, in order; nobody else has one of them", as
   expect(await add(many)).toBe(invalid);
 });
 
-test("moves a member, if the others are a majority without it", async () => {
+test("MemberUpdate moves a voter only if the other voters form a majority without it", async () => {
   await using node = await serveScriptedNode(2);
   const changes: unknown[] = [];
   node.onChange = (change) => changes.push(change);
@@ -203,7 +203,7 @@ test("moves a member, if the others are a majority without it", async () => {
   expect(changes).toEqual([{ kind: "move", nodeId: 3, address: "127.0.0.1:7199" }]);
   node.active = [3];
   expect(await refusalOf(move())).toMatch(
-    /^FAILED_PRECONDITION.*1 of the 3 voters would run; correct its address in the files/,
+    /^FAILED_PRECONDITION.*1 of the 3 voters would run; correct its address in the configuration files/,
   );
   expect(changes).toHaveLength(1);
 });

@@ -1,4 +1,4 @@
-/** etcdserverpb.Cluster: who takes part. */
+/** Implements etcdserverpb.Cluster, which lists and changes the cluster's members. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
@@ -47,10 +47,10 @@ export function clusterService(
       reads.read(
         {
           method: Cluster.method.memberList,
-          asks: { kind: "user" },
+          permission: { kind: "user" },
           serializable,
           describe: () => "list the members",
-          look: list,
+          execute: list,
         },
         call,
         done,
@@ -66,7 +66,7 @@ export function clusterService(
         return additionOf(configuration, nodeId, call.request);
       },
       (change) => {
-        // A new voter comes last.
+        // A new voter is the last one in the list.
         const ID = BigInt(change.kind === "replace" ? change.voters.at(-1)! : change.nodeId);
         return { ...list(), member: members().find((member) => member.ID === ID) ?? { ID } };
       },
@@ -96,7 +96,8 @@ export function clusterService(
         refuseTaken(configuration, nodeId, address);
         if (addsPlaces(addresses[nodeId] ?? "", address) || !voters.includes(nodeId))
           return { change };
-        // Until it runs at its new address it has no vote.
+        // A moved voter cannot vote until it runs at its new address, so it does not count towards
+        // the quorum.
         const running = voters.map((voter) => (voter === nodeId ? NOBODY : voter));
         return { change, voters: running, advice: MOVE_BY_FILES };
       },
@@ -138,14 +139,18 @@ function membersOf(configuration: Configuration, host: MemberHost): Member[] {
       const member = { ID: BigInt(id), peerURLs, isLearner: learners.includes(id) };
       const published = host.clientUrlsOf?.(id);
       const hasStarted = published !== null || identities?.directories[id] !== undefined;
-      // As etcd has it, one that was never started has no name, and nowhere to be asked.
+      // As in etcd, a member that has never started has no name and no client URLs.
       if (identities !== undefined && !hasStarted) return member;
       const clientURLs = published == null || published.length === 0 ? peerURLs : [...published];
       return { ...member, name: `node-${id}`, clientURLs };
     });
 }
 
-/** @throws StatusError if it is none. */
+/**
+ * Converts a member id to a node id.
+ *
+ * @throws StatusError if the cluster has no such member
+ */
 export function memberOf(configuration: Configuration, id: bigint): NodeId {
   const nodeId = Number(id);
   const { voters, learners } = configuration;
@@ -154,27 +159,28 @@ export function memberOf(configuration: Configuration, id: bigint): NodeId {
 }
 
 const URL_PATTERN = /^https?:\/\/([^/]+)\/?$/;
-/** Of one member. */
+/** The maximum number of peer URLs of one member. */
 const URLS_MAX = 16;
-/** An id that no node has. */
+/** A placeholder id that no node has. */
 const NOBODY = 0;
 const MOVE_BY_FILES =
-  "correct its address in the files of all nodes instead, and restart them: they go by that";
+  "correct its address in the configuration files of all nodes instead, and restart them";
 
 /**
- * Every node will dial this address, also after restarts: an invalid one must not get into the log.
+ * Converts peer URLs to an address. Every node will dial it, even after a restart, so an invalid
+ * address must not reach the log.
  *
- * @throws StatusError if it is none.
+ * @throws StatusError if a URL is invalid
  */
 function addressIn(urls: readonly string[]): string {
   const places = urls.slice(0, URLS_MAX).map((url) => URL_PATTERN.exec(url)?.[1] ?? "");
-  // In order, as etcd has them.
+  // Sort the endpoints, as etcd does.
   if (places.length > 0 && places.length === urls.length && places.every(isAddress))
     return [...new Set(places)].toSorted().join();
   throw failed(Status.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid");
 }
 
-/** @throws StatusError if another member is there. */
+/** @throws StatusError if another member has this address */
 function refuseTaken({ addresses }: Configuration, nodeId: NodeId, address: string): void {
   const isTaken = Object.entries(addresses).some(
     ([other, taken]) => Number(other) !== nodeId && isSameAddress(address, taken),
@@ -182,15 +188,18 @@ function refuseTaken({ addresses }: Configuration, nodeId: NodeId, address: stri
   if (isTaken) throw failed(Status.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists");
 }
 
-/** An id that no node has or ever had: the configuration remembers the highest one. */
+/**
+ * Returns an id that has never been used. The configuration keeps the highest id, even after its
+ * removal.
+ */
 function unusedId({ voters, learners, addresses }: Configuration): NodeId {
   return Math.max(...voters, ...learners, ...Object.keys(addresses).map(Number)) + 1;
 }
 
 /**
- * The change that brings a node in: as a learner, or as a voter at once.
+ * Plans the change that adds a node as a learner, or directly as a voter.
  *
- * @throws StatusError saying why it can't come in.
+ * @throws StatusError if the id or the address is invalid or in use
  */
 function additionOf(
   configuration: Configuration,
@@ -208,7 +217,7 @@ function additionOf(
   }
   const unused = unusedId(configuration);
   if (nodeId < unused) {
-    const text = `cannot add node ${nodeId}: a node that is gone may have had this id; expected ${unused} or more`;
+    const text = `cannot add node ${nodeId}: a removed node may have had this id; expected ${unused} or more`;
     throw failed(Status.FAILED_PRECONDITION, text);
   }
   refuseTaken(configuration, nodeId, address);

@@ -1,3 +1,4 @@
+/** Tests the diagnosis that a node reports in its status. */
 import { BLANK_NODE } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { whyHere } from "./diagnosis.ts";
@@ -5,7 +6,7 @@ import { whyHere } from "./diagnosis.ts";
 const configuration = { ...BLANK_NODE.configuration, voters: [1, 2, 3, 4, 5] };
 const NODE = { ...BLANK_NODE, nodeId: 1, configuration };
 
-test("a leader says whom it does not reach, a follower only what concerns itself", () => {
+test("a leader's diagnosis reports a missing quorum, and a follower's only its own problems", () => {
   const leader = { ...NODE, role: "leader", leaderId: 1 } as const;
   expect(whyHere(leader, [], 0)).toBeNull();
   expect(whyHere(leader, [5], 0)).toBeNull();
@@ -17,7 +18,7 @@ test("a leader says whom it does not reach, a follower only what concerns itself
   );
 });
 
-test("who knows no leader says what it waits for", () => {
+test("the diagnosis of a node without a leader describes the state of the election", () => {
   expect(whyHere(NODE, [], 0)).toBe(
     "Node 1 knows no leader: when its timer runs out, it asks for votes",
   );

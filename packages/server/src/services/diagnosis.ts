@@ -1,4 +1,6 @@
-/** Why nothing happens, as far as this node alone knows: for its status. */
+/**
+ * Explains, from this node's own view, why it is not making progress. Status reports the result.
+ */
 import { createFold, whyOfNode, type NodeView, type ObservationBody } from "@raftarium/observer";
 import { whyText } from "@raftarium/words";
 
@@ -20,8 +22,9 @@ const CUT = {
 };
 
 /**
- * @param silent of a leader: who has not answered it lately
- * @returns null: nothing is in its way that it knows of
+ * Returns the diagnosis as a sentence, or null if this node knows of no problem.
+ *
+ * @param inactivePeers on a leader, the peers that have not responded recently
  */
 export function whyHere(view: NodeView, silent: readonly number[], nowUs: number): string | null {
   const { nodeId, configuration, role, leaderId } = view;
@@ -37,7 +40,7 @@ export function whyHere(view: NodeView, silent: readonly number[], nowUs: number
   emit(0, { kind: "links-changed", links });
   const why = whyOfNode(folding.snapshot(), nodeId);
   if (why === null || why.kind === "few-copies") return null;
-  // What others do is not known here: who follows has nothing to say but of itself.
+  // The state of other nodes is unknown here, so a follower reports only its own problems.
   const follows = role !== "leader" && leaderId !== null;
   if (why.kind === "learns" || (follows && why.kind !== "disk-waits" && why.kind !== "excluded"))
     return null;

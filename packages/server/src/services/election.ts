@@ -1,4 +1,4 @@
-/** v3electionpb.Election: whoever is first in line leads, and its value says who that is. */
+/** Implements v3electionpb.Election. The first client in an election's wait queue is its leader. */
 import { status as Status } from "@grpc/grpc-js";
 import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import type { Election, LeaderKey } from "@raftarium/protocol/election";
@@ -35,7 +35,8 @@ export function electionService(lines: Lines): ServiceHandlers<typeof Election> 
           const { kvs, header } = await lines.first(name, call);
           const [kv] = kvs;
           if (kv !== undefined && kv.modRevision !== sent?.modRevision) {
-            // Who reads slowly hears next who leads then: what was said meanwhile would pile up here.
+            // Wait until the response is sent, so that a slow client skips to the latest leader
+            // instead of buffering every change.
             await new Promise<void>((resolve) => call.write({ header, kv }, resolve));
             sent = kv;
           }

@@ -1,4 +1,7 @@
-/** etcd's services over the key-value machine: keys, and what programs build on them. */
+/**
+ * Registers the etcd services that need the key-value store: KV, Watch, Lease, Lock, Election and
+ * Auth.
+ */
 import type { DescService } from "@bufbuild/protobuf";
 import { Standing } from "@raftarium/kv";
 import { Auth, KV, Lease, Watch } from "@raftarium/protocol/etcd";
@@ -24,10 +27,10 @@ export const KV_SERVICES = [KV, Watch, Lease, Lock, Election, Auth] as const;
 export type Serve = <S extends DescService>(service: S, handlers: ServiceHandlers<S>) => void;
 
 /**
- * Returns what ends them.
+ * Registers the services, and returns a function that stops them.
  *
- * @param serve a service whose requests other nodes may pass on
- * @param serveHere one that any node answers itself
+ * @param serve registers a service that also accepts forwarded requests
+ * @param serveLocally registers a service that every node serves itself
  */
 export function serveKv(
   parts: KvServiceParts & { readonly host: ServiceHost },
@@ -39,7 +42,7 @@ export function serveKv(
   const leases = new LeaseService(parts);
   const keeper = new HistoryKeeper(parts.hosted.machine, parts.host.historyMsMin);
   const { host, hosted } = parts;
-  const stopKeeping = host.whileTimePasses(() => keeper.look(host.clusterMs()));
+  const stopKeeping = host.onTimeAdvance(() => keeper.look(host.clusterMs()));
   const standing = new Standing({
     ...hosted,
     lessor: leases.lessor,
@@ -47,7 +50,7 @@ export function serveKv(
     observing: host.observing,
     viewsSent: host.viewsSent ?? (() => 0),
   });
-  host.whileObserved?.(() => standing.look());
+  host.pollWhileObserved?.(() => standing.look());
   const lines = new Lines(kv, leases.handlers, watching.watches);
   const tokenSync = new TokenSync(parts.requests.askers.tokens, hosted, host);
   serve(TokenService, tokenSync.handlers);
@@ -68,7 +71,7 @@ export function serveKv(
 }
 
 export function refuseKv(serve: Serve, headers: ResponseHeaders): () => void {
-  const reason = "this cluster runs a state machine of its own: ask StateMachineService";
+  const reason = "this cluster runs a custom state machine: use StateMachineService";
   for (const service of [KV, Watch, Lease, Lock, Election] as const) {
     serve(service, notServed(service, reason));
   }

@@ -1,4 +1,4 @@
-/** etcdserverpb.KV over the key-value machine. */
+/** Implements etcdserverpb.KV on the key-value store. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
@@ -47,7 +47,7 @@ import type { WriteKind, Writes } from "../rpc/writes.ts";
 
 export interface KvServiceParts {
   readonly hosted: HostedKv;
-  readonly host: Pick<ServiceHost, "withoutLeases">;
+  readonly host: Pick<ServiceHost, "membersWithoutLeases">;
   readonly headers: ResponseHeaders;
   readonly requests: Requests;
   readonly reads: Reads;
@@ -59,17 +59,17 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const { machine, limits } = hosted;
   const put = {
     ...writeKind(parts, KV.method.put, "put", putToWire),
-    isAnswerLarge: ({ prevKv }: PutRequest) => prevKv,
+    mayHaveLargeResponse: ({ prevKv }: PutRequest) => prevKv,
     refusal: ({ lease }: PutRequest) =>
       lease === 0n ? null : refusalWithoutLeases(hosted, parts.host),
   };
   const deleteRange = {
     ...writeKind(parts, KV.method.deleteRange, "delete-range", answerInSteps),
-    isAnswerLarge: ({ prevKv }: DeleteRangeRequest) => prevKv,
+    mayHaveLargeResponse: ({ prevKv }: DeleteRangeRequest) => prevKv,
   };
   const txn = {
     ...writeKind(parts, KV.method.txn, "txn", answerInSteps),
-    isAnswerLarge: () => true,
+    mayHaveLargeResponse: () => true,
     refusal(request: TxnRequest) {
       const refusal = refusalWithoutLeases(hosted, parts.host);
       if (refusal === null || hasLease(request)) return refusal;
@@ -79,7 +79,10 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   };
   const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
 
-  /** Requests that `apply` would refuse in any state are refused here, without a log entry. */
+  /**
+   * Validates a request. One that `apply` would reject in any state fails here, without a log
+   * entry.
+   */
   const accepted = <Asked extends Operation | Exclude<Command, Operation>>(
     method: DescMethodUnary,
     request: Asked | KvFailure,
@@ -103,7 +106,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
       const request = rangeFromWire(call.request);
       if (!accepted(KV.method.range, request, call, done)) return;
       const isOne = (request.rangeEnd?.length ?? 0) === 0;
-      const look = () =>
+      const execute = () =>
         isOne
           ? answerOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
           : rangeInSteps(parts, request);
@@ -111,7 +114,14 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
       const { method } = KV;
       const { serializable } = call.request;
       const key = isOne ? { key: (): string => textOf(request.key) } : {};
-      const read = { method: method.range, asks: request, serializable, describe, ...key, look };
+      const read = {
+        method: method.range,
+        permission: request,
+        serializable,
+        describe,
+        ...key,
+        execute,
+      };
       reads.read(read, call, done);
     },
     put(call, done) {
@@ -133,10 +143,10 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
       const request = txnFromWire(call.request);
       if (!accepted(KV.method.txn, request, call, done)) return;
       if (!isReadOnly(request)) return writes.write(txn, encodeCommand(request), call, done);
-      const look = () => readTxnInSteps(parts, request);
+      const execute = () => readTxnInSteps(parts, request);
       const describe = (): string => describeRequest(request);
       const serializable = isSerializable(call.request);
-      const read = { method: KV.method.txn, asks: request, serializable, describe, look };
+      const read = { method: KV.method.txn, permission: request, serializable, describe, execute };
       reads.read(read, call, done);
     },
     compact(call, done) {
@@ -182,9 +192,10 @@ function writeKind<I extends DescMessage, O extends DescMessage, Kind extends Kv
     answer: (result, _index, term, askedId) =>
       answerOf(result, (response) => {
         if (response.kind !== kind) {
-          // The answer of an earlier write, which had this number in the session.
+          // The session returned the cached result of an earlier write with the same sequence
+          // number.
           const text =
-            `${SEQUENCE_HEADER}: expected a number of its own for each write of a session, got that ` +
+            `${SEQUENCE_HEADER}: expected a unique number for each write of a session, got the number ` +
             `of an earlier ${response.kind}`;
           return failed(Status.INVALID_ARGUMENT, text);
         }
@@ -201,7 +212,10 @@ function answerOf<Response extends KvResponse, Wire>(
   return result.ok ? toWire(result.response) : kvFailure(result);
 }
 
-/** A member without leases would make something else of it. */
+/**
+ * Returns true if the transaction uses a lease, which a member without lease support would apply
+ * differently.
+ */
 function hasLease({ compare, success, failure }: TxnRequest): boolean {
   return (
     compare.some(

@@ -1,6 +1,6 @@
 /**
- * etcdserverpb.Lease. Leases come and go through the log, like everything; how long each has left only the
- * leader knows, so other nodes ask it.
+ * Implements etcdserverpb.Lease. Grants and revocations go through the log. Only the leader tracks
+ * the remaining TTLs, so other nodes forward renewals and TTL queries to it.
  */
 import { randomBytes } from "node:crypto";
 import { create, type DescMessage, type DescMethodUnary } from "@bufbuild/protobuf";
@@ -21,7 +21,7 @@ import type { Reads } from "../rpc/reads.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
 
-/** Seconds. Nothing shorter outlives a change of leader, whatever was asked for; as of etcd. */
+/** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
 const TTL_MIN = 2;
 const LISTING = (): string => "list the leases";
 const NO_COMMAND = new Uint8Array(0);
@@ -45,19 +45,19 @@ export class LeaseService {
     this.#parts = parts;
     const { machine } = parts.hosted;
     this.lessor = new Lessor(() => machine.leases());
-    this.#stopLooking = parts.host.whileTimePasses(() => this.#look());
+    this.#stopLooking = parts.host.onTimeAdvance(() => this.#look());
     const { writes, reads } = parts;
     const { method } = Lease;
     const timeToLive = this.#byLeader(
       method.leaseTimeToLive,
-      "how long is left of",
+      "get the TTL of",
       ({ ID, keys }) => (keys ? { kind: "lease-keys", id: ID } : { kind: "user" }),
       (request) => this.#timeToLive(request.ID, request.keys),
     );
     const renew = this.#byLeader(
       RenewalService.method.renew,
       "renew",
-      // Who may not end it may not keep it either.
+      // Renewing a lease needs the same permission as revoking it.
       ({ ID }) => ({ kind: "lease-revoke", id: ID }),
       ({ ID }, call) => {
         this.lessor.heldBy(ID, clientOf(call));
@@ -88,17 +88,17 @@ export class LeaseService {
       },
       leaseTimeToLive: (call, done) => writes.write(timeToLive(call), NO_COMMAND, call, done),
       leaseLeases: (call, done) => {
-        const look = () => ({
+        const execute = () => ({
           header: this.#header(),
           leases: [...machine.leases().all()].map(({ id }) => ({ ID: id })),
         });
         reads.read(
           {
             method: method.leaseLeases,
-            asks: { kind: "leases" },
+            permission: { kind: "leases" },
             serializable: false,
             describe: LISTING,
-            look,
+            execute,
           },
           call,
           done,
@@ -146,17 +146,19 @@ export class LeaseService {
     };
   }
 
-  /** What only the leader can answer, once it knows that it still leads. */
+  /**
+   * Defines a request that the leader serves without a log entry, after confirming its leadership.
+   */
   #byLeader<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     words: string,
-    asks: (request: MessageShape<I>) => Asked,
+    permission: (request: MessageShape<I>) => Asked,
     answer: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
   ) {
     const { node } = this.#parts.hosted;
     return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
       method,
-      asks,
+      permission,
       describe: () => `${words} lease ${leaseIdOf(call)}`,
       intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
       isIdempotent: true,
@@ -208,27 +210,27 @@ export class LeaseService {
 }
 
 /**
- * Members of a version without leases and users, or one that refuses txns that put what they delete, would
- * have another state than the rest after such commands.
+ * Returns an error if some member may not support leases, users, or transactions that put a key
+ * they delete. That member's state would diverge after such a command.
  */
 export function refusalWithoutLeases(
   { machine }: HostedKv,
-  host: Pick<ServiceHost, "withoutLeases">,
+  host: Pick<ServiceHost, "membersWithoutLeases">,
 ): StatusError | null {
   if (machine.leases().wereUsed || machine.users().wereUsed) return null;
-  const missing = host.withoutLeases();
+  const missing = host.membersWithoutLeases();
   if (missing.length === 0) return null;
   const nodes = missing.length === 1 ? `node ${missing[0]}` : `nodes ${missing.join(", ")}`;
   const text =
-    "raftarium: the first lease, user or txn that puts what it deletes needs all members in this " +
-    `version, and ${nodes} may have another: start what is missing, or remove it from the cluster`;
+    "raftarium: the first lease, user or txn that puts a key it deletes needs every member to run this " +
+    `version, which is not confirmed for ${nodes}: start or upgrade each of these members, or remove it`;
   return failed(Status.UNAVAILABLE, text);
 }
 
 /** Older versions reject a negative id when they apply the grant, so their state would diverge. */
 function refusalOfNegativeId({ machine }: HostedKv, host: ServiceHost): StatusError | null {
   if (machine.leases().hadNegativeId) return null;
-  const unsupported = host.withoutNegativeLeaseIds();
+  const unsupported = host.membersWithoutNegativeLeaseIds();
   if (unsupported.length === 0) return null;
   const nodes = unsupported.map((nodeId) => `node ${nodeId}`).join(", ");
   const text =

@@ -1,3 +1,4 @@
+/** Tests the Lock and Election services on a scripted node. */
 import { bytesOf, textOf } from "@raftarium/kv";
 import { Election, type LeaderResponse } from "@raftarium/protocol/election";
 import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
@@ -17,7 +18,7 @@ async function keysOf({ client }: ServedNode): Promise<string[]> {
   return (await callUnary(client, KV.method.range, all)).kvs.map(({ key }) => textOf(key));
 }
 
-test("a lock goes to those who wait, in order, and never to one who has gone", async () => {
+test("a lock is granted in request order, and skips a waiter that has cancelled", async () => {
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const got: string[] = [];
@@ -44,13 +45,13 @@ test("a lock goes to those who wait, in order, and never to one who has gone", a
   await callUnary(client, Lock.method.unlock, { key: bytesOf(first.key) });
   await third.answer;
   expect(got).toEqual(["first", "third"]);
-  // Who waits and loses the lease hears of it at once.
+  // A waiter whose lease is revoked fails immediately.
   await callUnary(client, Lease.method.leaseRevoke, { ID: fourth.lease });
   expect(await refusalOf(fourth.answer)).toContain("mutex: session is expired");
   expect(await keysOf(node)).toEqual([third.key]);
 });
 
-test("who waits for a lock is sent elsewhere when the node stops, and keeps the place", async () => {
+test("a lock waiter gets UNAVAILABLE when the node stops, and keeps its position in the queue", async () => {
   await using node = await serveScriptedNode(1);
   const lease = await leaseOf(node);
   await callUnary(node.client, Lock.method.lock, { name, lease: 0n });
@@ -61,7 +62,7 @@ test("who waits for a lock is sent elsewhere when the node stops, and keeps the 
   expect(node.machine.rows(10)).toHaveLength(2);
 });
 
-test("an election has one leader at a time, who may say something else, until another's turn comes", async () => {
+test("an election has one leader at a time, which can proclaim new values until it resigns", async () => {
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const { method } = Election;
@@ -79,7 +80,7 @@ test("an election has one leader at a time, who may say something else, until an
   await expect.poll(() => keysOf(node)).toHaveLength(2);
   await callUnary(client, method.proclaim, { leader: one!, value: bytesOf("one, still") });
   await expect.poll(() => seen).toEqual(["one", "one, still"]);
-  // It asks again, as after a broken connection.
+  // The leader campaigns again, as it would after a broken connection.
   const again = await campaign("one, back", one!.lease);
   expect(again.leader).toEqual(one);
   await expect.poll(() => seen.at(-1)).toBe("one, back");
@@ -91,9 +92,9 @@ test("an election has one leader at a time, who may say something else, until an
   observing.cancel();
 });
 
-test("what a node asks itself for a client counts only until it has the answer", async () => {
-  const unsentLimits = { unsentBytesPerClientMax: 300_000, unsentBytesMax: 1_000_000 };
-  await using node = await serveScriptedNode(1, { unsentLimits });
+test("responses to internal calls stop counting towards backpressure once they are delivered", async () => {
+  const backpressureLimits = { unsentBytesPerClientMax: 300_000, unsentBytesMax: 1_000_000 };
+  await using node = await serveScriptedNode(1, { backpressureLimits });
   const { client } = node;
   const { method } = Election;
   let seen = 0;
@@ -110,7 +111,7 @@ test("what a node asks itself for a client counts only until it has the answer",
   observing.cancel();
 });
 
-test("who observes an election and reads slowly misses what is over, and hears who leads now", async () => {
+test("a slow election observer skips intermediate values and receives the latest one", async () => {
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const { method } = Election;
@@ -135,7 +136,7 @@ test("who observes an election and reads slowly misses what is over, and hears w
   observing.cancel();
 });
 
-test("names that no entry of the log has room for are refused: of locks, users and roles", async () => {
+test("lock, user and role names that exceed the request size limit are rejected", async () => {
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const long = "n".repeat(2_000_000);

@@ -1,4 +1,4 @@
-/** v3lockpb.Lock, for clients that leave the waiting in line to the node. */
+/** Implements v3lockpb.Lock, in which the node waits in the lock's queue on the client's behalf. */
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { Lock } from "@raftarium/protocol/lock";

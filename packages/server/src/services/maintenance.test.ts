@@ -1,3 +1,4 @@
+/** Tests the Maintenance service on a scripted node. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, encodePut } from "@raftarium/kv";
 import { AlarmRequest_AlarmAction, AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
@@ -6,12 +7,12 @@ import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
-test("says how the node is", async () => {
+test("Status reports the version, leader, Raft position and database size", async () => {
   await using node = await serveScriptedNode(2);
   await callUnary(node.client, KV.method.put, { key: bytesOf("fruit"), value: bytesOf("x") });
   expect(await callUnary(node.client, Maintenance.method.status, {})).toMatchObject({
     header: { memberId: 2n, revision: 2n },
-    // etcd's Go client 3.7 may be told to refuse what is older (RejectOldCluster).
+    // etcd's Go client 3.7 rejects older versions if RejectOldCluster is set.
     version: expect.stringMatching(/^3\.([6-9]|\d\d)\.\d+$/) as string,
     leader: 2n,
     raftIndex: 1n,
@@ -23,7 +24,7 @@ test("says how the node is", async () => {
   });
 });
 
-test("a full disk is an alarm, whoever is asked, until there is room again", async () => {
+test("a full disk raises a NOSPACE alarm until space is freed", async () => {
   let full = false;
   await using node = await serveScriptedNode(2, { diskFull: () => full });
   const alarm = async (request: MessageInitShape<typeof Maintenance.method.alarm.input> = {}) =>
@@ -39,18 +40,18 @@ test("a full disk is an alarm, whoever is asked, until there is room again", asy
   expect(await callUnary(node.client, Maintenance.method.status, {})).toMatchObject({
     errors: ["memberID:2 alarm:NOSPACE"],
   });
-  const refused = "cannot end the alarm: the disk of node 2 is still full; free some space there";
+  const refused = "cannot clear the alarm: the disk of node 2 is still full; free some space there";
   expect(await refusalOf(alarm(end))).toContain(refused);
   full = false;
   expect(await alarm(end)).toEqual([]);
-  // The leader knows of the others.
+  // The leader also reports the alarms of other members.
   node.full = [3];
   expect(await alarm()).toEqual([expect.objectContaining({ memberID: 3n })]);
   const raise = { action: AlarmRequest_AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE };
   expect(await refusalOf(alarm(raise))).toMatch(/^UNIMPLEMENTED/);
 });
 
-test("moves the leader only from the leader, and only to a voter", async () => {
+test("MoveLeader succeeds only on the leader and only with a voter as the target", async () => {
   await using node = await serveScriptedNode(2);
   const move = (targetID: bigint) =>
     callUnary(node.client, Maintenance.method.moveLeader, { targetID });
@@ -62,7 +63,7 @@ test("moves the leader only from the leader, and only to a voter", async () => {
   expect(await refusalOf(move(3n))).toBe("FAILED_PRECONDITION, failed: etcdserver: not leader");
 });
 
-test("a snapshot that nobody reads on is let go of", async () => {
+test("cancelling a snapshot stream releases the history that it pinned", async () => {
   await using node = await serveScriptedNode(1);
   const { machine, client } = node;
   const value = new Uint8Array(2 ** 20);
@@ -73,7 +74,7 @@ test("a snapshot that nobody reads on is let go of", async () => {
   expect(first.remainingBytes).toBeGreaterThan(0n);
   await callUnary(client, KV.method.deleteRange, { key: bytesOf("k"), rangeEnd: bytesOf("l") });
   await callUnary(client, KV.method.compact, { revision: 22n });
-  // While it is read, what it needs stays.
+  // The store keeps the snapshot's data while the stream is open.
   expect(machine.snapshotBytes()).toBeGreaterThan(20 * value.length);
   stream.on("error", () => {}).cancel();
   await expect.poll(() => machine.snapshotBytes()).toBeLessThan(value.length);

@@ -1,23 +1,24 @@
-/** etcdserverpb.Maintenance: what operators ask of a node. */
+/**
+ * Implements etcdserverpb.Maintenance: status, alarms, hashes, snapshots and leadership transfer.
+ */
 import type { DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { askAsLeader, type NodeApi } from "@raftarium/node";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
+import { API_VERSION } from "../base/api-version.ts";
 import { nowUs } from "../base/clock.ts";
 import { alarmTexts, alarmsOf, fullDisks } from "./alarms.ts";
 import { TEXT, failed, kvFailure } from "../base/errors.ts";
 import type { Hosted, ServiceHost } from "../rpc/host.ts";
 import type { Reads } from "../rpc/reads.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import { misplacedText } from "../telemetry/membership-log.ts";
+import { misplacedText } from "../base/membership.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { whyHere } from "./diagnosis.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
 
-/** The version of etcd's API that is served: its clients refuse a server that is much older. */
-export const API_VERSION = "3.7.0";
 const CLUSTER_VERSION = API_VERSION.replace(/\.\d+$/, "");
 
 const BAD_TRANSFEREE = "etcdserver: bad leader transferee";
@@ -46,10 +47,10 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       };
       const kind = {
         method: alarm,
-        describe: () => "ask for alarms",
+        describe: () => "list the alarms",
         isIdempotent: true,
         propose: (outcome) => askAsLeader(node, outcome),
-        // The stream between nodes has no such question in earlier versions.
+        // Older versions do not serve this method on the peer stream.
         ownCall: true,
         answer,
       } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
@@ -57,7 +58,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
     },
     status: (_call, done) =>
       writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
-    // Space is given back all the time.
+    // Space is reclaimed continuously, so there is nothing to defragment.
     defragment: (_call, done) => done(null, { header: header() }),
     hash: (call, done) => reads.read(hashing(parts, hash, 0), call, done),
     hashKV(call, done) {
@@ -69,7 +70,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
     },
     downgrade(call, done) {
       const { action, version } = call.request;
-      // There is never one under way.
+      // A downgrade is never in progress, so cancelling one always succeeds.
       const isDone = action === DowngradeRequest_DowngradeAction.CANCEL;
       if (isDone) done(null, { header: header(), version: CLUSTER_VERSION });
       else done(refusalOfDowngrade(version));
@@ -137,7 +138,7 @@ function statusOf(
     // Clients parse this as a semantic version and compare it with the server's.
     storageVersion: API_VERSION,
     dbSize: BigInt(dbSize),
-    // Nobody sets a quota: the disk is the limit.
+    // There is no configured quota, so the free disk space is the limit.
     dbSizeQuota: BigInt(dbSize + host.diskFreeBytes()),
     dbSizeInUse: BigInt(hosted.kind === "kv" ? hosted.machine.stats().byteCount : 0),
     leader: BigInt(leaderId ?? 0),
@@ -149,28 +150,30 @@ function statusOf(
       ...alarmTexts(fullDisks(host, status)),
       ...(why === null ? [] : [why]),
     ],
-    // A node that was removed, or waits to be added, is no member.
+    // This is false for a node that was removed or is waiting to be added.
     isLearner: configuration.learners.includes(id),
     downgradeInfo: { enabled: false },
   };
 }
 
-/** What this node has, however old: to be compared with what others have. */
+/**
+ * Defines a read that hashes this node's local state, however stale, for comparison with other
+ * nodes.
+ */
 function hashing(parts: MaintenanceParts, method: DescMethodUnary, revision: number) {
   const describe = (): string => `hash all keys${revision > 0 ? ` at revision ${revision}` : ""}`;
   return {
     method,
-    asks: { kind: "root" } as const,
+    permission: { kind: "root" } as const,
     serializable: true,
     describe,
-    look: () => hashInSteps(parts, revision),
+    execute: () => hashInSteps(parts, revision),
   };
 }
 
 function* hashInSteps({ hosted, headers }: MaintenanceParts, asked: number) {
   if (hosted.kind !== "kv") {
-    const text =
-      "this cluster runs a state machine of its own: only the key-value machine has hashes";
+    const text = "this cluster runs a custom state machine: only the key-value store has hashes";
     return failed(Status.UNIMPLEMENTED, text);
   }
   const found = yield* hosted.machine.hashInSteps(asked);
@@ -185,7 +188,10 @@ function* hashInSteps({ hosted, headers }: MaintenanceParts, asked: number) {
 
 const VERSION_PATTERN = /^v?\d+\.\d+(\.\d+.*)?$/;
 
-/** As etcd answers where no version may follow: nodes of earlier versions take part node by node. */
+/**
+ * Returns etcd's error for an unsupported downgrade. Older versions are installed one node at a
+ * time instead.
+ */
 function refusalOfDowngrade(version: string): StatusError {
   const text = VERSION_PATTERN.test(version)
     ? "etcdserver: invalid downgrade target version"

@@ -1,4 +1,6 @@
-/** A change of the members that had to wait is made of those of the moment, and checked anew. */
+/**
+ * Tests that a delayed membership change is planned and validated against the current membership.
+ */
 import type { ConfigurationChange } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -12,7 +14,10 @@ const add = (node: ServedNode) => callUnary(node.client, Cluster.method.memberAd
 const remove = (node: ServedNode, ID: bigint) =>
   callUnary(node.client, Cluster.method.memberRemove, { ID });
 
-/** Leads voters 1 to 3, and is handing over at first; what is proposed after that is in `made`. */
+/**
+ * Serves the leader of voters 1 to 3, which rejects the first change during a transfer and records
+ * later ones.
+ */
 async function handingOver(meanwhile: (node: ScriptedNode) => void) {
   const node = await serveScriptedNode(1);
   Object.assign(node.addresses, { 1: "a:1", 2: "b:1", 3: "c:1" });
@@ -28,8 +33,8 @@ async function handingOver(meanwhile: (node: ScriptedNode) => void) {
   return { node, made };
 }
 
-describe("while it waited", () => {
-  test("who was removed stays removed", async () => {
+describe("a membership change that had to wait", () => {
+  test("a delayed MemberAdd does not restore a member that was removed meanwhile", async () => {
     const { node, made } = await handingOver((now) => {
       now.voters = [1, 2];
     });
@@ -38,7 +43,7 @@ describe("while it waited", () => {
     expect(made).toMatchObject([{ voters: [1, 2, 4] }]);
   });
 
-  test("who was added keeps its id for itself", async () => {
+  test("a delayed MemberAdd does not reuse an id that was assigned meanwhile", async () => {
     const { node, made } = await handingOver((now) => {
       now.voters = [1, 2, 3, 4];
       now.addresses[4] = "d:1";
@@ -50,7 +55,7 @@ describe("while it waited", () => {
     ]);
   });
 
-  test("too few may run by now", async () => {
+  test("a delayed MemberAdd is rejected if too few voters are still running", async () => {
     const { node, made } = await handingOver((now) => {
       now.active = [1, 2];
     });
@@ -59,7 +64,7 @@ describe("while it waited", () => {
     expect(made).toEqual([]);
   });
 
-  test("another may have removed whom it is about", async () => {
+  test("a delayed MemberRemove fails if the member was removed meanwhile", async () => {
     const { node, made } = await handingOver((now) => {
       now.voters = [1, 2];
     });
@@ -69,7 +74,7 @@ describe("while it waited", () => {
   });
 });
 
-test("who was heard just before the request is not known to run: its next answer is awaited", async () => {
+test("a membership change waits for voters to respond after the request arrived", async () => {
   await using node = await serveScriptedNode(1);
   const made: ConfigurationChange[] = [];
   node.onChange = (change) => made.push(change);
@@ -79,7 +84,7 @@ test("who was heard just before the request is not known to run: its next answer
   expect(made).toEqual([]);
   node.active = [1, 2];
   expect(await refusal).toContain("2 of the 4 voters would run");
-  // Two of three are enough, whatever the third does.
+  // Two of the three voters suffice, even if the third hangs.
   await remove(node, 3n);
   node.active = [1, 2, 3];
   node.hung = [];
@@ -87,18 +92,18 @@ test("who was heard just before the request is not known to run: its next answer
   expect(made).toMatchObject([{ kind: "remove" }, { voters: [1, 2, 3, 4] }]);
 });
 
-test("a change that nobody waits for any more is not made later", async () => {
+test("a membership change that has timed out is not proposed later", async () => {
   await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 50 });
   const made: ConfigurationChange[] = [];
   node.onChange = (change) => made.push(change);
-  node.hung = [2, 3]; // And time stands still: they never count as silent.
+  node.hung = [2, 3]; // They stay active, so the change keeps waiting for them.
   await refusalOf(add(node));
   node.hung = [];
   await remove(node, 3n);
   expect(made).toEqual([{ kind: "remove", nodeId: 3 }]);
 });
 
-test("voters who vote already are no mistake, though the core has nothing to change", async () => {
+test("SetVoters succeeds as a no-op if the voters are unchanged", async () => {
   await using node = await serveScriptedNode(1);
   const set = (...nodeIds: bigint[]) =>
     callUnary(node.client, MembershipService.method.setVoters, { nodeIds });

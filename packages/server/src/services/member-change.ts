@@ -1,7 +1,7 @@
 /**
- * A change of the members on its way to the log. It may have to wait for a leader or for another
- * change, and the members may differ by then: so it is computed and checked anew each time it is
- * proposed.
+ * Plans and proposes a membership change. The request may have to wait for a leader or for another
+ * change, and the membership may differ by then, so the change is planned and validated again for
+ * each proposal.
  */
 import type {
   DescMessage,
@@ -33,26 +33,29 @@ export type MembershipApi = Pick<
 export const NOT_IN_SYNC =
   "etcdserver: can only promote a learner member which is in sync with leader";
 
-/** Each change must leave a running majority: otherwise it could never be committed or undone. */
+/** Each change must leave a running majority. Otherwise it could never be committed or undone. */
 const NOT_ENOUGH = "etcdserver: re-configuration failed due to not enough started members";
 
 const NO_COMMAND = new Uint8Array(0);
 
 /** The advice if too few voters would be running. */
-export const BRING_BACK = "bring others back first";
+export const BRING_BACK = "restart the unavailable members first";
 
 export interface Planned {
   readonly change: ConfigurationChange;
   /** The voters after the change, if a majority of them must be running. */
   readonly voters?: readonly NodeId[];
-  /** What to do if it does not. */
+  /** The advice for the operator if no such majority is running. */
   readonly advice?: string;
 }
 
-/** The requested change, computed from the present members. @throws StatusError if it makes no sense. */
+/**
+ * Computes the requested change from the current membership. It throws a StatusError if the change
+ * is invalid.
+ */
 type Plan = (configuration: Configuration) => Planned;
 
-/** Answers calls of a method that changes the members. `plan` gets what was asked, too. */
+/** Returns the handler of a method that changes the membership. */
 export function changing<I extends DescMessage, O extends DescMessage>(
   node: MembershipApi,
   writes: Writes,
@@ -77,15 +80,17 @@ export function changing<I extends DescMessage, O extends DescMessage>(
 class MemberChange {
   readonly #node: MembershipApi;
   readonly #plan: Plan;
-  /** The change as last proposed, or as it would have been when the request came. */
+  /**
+   * The change as last proposed or, before the first proposal, as planned when the request arrived.
+   */
   made: ConfigurationChange;
-  /** Why it makes no sense any more. */
+  /** The error if the change has become invalid since the request arrived. */
   refusal: StatusError | null = null;
-  /** When this node, in this term, had last heard each voter by the time it first looked. */
+  /** Each voter's `lastHeardTick` when this request first checked it in the current term. */
   readonly #heardBefore = new Map<NodeId, number>();
   #term: Term = 0;
 
-  /** @throws StatusError at once if it makes no sense by what this node knows. */
+  /** @throws StatusError if the change is invalid for the membership that this node knows */
   constructor(node: MembershipApi, plan: Plan) {
     this.#node = node;
     this.#plan = plan;
@@ -103,7 +108,7 @@ class MemberChange {
     try {
       const planned = this.#plan(this.#node.configuration());
       if (!this.#canCommit(planned)) {
-        // These voters will answer the next heartbeat, or soon count as silent.
+        // These voters will either respond to the next heartbeat or soon count as inactive.
         setTimeout(() => this.propose(done, onAccepted, isOver), RETRY_MS);
         return;
       }
@@ -122,12 +127,12 @@ class MemberChange {
   };
 
   /**
-   * Whether these voters could commit anything, as far as the leader knows. A voter that was heard
-   * a moment ago may hang since then: only an answer after the request counts. A new voter counts
-   * as not started. Another node than the leader can't know, so it leaves the question to the
-   * leader.
+   * Returns true once a majority of the new voters has responded to the leader since the request
+   * arrived. An earlier response does not count, because the voter may have hung since. A newly
+   * added voter counts as not running. A follower cannot tell, so it returns true and leaves the
+   * check to the leader.
    *
-   * @throws StatusError if too few of them run.
+   * @throws StatusError if too few of the voters are active
    */
   #canCommit({ voters, advice }: Planned): boolean {
     const { role, id, term, progress } = this.#node.status();
@@ -155,7 +160,9 @@ class MemberChange {
   }
 }
 
-/** The core refuses a change that changes nothing; for the client it is done. */
+/**
+ * Converts the core's rejection of a no-op change into a success. Returns null for other outcomes.
+ */
 function isDoneAlready(
   outcome: ProposalOutcome<null>,
   change: ConfigurationChange,
@@ -178,7 +185,7 @@ function isSameSet(left: readonly NodeId[], right: readonly NodeId[]): boolean {
   return left.length === right.length && left.every((nodeId) => right.includes(nodeId));
 }
 
-/** Why the core refused a change that was valid for the members known here. */
+/** Returns the error for a change that the core rejected although it passed the checks here. */
 function refusalByCore(change: ConfigurationChange): StatusError {
   switch (change.kind) {
     case "promote":
@@ -190,16 +197,16 @@ function refusalByCore(change: ConfigurationChange): StatusError {
     case "move": {
       const { nodeId, address } = change;
       const text =
-        `cannot move node ${nodeId} to ${address}: either it leads (hand over first: raft-client ` +
-        "move-leader), or another member is there";
+        `cannot move node ${nodeId} to ${address}: either it is the leader (transfer leadership first: raft-client ` +
+        "move-leader), or another member has that address";
       return failed(Status.FAILED_PRECONDITION, text);
     }
     case "add-learner":
     case "replace":
       return failed(
         Status.FAILED_PRECONDITION,
-        "cannot change the membership: expected a change that fits the members as they are now; " +
-          "look at them, and ask again",
+        "cannot change the membership: expected a change that is valid for the current members; " +
+          "list the members, and try again",
       );
   }
 }

@@ -1,4 +1,7 @@
-/** raftarium.machine.v1.MembershipService: any change of who votes, at once. */
+/**
+ * Implements raftarium.machine.v1.MembershipService, which replaces the set of voters in one
+ * change.
+ */
 import type { MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { Configuration, NodeId } from "@raftarium/node";
@@ -13,7 +16,7 @@ import type { Writes } from "../rpc/writes.ts";
 const { setVoters } = MembershipService.method;
 type Asked = MessageShape<typeof setVoters.input>;
 
-/** A learner that lacks more entries than this would, as a voter, delay every commit. */
+/** A learner that lags by more entries than this would delay every commit as a voter. */
 const BEHIND_MAX = 1000;
 
 export function membershipService(
@@ -46,8 +49,8 @@ function changeTo(node: MembershipApi, configuration: Configuration, { nodeIds }
 }
 
 /**
- * Whether the leader knows that this learner is far behind. Other nodes can't know, and leave it to
- * the leader.
+ * Returns true if this node is the leader and the learner lags too far. Followers leave the check
+ * to the leader.
  */
 function lagsBehind(node: MembershipApi, nodeId: NodeId): boolean {
   const { role, lastIndex, progress, configuration } = node.status();

@@ -1,11 +1,14 @@
-/** In place of a service that a cluster with another state machine doesn't have. */
+/**
+ * Stub handlers that return UNIMPLEMENTED, for a service that the cluster's state machine does not
+ * support.
+ */
 import type { DescService } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { ServiceHandlers } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 
 export function notServed<S extends DescService>(service: S, reason: string): ServiceHandlers<S> {
-  // Whatever kind of method it is.
+  // Throwing works for both unary and streaming methods.
   const refuse = (): never => {
     throw failed(Status.UNIMPLEMENTED, reason);
   };

@@ -1,10 +1,11 @@
+/** Tests KV.RangeStream on a scripted node. */
 import { bytesOf } from "@raftarium/kv";
 import { KV, type RangeResponse, type RangeStreamResponse } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
-test("the parts of a range are what it would be as a whole, though keys change meanwhile", async () => {
+test("the chunks of RangeStream add up to the Range response, despite concurrent writes", async () => {
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const put = (index: number, value: Uint8Array) =>
@@ -33,7 +34,7 @@ test("the parts of a range are what it would be as a whole, though keys change m
   }
 });
 
-test("what etcd doesn't send in parts is refused in its words", async () => {
+test("RangeStream rejects custom sort orders and revision filters with etcd's errors", async () => {
   await using node = await serveScriptedNode(1);
   const ask = async (request: object): Promise<void> => {
     const call = callServerStream(node.client, KV.method.rangeStream, request);

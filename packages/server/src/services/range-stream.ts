@@ -1,4 +1,4 @@
-/** KV.RangeStream: what Range answers, in parts that need little memory, all of one revision. */
+/** Implements KV.RangeStream, which returns a range at one revision in chunks of bounded size. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
@@ -18,13 +18,15 @@ import {
 import { failed } from "../base/errors.ts";
 import { askWithin } from "../rpc/inner-call.ts";
 
-/** About so many bytes a part; the first one has few keys, since nobody knows yet how long they are. */
+/**
+ * The target size of a chunk. The first chunk has few keys, because their size is not known yet.
+ */
 const PART_BYTES = 1024 * 1024;
 const FIRST_KEYS = 100;
 
 type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
 
-/** @param range answers the parts: each is a range of its own. */
+/** @param range the Range handler, which is called once for each chunk */
 export function rangeStream(
   range: MethodHandler<typeof KV.method.range>,
 ): MethodHandler<typeof KV.method.rangeStream> {
@@ -38,7 +40,10 @@ export function rangeStream(
   };
 }
 
-/** Each part starts after the last key of the part before, so only key order gives a correct result. */
+/**
+ * Each chunk starts after the last key of the previous one, so only key order gives a correct
+ * result.
+ */
 function refusalOf(request: RangeRequest): StatusError | null {
   const { sortOrder, sortTarget, minModRevision, maxModRevision } = request;
   const isByKey =
@@ -71,7 +76,7 @@ async function send(call: Call, range: MethodHandler<typeof KV.method.range>): P
     const rangeResponse = isLast ? { header, kvs, more, count: total } : { kvs };
     await new Promise<void>((resolve) => call.write({ rangeResponse }, resolve));
     if (isLast) return;
-    // The rest is of the same revision, which this node has.
+    // Read the remaining chunks locally, at the revision of the first.
     serializable = true;
     if (revision <= 0n) revision = header?.revision ?? 0n;
     key = Buffer.concat([kvs.at(-1)!.key, Buffer.alloc(1)]);

@@ -95,7 +95,7 @@ async function outcomeOf({ method, field, decision, embed }: Example, value?: Js
   const message = fromJson(method.input, request);
   await using node = await serveScriptedNode(1, {
     clusterMs: () => 0,
-    whileTimePasses: () => () => undefined,
+    onTimeAdvance: () => () => undefined,
     diskFull: () => setup === "full-disk",
     requestTimeoutMs: () => 60_000,
   });

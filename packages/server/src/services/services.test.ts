@@ -1,3 +1,6 @@
+/**
+ * Tests the request pipeline through the KV service, on a leader, a follower and a removed node.
+ */
 import { bytesOf, prefixEnd } from "@raftarium/kv";
 import { Compare_CompareResult, Compare_CompareTarget, KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -17,8 +20,8 @@ function get(node: ServedNode, serializable = false) {
   return callUnary(node.client, KV.method.range, { key, serializable });
 }
 
-describe("a node that leads", () => {
-  test("puts, reads and deletes, and says in the header who answered", async () => {
+describe("a leader", () => {
+  test("a leader serves Put, Range and DeleteRange, and identifies itself in the response header", async () => {
     await using node = await serveScriptedNode(3);
     node.term = 7;
     const written = await put(node, "pear");
@@ -43,7 +46,7 @@ describe("a node that leads", () => {
     expect((await get(node)).kvs).toEqual([]);
   });
 
-  test("carries out a txn by its compares", async () => {
+  test("a txn executes the branch that its comparisons select", async () => {
     await using node = await serveScriptedNode(1);
     const txn = () =>
       callUnary(node.client, KV.method.txn, {
@@ -68,7 +71,7 @@ describe("a node that leads", () => {
     });
   });
 
-  test("answers a read-only txn without a log entry", async () => {
+  test("a read-only txn is served without a log entry", async () => {
     await using node = await serveScriptedNode(1);
     const answer = await callUnary(node.client, KV.method.txn, {
       success: [{ request: { case: "requestRange", value: { key } } }],
@@ -76,7 +79,7 @@ describe("a node that leads", () => {
     expect([answer.succeeded, answer.responses.length, node.proposalCount]).toEqual([true, 1, 0]);
   });
 
-  test("compacts, and refuses what is older", async () => {
+  test("after a compaction, compacted and future revisions are rejected", async () => {
     await using node = await serveScriptedNode(1);
     await put(node, "a");
     await put(node, "b");
@@ -91,7 +94,7 @@ describe("a node that leads", () => {
     );
   });
 
-  test("refuses a malformed request without proposing it", async () => {
+  test("a malformed request is rejected without being proposed", async () => {
     await using node = await serveScriptedNode(1);
     const refused = [
       [callUnary(node.client, KV.method.put, {}), "etcdserver: key is not provided"],
@@ -115,7 +118,7 @@ describe("a node that leads", () => {
     ]);
   });
 
-  test("says that the outcome is unknown when it lost leadership with the entry in the log", async () => {
+  test("a write has an unknown outcome if the leader steps down with the entry in its log", async () => {
     await using node = await serveScriptedNode(1);
     node.onPropose = (_command, done, accepted) => {
       accepted(1, 1);
@@ -127,7 +130,7 @@ describe("a node that leads", () => {
     expect(node.proposalCount).toBe(1);
   });
 
-  test("proposes again what another leader's entry superseded", async () => {
+  test("a write is proposed again if another leader's entry superseded it", async () => {
     await using node = await serveScriptedNode(1);
     node.onPropose = (_command, done, accepted) => {
       accepted(1, 1);
@@ -138,8 +141,8 @@ describe("a node that leads", () => {
     expect(node.proposalCount).toBe(2);
   });
 
-  test("gives up at the time limit: unknown with the entry in the log, failed without", async () => {
-    const frozen = (): boolean => node.proposalCount === 0; // Its time begins in the log.
+  test("a request that times out is unknown if its entry is in the log, and failed otherwise", async () => {
+    const frozen = (): boolean => node.proposalCount === 0; // Start the timeout at the proposal.
     await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 1, frozen });
     node.onPropose = (_command, _done, accepted) => accepted(1, 1);
     expect(await refusalOf(put(node, "x"))).toBe(
@@ -151,7 +154,7 @@ describe("a node that leads", () => {
     expect(await refusalOf(get(node))).toBe("UNAVAILABLE, failed: etcdserver: no leader");
   });
 
-  test("gives nobody up while time is frozen, and goes on counting afterwards", async () => {
+  test("a request does not time out while time is frozen, but does afterwards", async () => {
     let stands = true;
     let looks = 0;
     const frozen = () => {
@@ -162,25 +165,26 @@ describe("a node that leads", () => {
     node.onPropose = (_command, _done, accepted) => accepted(1, 1);
     let isOver = false;
     const failing = refusalOf(put(node, "x")).finally(() => (isOver = true));
-    // It looks ten times a second.
+    // The node checks for timeouts ten times a second.
     await expect.poll(() => looks).toBeGreaterThan(5);
     expect(isOver).toBe(false);
     stands = false;
     expect(await failing).toContain("etcdserver: request timed out");
   });
 
-  test("refuses what is not under way before the client's own deadline passes", async () => {
+  test("a request that was never proposed fails definitely before the client's deadline expires", async () => {
     await using node = await serveScriptedNode(1);
     node.leaderId = null;
     const deadline = Date.now() + 1000;
-    // The client itself waits on: on a busy machine its clock could ring before the answer is read.
+    // Disable the client's own deadline timer, which on a busy host could fire before the response
+    // is read.
     vi.useFakeTimers({ toFake: ["setTimeout"] });
     const call = callUnary(node.client, KV.method.put, { key }, { deadline });
     vi.useRealTimers();
     expect(await refusalOf(call)).toBe("UNAVAILABLE, failed: etcdserver: no leader");
   });
 
-  test("answers what waits when it stops", async () => {
+  test("a pending write gets an unknown outcome when the node stops", async () => {
     await using node = await serveScriptedNode(1);
     const accepted = new Promise<void>((resolve) => {
       node.onPropose = (_command, _done, report) => {
@@ -194,7 +198,7 @@ describe("a node that leads", () => {
     expect(await waiting).toBe("UNAVAILABLE, unknown: etcdserver: server stopped");
   });
 
-  test("reports what it is asked, and what came of it", async () => {
+  test("a node emits observations for the start, proposal and outcome of each request", async () => {
     await using node = await serveScriptedNode(1);
     await put(node, "pear");
     await get(node);
@@ -207,15 +211,15 @@ describe("a node that leads", () => {
     ]);
   });
 
-  test("says that it serves no machine of a user's own", async () => {
+  test("StateMachineService is unimplemented on a node with the key-value store", async () => {
     await using node = await serveScriptedNode(1);
     const call = callUnary(node.client, StateMachineService.method.propose, { command: key });
     expect(await refusalOf(call)).toMatch(/^UNIMPLEMENTED/);
   });
 });
 
-describe("a node that follows", () => {
-  test("forwards a write, and both nodes report one request", async () => {
+describe("a follower", () => {
+  test("a follower forwards a write, and both nodes observe it under one request id", async () => {
     await using nodes = await servePair();
     const answer = await put(nodes.follower, "pear");
     expect(answer.header).toMatchObject({ memberId: 1n, revision: 2n });
@@ -229,13 +233,13 @@ describe("a node that follows", () => {
     ]);
   });
 
-  test("hands on what the leader's machine refused", async () => {
+  test("a follower relays an error from the leader's state machine", async () => {
     await using nodes = await servePair();
     const call = callUnary(nodes.follower.client, KV.method.put, { key, ignoreValue: true });
     expect(await refusalOf(call)).toBe("INVALID_ARGUMENT, failed: etcdserver: key not found");
   });
 
-  test("looks for the leader again when the asked one says that it does not lead", async () => {
+  test("a follower retries a forwarded write if the target reports that it is not the leader", async () => {
     await using nodes = await servePair();
     nodes.leader.leaderId = null;
     nodes.leader.onPropose = (_command, done) => {
@@ -247,7 +251,7 @@ describe("a node that follows", () => {
     expect(nodes.leader.proposalCount).toBe(2);
   });
 
-  test("never forwards what was forwarded to it", async () => {
+  test("a node never forwards a request that was forwarded to it", async () => {
     await using nodes = await servePair();
     await using third = await serveScriptedNode(3);
     nodes.leader.leaderId = 3;
@@ -262,11 +266,11 @@ describe("a node that follows", () => {
     expect(nodes.leader.observed.filter(({ kind }) => kind === "request-forwarded")).toEqual([]);
   });
 
-  test("sends a forwarded write once, and says so when its outcome is unknown", async () => {
+  test("a forwarded write has an unknown outcome and is not retried if the connection breaks", async () => {
     await using nodes = await servePair();
     await put(nodes.follower, "first");
     nodes.leader.onPropose = () => {
-      // The connection breaks with the write on it.
+      // The connection breaks while the write is in flight.
       void nodes.leader[Symbol.asyncDispose]();
     };
     expect(await refusalOf(put(nodes.follower, "second"))).toMatch(
@@ -275,7 +279,7 @@ describe("a node that follows", () => {
     expect(nodes.leader.proposalCount).toBe(2);
   });
 
-  test("tries each write once more when several wait for a leader that can't be reached", async () => {
+  test("writes that wait for an unreachable leader are each applied exactly once", async () => {
     await using follower = await serveScriptedNode(1, {
       timeouts: { connectMs: 200, silenceMs: 1000 },
     });
@@ -286,7 +290,7 @@ describe("a node that follows", () => {
     let refusedCount = 0;
     follower.onPropose = (_command, done) => {
       refusedCount += 1;
-      // From then on this node itself leads.
+      // From then on, this node is the leader.
       if (refusedCount === values.length) follower.onPropose = null;
       done({ kind: "refused", reason: "not-leader", leaderId: 2 });
     };
@@ -295,7 +299,7 @@ describe("a node that follows", () => {
     expect(found?.version).toBe(BigInt(values.length));
   });
 
-  test("does not get a forwarded write over a cut link", async () => {
+  test("a leader does not receive a forwarded write over a cut link", async () => {
     const cut = { isCut: (source: number) => source === 1 };
     await using nodes = await servePair({ requestTimeoutMs: () => 300 }, cut);
     const { follower, leader } = nodes;
@@ -305,7 +309,7 @@ describe("a node that follows", () => {
     expect(leader.proposalCount).toBe(0);
   });
 
-  test("does not get the answer to a forwarded write over a cut link", async () => {
+  test("a follower does not receive the response to a forwarded write over a cut link", async () => {
     const cut = { requestTimeoutMs: () => 300, isCut: (source: number) => source === 2 };
     await using nodes = await servePair(cut);
     const { follower, leader } = nodes;
@@ -315,7 +319,7 @@ describe("a node that follows", () => {
     expect(leader.machine.stats().revision).toBe(2);
   });
 
-  test("answers a serializable read from what it has, and waits for a linearizable one", async () => {
+  test("without a leader, a serializable read is served locally and a linearizable read waits", async () => {
     await using nodes = await servePair();
     nodes.follower.leaderId = null;
     expect((await get(nodes.follower, true)).kvs).toEqual([]);
@@ -331,20 +335,20 @@ describe("a node that follows", () => {
   });
 });
 
-describe("a node that was removed", () => {
-  test("says so at once, and what to do", async () => {
+describe("a removed node", () => {
+  test("a removed node rejects requests immediately, with advice", async () => {
     await using node = await serveScriptedNode(3);
     Object.assign(node, { leaderId: null, voters: [1, 2] });
     node.addresses[3] = "";
     const refusal =
-      "UNAVAILABLE, failed: raftarium: node 3 was removed from the cluster; ask one of its members " +
-      "(to take part again this node needs an empty data directory and a new id)";
+      "UNAVAILABLE, failed: raftarium: node 3 was removed from the cluster; use one of its members " +
+      "(to rejoin, this node needs an empty data directory and a new id)";
     expect(await refusalOf(put(node, "x"))).toBe(refusal);
     expect(await refusalOf(get(node))).toBe(refusal);
     expect(node.proposalCount).toBe(1);
   });
 
-  test("still carries to the leader what it is asked while it knows one", async () => {
+  test("a removed node still forwards writes while it knows a leader", async () => {
     await using nodes = await servePair();
     nodes.follower.voters = [2, 3];
     expect((await put(nodes.follower, "pear")).header?.revision).toBe(2n);

@@ -1,4 +1,7 @@
-/** raftarium.machine.v1.SessionService: sessions come and go through the log, like everything. */
+/**
+ * Implements raftarium.machine.v1.SessionService, which opens and closes deduplication sessions
+ * through the log.
+ */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { closeSession, isSessionNotice, openSession, type SessionNotice } from "@raftarium/node";
@@ -39,6 +42,9 @@ function kindOf<I extends DescMessage, O extends DescMessage>(
     describe: () => description,
     answer: (result) =>
       (isSessionNotice(result) ? answer(result) : null) ??
-      failed(Status.INTERNAL, `${method.name}: expected an answer of the sessions, got another`),
+      failed(
+        Status.INTERNAL,
+        `${method.name}: expected a result from the session table, got another result`,
+      ),
   };
 }

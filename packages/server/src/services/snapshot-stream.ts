@@ -1,4 +1,7 @@
-/** etcdserverpb.Maintenance.Snapshot: the state of this node as a stream, drawn as the client reads. */
+/**
+ * Implements etcdserverpb.Maintenance.Snapshot, which streams a backup at the pace at which the
+ * client reads.
+ */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
@@ -14,7 +17,10 @@ type SnapshotCall = ServerStreamCall<
   MessageInitShape<typeof SnapshotResponseSchema>
 >;
 
-/** While a snapshot is drawn, the store keeps all that it needs: nobody may hold it for ever. */
+/**
+ * An open snapshot pins data in the store, so the stream is aborted if the client stops reading for
+ * this long.
+ */
 const UNREAD_MS_MAX = 60_000;
 
 export interface SnapshotSource {
@@ -55,10 +61,11 @@ function send(call: SnapshotCall, { clusterName, hosted, headers, version }: Sna
     const { bytes: blob, isLast } = piece;
     leftBytes = Math.max(1, leftBytes - blob.length);
     waiting = setTimeout(() => {
-      const text = "raftarium: the snapshot was given up, since nobody has read on for a minute";
+      const text =
+        "raftarium: the snapshot was aborted, because the client has not read from it for a minute";
       call.end(failed(Status.DEADLINE_EXCEEDED, text));
     }, UNREAD_MS_MAX).unref();
-    // Others have their turn before the next one.
+    // Yield to the event loop between chunks.
     const remainingBytes = BigInt(isLast ? 0 : leftBytes);
     call.write({ header, remainingBytes, blob, version }, () => void setImmediate(next));
   };

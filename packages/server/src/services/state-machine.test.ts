@@ -1,4 +1,4 @@
-/** A state machine of a user's own, and clients that send it what it does not expect. */
+/** Tests a custom state machine that throws on unexpected input from clients. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
@@ -12,7 +12,7 @@ import { Askers } from "../auth/principals.ts";
 import type { ServiceHost } from "../rpc/host.ts";
 import { Writes } from "../rpc/writes.ts";
 
-/** Throws at whatever is empty. */
+/** A state machine that throws on an empty query. */
 const touchy: StateMachine = {
   apply: (command) => ({ result: command, changes: [] }),
   query(question) {
@@ -25,7 +25,7 @@ const touchy: StateMachine = {
   rows: () => [],
 };
 
-/** The answer, or the code, text and outcome of the error. */
+/** Returns the response, or the error's code, message and outcome. */
 function query(question: Uint8Array, serializable: boolean): unknown {
   const host = { requestTimeoutMs: () => 1000, observing: () => false } as Partial<ServiceHost>;
   const requests = new Requests(host as ServiceHost, new Askers(null), () => undefined);
@@ -59,18 +59,18 @@ function query(question: Uint8Array, serializable: boolean): unknown {
 }
 
 test.each([true, false])(
-  "a question that it throws at is refused, and the node goes on (serializable: %s)",
+  "a query that makes the state machine throw is rejected (serializable: %s)",
   (serializable) => {
     expect(query(new Uint8Array(0), serializable)).toEqual([
       Status.INVALID_ARGUMENT,
-      "the state machine has no answer: expected a question, got nothing",
+      "the state machine rejected the query: expected a question, got nothing",
       ["failed"],
     ]);
     expect(query(Uint8Array.of(7), serializable)).toMatchObject({ answer: Uint8Array.of(7) });
   },
 );
 
-test("a command that it can't describe is described by its length", () => {
+test("a command that makes describe throw is described by its length", () => {
   const machine = describingAnything({
     ...touchy,
     describe(this: StateMachine, command) {

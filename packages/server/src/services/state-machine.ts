@@ -1,4 +1,7 @@
-/** raftarium.machine.v1.StateMachineService: opaque bytes for a state machine of a user's own. */
+/**
+ * Implements raftarium.machine.v1.StateMachineService: opaque commands and queries for a custom
+ * state machine.
+ */
 import { status as Status } from "@grpc/grpc-js";
 import type { Steps } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
@@ -20,7 +23,7 @@ export function machineService(
     method: StateMachineService.method.propose,
     takesSession: true,
     describe: (command) => machine.describe(command),
-    isAnswerLarge: () => true,
+    mayHaveLargeResponse: () => true,
     answer: (result, index, term) => ({ result, index: BigInt(index), term: BigInt(term) }),
   };
   return {
@@ -36,23 +39,23 @@ export function machineService(
     query(call, done) {
       const { question, serializable } = call.request;
       const describe = (): string => `answer a query of ${question.length} bytes`;
-      const look = function* (): Steps<{ answer: Uint8Array } | StatusError> {
+      const execute = function* (): Steps<{ answer: Uint8Array } | StatusError> {
         try {
           const steps = machine.queryInSteps?.(question) ?? null;
           return { answer: steps === null ? machine.query(question) : yield* steps };
         } catch (error) {
-          // A machine that throws on a client's question must not end the node.
-          const text = `the state machine has no answer: ${toStatusError(error).details}`;
+          // A state machine that throws on a client's query must not crash the node.
+          const text = `the state machine rejected the query: ${toStatusError(error).details}`;
           return failed(Status.INVALID_ARGUMENT, text);
         }
       };
       reads.read(
         {
           method: StateMachineService.method.query,
-          asks: { kind: "root" },
+          permission: { kind: "root" },
           serializable,
           describe,
-          look,
+          execute,
         },
         call,
         done,

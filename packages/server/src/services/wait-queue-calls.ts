@@ -1,4 +1,7 @@
-/** What somebody in line asks, as calls of etcd's KV, and the answers in the machine's words. */
+/**
+ * Converts a wait queue's operations to KV requests, and the KV responses back to the store's
+ * types.
+ */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   COMPARE_RESULTS,
@@ -71,7 +74,7 @@ export function rangeAnswer({ header, kvs, more, count }: RangeResponse): Kv.Ran
   return { kind: "range", revision, kvs: found, more, count: Number(count) };
 }
 
-/** Of the operations, only what reads has an answer of use. */
+/** Converts a txn response. Only its range results are kept, because wait queues use no others. */
 export function txnAnswer({ header, succeeded, responses }: TxnResponse): Kv.TxnResponse {
   const read = responses.flatMap(({ response }) =>
     response.case === "responseRange" ? [rangeAnswer(response.value)] : [],

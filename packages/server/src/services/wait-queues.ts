@@ -1,4 +1,7 @@
-/** Locks and elections at this node: it asks the cluster for those who wait, and wakes them. */
+/**
+ * Runs the wait queues behind locks and elections, by making KV calls and watches on behalf of
+ * waiting clients.
+ */
 import { status as Status } from "@grpc/grpc-js";
 import {
   giveUpPlace,
@@ -22,9 +25,9 @@ import { failed, failureOf } from "../base/errors.ts";
 import { askWithin, type OuterCall } from "../rpc/inner-call.ts";
 import { rangeAnswer, rangeCall, txnAnswer, txnCall } from "./wait-queue-calls.ts";
 
-/** Seconds that a lock lives without a lease of its own. */
+/** The TTL in seconds of the lease that is granted for a request without one. */
 const OWN_LEASE_TTL = 60n;
-/** How long to wait before asking again for whoever is before, milliseconds. */
+/** The delay before a read of the queue is retried. */
 const AGAIN_MS = 100;
 
 export interface AnsweredPlace extends LinePlace {
@@ -33,7 +36,7 @@ export interface AnsweredPlace extends LinePlace {
 
 interface Walked<Result> {
   readonly result: Result;
-  /** Of the last answer. */
+  /** The header of the last response. */
   readonly header: ResponseHeader | undefined;
 }
 
@@ -41,7 +44,7 @@ export class Lines {
   readonly #kv: ServiceHandlers<typeof KV>;
   readonly #leases: ServiceHandlers<typeof Lease>;
   readonly #watches: Watches;
-  /** What ends the waiting of each. */
+  /** The wake-up function of each waiting call. */
   readonly #waiting = new Set<() => void>();
   #isClosed = false;
 
@@ -55,13 +58,16 @@ export class Lines {
     this.#watches = watches;
   }
 
-  /** All who wait hear that they have to ask elsewhere. They keep their places while their leases live. */
+  /**
+   * Fails all waiting calls, so that their clients retry at another node. Their queue entries last
+   * as long as their leases.
+   */
   close(): void {
     this.#isClosed = true;
     for (const wake of this.#waiting) wake();
   }
 
-  /** Resolves once the caller is the first in line. */
+  /** Adds the caller to a queue, and resolves once it is first. */
   async join(
     name: Uint8Array,
     givenLease: bigint,
@@ -104,17 +110,17 @@ export class Lines {
     }
   }
 
-  /** Deletes the key, if it is still the same one. */
+  /** Deletes a queue entry, unless its key has been recreated since. */
   leave(place: Omit<LinePlace, "lease">, call: Call) {
     return this.#txnInPlaceOf(call, leaveLine(place));
   }
 
-  /** For a caller who may have gone. */
+  /** Runs a txn as the caller, even if the call has been cancelled. */
   #txnInPlaceOf({ caller }: Call, txn: LineTxn) {
     return this.txn(txn, { caller, cancelled: false });
   }
 
-  /** Whoever is the first in line now. */
+  /** Reads the first entry of a queue. */
   first(name: Uint8Array, call: Call): Promise<RangeResponse> {
     const order = { sortOrder: "ascend", sortTarget: "create", limit: 1 } as const;
     return this.#read({ kind: "range", ...lineOf(name), ...order }, call);
@@ -144,13 +150,16 @@ export class Lines {
     this.check(call);
   }
 
-  /** @throws StatusError if nobody waits any more, or this node stops. */
+  /** @throws StatusError if the call was cancelled or the node is stopping */
   check(call: Call): void {
     if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");
   }
 
-  /** Asks again until there is a leader: nothing changes by it, and the caller may have waited for long. */
+  /**
+   * Retries the read until there is a leader. That is safe for a read, and the caller may have
+   * waited a long time.
+   */
   async #read(range: RangeRequest, call: Call): Promise<RangeResponse> {
     for (;;) {
       this.check(call);

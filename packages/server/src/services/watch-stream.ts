@@ -1,4 +1,4 @@
-/** One client's stream of watches, by gRPC. What it is sent is the key-value machine's to say. */
+/** Adapts one gRPC Watch call to the store's `WatchStream`, which decides what is sent. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {

@@ -1,3 +1,4 @@
+/** Tests the Watch service on a scripted node. */
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, textOf } from "@raftarium/kv";
@@ -52,7 +53,7 @@ test("a watch is created at the current revision, and its events carry their las
   call.cancel();
 });
 
-test("progress is sent when all watches of the stream have heard everything", async () => {
+test("a progress response is sent once all watches on the stream have caught up", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
   const { call, answers, ask } = watching(node);
@@ -63,7 +64,7 @@ test("progress is sent when all watches of the stream have heard everything", as
   call.cancel();
 });
 
-test("nothing is gathered for a client that does not read: it is sent what it missed", async () => {
+test("events are not buffered for a slow client, which catches up from the history instead", async () => {
   await using node = await serveScriptedNode(1);
   const { call, answers, ask } = watching(node);
   ask(create("a"));
@@ -77,7 +78,7 @@ test("nothing is gathered for a client that does not read: it is sent what it mi
     answers.flatMap(({ events }) => events.map(({ kv }) => kv!.modRevision));
   await puts(60);
   call.resume();
-  // All is still there.
+  // The history still has every event.
   await expect.poll(() => revisions().length).toBe(60);
   call.pause();
   await puts(60);
@@ -91,7 +92,7 @@ test("nothing is gathered for a client that does not read: it is sent what it mi
   call.cancel();
 });
 
-test("a node that stops sends its watchers elsewhere", async () => {
+test("watch streams end with UNAVAILABLE when the node stops", async () => {
   await using node = await serveScriptedNode(1);
   const { answers, ended, ask } = watching(node);
   ask(create("a"));

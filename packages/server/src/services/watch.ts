@@ -1,4 +1,7 @@
-/** etcdserverpb.Watch: many watches on each stream, over the key-value machine's own history. */
+/**
+ * Implements etcdserverpb.Watch, which multiplexes watches of the store's MVCC history on each
+ * stream.
+ */
 import type { Watches } from "@raftarium/kv";
 import type { Watch } from "@raftarium/protocol/etcd";
 import { WatchAnswers } from "@raftarium/protocol/kv-steps";
@@ -10,14 +13,14 @@ import type { Writes } from "../rpc/writes.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { WatchCallStream } from "./watch-stream.ts";
 
-/** How often a watch that asks for it hears that nothing happened, as of etcd. */
+/** The interval of progress notifications for watches that request them, as in etcd. */
 const PROGRESS_MS = 600_000;
-/** How often to look whether this node still knows what is going on. */
+/** The interval at which the node checks whether it was removed or excluded from the cluster. */
 const LOOK_MS = 500;
 
 export interface WatchServiceParts {
   readonly hosted: HostedKv;
-  readonly host: Pick<ServiceHost, "frozen" | "observing" | "lookSoon">;
+  readonly host: Pick<ServiceHost, "frozen" | "observing" | "schedulePoll">;
   readonly headers: ResponseHeaders;
   readonly writes: Pick<Writes, "acknowledged">;
   readonly requests: Pick<Requests, "turns" | "askers">;
@@ -30,7 +33,10 @@ export class WatchService {
   readonly streams = new Set<WatchCallStream>();
   readonly #timers: readonly NodeJS.Timeout[];
   readonly #unfollow: () => void;
-  /** The revision of the users for which the watches' rights were checked; 0: nobody needs any. */
+  /**
+   * The auth store revision at which the watches' permissions were last checked, or 0 if auth is
+   * disabled.
+   */
   #checkedRevision = 0;
 
   constructor(parts: WatchServiceParts) {
@@ -49,10 +55,11 @@ export class WatchService {
     this.handlers = {
       watch: (call) => {
         const stream = new WatchCallStream(call, watches, answers, parts);
-        // A client that comes from another node is sent at once what it missed.
+        // Track sent events from the start, because a client that fails over is sent its missed
+        // events immediately.
         if (host.observing()) stream.sent = { count: 0, last: null };
         this.streams.add(stream);
-        host.lookSoon?.();
+        host.schedulePoll?.();
         call.onClose(() => {
           this.streams.delete(stream);
           stream.close();
@@ -67,14 +74,17 @@ export class WatchService {
     ];
   }
 
-  /** Clients then go on at another node, from where they are. */
+  /**
+   * Ends all streams. Their clients resume at another node from the last revision that they
+   * received.
+   */
   close(): void {
     this.#unfollow();
     for (const timer of this.#timers) clearInterval(timer);
     this.#end(failureOf("stopped"));
   }
 
-  /** Before anything is sent that was written after the change. */
+  /** Checks the watches' permissions after an auth change, before any later write is delivered. */
   #checkRights(): void {
     const { isEnabled, revision } = this.#parts.hosted.machine.users();
     const checked = isEnabled ? revision : 0;
@@ -87,7 +97,7 @@ export class WatchService {
     const { host, hosted } = this.#parts;
     if (this.streams.size === 0 || host.frozen?.() === true) return;
     if (hosted.node.basicStatus().leaderId !== null) return;
-    // It will never hear of anything new.
+    // A removed or excluded node receives no more writes, so its watchers must fail over.
     const removal = removalOf(hosted.node);
     if (removal !== null) this.#end(removal);
   }

@@ -1,3 +1,4 @@
+/** Tests the log lines about unreachable peers and a missing leader. */
 import type { NodeId, RaftStatus } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
 import { createReachLog, whatIsMissing } from "./connectivity-log.ts";
@@ -23,14 +24,14 @@ beforeEach(() => {
   look = createReachLog(log, { electionTimeoutMaxMs: 600 }, () => troubles);
 });
 
-/** What is written meanwhile. */
+/** Advances the time, and returns the lines that were logged meanwhile. */
 function pass(seconds: number): string[] {
   const before = lines.length;
   for (let ms = 0; ms < seconds * 1000; ms += LOOK_MS) look(status, (nowMs += LOOK_MS));
   return lines.slice(before);
 }
 
-test("a peer out of reach is logged once it lasts, once a minute, when the reason changes, and at the end", () => {
+test("an unreachable peer is logged after a grace period, every minute, on a new reason and on recovery", () => {
   expect(pass(5)).toEqual([]);
   troubles.set(2, REFUSED);
   expect(pass(1)).toEqual([]);
@@ -42,10 +43,10 @@ test("a peer out of reach is logged once it lasts, once a minute, when the reaso
   troubles.set(2, "no answer");
   expect(pass(30)).toEqual(['cannot reach a peer {"peerId":2,"reason":"no answer"}']);
   troubles.set(2, null);
-  expect(pass(30)).toEqual(['reaches a peer again {"peerId":2}']);
+  expect(pass(30)).toEqual(['a peer is reachable again {"peerId":2}']);
 });
 
-test("reasons that change all the time don't fill the log", () => {
+test("log lines about a peer are rate-limited even if the reason keeps changing", () => {
   for (let second = 0; second < 60; second += 1) {
     troubles.set(2, second % 2 === 0 ? REFUSED : "no answer");
     pass(1);
@@ -61,7 +62,7 @@ test("a peer that was removed is no longer logged", () => {
   expect(pass(70)).toEqual([]);
 });
 
-test("without a leader for long, it is logged what is missing, now and then", () => {
+test("a voter that has had no leader for long logs the reachable voters once a minute", () => {
   troubles.set(2, REFUSED).set(3, "no answer");
   const noLeader = (): string[] => lines.filter((line) => line.startsWith("no leader"));
   pass(20);
@@ -71,12 +72,12 @@ test("without a leader for long, it is logged what is missing, now and then", ()
   expect(noLeader()).toEqual([]);
   pass(3);
   expect(noLeader()).toEqual([
-    `no leader for 5 s: reaches 1 of 3 voters (itself); 2 are needed; node 2: ${REFUSED}; node 3: no answer`,
+    `no leader for 5 s: can reach 1 of 3 voters (itself); 2 are needed; node 2: ${REFUSED}; node 3: no answer`,
   ]);
   pass(60);
   expect(noLeader()).toHaveLength(2);
   expect(noLeader()[1]).toContain(
-    "2 are needed (if they are lost for good, see --recover); node 2",
+    "2 are needed (if the others are permanently lost, see --recover); node 2",
   );
   const learner = { ...status.configuration, voters: [2, 3], learners: [1] };
   status = { ...status, configuration: learner };
@@ -84,16 +85,16 @@ test("without a leader for long, it is logged what is missing, now and then", ()
   expect(noLeader()).toHaveLength(2);
 });
 
-test("of two majorities the one that lacks somebody counts; if none does, that is said", () => {
+test("describeQuorum reports the half of a joint configuration that lacks a quorum, if any", () => {
   const troubled = new Map([2, 3, 4, 5].map((id) => [id, id > 3 ? REFUSED : null]));
   const joint = { voters: [1, 2, 3], votersOutgoing: [1, 4, 5] };
   expect(whatIsMissing(1, joint, troubled)).toBe(
-    `reaches 1 of 3 voters (itself); 2 are needed; node 4: ${REFUSED}; node 5: ${REFUSED}`,
+    `can reach 1 of 3 voters (itself); 2 are needed; node 4: ${REFUSED}; node 5: ${REFUSED}`,
   );
   const one = { voters: [1, 2, 4, 6], votersOutgoing: [] };
   expect(whatIsMissing(1, one, troubled)).toBe(
-    `reaches 2 of 4 voters (itself, node 2); 3 are needed; node 4: ${REFUSED}; node 6: not known here`,
+    `can reach 2 of 4 voters (itself, node 2); 3 are needed; node 4: ${REFUSED}; node 6: unknown to this node`,
   );
   const enough = { voters: [1, 2, 4], votersOutgoing: [] };
-  expect(whatIsMissing(1, enough, troubled)).toMatch(/^reaches 2 of 3 .* may follow a leader/);
+  expect(whatIsMissing(1, enough, troubled)).toMatch(/^can reach 2 of 3 .* may follow a leader/);
 });

@@ -1,19 +1,19 @@
 /**
- * Logs which peers a node can't reach, and what it lacks to have a leader: when it turns out, once
- * a minute while it lasts, and when it is over.
+ * Logs unreachable peers and the reason why there is no leader: when a problem begins, once a
+ * minute while it lasts, and when a peer recovers.
  */
 import type { Configuration, NodeId, RaftStatus } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
-import { membershipOf, misplacedText } from "./membership-log.ts";
+import { membershipOf, misplacedText } from "../base/membership.ts";
 
 const LOOK_MS = 1000;
-/** Short interruptions, by a restart or an election, are not logged. */
+/** Shorter interruptions, such as a restart or an election, are not logged. */
 const PEER_GRACE_MS = 2000;
 const LEADER_GRACE_MS_MIN = 5000;
 const LEADER_GRACE_ELECTIONS = 3;
 const AGAIN_MS = 60_000;
-/** The least time between two lines about the same peer, even if the reason changes. */
+/** The minimum time between two log lines about the same peer, even if the reason changes. */
 const CHANGED_MS = 10_000;
 
 interface Trouble {
@@ -23,9 +23,9 @@ interface Trouble {
 }
 
 /**
- * Returns what is to be called now and then, with the node's status and the cluster's time.
+ * Returns a function to call periodically with the node's status and the cluster time.
  *
- * @param troubles of each peer why it can't be reached; null: it can
+ * @param getReasons returns for each peer why it is unreachable, or null if it is reachable
  */
 export function createReachLog(
   log: Pick<Log, "info" | "warn">,
@@ -45,7 +45,7 @@ export function createReachLog(
   const reportPeer = (peerId: NodeId, reason: string | null): void => {
     const trouble = known.get(peerId) ?? { sinceMs: nowMs, reportedMs: null, reportedReason: "" };
     if (reason === null) {
-      if (trouble.reportedMs !== null) log.info({ peerId }, "reaches a peer again");
+      if (trouble.reportedMs !== null) log.info({ peerId }, "a peer is reachable again");
       known.delete(peerId);
       return;
     }
@@ -84,9 +84,10 @@ export function createReachLog(
 }
 
 /**
- * Says how many voters can be reached, whether that is a majority, and why the others can't be.
+ * Describes how many voters are reachable, whether they form a quorum, and why the others are
+ * unreachable.
  *
- * @param lasts long enough that somebody should hear of the way out, if there is no other
+ * @param suggestRecovery true to mention `--recover`, because the outage has lasted a long time
  */
 export function whatIsMissing(
   id: NodeId,
@@ -103,11 +104,11 @@ export function whatIsMissing(
   const needed = Math.floor(group.length / 2) + 1;
   const reasons = group
     .filter((voter) => !isReached(voter))
-    .map((voter) => `; node ${voter}: ${troubles.get(voter) ?? "not known here"}`);
-  const found = `reaches ${reached.length} of ${group.length} voters (${names})`;
+    .map((voter) => `; node ${voter}: ${troubles.get(voter) ?? "unknown to this node"}`);
+  const found = `can reach ${reached.length} of ${group.length} voters (${names})`;
   const verdict =
     lacking === undefined
-      ? "that is enough, but they may follow a leader that this node does not hear"
-      : `${needed} are needed${lasts ? " (if they are lost for good, see --recover)" : ""}`;
+      ? "that is a quorum, but they may follow a leader that this node cannot reach"
+      : `${needed} are needed${lasts ? " (if the others are permanently lost, see --recover)" : ""}`;
   return `${found}; ${verdict}${reasons.join("")}`;
 }

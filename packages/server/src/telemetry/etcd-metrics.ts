@@ -1,14 +1,16 @@
-/** What etcd measures and so do we, by etcd's names: its dashboards and alerts go on working. */
+/**
+ * The metrics that are exported under etcd's names, so that its dashboards and alerts keep working.
+ */
 import type { DescService } from "@bufbuild/protobuf";
 import type { NodeId } from "@raftarium/node";
 import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Counter, Gauge, Histogram, exponentialBuckets, type Registry } from "prom-client";
 import { addCounter, addGauge, type Measured, type RequestListener } from "./measuring.ts";
-import { API_VERSION } from "../services/maintenance.ts";
+import { API_VERSION } from "../base/api-version.ts";
 
 const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];
 
-/** Returns what is to be called for each request that ended. */
+/** Registers the metrics, and returns the listener that records finished requests. */
 export function addEtcdMetrics(registry: Registry, measured: Measured): RequestListener {
   const { node, storage, hosted } = measured;
   const registers = [registry];
@@ -135,7 +137,7 @@ function isLearner({ id, configuration }: ReturnType<Measured["node"]["status"]>
   return configuration.learners.includes(id);
 }
 
-/** Go has `NotFound` where others have `NOT_FOUND`. */
+/** Converts a gRPC status name such as `NOT_FOUND` to Go's spelling, `NotFound`. */
 function goName(code: string): string {
   if (code === "OK") return code;
   if (code === "CANCELLED") return "Canceled";

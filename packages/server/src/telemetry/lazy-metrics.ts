@@ -1,4 +1,4 @@
-/** Metrics from the first time on that somebody asks: until then nothing is counted, and nothing loaded. */
+/** Loads the metrics library on first use. Requests are not counted before that. */
 import type { Measured } from "./measuring.ts";
 import type { Metrics } from "./metrics.ts";
 

@@ -1,4 +1,6 @@
-/** What metrics are made of. */
+/**
+ * The data sources of the metrics, and helpers to register metrics that are read at each scrape.
+ */
 import type { KvMachine } from "@raftarium/kv";
 import type { NodeApi } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
@@ -21,9 +23,9 @@ export interface Measured {
     | { readonly kind: "custom" };
 }
 
-/** A metric that is read when somebody asks for it. */
+/** Adds a gauge whose value is read at each scrape. */
 export function addGauge(registry: Registry, name: string, help: string, read: () => number): void {
-  // The registry keeps it.
+  // The registry holds the reference.
   void new Gauge({
     name,
     help,

@@ -1,5 +1,7 @@
+/** Tests the log lines about leader and membership changes. */
 import { expect, test } from "vitest";
-import { createMembershipLog, membershipOf } from "./membership-log.ts";
+import { membershipOf } from "../base/membership.ts";
+import { createMembershipLog } from "./membership-log.ts";
 
 type Status = Parameters<ReturnType<typeof createMembershipLog>>[0];
 
@@ -16,7 +18,7 @@ const FOLLOWER: Status = {
 
 function without(id: number, status: Partial<Status> = {}): Status {
   const voters = [1, 2, 3].filter((voter) => voter !== id);
-  // The highest id is remembered.
+  // The configuration keeps a removed member's id, with an empty address.
   const addresses = { ...ADDRESSES, [id]: "" };
   return {
     ...FOLLOWER,
@@ -25,13 +27,13 @@ function without(id: number, status: Partial<Status> = {}): Status {
   };
 }
 
-test("who takes no part says why, and the way back", () => {
+test("an excluded node logs the reason and how to rejoin", () => {
   const [line] = logged({ ...FOLLOWER, exclusion: "forgotten" });
-  expect(line).toContain("warn takes no part: the cluster knows node 3 by another data directory");
+  expect(line).toContain("warn is excluded: the cluster knows node 3 by another data directory");
   expect(line).toContain("raft-client member remove 3");
 });
 
-/** What is logged of these, one after the other: as `level message {fields}`. */
+/** Passes the statuses to a new log in order, and returns its lines as `level message {fields}`. */
 function logged(...statuses: readonly Status[]): string[] {
   const lines: string[] = [];
   const write = (level: string) => (first: object | string, message?: string) =>
@@ -45,7 +47,7 @@ function logged(...statuses: readonly Status[]): string[] {
   return lines;
 }
 
-test("one line for each change of the leader or its term, none for a look at the same", () => {
+test("one line is logged for each change of the leader or its term, and none otherwise", () => {
   const following = { ...FOLLOWER, leaderId: 2 };
   const leading = { ...FOLLOWER, role: "leader", term: 4, leaderId: 3 } as const;
   const lines = logged(
@@ -60,49 +62,49 @@ test("one line for each change of the leader or its term, none for a look at the
     { ...following, term: 6 },
   );
   expect(lines).toEqual([
-    'info follows a leader {"term":1,"leaderId":2}',
-    'info has no leader {"term":2}',
+    'info following a leader {"term":1,"leaderId":2}',
+    'info lost the leader {"term":2}',
     'info became leader {"term":4}',
-    'info follows a leader {"term":5,"leaderId":2}',
-    'info follows a leader {"term":6,"leaderId":2}',
+    'info following a leader {"term":5,"leaderId":2}',
+    'info following a leader {"term":6,"leaderId":2}',
   ]);
 });
 
-test("a removed node says so once, also when it is started again", () => {
+test("a removed node logs its removal once, including after a restart", () => {
   const removed = without(3);
-  const line = "warn was removed from the cluster; it can be ended, and its data deleted";
+  const line = "warn was removed from the cluster; it can be stopped, and its data deleted";
   expect(logged(FOLLOWER, removed, removed)).toEqual([line]);
   expect(logged(removed)).toEqual([line]);
 });
 
-test("who is added says when it learns, and when it votes", () => {
+test("a joining node logs when it becomes a learner and when it becomes a voter", () => {
   const nobody = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
   const others = { ...FOLLOWER.configuration, addresses: ADDRESSES };
   const joined = { ...others, addresses: { ...ADDRESSES, 4: "a:4" } };
   const newcomer = { ...FOLLOWER, id: 4, leaderId: 1 };
   const lines = logged(
     { ...newcomer, leaderId: null, configuration: nobody },
-    // It hears of the past first, of itself later.
+    // The node first receives configurations from before it was added.
     { ...newcomer, configuration: others },
     { ...newcomer, role: "learner", configuration: { ...joined, learners: [4] } },
     { ...newcomer, configuration: { ...joined, voters: [1, 2, 3, 4] } },
   );
   expect(lines).toEqual([
-    "info waits to be added to a cluster",
-    'info follows a leader {"term":1,"leaderId":1}',
-    "info is a learner: it has no vote",
-    "info votes from now on",
+    "info waiting to be added to a cluster",
+    'info following a leader {"term":1,"leaderId":1}',
+    "info became a learner, which has no vote",
+    "info became a voter",
   ]);
 });
 
-test("nobody is removed before that is certain", () => {
+test("a node counts as removed only once its removal is committed", () => {
   expect(membershipOf(without(3))).toBe("removed");
-  // Another leader may take it back.
+  // Another leader may still undo an uncommitted removal.
   expect(membershipOf(without(3, { commitIndex: 4 }))).toBe("voter");
-  // It leads until all have agreed, and hands over then.
+  // A leader stays a voter until it steps down.
   expect(membershipOf(without(3, { role: "leader", leaderId: 3 }))).toBe("voter");
   const joint = { voters: [1, 2], votersOutgoing: [1, 2, 3], learners: [], addresses: ADDRESSES };
   expect(membershipOf({ ...FOLLOWER, configuration: joint })).toBe("voter");
-  // Removed, and others came since.
+  // This node was removed, and a member with a higher id exists.
   expect(membershipOf(without(2, { id: 2 }))).toBe("removed");
 });

@@ -1,3 +1,4 @@
+/** Tests which voters count as unregistered, and how excluded peers are reported. */
 import type { RaftStatus } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { missingIn, withStrangers } from "./registration-log.ts";
@@ -15,7 +16,7 @@ function leader(
   return { id: 1, role: "leader", configuration, configurationIndex: 4, progress } as never;
 }
 
-test("the leader names who has yet to report its data directory, and who has yet to store them all", () => {
+test("a voter is unregistered until it has reported its directory id and stored all ids", () => {
   const heard = { directoryId: 12, matchIndex: 3 };
   const silent = { directoryId: 0, matchIndex: 0 };
   expect(missingIn(leader(members, { 2: heard, 3: silent }))).toEqual([3]);
@@ -26,7 +27,7 @@ test("the leader names who has yet to report its data directory, and who has yet
   expect(missingIn(leader(registered, { 2: stored, 3: stored }))).toEqual([]);
 });
 
-test("who comes with another directory is in reach, but of no use", () => {
+test("a connected peer with a mismatched directory id is reported as unreachable", () => {
   const reasons = withStrangers(new Map([[2, null]]), { strangers: [2] });
   expect(reasons.get(2)).toContain("another data directory than the cluster knows");
   expect(withStrangers(new Map([[2, null]]), {}).get(2)).toBeNull();

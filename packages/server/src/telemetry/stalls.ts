@@ -1,20 +1,26 @@
 /**
- * How long the event loop stands still: a node that computes for longer than a heartbeat neither
- * hears nor says anything meanwhile.
+ * Measures event loop stalls. A node that blocks for longer than a heartbeat interval neither sends
+ * nor receives meanwhile.
  */
 
-/** How often it is looked at, milliseconds. A stall shorter than this may go unseen. */
+/** The sampling interval. A shorter stall may be missed. */
 const LOOK_MS = 5;
 
 export interface Stall {
   readonly seconds: number;
-  /** The most that this node's own thread computed without a pause; the rest the machine gave to others. */
+  /**
+   * The most CPU time that the main thread used in one stall. During the rest of a stall it was not
+   * running.
+   */
   readonly processorSeconds: number;
 }
 
 const NONE: Stall = { seconds: 0, processorSeconds: 0 };
 
-/** Of this thread, microseconds. Before Node.js 23.9 of the whole process, its helpers included. */
+/**
+ * Returns this thread's CPU time in microseconds. Before Node.js 23.9, it covers all threads of the
+ * process.
+ */
 function processorUs(): number {
   const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
   return user + system;
@@ -31,7 +37,7 @@ export class StallWatch {
     this.#timer.unref();
   }
 
-  /** The longest since this was asked last. */
+  /** Returns the longest stall since the previous call. */
   take(): Stall {
     this.#look();
     const longest = this.#longest;

@@ -1,0 +1,74 @@
+/** Classifies a node's membership, and explains to the operator why a node is excluded. */
+import type { Exclusion, NodeId, RaftStatus } from "@raftarium/node";
+
+/**
+ * A node's membership. It is `awaited` until it learns that it was added, and `removed` once its
+ * removal is committed.
+ */
+export type Membership = "voter" | "learner" | "awaited" | Exclusion;
+
+export type MembershipStatus = Pick<
+  RaftStatus,
+  | "id"
+  | "role"
+  | "term"
+  | "leaderId"
+  | "configuration"
+  | "configurationIndex"
+  | "commitIndex"
+  | "exclusion"
+>;
+
+export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">): Membership {
+  const { id, role, configuration, configurationIndex, commitIndex, exclusion } = status;
+  if (exclusion !== undefined) return exclusion;
+  const { voters, votersOutgoing, learners, addresses } = configuration;
+  if (voters.includes(id) || votersOutgoing.includes(id)) return "voter";
+  if (learners.includes(id)) return "learner";
+  // Ids only increase, and the configuration keeps the highest, so a higher id has not been added
+  // yet.
+  if (!Object.keys(addresses).some((known) => Number(known) >= id)) return "awaited";
+  // A leader that is being removed leads until the removal is committed. An uncommitted removal may
+  // still be undone.
+  return role === "leader" || configurationIndex > commitIndex ? "voter" : "removed";
+}
+
+/** Explains why a node is excluded from the cluster, and how to bring it back. */
+export function exclusionText(exclusion: Exclusion, id: NodeId): string {
+  const anew =
+    `remove it (raft-client member remove ${id}), add its address again (member add), and start ` +
+    "it with the assigned id, join: true, and an empty data directory";
+  switch (exclusion) {
+    case "forgotten":
+      return (
+        `is excluded: the cluster knows node ${id} by another data directory, and this one lacks its ` +
+        `votes and acknowledged entries; restore that directory, or ${anew}`
+      );
+    case "elsewhere":
+      return `is excluded: it bootstrapped a cluster of its own, but is a member of another one; ${anew}`;
+    case "removed":
+      return "was removed from the cluster; it can be stopped, and its data deleted";
+    case "superseded":
+      return (
+        "is excluded: the cluster was recovered from another node's directory, and continues without " +
+        "this node; stop it, and keep its data until you know that the cluster lacks none of it"
+      );
+  }
+}
+
+/**
+ * Explains that a node is excluded because its peers expect it at another address. Returns null if
+ * they do not.
+ */
+export function misplacedText({
+  id,
+  expectedAt,
+}: Pick<RaftStatus, "id" | "expectedAt">): string | null {
+  if (expectedAt === undefined) return null;
+  return (
+    `is excluded: the others expect node ${id} at ${expectedAt}, not here. If this is a copy of its ` +
+    `data, stop it. To move node ${id} here, stop the process at the old address, and update the member ` +
+    `(raft-client member update ${id} ADDRESS); without a leader, correct its address in the configuration ` +
+    "files of the other nodes, and restart them"
+  );
+}
