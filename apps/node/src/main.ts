@@ -5,7 +5,7 @@ import { outliveOutput, say } from "@raftarium/system";
 import { explainEtcdFlags, warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import { describeConfig } from "@raftarium/server/config/report";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
-import { endOnSignals } from "@raftarium/server/runtime/shutdown";
+import { exitOnSignalsDuringStartup } from "@raftarium/server/runtime/shutdown";
 import { createLog } from "@raftarium/server/base/logger";
 import { startProcess } from "@raftarium/server/process";
 import { RESTORE_FLAGS, revisionBumpOf } from "@raftarium/server/commands/restore-flags";
@@ -43,7 +43,7 @@ const HEAP_GROWING_PERCENT = 75;
 /** EX_USAGE from sysexits.h: the command line or the configuration is invalid. */
 const EXIT_USAGE = 64;
 
-function complain(text: string): void {
+function printError(text: string): void {
   say(process.stderr, text);
 }
 
@@ -82,7 +82,7 @@ async function main(): Promise<number | null> {
     args = readArgs();
   } catch (error) {
     const etcdFlags = explainEtcdFlags(process.argv.slice(2), Object.keys(OPTIONS));
-    complain(etcdFlags ?? `${(error as Error).message}\n\n${HELP}`);
+    printError(etcdFlags ?? `${(error as Error).message}\n\n${HELP}`);
     return EXIT_USAGE;
   }
   if (args.help) {
@@ -90,7 +90,7 @@ async function main(): Promise<number | null> {
     return 0;
   }
   if (args.config === undefined) {
-    complain(`expected --config FILE, got none\n\n${HELP}`);
+    printError(`expected --config FILE, got none\n\n${HELP}`);
     return EXIT_USAGE;
   }
   try {
@@ -99,7 +99,9 @@ async function main(): Promise<number | null> {
       autoCompactionRetention: args["auto-compaction-retention"],
     };
     const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/follow") : null;
-    const loaded = checkCertificates(loadConfig(args.config, { ...flags, ...pod?.anyMember() }));
+    const loaded = checkCertificates(
+      loadConfig(args.config, { ...flags, ...pod?.placeholderSettings() }),
+    );
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
       say(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
@@ -120,26 +122,26 @@ async function main(): Promise<number | null> {
       return 0;
     }
     const { config: configFile, playground, starts } = args;
-    const settled = pod && { ...flags, ...(await pod.settleIn(config, log)) };
+    const podSettings = pod && { ...flags, ...(await pod.resolvePodSettings(config, log)) };
     await startProcess({
-      config: settled === null ? config : loadConfig(configFile, settled).config,
+      config: podSettings === null ? config : loadConfig(configFile, podSettings).config,
       configFile,
       playground,
       // A playground's node exits when the playground closes its standard input.
       keepRunning: args["keep-running"] || playground,
-      startsKnown: Number(starts),
-      log: settled === null ? log : createLog(config.log.level, settled.id),
-      follow: pod?.follow,
+      knownStartCount: Number(starts),
+      log: podSettings === null ? log : createLog(config.log.level, podSettings.id),
+      onStarted: pod?.startReconciling,
     });
     return null;
   } catch (error) {
-    complain((error as Error).message);
+    printError((error as Error).message);
     return error instanceof ConfigError ? EXIT_USAGE : 1;
   }
 }
 
 outliveOutput();
-endOnSignals();
+exitOnSignalsDuringStartup();
 setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
 const exitCode = await main();
 if (exitCode !== null) process.exit(exitCode);

@@ -7,7 +7,7 @@ import { controlService } from "./control-service.ts";
 import type { NodeSettings } from "./controls.ts";
 
 /** Calls Configure, and returns the settings that reach the controls, or the error message. */
-function configured(timing: RaftTiming): Promise<NodeSettings | string> {
+function configure(timing: RaftTiming): Promise<NodeSettings | string> {
   return new Promise((resolve) => {
     const service = controlService({ configure: resolve } as never);
     const request = create(ConfigureRequestSchema, { speed: 1, timing });
@@ -19,6 +19,6 @@ function configured(timing: RaftTiming): Promise<NodeSettings | string> {
 
 test("Configure passes valid Raft timing to the controls and rejects invalid timing", async () => {
   const timing = { ...DEFAULT_TIMING, preVote: false, entriesPerAppendMax: 1 };
-  expect(await configured(timing)).toMatchObject({ timing });
-  expect(await configured({ ...timing, heartbeatMs: 0 })).toContain("heartbeat_ms above 0");
+  expect(await configure(timing)).toMatchObject({ timing });
+  expect(await configure({ ...timing, heartbeatMs: 0 })).toContain("heartbeat_ms above 0");
 });

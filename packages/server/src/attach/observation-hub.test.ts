@@ -91,16 +91,16 @@ test("the hub observes the node only while it has a subscriber", () => {
 });
 
 test("an idle hub runs no timer unless the poll callback asks to be called again", () => {
-  const look = vi.fn(() => false);
-  hub.pollWhileObserved(look);
+  const poll = vi.fn(() => false);
+  hub.pollWhileObserved(poll);
   hub.subscribe(new Reader());
   node.observe(truncated(3));
   vi.advanceTimersByTime(1000);
-  expect([look.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
-  look.mockReturnValue(true);
+  expect([poll.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
+  poll.mockReturnValue(true);
   hub.schedulePoll();
   vi.advanceTimersByTime(1000);
-  expect(look).toHaveBeenCalledTimes(11);
+  expect(poll).toHaveBeenCalledTimes(11);
 });
 
 test("a subscriber receives a full view and the following observations in one batch", () => {

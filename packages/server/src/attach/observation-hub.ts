@@ -9,7 +9,7 @@
 import type { NodeApi } from "@raftarium/node";
 import { messageKey, type Observation, type ObservationBody } from "@raftarium/observer";
 import type { PeerTransport } from "@raftarium/transport";
-import { Sample } from "./sample.ts";
+import { Sampler } from "./sample.ts";
 
 /** A node counts as busy if it produces more observations than this in one window. */
 const OBSERVATIONS_PER_WINDOW_MAX = 100;
@@ -34,7 +34,7 @@ const OBSERVATIONS_PER_REQUEST = 3;
  */
 const BUFFERED_MAX = 4096;
 /** The interval at which state without events of its own is polled. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** The time for which observations are buffered before they are sent as one batch. */
 const FLUSH_MS = 10;
 const BUSY_FLUSH_MS = 80;
@@ -67,20 +67,20 @@ export class ObservationHub {
   readonly #node: HubNode;
   readonly #transport: Pick<PeerTransport, "setObserver">;
   readonly #subscribers = new Set<Subscriber>();
-  readonly #messages = new Sample(MESSAGES_PER_BUSY_WINDOW);
-  readonly #requests = new Sample(REQUESTS_PER_BUSY_WINDOW);
-  readonly #namedRequests = new Sample(NAMED_REQUESTS_PER_BUSY_WINDOW);
+  readonly #messages = new Sampler(MESSAGES_PER_BUSY_WINDOW);
+  readonly #requests = new Sampler(REQUESTS_PER_BUSY_WINDOW);
+  readonly #namedRequests = new Sampler(NAMED_REQUESTS_PER_BUSY_WINDOW);
   /**
    * The keys of messages that were observed as held. Their outcome is reported even if the node is
    * busy.
    */
-  readonly #followed = new Set<string>();
+  readonly #heldMessages = new Set<string>();
   /** While this is set, new observations go to this subscriber only. */
-  #only: Subscriber | null = null;
+  #exclusiveSubscriber: Subscriber | null = null;
   #flushTimer: NodeJS.Timeout | null = null;
   #windowTimer: NodeJS.Timeout | null = null;
-  #lookTimer: NodeJS.Timeout | null = null;
-  #look: (() => boolean) | null = null;
+  #pollTimer: NodeJS.Timeout | null = null;
+  #poll: (() => boolean) | null = null;
   #busy = false;
   /** The number of full views sent, over all subscribers. */
   viewsSent = 0;
@@ -104,17 +104,17 @@ export class ObservationHub {
    * and once after the last subscriber has left. If it returns true, it is called again even
    * without a new observation.
    */
-  pollWhileObserved(look: () => boolean): void {
-    this.#look = look;
+  pollWhileObserved(poll: () => boolean): void {
+    this.#poll = poll;
   }
 
   /** Schedules a poll, for state that may have changed without producing an observation. */
   schedulePoll(): void {
     if (!this.observed) return;
-    this.#lookTimer ??= setTimeout(() => {
-      this.#lookTimer = null;
-      if (this.#look?.() === true) this.schedulePoll();
-    }, LOOK_MS);
+    this.#pollTimer ??= setTimeout(() => {
+      this.#pollTimer = null;
+      if (this.#poll?.() === true) this.schedulePoll();
+    }, POLL_INTERVAL_MS);
   }
 
   /**
@@ -158,9 +158,9 @@ export class ObservationHub {
    * Sends a full view to one new or slow subscriber. Views are large, so the others are skipped.
    */
   #refreshOnly(subscriber: Subscriber): void {
-    this.#only = subscriber;
+    this.#exclusiveSubscriber = subscriber;
     this.refresh();
-    this.#only = null;
+    this.#exclusiveSubscriber = null;
   }
 
   /**
@@ -180,7 +180,7 @@ export class ObservationHub {
   }
 
   /** Reports a clean shutdown to remote observers, which cannot see the process exit. */
-  sayThatItLeaves(): void {
+  announceShutdown(): void {
     if (!this.observed) return;
     const health = { health: "stopped", pid: process.pid, address: "", cause: "" } as const;
     this.#node.observe({ kind: "health-changed", ...health, lastWords: "" });
@@ -193,7 +193,7 @@ export class ObservationHub {
   }
 
   #start(): void {
-    this.#node.setObserver((observation) => this.#take(observation));
+    this.#node.setObserver((observation) => this.#publish(observation));
     this.#countInWindow = 0;
     this.#setBusy(false);
   }
@@ -201,14 +201,14 @@ export class ObservationHub {
   #stop(): void {
     this.#node.setObserver(null);
     this.#transport.setObserver(null);
-    this.#followed.clear();
+    this.#heldMessages.clear();
     if (this.#flushTimer !== null) clearTimeout(this.#flushTimer);
     if (this.#windowTimer !== null) clearTimeout(this.#windowTimer);
-    if (this.#lookTimer !== null) clearTimeout(this.#lookTimer);
+    if (this.#pollTimer !== null) clearTimeout(this.#pollTimer);
     this.#flushTimer = null;
     this.#windowTimer = null;
-    this.#lookTimer = null;
-    this.#look?.();
+    this.#pollTimer = null;
+    this.#poll?.();
   }
 
   #count(observations: number): void {
@@ -256,23 +256,29 @@ export class ObservationHub {
     }
   }
 
-  #take(observation: Observation): void {
+  #publish(observation: Observation): void {
     const { body } = observation;
     this.#count(weightOf(body));
-    if (isOfOneMessage(body) && !this.#follows(body) && !this.#messages.admits(body.id.sequence)) {
+    if (
+      isMessageObservation(body) &&
+      !this.#trackHeldMessage(body) &&
+      !this.#messages.admits(body.id.sequence)
+    ) {
       this.#omittedMessages += 1;
       this.#omittedBytes += body.message.bytes;
       this.#flushSoon();
       return;
     }
-    for (const subscriber of this.#only === null ? this.#subscribers : [this.#only]) {
+    for (const subscriber of this.#exclusiveSubscriber === null
+      ? this.#subscribers
+      : [this.#exclusiveSubscriber]) {
       const { buffer } = subscriber;
       if (subscriber.droppedCount > 0) {
         subscriber.droppedCount += 1;
         subscriber.lastDropped = observation;
         continue;
       }
-      foldInto(buffer, observation);
+      removeSuperseded(buffer, observation);
       if (buffer.length < BUFFERED_MAX) buffer.push(observation);
       else {
         subscriber.droppedCount = buffer.length + 1;
@@ -283,14 +289,16 @@ export class ObservationHub {
     this.#flushSoon();
   }
 
-  #follows(body: OfOneMessage): boolean {
+  #trackHeldMessage(body: MessageObservation): boolean {
     if (body.kind === "message-arriving" && body.dueAtUs === 0) {
-      this.#followed.add(messageKey(body.id));
+      this.#heldMessages.add(messageKey(body.id));
       return true;
     }
-    if (this.#followed.size === 0) return false;
+    if (this.#heldMessages.size === 0) return false;
     const key = messageKey(body.id);
-    return body.kind === "message-arriving" ? this.#followed.has(key) : this.#followed.delete(key);
+    return body.kind === "message-arriving"
+      ? this.#heldMessages.has(key)
+      : this.#heldMessages.delete(key);
   }
 
   #flushSoon(): void {
@@ -339,9 +347,9 @@ function weightOf(body: ObservationBody): number {
   return body.kind === "log-appended" ? 1 + body.entries.length : 1;
 }
 
-type OfOneMessage = Extract<ObservationBody, { readonly message: unknown }>;
+type MessageObservation = Extract<ObservationBody, { readonly message: unknown }>;
 
-function isOfOneMessage(body: ObservationBody): body is OfOneMessage {
+function isMessageObservation(body: ObservationBody): body is MessageObservation {
   switch (body.kind) {
     case "message-sent":
     case "message-arriving":
@@ -356,14 +364,14 @@ function isOfOneMessage(body: ObservationBody): body is OfOneMessage {
 /**
  * The number of buffered observations that are searched for one that a new observation supersedes.
  */
-const FOLD_REACH = 12;
+const COALESCE_DEPTH = 12;
 
 /**
  * Removes the older observation of the same monotonic value from `buffer`, so that each batch
  * carries only the latest. The new observation is still appended at the end, after the entries that
  * it refers to.
  */
-function foldInto(buffer: Observation[], { body }: Observation): void {
+function removeSuperseded(buffer: Observation[], { body }: Observation): void {
   if (
     body.kind !== "commit-advanced" &&
     body.kind !== "durable-advanced" &&
@@ -372,8 +380,8 @@ function foldInto(buffer: Observation[], { body }: Observation): void {
   ) {
     return;
   }
-  const reach = Math.max(0, buffer.length - FOLD_REACH);
-  for (let at = buffer.length - 1; at >= reach; at -= 1) {
+  const firstIndex = Math.max(0, buffer.length - COALESCE_DEPTH);
+  for (let at = buffer.length - 1; at >= firstIndex; at -= 1) {
     const older = (buffer[at] as Observation).body;
     if (older.kind === "role-changed" || older.kind === "node-view") return;
     if (older.kind !== body.kind) continue;

@@ -12,7 +12,7 @@ import type { ObservationHub } from "./observation-hub.ts";
 export const AGENT_VARIABLE = "RAFTARIUM_AGENT";
 
 /** The description of this process that remote observers receive. */
-export interface WatchedProcess {
+export interface ProcessInfo {
   readonly nodeId: number;
   readonly incarnation: number;
   readonly configFile: string;
@@ -21,7 +21,7 @@ export interface WatchedProcess {
 
 export function observerService(
   hub: ObservationHub,
-  { nodeId, incarnation, ...process }: WatchedProcess,
+  { nodeId, incarnation, ...process }: ProcessInfo,
 ): ServiceHandlers<typeof ObserverService> {
   return {
     observe(call) {

@@ -1,9 +1,9 @@
 /** Tests which items Sampler selects. */
 import { expect, test } from "vitest";
-import { Sample } from "./sample.ts";
+import { Sampler } from "./sample.ts";
 
 /** Offers the numbers from 1 to `count`, and returns those that the sampler admits. */
-function admitted(sample: Sample, count: number): number[] {
+function admitted(sample: Sampler, count: number): number[] {
   const numbers: number[] = [];
   for (let number = 1; number <= count; number += 1) {
     if (sample.admits(number)) numbers.push(number);
@@ -12,14 +12,14 @@ function admitted(sample: Sample, count: number): number[] {
 }
 
 test("a sampler admits every item while sampling is off", () => {
-  const sample = new Sample(4);
+  const sample = new Sampler(4);
   sample.begin(false);
   expect(admitted(sample, 1000)).toHaveLength(1000);
   expect(sample.seen).toBe(1000);
 });
 
 test("a sampler admits about the target number of items, spread over the window", () => {
-  const sample = new Sample(4);
+  const sample = new Sampler(4);
   sample.begin(true);
   admitted(sample, 1000);
   sample.begin(true);
@@ -27,13 +27,13 @@ test("a sampler admits about the target number of items, spread over the window"
 });
 
 test("a sampler admits at most twice the target number during an unexpected burst", () => {
-  const sample = new Sample(4);
+  const sample = new Sampler(4);
   sample.begin(true);
   expect(admitted(sample, 1000)).toHaveLength(8);
 });
 
 test("the sample at a high rate is a subset of the sample at a lower rate", () => {
-  const [few, many] = [new Sample(16), new Sample(16)];
+  const [few, many] = [new Sampler(16), new Sampler(16)];
   few.begin(true);
   many.begin(true);
   admitted(few, 100);

@@ -3,12 +3,12 @@
  * of a power of two. The samples of different nodes are therefore subsets of one another, so a
  * message that is shown as sent is usually also shown as received.
  */
-export class Sample {
+export class Sampler {
   readonly #perWindow: number;
-  #choosing = false;
+  #isSampling = false;
   #stride = 1;
   #seen = 0;
-  #chosen = 0;
+  #selected = 0;
 
   /**
    * @param perWindow the target sample size per window; at most twice as many items are selected
@@ -23,20 +23,20 @@ export class Sample {
   }
 
   /** Starts a window. The number of items in the previous window determines the stride. */
-  begin(choosing: boolean): void {
-    const excess = choosing ? this.#seen / this.#perWindow : 1;
+  begin(isSampling: boolean): void {
+    const excess = isSampling ? this.#seen / this.#perWindow : 1;
     this.#stride = 2 ** Math.max(0, Math.ceil(Math.log2(excess)));
-    this.#choosing = choosing;
+    this.#isSampling = isSampling;
     this.#seen = 0;
-    this.#chosen = 0;
+    this.#selected = 0;
   }
 
   /** Counts an item, and returns true if it belongs to the sample. */
   admits(number: number): boolean {
     this.#seen += 1;
-    if (!this.#choosing) return true;
-    if (number % this.#stride !== 0 || this.#chosen >= 2 * this.#perWindow) return false;
-    this.#chosen += 1;
+    if (!this.#isSampling) return true;
+    if (number % this.#stride !== 0 || this.#selected >= 2 * this.#perWindow) return false;
+    this.#selected += 1;
     return true;
   }
 }

@@ -5,7 +5,7 @@ import type { LinkGate } from "@raftarium/transport";
 import type { NodeConfig } from "../config/load.ts";
 import type { TickSource } from "../runtime/tick-source.ts";
 
-export interface CopyingOptions {
+export interface StateDumpOptions {
   readonly config: Pick<NodeConfig, "stateMachine" | "timing" | "limits">;
   readonly node: Pick<NodeApi<never>, "image">;
   readonly ticks: Pick<TickSource, "usUntil">;
@@ -16,14 +16,14 @@ export interface CopyingOptions {
  * The minimum remaining time of a pending event. It is above 0 because the event has not happened
  * yet.
  */
-const SOON_US = 1;
+const REMAINING_US_MIN = 1;
 
 /**
  * Returns the state dump as text.
  *
  * @throws Error if the state machine is a custom one, or a disk write is in flight
  */
-export function copyMemory({ config, node, ticks, gate }: CopyingOptions): string {
+export function dumpState({ config, node, ticks, gate }: StateDumpOptions): string {
   const { stateMachine, timing, limits } = config;
   if (stateMachine !== "kv") {
     throw new Error(
@@ -36,12 +36,12 @@ export function copyMemory({ config, node, ticks, gate }: CopyingOptions): strin
     throw new Error("expected the node's disk to be idle, but a write is in flight");
   const messages = gate.waiting().map(({ envelope, leftUs }) => ({
     envelope,
-    leftUs: leftUs === null ? null : Math.max(SOON_US, leftUs),
+    leftUs: leftUs === null ? null : Math.max(REMAINING_US_MIN, leftUs),
   }));
   return memoryToText({
     running: {
       image,
-      tickLeftUs: Math.max(SOON_US, ticks.usUntil(1)),
+      tickLeftUs: Math.max(REMAINING_US_MIN, ticks.usUntil(1)),
       tickUs: timing.tickMs * 1000,
       historyRevisionsMax: limits.historyRevisionsMax,
     },

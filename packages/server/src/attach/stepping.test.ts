@@ -29,13 +29,13 @@ function scripted(timeoutTicks: number, leaseReads = false) {
     basicStatus: () => ({ role: "follower" }) as never,
     observe: (body: ObservationBody) => observed.push(body),
   };
-  const note = (count: number): void => {
+  const advance = (count: number): void => {
     for (let tick = 0; tick < count; tick += 1) node.tick();
   };
   const ticks = new TickSource({
     tickMs: 10,
-    onTick: note,
-    onElapsed: note,
+    onTick: advance,
+    onElapsed: advance,
     ticksUntilDue: () => left,
     onTickUs() {},
   });

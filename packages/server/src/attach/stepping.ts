@@ -67,12 +67,12 @@ export class Stepping {
    *
    * @param force reports it even if it has not changed
    */
-  reportTimer(again = false): void {
+  reportTimer(force = false): void {
     const { node, ticks, isFrozen } = this.#options;
     if (!isFrozen()) return;
     const { timerTicks } = node.waitsFor();
     const leftUs = timerTicks === null ? null : ticks.usUntil(timerTicks);
-    if (leftUs === this.#reportedUs && !again) return;
+    if (leftUs === this.#reportedUs && !force) return;
     this.#reportedUs = leftUs;
     const body: ObservationBody = { kind: "timer-held", leftUs };
     node.observe(body);

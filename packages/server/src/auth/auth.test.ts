@@ -13,7 +13,7 @@ import { RenewalService, SessionService, TokenService } from "@raftarium/protoco
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { failed } from "../base/errors.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
-import { needOf } from "./permissions.ts";
+import { requirementOf } from "./permissions.ts";
 
 const secret = bytesOf("secret");
 const lease = 7n;
@@ -51,10 +51,10 @@ const tokens = new Map<string, string>();
 
 async function change(method: string, request: object): Promise<void> {
   const found = Auth.methods.find(({ name }) => name === method)!;
-  await callUnary(node.client, found as never, request as never, asking("root"));
+  await callUnary(node.client, found as never, request as never, callOptionsFor("root"));
 }
 
-function asking(user: string) {
+function callOptionsFor(user: string) {
   const metadata = new Metadata();
   const token = tokens.get(user);
   if (token !== undefined) metadata.set(TOKEN_HEADER, token);
@@ -82,9 +82,9 @@ beforeAll(async () => {
 afterAll(() => node[Symbol.asyncDispose]());
 
 /** Calls a method as `user`. Returns the error message or cancel reason, or "" on success. */
-function answerTo(method: DescMethod, request: object, user: string): Promise<string> {
+function errorOf(method: DescMethod, request: object, user: string): Promise<string> {
   const { client } = node;
-  const settings = asking(user);
+  const settings = callOptionsFor(user);
   if (method.methodKind === "unary") {
     return callUnary(client, method as never, request as never, settings).then(
       () => "",
@@ -96,8 +96,8 @@ function answerTo(method: DescMethod, request: object, user: string): Promise<st
       ? callServerStream(client, method as never, request as never, settings)
       : callBothWays(client, method as never, settings);
   return new Promise((resolve) => {
-    call.on("data", (answer: { readonly cancelReason?: string }) => {
-      resolve(answer.cancelReason ?? "");
+    call.on("data", (response: { readonly cancelReason?: string }) => {
+      resolve(response.cancelReason ?? "");
       call.cancel();
     });
     call.on("error", ({ details }: ServiceError) => resolve(details));
@@ -108,7 +108,7 @@ function answerTo(method: DescMethod, request: object, user: string): Promise<st
 
 test("every method rejects callers that lack its required permission", async () => {
   const denied = "etcdserver: permission denied";
-  const nameless = "etcdserver: user name is empty";
+  const noUser = "etcdserver: user name is empty";
   const methods = [...node.services.descriptors, RenewalService, TokenService].flatMap(
     ({ methods }) => methods,
   );
@@ -116,30 +116,30 @@ test("every method rejects callers that lack its required permission", async () 
   for (const method of methods) {
     const name = `${method.parent.name}.${method.name}`;
     const request = FORBIDDEN[name] ?? {};
-    const need = needOf(method)(create(method.input, request as never));
+    const requirement = requirementOf(method)(create(method.input, request as never));
     // Without a forbidden request, the test would prove nothing about this method.
-    if (need === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
-    const byNobody = await answerTo(method, request, "");
-    const byAnn = await answerTo(method, request, "ann");
-    expect({ name, need, byNobody, byAnn }).toEqual({
+    if (requirement === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
+    const asAnonymous = await errorOf(method, request, "");
+    const asAnn = await errorOf(method, request, "ann");
+    expect({ name, need: requirement, byNobody: asAnonymous, byAnn: asAnn }).toEqual({
       name,
-      need,
-      byNobody: need === "none" ? byNobody : nameless,
-      byAnn: need === "per-key" || need === "root" ? denied : byAnn,
+      need: requirement,
+      byNobody: requirement === "none" ? asAnonymous : noUser,
+      byAnn: requirement === "per-key" || requirement === "root" ? denied : asAnn,
     });
-    if (need === "user") expect([denied, nameless]).not.toContain(byAnn);
+    if (requirement === "user") expect([denied, noUser]).not.toContain(asAnn);
   }
-  expect(await answerTo(Watch.method.watch, FORBIDDEN["Watch.Watch"]!, "root")).toBe("");
+  expect(await errorOf(Watch.method.watch, FORBIDDEN["Watch.Watch"]!, "root")).toBe("");
 });
 
 test("a follower forwards the caller's identity, even if the token header is sent twice", async () => {
   await using follower = await serveScriptedNode(2);
   const restoring = follower.machine.restore();
-  for (const piece of node.machine.snapshot()) restoring.write(piece);
+  for (const chunk of node.machine.snapshot()) restoring.write(chunk);
   restoring.end();
   follower.leaderId = 1;
   follower.addresses[1] = node.address;
-  const settings = asking("ann");
+  const settings = callOptionsFor("ann");
   // Python's etcd3 client sends the header twice.
   settings.metadata.add(TOKEN_HEADER, tokens.get("ann")!);
   const put = (key: string) =>
@@ -154,39 +154,39 @@ test("a login at a node that can only verify tokens returns the signing error", 
   };
   await using checking = await serveScriptedNode(2, { jwt: { sign, read: () => null } });
   const restoring = checking.machine.restore();
-  for (const piece of node.machine.snapshot()) restoring.write(piece);
+  for (const chunk of node.machine.snapshot()) restoring.write(chunk);
   restoring.end();
   const login = { name: "ann", password: "ann's" };
-  const answer = callUnary(checking.client, Auth.method.authenticate, login);
-  await expect(answer).rejects.toMatchObject({ details: "only checks tokens" });
+  const response = callUnary(checking.client, Auth.method.authenticate, login);
+  await expect(response).rejects.toMatchObject({ details: "only checks tokens" });
 });
 
 test("logins of a user whose hash has invalid scrypt parameters always fail", async () => {
   const name = "eve";
   const hashedPassword = "$scrypt$N=3,r=8,p=1$c2FsdA$a2V5";
   const { method } = Auth;
-  await callUnary(node.client, method.userAdd, { name, hashedPassword }, asking("root"));
+  await callUnary(node.client, method.userAdd, { name, hashedPassword }, callOptionsFor("root"));
   for (let count = 0; count <= 100; count += 1) {
-    const answer = callUnary(node.client, method.authenticate, { name, password: "eve's" });
-    await expect(answer).rejects.toMatchObject({
+    const response = callUnary(node.client, method.authenticate, { name, password: "eve's" });
+    await expect(response).rejects.toMatchObject({
       details: expect.stringContaining("invalid user"),
     });
   }
 });
 
 test("a follower forwards only the hash of a password", async () => {
-  const passed: Uint8Array[] = [];
+  const forwarded: Uint8Array[] = [];
   await using follower = await serveScriptedNode(2, {
-    sendToPeer(_target, { message }, onAnswer) {
-      passed.push(message);
-      onAnswer({ id: 1, code: 0, details: "", message: new Uint8Array(0), headers: [] });
+    sendToPeer(_target, { message }, onResponse) {
+      forwarded.push(message);
+      onResponse({ id: 1, code: 0, details: "", message: new Uint8Array(0), headers: [] });
       return true;
     },
   });
   follower.leaderId = 1;
   follower.addresses[1] = node.address;
   await callUnary(follower.client, Auth.method.userAdd, { name: "bob", password: "bob's" });
-  const { password, hashedPassword } = fromBinary(Auth.method.userAdd.input, passed[0]!);
+  const { password, hashedPassword } = fromBinary(Auth.method.userAdd.input, forwarded[0]!);
   expect([password, hashedPassword]).toEqual(["", expect.stringContaining("scrypt")]);
 });
 
@@ -196,10 +196,10 @@ test("a user cannot use or close another user's session, and observations contai
     client,
     SessionService.method.openSession,
     {},
-    asking("root"),
+    callOptionsFor("root"),
   );
   const put = (user: string, key: string) => {
-    const settings = asking(user);
+    const settings = callOptionsFor(user);
     settings.metadata.set(SESSION_HEADER, String(id));
     settings.metadata.set(SEQUENCE_HEADER, "1");
     return callUnary(client, KV.method.put, { key: bytesOf(key), prevKv: true }, settings);
@@ -208,7 +208,12 @@ test("a user cannot use or close another user's session, and observations contai
   expect(prevKv).toBeDefined();
   expect(await put("root", "secret")).toMatchObject({ prevKv });
   // To other users, the session appears not to exist.
-  await callUnary(client, SessionService.method.closeSession, { session: id }, asking("ann"));
+  await callUnary(
+    client,
+    SessionService.method.closeSession,
+    { session: id },
+    callOptionsFor("ann"),
+  );
   await expect(put("ann", "a")).rejects.toMatchObject({ code: Status.FAILED_PRECONDITION });
   expect(await put("root", "secret")).toMatchObject({ prevKv });
   expect(node.observed.length).toBeGreaterThan(10);
@@ -217,21 +222,22 @@ test("a user cannot use or close another user's session, and observations contai
 });
 
 test("revoking a role cancels the user's watch before later writes are delivered", async () => {
-  const call = callBothWays(node.client, Watch.method.watch, asking("ann"));
-  const heard: object[] = [];
+  const call = callBothWays(node.client, Watch.method.watch, callOptionsFor("ann"));
+  const received: object[] = [];
   call.on("data", ({ created, cancelReason, events }: WatchResponse) => {
-    heard.push({ created, cancelReason, events: events.length });
+    received.push({ created, cancelReason, events: events.length });
   });
   call.on("error", () => undefined);
   call.write({ requestUnion: { case: "createRequest", value: { key: bytesOf("a") } } });
-  const put = () => callUnary(node.client, KV.method.put, { key: bytesOf("a") }, asking("root"));
-  await expect.poll(() => heard.length).toBe(1);
+  const put = () =>
+    callUnary(node.client, KV.method.put, { key: bytesOf("a") }, callOptionsFor("root"));
+  await expect.poll(() => received.length).toBe(1);
   await put();
   await change("UserRevokeRole", { name: "ann", role: "some" });
   await put();
-  await expect.poll(() => heard.length).toBe(3);
+  await expect.poll(() => received.length).toBe(3);
   call.cancel();
-  expect(heard).toEqual([
+  expect(received).toEqual([
     { created: true, cancelReason: "", events: 0 },
     { created: false, cancelReason: "", events: 1 },
     { created: false, cancelReason: "etcdserver: permission denied", events: 0 },

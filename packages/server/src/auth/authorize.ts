@@ -1,21 +1,21 @@
 /** Wraps a service's handlers in the per-method authorization check. */
 import type { DescService } from "@bufbuild/protobuf";
 import { withCheck, type ServiceHandlers } from "@raftarium/grpc";
-import type { Askers } from "./principals.ts";
-import { needOf } from "./permissions.ts";
+import type { Authenticator } from "./principals.ts";
+import { requirementOf } from "./permissions.ts";
 
-export function guardedBy<S extends DescService>(
-  askers: Askers,
+export function withAuthorization<S extends DescService>(
+  authenticator: Authenticator,
   service: S,
   handlers: ServiceHandlers<S>,
 ): ServiceHandlers<S> {
   return withCheck(service, handlers, (method) => {
-    const needOfRequest = needOf(method);
+    const requirementOfRequest = requirementOf(method);
     return (call) => {
-      const need = needOfRequest(call.request);
-      const isOpen = need === "none" || need === "per-key";
-      const refusal = isOpen ? null : askers.refusal(call, { kind: need });
-      if (refusal !== null) throw refusal;
+      const requirement = requirementOfRequest(call.request);
+      const skipsCheck = requirement === "none" || requirement === "per-key";
+      const rejection = skipsCheck ? null : authenticator.authorize(call, { kind: requirement });
+      if (rejection !== null) throw rejection;
     };
   });
 }

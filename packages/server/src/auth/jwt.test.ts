@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ERRORS, createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
 import { expect, test } from "vitest";
-import { Askers } from "./principals.ts";
-import { openJsonTokens } from "./jwt.ts";
+import { Authenticator } from "./principals.ts";
+import { createJwtProvider } from "./jwt.ts";
 
 test("a JWT is verified with the public key, and expires when the auth store changes", () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-jwt-"));
@@ -19,30 +19,32 @@ test("a JWT is verified with the public key, and expires when the auth store cha
   const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
   writeFileSync(otherFile, rsa.publicKey.export({ type: "spki", format: "pem" }));
   const common = { signMethod: "ES256", ttlMs: 60_000 } as const;
-  const signing = openJsonTokens({ ...common, privKeyFile });
-  const checking = openJsonTokens({ ...common, pubKeyFile });
+  const signing = createJwtProvider({ ...common, privKeyFile });
+  const checking = createJwtProvider({ ...common, pubKeyFile });
   expect(() => checking.sign({ username: "root", revision: 1 })).toThrow("only checks tokens");
-  expect(() => openJsonTokens({ ...common, privKeyFile, pubKeyFile: otherFile })).toThrow("pair");
+  expect(() => createJwtProvider({ ...common, privKeyFile, pubKeyFile: otherFile })).toThrow(
+    "pair",
+  );
 
   const kv = createKv();
-  const change = (action: UsersRequest["action"], facts: Partial<UsersRequest>): void =>
-    void kv.apply(kv.from("cluster", encodeCommand({ kind: "users", action, ...facts })), 1);
+  const change = (action: UsersRequest["action"], fields: Partial<UsersRequest>): void =>
+    void kv.apply(kv.from("cluster", encodeCommand({ kind: "users", action, ...fields })), 1);
   change("add-user", { user: "root", secret: "hash" });
   change("grant-role", { user: "root", role: "root" });
   change("enable", { secret: "signs" });
-  const token = new Askers(kv, { jwt: signing }).tokenFor(kv.users().get("root")!);
-  const asked = (text: string): unknown => {
+  const token = new Authenticator(kv, { jwt: signing }).issueToken(kv.users().get("root")!);
+  const principalOf = (text: string): unknown => {
     const header = (name: string) => (name === "token" ? text : undefined);
-    return new Askers(kv, { jwt: checking }).of({
+    return new Authenticator(kv, { jwt: checking }).authenticate({
       caller: { peer: "", certificate: undefined, header },
     });
   };
-  expect(asked(token)).toMatchObject({ name: "root" });
+  expect(principalOf(token)).toMatchObject({ name: "root" });
   expect(
-    asked(token.replace(/.$/, (last) => (last === "A" ? "B" : "A")).slice(0, -3)),
+    principalOf(token.replace(/.$/, (last) => (last === "A" ? "B" : "A")).slice(0, -3)),
   ).toMatchObject({
     details: "etcdserver: invalid auth token",
   });
   change("add-role", { role: "some" });
-  expect(asked(token)).toMatchObject({ details: ERRORS.oldLogin.message });
+  expect(principalOf(token)).toMatchObject({ details: ERRORS.oldLogin.message });
 });

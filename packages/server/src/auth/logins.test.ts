@@ -3,7 +3,7 @@ import { Metadata, status as Status } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { refusalOf } from "../testing/scripted-node.ts";
+import { rejectionOf } from "../testing/scripted-node.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { Passwords } from "./passwords.ts";
 
@@ -20,7 +20,7 @@ test("a password change without a password disables logins until the next change
   await logIn("old");
   await callUnary(node.client, userChangePassword, { name: "ann" }, asRoot);
   for (const password of ["", "old"]) {
-    expect(await refusalOf(logIn(password))).toContain("authentication failed");
+    expect(await rejectionOf(logIn(password))).toContain("authentication failed");
   }
   await callUnary(node.client, userChangePassword, { name: "ann", password: "new" }, asRoot);
   expect((await logIn("new")).token).not.toBe("");
@@ -34,10 +34,10 @@ test("a hash in an unsupported format is rejected and changes nothing", async ()
     [userAdd, "ann"],
   ] as const) {
     const request = { name, hashedPassword: BCRYPT_HASH };
-    const rejection = await refusalOf(callUnary(node.client, method as never, request, asRoot));
+    const rejection = await rejectionOf(callUnary(node.client, method as never, request, asRoot));
     expect(rejection).toMatch(/^INVALID_ARGUMENT, failed: .*hashedPassword/);
     const login = callUnary(node.client, authenticate, { name, password: "" });
-    expect(await refusalOf(login)).toContain("authentication failed");
+    expect(await rejectionOf(login)).toContain("authentication failed");
   }
   expect((await callUnary(node.client, authenticate, ROOT_LOGIN)).token).not.toBe("");
 });

@@ -26,7 +26,7 @@ import {
 } from "@raftarium/protocol/machine";
 import { ObserverService } from "@raftarium/protocol/observer";
 
-export type Need =
+export type Requirement =
   /** The method needs no authentication. */
   | "none"
   /** Any authenticated user may call the method. */
@@ -39,18 +39,20 @@ export type Need =
    */
   | "per-key";
 
-type NeedOf<Method extends DescMethod> = Need | ((request: MessageShape<Method["input"]>) => Need);
-type Needs<S extends DescService> = {
-  readonly [Name in keyof S["method"]]: NeedOf<S["method"][Name]>;
+type MethodRequirement<Method extends DescMethod> =
+  | Requirement
+  | ((request: MessageShape<Method["input"]>) => Requirement);
+type ServiceRequirements<S extends DescService> = {
+  readonly [Name in keyof S["method"]]: MethodRequirement<S["method"][Name]>;
 };
 
-const table = new Map<DescService, Readonly<Record<string, NeedOf<DescMethod>>>>();
+const table = new Map<DescService, Readonly<Record<string, MethodRequirement<DescMethod>>>>();
 
-function decide<S extends DescService>(service: S, needs: Needs<S>): void {
-  table.set(service, needs as Readonly<Record<string, NeedOf<DescMethod>>>);
+function define<S extends DescService>(service: S, requirements: ServiceRequirements<S>): void {
+  table.set(service, requirements as Readonly<Record<string, MethodRequirement<DescMethod>>>);
 }
 
-decide(KV, {
+define(KV, {
   range: "per-key",
   rangeStream: "per-key",
   put: "per-key",
@@ -58,31 +60,31 @@ decide(KV, {
   txn: "per-key",
   compact: "root",
 });
-decide(Watch, { watch: "per-key" });
-decide(Lease, {
+define(Watch, { watch: "per-key" });
+define(Lease, {
   leaseGrant: "user",
   leaseRevoke: "per-key",
   leaseKeepAlive: "per-key",
   leaseTimeToLive: "per-key",
   leaseLeases: "per-key",
 });
-decide(RenewalService, { renew: "per-key" });
-decide(Lock, { lock: "per-key", unlock: "per-key" });
-decide(Election, {
+define(RenewalService, { renew: "per-key" });
+define(Lock, { lock: "per-key", unlock: "per-key" });
+define(Election, {
   campaign: "per-key",
   proclaim: "per-key",
   leader: "per-key",
   observe: "per-key",
   resign: "per-key",
 });
-decide(Cluster, {
+define(Cluster, {
   memberAdd: "root",
   memberRemove: "root",
   memberUpdate: "root",
   memberPromote: "root",
   memberList: "user",
 });
-decide(Maintenance, {
+define(Maintenance, {
   alarm: ({ action }) => (action === AlarmAction.GET ? "user" : "root"),
   status: "user",
   defragment: "root",
@@ -92,7 +94,7 @@ decide(Maintenance, {
   moveLeader: "root",
   downgrade: "root",
 });
-decide(Auth, {
+define(Auth, {
   // Clients call these two methods before they have a token.
   authStatus: "none",
   authenticate: "none",
@@ -113,15 +115,15 @@ decide(Auth, {
   roleGrantPermission: "root",
   roleRevokePermission: "root",
 });
-decide(TokenService, { listTokenUses: "root" });
+define(TokenService, { listTokenUses: "root" });
 // A write in a session needs the same permissions as one without.
-decide(SessionService, { openSession: "user", closeSession: "user" });
-decide(MembershipService, { setVoters: "root" });
+define(SessionService, { openSession: "user", closeSession: "user" });
+define(MembershipService, { setVoters: "root" });
 // This service exists only with a custom state machine, and such a cluster has no users.
-decide(StateMachineService, { propose: "root", query: "root" });
+define(StateMachineService, { propose: "root", query: "root" });
 // Observations reveal every key and value.
-decide(ObserverService, { observe: "root", getProcess: "root" });
-decide(NodeControlService, {
+define(ObserverService, { observe: "root", getProcess: "root" });
+define(NodeControlService, {
   configure: "root",
   step: "root",
   campaign: "root",
@@ -129,20 +131,22 @@ decide(NodeControlService, {
   copy: "root",
 });
 // Load balancers do not authenticate.
-decide(Health, { check: "none", watch: "none" });
+define(Health, { check: "none", watch: "none" });
 
 /**
  * Returns a function that gives the RBAC requirement of a request to `method`.
  *
  * @throws Error if the method has no entry in the table
  */
-export function needOf(method: DescMethod): (request: unknown) => Need {
-  const need = table.get(method.parent)?.[method.localName];
-  if (need === undefined) {
+export function requirementOf(method: DescMethod): (request: unknown) => Requirement {
+  const requirement = table.get(method.parent)?.[method.localName];
+  if (requirement === undefined) {
     const name = `${method.parent.typeName}/${method.name}`;
     throw new Error(
       `cannot serve ${name}: expected its requirement in auth/permissions.ts, found none`,
     );
   }
-  return typeof need === "function" ? (request) => need(request as never) : () => need;
+  return typeof requirement === "function"
+    ? (request) => requirement(request as never)
+    : () => requirement;
 }

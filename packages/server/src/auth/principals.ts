@@ -7,86 +7,88 @@ import { ERRORS, type Asked, type Asker, type KvMachine, type User } from "@raft
 import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { StatusError, type Call, type Caller } from "@raftarium/grpc";
 import { failed, kvFailure } from "../base/errors.ts";
-import type { JsonTokens } from "./jwt.ts";
+import type { JwtProvider } from "./jwt.ts";
 import { Tokens } from "./tokens.ts";
 
 /** The part of a call that carries its credentials. */
-export type AskingCall = Pick<Call, "caller">;
+export type CallWithCredentials = Pick<Call, "caller">;
 
-export interface AskersOptions {
+export interface AuthenticatorOptions {
   /**
    * The secret of the playground that started this node, if any. A call that presents it has full
    * access.
    */
   readonly operatorKey?: string | undefined;
   /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
-  readonly jwt?: JsonTokens | undefined;
+  readonly jwt?: JwtProvider | undefined;
   /**
    * Returns the user name in a client's certificate. If omitted, certificates do not authenticate
    * users.
    */
-  readonly certifiedName?: ((call: AskingCall) => string | undefined) | undefined;
+  readonly certifiedName?: ((call: CallWithCredentials) => string | undefined) | undefined;
 }
 
 const INVALID_TOKEN = failed(Status.UNAUTHENTICATED, "etcdserver: invalid auth token");
 
-export class Askers {
+export class Authenticator {
   readonly tokens: Tokens;
   readonly #machine: Pick<KvMachine, "users" | "refusal" | "from"> | null;
-  readonly #options: AskersOptions;
+  readonly #options: AuthenticatorOptions;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
-  readonly #known = new WeakMap<Caller, Asker>();
+  readonly #principals = new WeakMap<Caller, Asker>();
 
   /** @param machine the store that holds the users, or null to disable auth */
   constructor(
     machine: Pick<KvMachine, "users" | "refusal" | "from"> | null,
-    options: AskersOptions = {},
+    options: AuthenticatorOptions = {},
   ) {
     this.#machine = machine;
     this.#options = options;
     this.tokens = new Tokens(() => machine!.users());
   }
 
-  of(call: AskingCall): Asker | StatusError {
+  authenticate(call: CallWithCredentials): Asker | StatusError {
     if (this.#machine?.users().isEnabled !== true) return "nobody";
-    const known = this.#known.get(call.caller);
-    if (known !== undefined) return known;
-    const asker = this.#find(call);
-    if (!(asker instanceof StatusError)) this.#known.set(call.caller, asker);
-    return asker;
+    const cached = this.#principals.get(call.caller);
+    if (cached !== undefined) return cached;
+    const principal = this.#resolve(call);
+    if (!(principal instanceof StatusError)) this.#principals.set(call.caller, principal);
+    return principal;
   }
 
   /** Returns the error to reject the call with, or null if its principal has the permission. */
-  refusal(call: AskingCall, asked: Asked): StatusError | null {
-    const asker = this.of(call);
-    return asker instanceof StatusError ? asker : this.refusalFor(asker, asked);
+  authorize(call: CallWithCredentials, request: Asked): StatusError | null {
+    const principal = this.authenticate(call);
+    return principal instanceof StatusError
+      ? principal
+      : this.authorizePrincipal(principal, request);
   }
 
   /**
    * Returns the principal whose permissions decide whether the call's open watches continue. They
    * outlive a password change, as in etcd. Returns null if the client has to authenticate again.
    */
-  ofOpenWatches(call: AskingCall): Asker | null {
+  principalOfOpenWatches(call: CallWithCredentials): Asker | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
-    const asker = this.of(call);
-    if (asker instanceof StatusError || asker === "nobody") return null;
+    const principal = this.authenticate(call);
+    if (principal instanceof StatusError || principal === "nobody") return null;
     // A deleted user cannot log in again, so the permission check cancels the watches.
-    if (asker === "cluster" || users.get(asker.name) === undefined) return asker;
-    return users.ownerOf(asker) ?? null;
+    if (principal === "cluster" || users.get(principal.name) === undefined) return principal;
+    return users.ownerOf(principal) ?? null;
   }
 
   /** Returns null if the principal has the permission. */
-  refusalFor(asker: Asker, asked: Asked): StatusError | null {
-    const refused = this.#machine?.refusal(asker, asked) ?? null;
-    return refused === null ? null : kvFailure(refused);
+  authorizePrincipal(principal: Asker, request: Asked): StatusError | null {
+    const failure = this.#machine?.refusal(principal, request) ?? null;
+    return failure === null ? null : kvFailure(failure);
   }
 
   /**
    * Attaches the principal to a command, for the permission check when the log entry is applied.
    */
-  from(asker: Asker, command: Uint8Array): Uint8Array {
-    return this.#machine?.from(asker, command) ?? command;
+  attachPrincipal(principal: Asker, command: Uint8Array): Uint8Array {
+    return this.#machine?.from(principal, command) ?? command;
   }
 
   /**
@@ -94,7 +96,7 @@ export class Askers {
    *
    * @throws StatusError if this node can only verify tokens
    */
-  tokenFor(user: User): string {
+  issueToken(user: User): string {
     const { jwt } = this.#options;
     if (jwt === undefined) return this.tokens.sign(user);
     return jwt.sign({ username: user.name, revision: this.#machine!.users().revision });
@@ -103,14 +105,14 @@ export class Askers {
   /**
    * Returns the token to send with a forwarded call, or undefined if the call has no credentials.
    */
-  tokenOf(call: AskingCall): string | undefined {
-    const asker = this.of(call);
+  forwardingToken(call: CallWithCredentials): string | undefined {
+    const principal = this.authenticate(call);
     // Forward the original token: this node may not yet know that auth is enabled.
-    if (asker instanceof StatusError || asker === "nobody") return tokenIn(call);
-    return this.tokens.sign(asker);
+    if (principal instanceof StatusError || principal === "nobody") return tokenIn(call);
+    return this.tokens.sign(principal);
   }
 
-  #find(call: AskingCall): Asker | StatusError {
+  #resolve(call: CallWithCredentials): Asker | StatusError {
     const token = tokenIn(call);
     const { operatorKey, certifiedName, jwt } = this.#options;
     const users = this.#machine!.users();
@@ -120,8 +122,8 @@ export class Askers {
       if (claims.revision < users.revision) return kvFailure(ERRORS.oldLogin);
       return users.get(claims.username) ?? INVALID_TOKEN;
     }
-    const shown = call.caller.header(OPERATOR_HEADER);
-    if (operatorKey !== undefined && isEqual(shown ?? "", operatorKey)) return "cluster";
+    const presentedKey = call.caller.header(OPERATOR_HEADER);
+    if (operatorKey !== undefined && isEqual(presentedKey ?? "", operatorKey)) return "cluster";
     return users.get(certifiedName?.(call) ?? "") ?? "nobody";
   }
 }
@@ -131,7 +133,7 @@ export class Askers {
  * `authorization`. Python's etcd3 sends the header twice, and node:http2 joins the values with a
  * comma.
  */
-function tokenIn({ caller }: AskingCall): string | undefined {
+function tokenIn({ caller }: CallWithCredentials): string | undefined {
   const token = caller.header(TOKEN_HEADER) ?? caller.header("authorization");
   return token?.replace(/^Bearer |,.*$/gi, "");
 }

@@ -4,7 +4,7 @@ import { callUnary } from "@raftarium/grpc";
 import type { Answering } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
-import { refusalOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -23,24 +23,24 @@ test("a node that starts later accepts an old token in use at a peer, until it i
 
   let isPolled = false;
   await using second = await serveScriptedNode(2, {
-    sendToPeer(target, request, onAnswer) {
+    sendToPeer(target, request, onResponse) {
       if (target !== 1) return false;
       const add: Answering["add"] = (response) => {
-        onAnswer(response);
+        onResponse(response);
         isPolled = true;
       };
-      first.services.take(2, { id: 1, ...request }, { add, over: false });
+      first.services.handleForwarded(2, { id: 1, ...request }, { add, over: false });
       return true;
     },
   });
   const restoring = second.machine.restore();
-  for (const piece of first.machine.snapshot()) restoring.write(piece);
+  for (const chunk of first.machine.snapshot()) restoring.write(chunk);
   restoring.end();
   await expect.poll(() => isPolled, { timeout: 20_000 }).toBe(true);
   await read(second);
 
   wait(6);
   for (const node of [first, second]) {
-    expect(await refusalOf(read(node))).toContain("invalid auth token");
+    expect(await rejectionOf(read(node))).toContain("invalid auth token");
   }
 });

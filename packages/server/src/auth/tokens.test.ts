@@ -5,7 +5,7 @@ import { Tokens } from "./tokens.ts";
 
 const MINUTE_MS = 60_000;
 
-function guarded() {
+function createFixture() {
   const kv = createKv();
   const change = (action: UsersRequest["action"], facts: Partial<UsersRequest> = {}): void => {
     const { result } = kv.apply(encodeCommand({ kind: "users", action, ...facts }), 1);
@@ -25,7 +25,7 @@ function guarded() {
 }
 
 test("without shared uses, a token expires at each node five minutes after its last use there", () => {
-  const { kv, clock, nodes } = guarded();
+  const { kv, clock, nodes } = createFixture();
   const [one, other] = nodes;
   const root = kv.users().get("root")!;
   const token = one.sign(root);
@@ -40,7 +40,7 @@ test("without shared uses, a token expires at each node five minutes after its l
 });
 
 test("a shared use keeps a token valid for five minutes, however often it is echoed", () => {
-  const { kv, clock, nodes } = guarded();
+  const { kv, clock, nodes } = createFixture();
   const [one, other] = nodes;
   const exchangeUses = (): void => {
     for (const use of one.uses()) other.recordUse(use);
@@ -64,7 +64,7 @@ test("a shared use keeps a token valid for five minutes, however often it is ech
 });
 
 test("a forged token is rejected, and a password change invalidates existing tokens", () => {
-  const { kv, change, nodes } = guarded();
+  const { kv, change, nodes } = createFixture();
   const [one, other] = nodes;
   const sign = (): string => one.sign(kv.users().get("root")!);
   const [facts = "", signature] = sign().split(".");

@@ -6,9 +6,9 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { Asker, Users } from "@raftarium/kv";
 
-const LIFE_MS = 300_000;
+const IDLE_TTL_MS = 300_000;
 /** The resolution at which a token's last use is recorded. */
-const USED_MS = 1000;
+const USE_RESOLUTION_MS = 1000;
 /** Uses this soon after the login are not shared. That excludes the tokens of forwarded requests. */
 const SHARED_AFTER_MS = 10_000;
 /** Keeps the list of uses near 1 MiB, because it shares a stream with Raft messages. */
@@ -20,8 +20,8 @@ export interface TokenUse {
   readonly idleMs: number;
 }
 
-interface Known {
-  readonly asker: Asker;
+interface VerifiedToken {
+  readonly principal: Asker;
   readonly secret: string;
   readonly issuedMs: number;
   usedMs: number;
@@ -31,7 +31,7 @@ export class Tokens {
   readonly #users: () => Users;
   readonly #nowMs: () => number;
   /** The verified tokens, from least to most recently used. */
-  readonly #known = new Map<string, Known>();
+  readonly #cache = new Map<string, VerifiedToken>();
   /** The time of the last use at any node, by the token's digest. */
   readonly #sharedUseMs = new Map<string, number>();
 
@@ -44,10 +44,10 @@ export class Tokens {
    * Issues a token. Tokens for "cluster" are used only between nodes, such as for a playground's
    * requests.
    */
-  sign(asker: Exclude<Asker, "nobody">): string {
-    const { name, since } = asker === "cluster" ? { name: "", since: 0 } : asker;
-    const facts = Buffer.from(JSON.stringify([name, since, this.#nowMs()])).toString("base64url");
-    return `${facts}.${signatureOf(facts, this.#users().secret)}`;
+  sign(principal: Exclude<Asker, "nobody">): string {
+    const { name, since } = principal === "cluster" ? { name: "", since: 0 } : principal;
+    const payload = Buffer.from(JSON.stringify([name, since, this.#nowMs()])).toString("base64url");
+    return `${payload}.${signatureOf(payload, this.#users().secret)}`;
   }
 
   /**
@@ -57,29 +57,29 @@ export class Tokens {
   read(token: string): Asker | null {
     const nowMs = this.#nowMs();
     const { secret } = this.#users();
-    const known = this.#known.get(token);
-    const isOurs = known?.secret === secret && nowMs - known.usedMs < LIFE_MS;
-    const found = isOurs ? known : verified(token, secret);
+    const cached = this.#cache.get(token);
+    const isCacheValid = cached?.secret === secret && nowMs - cached.usedMs < IDLE_TTL_MS;
+    const found = isCacheValid ? cached : verify(token, secret);
     if (found === null) return null;
-    if (nowMs - found.usedMs >= LIFE_MS) {
+    if (nowMs - found.usedMs >= IDLE_TTL_MS) {
       const sharedMs = this.#sharedUseMs.get(digestOf(token));
-      if (sharedMs === undefined || nowMs - sharedMs >= LIFE_MS) return null;
+      if (sharedMs === undefined || nowMs - sharedMs >= IDLE_TTL_MS) return null;
     }
-    if (found !== known || nowMs - found.usedMs >= USED_MS) {
+    if (found !== cached || nowMs - found.usedMs >= USE_RESOLUTION_MS) {
       if (nowMs - found.issuedMs >= SHARED_AFTER_MS) {
         this.recordUse({ digest: digestOf(token), idleMs: 0 });
       }
-      this.#known.delete(token);
-      this.#known.set(token, { ...found, usedMs: nowMs });
-      for (const [other, { usedMs }] of this.#known) {
-        if (nowMs - usedMs < LIFE_MS) break;
-        this.#known.delete(other);
+      this.#cache.delete(token);
+      this.#cache.set(token, { ...found, usedMs: nowMs });
+      for (const [other, { usedMs }] of this.#cache) {
+        if (nowMs - usedMs < IDLE_TTL_MS) break;
+        this.#cache.delete(other);
       }
     }
-    const { asker } = found;
+    const { principal } = found;
     const isValid =
-      typeof asker === "string" || this.#users().get(asker.name)?.since === asker.since;
-    return isValid ? asker : null;
+      typeof principal === "string" || this.#users().get(principal.name)?.since === principal.since;
+    return isValid ? principal : null;
   }
 
   /** Lists the unexpired uses that this node has seen or learned of. */
@@ -87,7 +87,7 @@ export class Tokens {
     const nowMs = this.#nowMs();
     const uses: TokenUse[] = [];
     for (const [digest, usedMs] of this.#sharedUseMs) {
-      if (nowMs - usedMs >= LIFE_MS) this.#sharedUseMs.delete(digest);
+      if (nowMs - usedMs >= IDLE_TTL_MS) this.#sharedUseMs.delete(digest);
       else uses.push({ digest, idleMs: Math.max(0, Math.ceil(nowMs - usedMs)) });
     }
     return uses;
@@ -105,22 +105,27 @@ export class Tokens {
   }
 }
 
-function verified(token: string, secret: string): Known | null {
-  const [facts = "", signature = "", ...rest] = token.split(".");
-  const expected = Buffer.from(signatureOf(facts, secret));
+function verify(token: string, secret: string): VerifiedToken | null {
+  const [payload = "", signature = "", ...rest] = token.split(".");
+  const expected = Buffer.from(signatureOf(payload, secret));
   const given = Buffer.from(signature);
   if (rest.length > 0 || given.length !== expected.length || !timingSafeEqual(given, expected)) {
     return null;
   }
-  const text = Buffer.from(facts, "base64url").toString();
+  const text = Buffer.from(payload, "base64url").toString();
   const [name, since, issuedMs] = JSON.parse(text) as [string, number, number];
-  return { asker: name === "" ? "cluster" : { name, since }, secret, issuedMs, usedMs: issuedMs };
+  return {
+    principal: name === "" ? "cluster" : { name, since },
+    secret,
+    issuedMs,
+    usedMs: issuedMs,
+  };
 }
 
 function digestOf(token: string): string {
   return createHash("sha256").update(token).digest().toString("base64url", 0, DIGEST_BYTES);
 }
 
-function signatureOf(facts: string, secret: string): string {
-  return createHmac("sha256", secret).update(facts).digest("base64url");
+function signatureOf(payload: string, secret: string): string {
+  return createHmac("sha256", secret).update(payload).digest("base64url");
 }

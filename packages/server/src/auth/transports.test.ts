@@ -32,10 +32,10 @@ import { listenForConnections, splitByProtocol } from "../net/port.ts";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 import { certifiedName } from "../net/tls-client-name.ts";
-import { createTlsFront } from "../net/tls-listener.ts";
+import { createTlsListener } from "../net/tls-listener.ts";
 import { openCertificates } from "../net/tls-certificates.ts";
-import { openJsonTokens } from "./jwt.ts";
-import { needOf } from "./permissions.ts";
+import { createJwtProvider } from "./jwt.ts";
+import { requirementOf } from "./permissions.ts";
 
 const NO_USER = "etcdserver: user name is empty";
 const DENIED = "etcdserver: permission denied";
@@ -109,7 +109,7 @@ const { config } = parseConfig(
 const certificates = openCertificates(config)!;
 const privKeyFile = join(directory, "jwt.key");
 writeFileSync(privKeyFile, "the shared secret of this test");
-const jwt = openJsonTokens({ signMethod: "HS256", privKeyFile, ttlMs: 3_600_000 });
+const jwt = createJwtProvider({ signMethod: "HS256", privKeyFile, ttlMs: 3_600_000 });
 
 interface SecureNode extends ServedNode {
   readonly tlsAddress: string;
@@ -126,13 +126,17 @@ async function serve(id: number, host: Partial<ServiceHost>): Promise<SecureNode
         node.services.jsonCalls.answer(request.url!, body.join(""), request, response),
       );
   });
-  const front = createTlsFront(config, certificates, { warn: () => undefined }, (connection) =>
-    splitByProtocol(connection, {
-      http1: (stream) => http.take(stream),
-      http2: (stream) => grpc.injectConnection(stream),
-    }),
+  const tlsListener = createTlsListener(
+    config,
+    certificates,
+    { warn: () => undefined },
+    (connection) =>
+      splitByProtocol(connection, {
+        http1: (stream) => http.accept(stream),
+        http2: (stream) => grpc.injectConnection(stream),
+      }),
   );
-  const port = await listenForConnections("127.0.0.1:0", front);
+  const port = await listenForConnections("127.0.0.1:0", tlsListener);
   cleanups.push(() => (port.close(), http.close(), node[Symbol.asyncDispose]()));
   return Object.assign(node, { tlsAddress: `127.0.0.1:${port.port}` });
 }
@@ -144,12 +148,12 @@ let all: Credential[];
 const asRoot = { metadata: new Metadata() };
 
 /** Passes a request to the leader as the peer stream does. */
-const sendToPeer: NonNullable<ServiceHost["sendToPeer"]> = (_target, request, onAnswer) => {
-  const add: Parameters<typeof primary.services.take>[2]["add"] = (answer, onSent) => {
-    onAnswer(answer);
+const sendToPeer: NonNullable<ServiceHost["sendToPeer"]> = (_target, request, onResponse) => {
+  const add: Parameters<typeof primary.services.handleForwarded>[2]["add"] = (answer, onSent) => {
+    onResponse(answer);
     onSent?.();
   };
-  primary.services.take(2, { ...request, id: 1 }, { over: false, add });
+  primary.services.handleForwarded(2, { ...request, id: 1 }, { over: false, add });
   return true;
 };
 
@@ -322,10 +326,12 @@ test.each(Object.keys(TRANSPORTS))(
 
     for (const method of methods) {
       const title = `${method.parent.name}.${method.name}`;
-      const need = needOf(method)(create(method.input, (await prepare(method)) as never));
+      const requirement = requirementOf(method)(
+        create(method.input, (await prepare(method)) as never),
+      );
       const admitted = await sendAsRoot(method, await prepare(method));
       expect([NO_USER, DENIED, INVALID_TOKEN], title).not.toContain(admitted);
-      if (need === "per-key") {
+      if (requirement === "per-key") {
         expect(REQUESTS, "a method that checks key permissions needs a request").toHaveProperty([
           title,
         ]);
@@ -336,10 +342,10 @@ test.each(Object.keys(TRANSPORTS))(
         // As in etcd, JSON requests are not authenticated by certificate.
         const principal = isJson && credential.token === undefined ? NO_USER : credential.principal;
         const mayCall =
-          (need === "none" &&
+          (requirement === "none" &&
             (principal !== INVALID_TOKEN || method === Auth.method.authenticate)) ||
           principal === "root" ||
-          (principal === "ann" && need === "user");
+          (principal === "ann" && requirement === "user");
         const expected = mayCall ? admitted : principal === "ann" ? DENIED : principal;
         const outcome = await send(method, await prepare(method));
         expect.soft(outcome, `${title} with ${credential.label}`).toBe(expected);

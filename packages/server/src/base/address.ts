@@ -3,14 +3,14 @@ import { BlockList, isIP } from "node:net";
 
 /** A host name has at most 253 characters (RFC 1035), and the port adds a few more. */
 const LENGTH_MAX = 260;
-const FORM = /^(\[[0-9a-fA-F:.]+\]|[^\s:/?#@[\]\\]+):\d{1,5}$/;
+const ADDRESS_PATTERN = /^(\[[0-9a-fA-F:.]+\]|[^\s:/?#@[\]\\]+):\d{1,5}$/;
 
 /** Returns true if the text has the syntax of an address. The range of the port is not checked. */
 export function hasAddressForm(text: string): boolean {
   // The URL parser validates the host: a host that it rejects cannot be dialled.
   return (
     text.length <= LENGTH_MAX &&
-    FORM.test(text) &&
+    ADDRESS_PATTERN.test(text) &&
     URL.canParse(`http://${text.slice(0, text.lastIndexOf(":"))}`)
   );
 }

@@ -12,7 +12,7 @@ import type { DoubtReason, FailureReason, NodeApi, RequestEnd } from "@raftarium
 import { StatusError } from "@raftarium/grpc";
 import { ADVICE_HEADER, OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
 import type { RefusalReason } from "@raftarium/protocol/refusal";
-import { exclusionText, membershipOf, misplacedText } from "./membership.ts";
+import { exclusionText, membershipOf, unexpectedAddressText } from "./membership.ts";
 
 type Outcome = "failed" | "unknown";
 
@@ -88,7 +88,7 @@ export function kvFailure({ code, message }: KvFailure): StatusError {
  * Returns the error for requests to a node that was removed or excluded, which makes clients fail
  * over to another node. Returns null if the node is a member or may still become one.
  */
-export function removalOf(node: Pick<NodeApi<unknown>, "status">): StatusError | null {
+export function exclusionErrorOf(node: Pick<NodeApi<unknown>, "status">): StatusError | null {
   const status = node.status();
   const { id, exclusion, configuration } = status;
   if (membershipOf(status) === "removed") {
@@ -102,7 +102,7 @@ export function removalOf(node: Pick<NodeApi<unknown>, "status">): StatusError |
       "(to rejoin, this node needs an empty data directory and a new id)";
     return failed(Status.UNAVAILABLE, text, "removed");
   }
-  const misplaced = misplacedText(status);
+  const misplaced = unexpectedAddressText(status);
   if (misplaced !== null) return failed(Status.UNAVAILABLE, `raftarium: node ${id} ${misplaced}`);
   if (exclusion === undefined) return null;
   const text = `raftarium: node ${id} ${exclusionText(exclusion, id)}`;
@@ -126,7 +126,7 @@ const FAILURES: Readonly<Record<FailureReason, readonly [Status, string]>> = {
   ],
 };
 
-const DOUBTS: Readonly<Record<DoubtReason, string>> = {
+const INDETERMINATE_MESSAGES: Readonly<Record<DoubtReason, string>> = {
   "leader-failed": TEXT.leaderFailed,
   "connection-lost": TEXT.connectionLost,
   "timed-out": TEXT.timedOut,
@@ -139,12 +139,12 @@ export function failureOf(reason: FailureReason): StatusError {
 }
 
 /** Returns the error for a request whose outcome is indeterminate for this reason. */
-export function doubtOf(reason: DoubtReason): StatusError {
-  return unknown(DOUBTS[reason]);
+export function indeterminateErrorOf(reason: DoubtReason): StatusError {
+  return unknown(INDETERMINATE_MESSAGES[reason]);
 }
 
 /** Converts an error to the outcome and text that observers are shown. */
-export function endOf(error: StatusError): RequestEnd {
+export function requestEndOf(error: StatusError): RequestEnd {
   const detail = [error.details, adviceOf(error) ?? []].flat().join(": ");
   return { outcome: outcomeOf(error) ?? "unknown", detail };
 }

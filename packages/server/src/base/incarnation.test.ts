@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 
 const lose = (name: string): void => rmSync(join(directory, name));
-const damage = (name: string): void => writeFileSync(join(directory, name), "");
+const corrupt = (name: string): void => writeFileSync(join(directory, name), "");
 
 test("each start gets a higher incarnation than all earlier starts", () => {
   expect(hasStartedBefore(directory)).toBe(false);
@@ -29,9 +29,9 @@ test("a new directory continues from the known start count, and an existing dire
 
 test("the incarnation keeps increasing if one counter file is lost or corrupt", () => {
   let last = nextIncarnation(directory, true);
-  for (const spoil of [lose, damage]) {
+  for (const breakFile of [lose, corrupt]) {
     for (const name of FILES) {
-      spoil(name);
+      breakFile(name);
       expect(nextIncarnation(directory, false)).toBe(last + 1);
       last += 1;
     }
@@ -40,7 +40,7 @@ test("the incarnation keeps increasing if one counter file is lost or corrupt", 
 
 test("startup fails with advice if both counter files are lost or corrupt", () => {
   nextIncarnation(directory, true);
-  for (const name of FILES) damage(name);
+  for (const name of FILES) corrupt(name);
   expect(() => nextIncarnation(directory, true)).toThrow(
     'the number of times this node was started, got ""',
   );

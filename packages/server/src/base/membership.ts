@@ -35,17 +35,17 @@ export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">
 
 /** Explains why a node is excluded from the cluster, and how to bring it back. */
 export function exclusionText(exclusion: Exclusion, id: NodeId): string {
-  const anew =
+  const rejoinAdvice =
     `remove it (raft-client member remove ${id}), add its address again (member add), and start ` +
     "it with the assigned id, join: true, and an empty data directory";
   switch (exclusion) {
     case "forgotten":
       return (
         `is excluded: the cluster knows node ${id} by another data directory, and this one lacks its ` +
-        `votes and acknowledged entries; restore that directory, or ${anew}`
+        `votes and acknowledged entries; restore that directory, or ${rejoinAdvice}`
       );
     case "elsewhere":
-      return `is excluded: it bootstrapped a cluster of its own, but is a member of another one; ${anew}`;
+      return `is excluded: it bootstrapped a cluster of its own, but is a member of another one; ${rejoinAdvice}`;
     case "removed":
       return "was removed from the cluster; it can be stopped, and its data deleted";
     case "superseded":
@@ -60,7 +60,7 @@ export function exclusionText(exclusion: Exclusion, id: NodeId): string {
  * Explains that a node is excluded because its peers expect it at another address. Returns null if
  * they do not.
  */
-export function misplacedText({
+export function unexpectedAddressText({
   id,
   expectedAt,
 }: Pick<RaftStatus, "id" | "expectedAt">): string | null {

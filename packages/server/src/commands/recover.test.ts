@@ -7,7 +7,7 @@ import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { createLog } from "../base/logger.ts";
-import { openData } from "../data-dir/open.ts";
+import { openDataDirectory } from "../data-dir/open.ts";
 import { identifyProcess } from "../data-dir/process-identity.ts";
 import { recover } from "./recover.ts";
 
@@ -33,7 +33,7 @@ async function pair() {
 }
 
 async function write(config: NodeConfig): Promise<void> {
-  const opened = await openData(config, log, null);
+  const opened = await openDataDirectory(config, log, null);
   const { storage } = opened;
   identifyProcess(config, storage.recovered);
   const data = new Uint8Array(3);

@@ -3,14 +3,14 @@
 const UNITS = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const;
 /** Matches a Go duration such as `8h`, `1h30m` or `0.5h`, with units down to milliseconds. */
 const DURATION = /^(\d+(\.\d+)?(h|ms|m|s))+$/;
-const WHOLE = /^\d+$/;
+const WHOLE_NUMBER = /^\d+$/;
 
 /**
  * Returns true for a duration or a whole number. A number means hours or revisions, depending on
  * the mode.
  */
 export function isRetention(text: string): boolean {
-  return WHOLE.test(text) || DURATION.test(text);
+  return WHOLE_NUMBER.test(text) || DURATION.test(text);
 }
 
 interface Limits {
@@ -18,29 +18,29 @@ interface Limits {
   readonly historyMsMin: number;
 }
 
-interface Asked {
+interface AutoCompactionSettings {
   readonly autoCompactionMode?: "periodic" | "revision" | undefined;
   readonly autoCompactionRetention?: string | undefined;
 }
 
 /** Returns the equivalent limits (empty if neither setting is present), or an error message. */
-export function limitsOf(asked: Asked): Partial<Limits> | string {
-  const { autoCompactionMode: mode = "periodic", autoCompactionRetention: text } = asked;
+export function historyLimitsOf(settings: AutoCompactionSettings): Partial<Limits> | string {
+  const { autoCompactionMode: mode = "periodic", autoCompactionRetention: text } = settings;
   if (text === undefined) {
-    if (asked.autoCompactionMode === undefined) return {};
+    if (settings.autoCompactionMode === undefined) return {};
     return "autoCompactionRetention: expected a value, since autoCompactionMode is set, got nothing";
   }
   // As in etcd, 0 disables auto-compaction. Only clients and the memory limit then trigger
   // compactions.
   if (/^0+$/.test(text)) return { historyRevisionsMax: 1, historyMsMin: Number.MAX_SAFE_INTEGER };
   if (mode === "periodic") return { historyRevisionsMax: 1, historyMsMin: msOf(text) };
-  return WHOLE.test(text)
+  return WHOLE_NUMBER.test(text)
     ? { historyRevisionsMax: Number(text), historyMsMin: 0 }
     : `autoCompactionRetention: expected a number of revisions, got ${JSON.stringify(text)}`;
 }
 
 function msOf(text: string): number {
-  if (WHOLE.test(text)) return Number(text) * UNITS.h;
+  if (WHOLE_NUMBER.test(text)) return Number(text) * UNITS.h;
   const parts = text.matchAll(/(\d+(?:\.\d+)?)(h|ms|m|s)/g);
   return Math.round(
     [...parts].reduce((sum, [, amount, unit]) => {

@@ -14,7 +14,7 @@ dataDir: .raftarium/node-1
 peers: [{ id: 1, address: 127.0.0.1:7101 }, { id: 2, address: 127.0.0.1:7102 }]
 `;
 
-function mistakesIn(source: string): string {
+function errorsIn(source: string): string {
   try {
     parseConfig(source, "node.yaml");
   } catch (error) {
@@ -38,32 +38,32 @@ describe("configuration schema", () => {
   });
 
   test("the error for an unknown key lists the valid keys", () => {
-    expect(mistakesIn(`${good}tming: {}\n`)).toContain(
+    expect(errorsIn(`${good}tming: {}\n`)).toContain(
       "tming: unknown key; expected one of cluster,",
     );
-    expect(mistakesIn(`${good}timing: { heartbeat: 5 }\n`)).toContain(
+    expect(errorsIn(`${good}timing: { heartbeat: 5 }\n`)).toContain(
       "timing.heartbeat: unknown key; expected one of tickMs, heartbeatMs,",
     );
-    expect(mistakesIn(good.replace("{ id: 2,", "{ id: 2, zone: a,"))).toContain(
+    expect(errorsIn(good.replace("{ id: 2,", "{ id: 2, zone: a,"))).toContain(
       "peers[1].zone: unknown key; expected one of id, address",
     );
   });
 
   test("the error for an invalid value gives its path, the expected value and the actual value", () => {
-    expect(mistakesIn(good.replace("id: 1\n", "id: one\n"))).toContain(
+    expect(errorsIn(good.replace("id: 1\n", "id: one\n"))).toContain(
       'id: expected a whole number from 1 to 2^53 - 1, got "one"',
     );
-    expect(mistakesIn(good.replace("id: 1\n", "id: 0\n"))).toContain(
+    expect(errorsIn(good.replace("id: 1\n", "id: 0\n"))).toContain(
       "id: expected a whole number from 1 to 2^53 - 1, got 0",
     );
-    expect(mistakesIn(good.replace("listen: 127.0.0.1:7101", "listen: here"))).toContain(
+    expect(errorsIn(good.replace("listen: 127.0.0.1:7101", "listen: here"))).toContain(
       'listen: expected an address such as 127.0.0.1:7101, got "here"',
     );
-    expect(mistakesIn(good.replace("cluster: demo\n", ""))).toContain(
+    expect(errorsIn(good.replace("cluster: demo\n", ""))).toContain(
       "cluster: expected the cluster's name, got nothing",
     );
-    expect(mistakesIn(`${good}timing: 5\n`)).toContain("timing: expected a mapping, got 5");
-    expect(mistakesIn(`${good}features: { preVote: maybe }\n`)).toContain(
+    expect(errorsIn(`${good}timing: 5\n`)).toContain("timing: expected a mapping, got 5");
+    expect(errorsIn(`${good}features: { preVote: maybe }\n`)).toContain(
       'features.preVote: expected true or false, got "maybe"',
     );
   });
@@ -76,7 +76,7 @@ describe("configuration schema", () => {
     ["[1::2::3]:7102", "an address such as 127.0.0.1:7101"],
     ["node-2:7101,:7102", "an address such as 127.0.0.1:7101"],
   ])("the invalid address %s produces exactly one error", (found, expected) => {
-    const message = mistakesIn(good.replace("127.0.0.1:7102", `"${found}"`));
+    const message = errorsIn(good.replace("127.0.0.1:7102", `"${found}"`));
     expect(message).toBe(
       `cannot use node.yaml:\n  peers[1].address: expected ${expected}, got "${found}"`,
     );
@@ -85,19 +85,19 @@ describe("configuration schema", () => {
   test.each(["[::1]:7102", "node-2.example:7102", "localhost:0", "my_node:7102"])(
     "%s is accepted as a peer address",
     (address) => {
-      expect(mistakesIn(good.replace("127.0.0.1:7102", `"${address}"`))).toBe("none");
+      expect(errorsIn(good.replace("127.0.0.1:7102", `"${address}"`))).toBe("none");
     },
   );
 
   test("request and append size limits may not exceed what fits in a peer message", () => {
     const limits = "limits: { requestBytesMax: 4194305, bytesPerAppendMax: 4194305 }\n";
     const expected = "expected a whole number from 1 to 4194304, got 4194305";
-    expect(mistakesIn(good + limits)).toContain(`limits.requestBytesMax: ${expected}`);
-    expect(mistakesIn(good + limits)).toContain(`limits.bytesPerAppendMax: ${expected}`);
+    expect(errorsIn(good + limits)).toContain(`limits.requestBytesMax: ${expected}`);
+    expect(errorsIn(good + limits)).toContain(`limits.bytesPerAppendMax: ${expected}`);
   });
 
   test("all errors in a file are reported together", () => {
-    const message = mistakesIn(
+    const message = errorsIn(
       good.replace("id: 1\n", "id: x\n").replace("cluster: demo", "cluster: 7"),
     );
     expect(message).toContain('id: expected a whole number from 1 to 2^53 - 1, got "x"');
@@ -105,29 +105,29 @@ describe("configuration schema", () => {
   });
 
   test("settings that contradict each other are rejected", () => {
-    expect(mistakesIn(`${good}timing: { heartbeatMs: 200 }\n`)).toContain(
+    expect(errorsIn(`${good}timing: { heartbeatMs: 200 }\n`)).toContain(
       "timing.electionTimeoutMinMs: expected at least twice timing.heartbeatMs (400), got 300",
     );
     // In 10 ms ticks, the next two cases round to 2 and 3 ticks, and to 30 and 30 ticks.
-    expect(mistakesIn(`${good}timing: { heartbeatMs: 15, electionTimeoutMinMs: 30 }\n`)).toContain(
+    expect(errorsIn(`${good}timing: { heartbeatMs: 15, electionTimeoutMinMs: 30 }\n`)).toContain(
       "timing.electionTimeoutMinMs: expected at least twice timing.heartbeatMs (40), got 30",
     );
-    expect(mistakesIn(`${good}timing: { electionTimeoutMaxMs: 301 }\n`)).toContain(
+    expect(errorsIn(`${good}timing: { electionTimeoutMaxMs: 301 }\n`)).toContain(
       "timing.electionTimeoutMaxMs: expected at least one timing.tickMs (10) more than " +
         "timing.electionTimeoutMinMs (300), got 301",
     );
-    expect(mistakesIn(good.replace("{ id: 2,", "{ id: 1,"))).toContain(
+    expect(errorsIn(good.replace("{ id: 2,", "{ id: 1,"))).toContain(
       "peers[1].id: expected a unique value, got 1, which peers[0] also has",
     );
-    expect(mistakesIn(good.replace("id: 1\n", "id: 9\n"))).toContain(
+    expect(errorsIn(good.replace("id: 1\n", "id: 9\n"))).toContain(
       "peers: expected node 9 itself in the list (or join: true), got 1, 2",
     );
   });
 
   test("a file that is missing, is not YAML or is not a mapping is rejected", () => {
-    expect(mistakesIn("a: [1")).toContain("cannot use node.yaml:\n  not YAML:");
-    expect(mistakesIn("[]")).toContain("the file: expected a mapping, got []");
-    expect(mistakesIn("")).toContain("the file: expected a mapping, got null");
+    expect(errorsIn("a: [1")).toContain("cannot use node.yaml:\n  not YAML:");
+    expect(errorsIn("[]")).toContain("the file: expected a mapping, got []");
+    expect(errorsIn("")).toContain("the file: expected a mapping, got null");
     expect(() => loadConfig("no-such-file.yaml")).toThrow(
       "cannot use no-such-file.yaml:\n  expected a readable file",
     );
@@ -145,19 +145,19 @@ const bomb = Array.from({ length: 12 }, (_, at) => {
 }).join("");
 
 describe("hand-written files", () => {
-  const surroundings = {
+  const pathContext = {
     home: "/users/ann",
     variables: { HOME: "/users/ann", POD: "raft-0" },
     exists: (path: string): boolean => path === "~/old" || path === "$OLD",
   };
-  const read = (source: string) => parseConfig(source, "node.yaml", surroundings);
+  const read = (source: string) => parseConfig(source, "node.yaml", pathContext);
   const withDataDir = (dataDir: string): string => good.replace(".raftarium/node-1", dataDir);
 
   test("a key without a value keeps its default", () => {
     const gaps = "timing:\n  # heartbeatMs: 20\nmetrics:\nlimits:\n  segmentBytes:\n";
     expect(read(good + gaps).config).toEqual(read(good).config);
-    expect(mistakesIn(`${good}tming:\n`)).toContain("tming: unknown key");
-    expect(mistakesIn(good.replace("id: 1\n", "id:\n"))).toContain("to 2^53 - 1, got nothing");
+    expect(errorsIn(`${good}tming:\n`)).toContain("tming: unknown key");
+    expect(errorsIn(good.replace("id: 1\n", "id:\n"))).toContain("to 2^53 - 1, got nothing");
   });
 
   test.each([
@@ -168,8 +168,11 @@ describe("hand-written files", () => {
     ["./~/raft", "./~/raft"],
     ["cost$/a~b", "cost$/a~b"],
     [String.raw`a\$HOME/b\$`, "a$HOME/b$"],
-  ])("dataDir: %s expands to %s", (written, meant) => {
-    expect(read(withDataDir(written))).toMatchObject({ config: { dataDir: meant }, warnings: [] });
+  ])("dataDir: %s expands to %s", (written, expected) => {
+    expect(read(withDataDir(written))).toMatchObject({
+      config: { dataDir: expected },
+      warnings: [],
+    });
   });
 
   test("a path with an unset variable or with ~user is rejected", () => {
@@ -182,7 +185,7 @@ describe("hand-written files", () => {
   });
 
   test("a path with ~ is rejected if there is no home directory", () => {
-    const homeless = { ...surroundings, home: null };
+    const homeless = { ...pathContext, home: null };
     expect(() => parseConfig(withDataDir("~/raft"), "node.yaml", homeless)).toThrow(
       "dataDir: expected a home directory for ~/raft, found none; set HOME",
     );
@@ -227,8 +230,8 @@ describe("hand-written files", () => {
       "line 1: lists or mappings are nested too deeply",
     ],
     ["a Markdown code fence", `\`\`\`yaml${good}\`\`\`\n`, "line 1: ``` is a Markdown code fence"],
-  ])("a file with %s produces a single error line", (_what, source, sentence) => {
-    const message = mistakesIn(source);
+  ])("a file with %s produces a single error line", (_label, source, sentence) => {
+    const message = errorsIn(source);
     expect(message).toContain(`\n  ${sentence}`);
     expect(message.split("\n")).toHaveLength(2);
   });
@@ -237,16 +240,16 @@ describe("hand-written files", () => {
     ["datadir", "dataDir"],
     ["data_dir", "dataDir"],
     ["heartbeatMs", "timing.heartbeatMs"],
-  ])("the error for the key %s suggests %s", (written, meant) => {
-    expect(mistakesIn(`${good}${written}: 1\n`)).toContain(`Did you mean ${meant}?`);
+  ])("the error for the key %s suggests %s", (written, expected) => {
+    expect(errorsIn(`${good}${written}: 1\n`)).toContain(`Did you mean ${expected}?`);
   });
 
   test("an unknown key that resembles no valid key gets no suggestion", () => {
-    expect(mistakesIn(`${good}remarks: 1\n`)).not.toContain("Did you mean");
+    expect(errorsIn(`${good}remarks: 1\n`)).not.toContain("Did you mean");
   });
 
   test("a configuration can be written as JSON", () => {
-    const json = JSON.stringify(read(good).said, null, "\t");
+    const json = JSON.stringify(read(good).explicit, null, "\t");
     expect(read(json)).toEqual(read(good));
   });
 
@@ -302,7 +305,7 @@ describe("files on disk", () => {
     ["big-endian UTF-16 without a BOM", swapped(Buffer.from(source, "utf16le"))],
     ["CRLF line endings", Buffer.from(source.replaceAll("\n", "\r\n"))],
     ["CR line endings", Buffer.from(source.replaceAll("\n", "\r"))],
-  ])("a configuration file in %s is read correctly", (_what, bytes) => {
+  ])("a configuration file in %s is read correctly", (_label, bytes) => {
     expect(load(bytes).config.dataDir).toBe("data/café");
   });
 
@@ -325,8 +328,8 @@ describe("files on disk", () => {
     [{ autoCompactionMode: "periodic", autoCompactionRetention: "1h30m10s" }, 1, 5_410_000],
     [{ autoCompactionMode: "revision", autoCompactionRetention: 1000 }, 1000, 0],
     [{ autoCompactionMode: "revision", autoCompactionRetention: "0" }, 1, Infinity],
-  ])("etcd's auto-compaction settings %o set the history limits", (asked, revisions, ms) => {
-    const lines = Object.entries(asked).map(([key, value]) => `${key}: ${value}\n`);
+  ])("etcd's auto-compaction settings %o set the history limits", (settings, revisions, ms) => {
+    const lines = Object.entries(settings).map(([key, value]) => `${key}: ${value}\n`);
     const { limits } = load(`${source}${lines.join("")}`).config;
     const { historyRevisionsMax, historyMsMin } = limits;
     expect([historyRevisionsMax, Math.min(historyMsMin, 1e15)]).toEqual([

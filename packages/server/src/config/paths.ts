@@ -13,7 +13,7 @@ export interface PathContext {
 export interface ExpandedPath {
   readonly path: string;
   /** The reason why the path is invalid. */
-  readonly mistake?: string;
+  readonly error?: string;
   /** A note for the operator about a path that is valid but ambiguous. */
   readonly warning?: string;
 }
@@ -37,34 +37,34 @@ export function homeOf(): string | null {
 export function expandPath(text: string, context: PathContext): ExpandedPath {
   const { home, variables, exists } = context;
   const unset: string[] = [];
-  const filled = text.replaceAll(VARIABLE, (whole, braced?: string, bare?: string) => {
+  const expanded = text.replaceAll(VARIABLE, (whole, braced?: string, bare?: string) => {
     if (whole === String.raw`\$`) return "$";
     const value = variables[braced ?? bare ?? ""];
     if (value === undefined || value === "") unset.push(whole);
     return value ?? "";
   });
-  const isAtHome = /^~(?=\/|$)/.test(filled);
-  const path = isAtHome && home !== null ? join(home, filled.slice(1)) : filled;
-  const isNamed = /^~[^/]/.test(text);
-  if (path === text && !isNamed && !isAtHome) return { path };
+  const isAtHome = /^~(?=\/|$)/.test(expanded);
+  const path = isAtHome && home !== null ? join(home, expanded.slice(1)) : expanded;
+  const namesOtherUser = /^~[^/]/.test(text);
+  if (path === text && !namesOtherUser && !isAtHome) return { path };
   // Earlier releases took paths literally, so a node must keep using data that it stored there.
   if (exists(text)) {
-    const meant = isNamed || unset.length > 0 || path === text ? "" : `, not ${path}`;
+    const alternative = namesOtherUser || unset.length > 0 || path === text ? "" : `, not ${path}`;
     return {
       path: text,
-      warning: `${text}: a directory with this literal name exists and is used${meant}`,
+      warning: `${text}: a directory with this literal name exists and is used${alternative}`,
     };
   }
-  if (isNamed) {
-    const mistake = `expected an absolute path, or ~/ for ${home ?? "your home directory"}, got ${text} (write ./${text} for a directory with that name)`;
-    return { path: text, mistake };
+  if (namesOtherUser) {
+    const error = `expected an absolute path, or ~/ for ${home ?? "your home directory"}, got ${text} (write ./${text} for a directory with that name)`;
+    return { path: text, error };
   }
   if (unset.length > 0) {
-    return { path: text, mistake: `expected ${unset.join(" and ")} to be set, got nothing` };
+    return { path: text, error: `expected ${unset.join(" and ")} to be set, got nothing` };
   }
   if (isAtHome && home === null) {
-    const mistake = `expected a home directory for ${text}, found none; set HOME, or use an absolute path`;
-    return { path: text, mistake };
+    const error = `expected a home directory for ${text}, found none; set HOME, or use an absolute path`;
+    return { path: text, error };
   }
   return { path };
 }

@@ -1,10 +1,10 @@
 /** Parses YAML (and therefore JSON), and turns syntax errors into readable messages. */
 import { parseDocument, visit, type Document, type YAMLParseError } from "yaml";
 
-export interface ReadYaml {
+export interface ParsedYaml {
   readonly value: unknown;
   /** One message for each error. `value` is valid only if this is empty. */
-  readonly mistakes: readonly string[];
+  readonly errors: readonly string[];
 }
 
 /**
@@ -13,59 +13,59 @@ export interface ReadYaml {
  */
 const TOO_DEEP = /(?:[[{]\s*|- ){100}/;
 
-export function readYaml(source: string): ReadYaml {
+export function readYaml(source: string): ParsedYaml {
   const deep = TOO_DEEP.exec(source);
   if (deep === null) return withoutToken(readDocument(source), source);
   const line = source.slice(0, deep.index).split("\n").length;
-  return { value: null, mistakes: [`line ${line}: lists or mappings are nested too deeply`] };
+  return { value: null, errors: [`line ${line}: lists or mappings are nested too deeply`] };
 }
 
 /** The parser quotes a token that begins with a YAML indicator such as `*` or `|`. */
-function withoutToken({ value, mistakes }: ReadYaml, source: string): ReadYaml {
+function withoutToken({ value, errors }: ParsedYaml, source: string): ParsedYaml {
   const token = /\btoken:\s*[*|>!&]([^\s,}]{4,})/.exec(source)?.[1];
   const advice = "attach.token: expected text, got YAML syntax; put the token in single quotes";
   const redact = (text: string): string =>
     token !== undefined && text.includes(token) ? advice : text;
-  return { value, mistakes: mistakes.map(redact) };
+  return { value, errors: errors.map(redact) };
 }
 
-function readDocument(source: string): ReadYaml {
+function readDocument(source: string): ParsedYaml {
   const document = parseDocument(source);
   if (document.errors.length === 0) {
-    const endless = aliasWithinItself(document, source);
-    if (endless !== null) return { value: null, mistakes: [endless] };
+    const cycleError = findCyclicAlias(document, source);
+    if (cycleError !== null) return { value: null, errors: [cycleError] };
     try {
-      return { value: document.toJS(), mistakes: [] };
+      return { value: document.toJS(), errors: [] };
     } catch (error) {
       // For example, an alias has no anchor.
-      return { value: null, mistakes: [`not YAML: ${(error as Error).message}`] };
+      return { value: null, errors: [`not YAML: ${(error as Error).message}`] };
     }
   }
   // Later errors usually result from the first one, but each duplicate key is a separate error.
-  const mistakes = document.errors.filter(({ code }, at) => at === 0 || code === "DUPLICATE_KEY");
-  return { value: null, mistakes: mistakes.map((error) => sentenceOf(error, source)) };
+  const errors = document.errors.filter(({ code }, at) => at === 0 || code === "DUPLICATE_KEY");
+  return { value: null, errors: errors.map((error) => describeSyntaxError(error, source)) };
 }
 
 /**
  * Returns an error message if an alias occurs inside its own anchor, which would create a cycle.
  */
-function aliasWithinItself(document: Document.Parsed, source: string): string | null {
-  let mistake: string | null = null;
+function findCyclicAlias(document: Document.Parsed, source: string): string | null {
+  let problem: string | null = null;
   visit(document, {
     Alias(_key, alias, path) {
       const { source: name, range } = alias;
       // An anchor can be redefined, so resolve the alias to the nearest preceding one.
-      const repeated = alias.resolve(document);
-      if (!path.some((node) => node === repeated)) return undefined;
+      const target = alias.resolve(document);
+      if (!path.some((node) => node === target)) return undefined;
       const line = source.slice(0, range?.[0]).split("\n").length;
-      mistake = `line ${line}: the alias *${name} refers to a value that contains it; write the value out`;
+      problem = `line ${line}: the alias *${name} refers to a value that contains it; write the value out`;
       return visit.BREAK;
     },
   });
-  return mistake;
+  return problem;
 }
 
-function sentenceOf(error: YAMLParseError, source: string): string {
+function describeSyntaxError(error: YAMLParseError, source: string): string {
   const line = error.linePos?.[0].line ?? 1;
   switch (error.code) {
     case "DUPLICATE_KEY": {
@@ -88,8 +88,8 @@ function sentenceOf(error: YAMLParseError, source: string): string {
 function causeIn(line: string): string | null {
   if (/^\s*```/.test(line)) return "``` is a Markdown code fence; remove this line";
   if (/^\s*\/[/*]/.test(line)) return "a YAML comment begins with #";
-  const blank = /[\u00A0\u2000-\u200B\u202F\u3000\uFEFF]/.exec(line)?.[0];
-  if (blank === undefined) return null;
-  const code = blank.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0");
+  const space = /[\u00A0\u2000-\u200B\u202F\u3000\uFEFF]/.exec(line)?.[0];
+  if (space === undefined) return null;
+  const code = space.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0");
   return `found a non-ASCII space (U+${code}); replace it with an ordinary space`;
 }

@@ -5,7 +5,7 @@ import { openStorage, type Disk, type OpenedStorage } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 
-export interface OpenedData {
+export interface DataDirectory {
   /**
    * Returns by how much the data can grow before writes are refused. It uses the free space as last
    * seen, because a request must not wait for a disk that hangs.
@@ -22,11 +22,11 @@ export interface OpenedData {
  * @param speed returns the cluster's speed, which scales injected disk delays; null disables fault
  *   injection
  */
-export async function openData(
+export async function openDataDirectory(
   config: NodeConfig,
   log: Log,
   speed: (() => number) | null,
-): Promise<OpenedData> {
+): Promise<DataDirectory> {
   const opened = (await promisify(openDisk)(config.dataDir))!;
   const faulty =
     speed === null
@@ -74,17 +74,17 @@ function fail(log: Log, message: string): never {
  * measurement.
  */
 function lastKnownFreeBytes(disk: Disk): () => number {
-  let known = 0;
-  let looking = false;
-  const look = (): number => {
-    if (looking || disk.freeBytes === undefined) return known;
-    looking = true;
+  let lastFreeBytes = 0;
+  let isMeasuring = false;
+  const measure = (): number => {
+    if (isMeasuring || disk.freeBytes === undefined) return lastFreeBytes;
+    isMeasuring = true;
     disk.freeBytes((error, bytes) => {
-      looking = false;
-      if (error === null) known = bytes;
+      isMeasuring = false;
+      if (error === null) lastFreeBytes = bytes;
     });
-    return known;
+    return lastFreeBytes;
   };
-  look();
-  return look;
+  measure();
+  return measure;
 }

@@ -16,7 +16,7 @@ type Addresses = Configuration["addresses"];
  * The content of the `addresses` file: the peer addresses as last configured, and the members for
  * which the log has since agreed with them.
  */
-interface Noted {
+interface AddressRecord {
   readonly file: Addresses;
   readonly settled: readonly NodeId[];
 }
@@ -30,7 +30,7 @@ const ANY_HOST: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "listen" | "peers">) {
   const own = peers.find((peer) => peer.id === id)?.address;
   const { host, port } = splitAddress(listen);
-  if (own !== undefined && placesOf(own).some((place) => splitAddress(place).port === port)) {
+  if (own !== undefined && placesOf(own).some((endpoint) => splitAddress(endpoint).port === port)) {
     return own;
   }
   return ANY_HOST.has(host) ? `:${port}` : listen;
@@ -40,12 +40,15 @@ export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "liste
  * Returns the configured addresses that differ from those in the log and are newer, so they
  * override them.
  */
-export function newsOfFile(config: FileOfNode, recovered: Storage["recovered"]): Addresses {
+export function loadAddressOverrides(
+  config: AddressConfig,
+  recovered: Storage["recovered"],
+): Addresses {
   const file = addressesIn(config);
-  const noted = readNoted(pathIn(config));
-  const before = JSON.stringify(noted?.file) === JSON.stringify(file) ? noted : null;
+  const record = readRecord(pathIn(config));
+  const before = JSON.stringify(record?.file) === JSON.stringify(file) ? record : null;
   const { namedAddresses, settled } = newsOf(file, recovered, before?.settled ?? []);
-  if (before?.settled.length !== settled.length) note(config, settled);
+  if (before?.settled.length !== settled.length) writeRecord(config, settled);
   return namedAddresses;
 }
 
@@ -53,42 +56,42 @@ export function newsOfFile(config: FileOfNode, recovered: Storage["recovered"]):
  * Returns a function to call with the node's status. It records each override that the log has
  * caught up with.
  */
-export function createSettling(
-  config: FileOfNode,
+export function createOverrideTracker(
+  config: AddressConfig,
 ): (status: Pick<RaftStatus, "namedAddresses">) => void {
   const file = addressesIn(config);
-  let open = -1;
+  let overrideCount = -1;
   return ({ namedAddresses = {} }) => {
     const ids = Object.keys(file).map(Number);
     const settled = ids.filter((id) => namedAddresses[id] !== file[id]);
-    const isNews = open >= 0 && ids.length - settled.length < open;
-    open = ids.length - settled.length;
-    if (isNews) note(config, settled);
+    const hasDecreased = overrideCount >= 0 && ids.length - settled.length < overrideCount;
+    overrideCount = ids.length - settled.length;
+    if (hasDecreased) writeRecord(config, settled);
   };
 }
 
-type FileOfNode = Pick<NodeConfig, "dataDir" | "peers">;
+type AddressConfig = Pick<NodeConfig, "dataDir" | "peers">;
 
-const pathIn = ({ dataDir }: FileOfNode): string => join(dataDir, "addresses");
+const pathIn = ({ dataDir }: AddressConfig): string => join(dataDir, "addresses");
 
-function addressesIn({ peers }: FileOfNode): Addresses {
+function addressesIn({ peers }: AddressConfig): Addresses {
   return Object.fromEntries(peers.map(({ id, address }) => [id, address]));
 }
 
-function note(config: FileOfNode, settled: readonly NodeId[]): void {
-  const noted: Noted = { file: addressesIn(config), settled };
-  writeDurably(pathIn(config), `${JSON.stringify(noted)}\n`);
+function writeRecord(config: AddressConfig, settled: readonly NodeId[]): void {
+  const record: AddressRecord = { file: addressesIn(config), settled };
+  writeDurably(pathIn(config), `${JSON.stringify(record)}\n`);
 }
 
 /**
  * Returns null if the `addresses` file is missing or corrupt. All configured addresses then count
  * as new.
  */
-function readNoted(path: string): Noted | null {
+function readRecord(path: string): AddressRecord | null {
   try {
-    const found = JSON.parse(readFileSync(path, "utf8")) as Partial<Noted> | null;
+    const found = JSON.parse(readFileSync(path, "utf8")) as Partial<AddressRecord> | null;
     return typeof found?.file === "object" && Array.isArray(found.settled)
-      ? (found as Noted)
+      ? (found as AddressRecord)
       : null;
   } catch {
     return null;

@@ -6,7 +6,7 @@ import type { Configuration } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { identifyProcess } from "./process-identity.ts";
 
-const NOTHING = {
+const EMPTY_STATE = {
   hardState: { term: 0, votedFor: null, commitIndex: 0 },
   snapshot: null,
   entries: [],
@@ -32,7 +32,7 @@ function voted(directoryId?: number) {
   const configuration: Configuration =
     directoryId === undefined ? members : { ...members, identities };
   const snapshot = { index: 5, term: 2, configuration, configurationIndex: 1 };
-  return { ...NOTHING, hardState: { term: 2, votedFor: 1, commitIndex: 5 }, snapshot };
+  return { ...EMPTY_STATE, hardState: { term: 2, votedFor: 1, commitIndex: 5 }, snapshot };
 }
 
 test("a directory from an older version gets an id and keeps it across restarts", () => {
@@ -53,7 +53,7 @@ test("a directory that lost its id file recovers the id from its log", () => {
 test("a directory that lost its log gets a new id even if the id file remains", () => {
   const dataDir = dataDirectory();
   writeFileSync(join(dataDir, "identity"), "4711\n");
-  const { directoryId, isNew } = identifyProcess(configOf(dataDir), NOTHING);
+  const { directoryId, isNew } = identifyProcess(configOf(dataDir), EMPTY_STATE);
   expect(isNew).toBe(true);
   expect(directoryId).not.toBe(4711);
 });

@@ -6,7 +6,7 @@ import type { Configuration, DirectoryId, LogIndex, Storage, Term } from "@rafta
 import type { NodeConfig } from "../config/load.ts";
 import { readNumber, writeDurably } from "../base/durable-file.ts";
 import { nextIncarnation } from "../base/incarnation.ts";
-import { newsOfFile } from "./own-address.ts";
+import { loadAddressOverrides } from "./own-address.ts";
 
 export interface ProcessIdentity {
   readonly incarnation: number;
@@ -26,16 +26,16 @@ export interface ProcessIdentity {
 export function identifyProcess(
   config: Pick<NodeConfig, "dataDir" | "id" | "peers">,
   recovered: Storage["recovered"],
-  startsKnown = 0,
+  knownStartCount = 0,
 ): ProcessIdentity {
   const { dataDir, id } = config;
   const { hardState, entries, snapshot } = recovered;
   const isNew = hardState.term === 0 && entries.length === 0 && snapshot === null;
   const logged = loggedDirectory(recovered, id);
   return {
-    incarnation: nextIncarnation(dataDir, isNew, startsKnown),
+    incarnation: nextIncarnation(dataDir, isNew, knownStartCount),
     directoryId: directoryIdOf(dataDir, isNew, logged),
-    namedAddresses: newsOfFile(config, recovered),
+    namedAddresses: loadAddressOverrides(config, recovered),
     isNew,
     started: {
       term: Math.max(hardState.term, snapshot?.term ?? 0),

@@ -11,9 +11,9 @@ import { parseConfig } from "../config/load.ts";
 import { configuredMembers } from "../config/configured-members.ts";
 import { createLog } from "../base/logger.ts";
 import { formatCheckFor } from "./state-machine-format.ts";
-import { machineOf } from "../runtime/state-machine-loader.ts";
+import { loadStateMachine } from "../runtime/state-machine-loader.ts";
 import { checkMachineRecord } from "./state-machine-record.ts";
-import { openData } from "./open.ts";
+import { openDataDirectory } from "./open.ts";
 import { restore } from "../commands/restore.ts";
 import { createSnapshotFilter } from "../runtime/snapshot-filter.ts";
 
@@ -40,7 +40,7 @@ function configOf(stateMachine: string, dataDir = temporary()) {
   return parseConfig(JSON.stringify(settings), "node.json").config;
 }
 
-const load = (stateMachine: string) => machineOf(configOf(stateMachine), "node.json");
+const load = (stateMachine: string) => loadStateMachine(configOf(stateMachine), "node.json");
 
 /** Returns a snapshot whose session table is several hundred bytes long. */
 async function snapshotOf(stateMachine: string): Promise<Buffer> {
@@ -58,7 +58,7 @@ const METADATA = {
 
 /** Adds a snapshot or commands to a directory, without a record, as older versions do. */
 async function fill(content: Buffer | Uint8Array[], dataDir = temporary()): Promise<string> {
-  const opened = await openData(configOf("kv", dataDir), log, null);
+  const opened = await openDataDirectory(configOf("kv", dataDir), log, null);
   const { storage } = opened;
   await new Promise<unknown>((resolve) => {
     if (Array.isArray(content)) {
@@ -85,7 +85,7 @@ function recordIn(dataDir: string): string | null {
 async function start(dataDir: string, stateMachine: string): Promise<string | null> {
   const config = configOf(stateMachine, dataDir);
   const machine = await load(stateMachine);
-  const opened = await openData(config, log, null);
+  const opened = await openDataDirectory(config, log, null);
   try {
     const formats = formatCheckFor(machine);
     (await checkMachineRecord(config, machine.identity, formats, opened.storage, log))();
@@ -152,7 +152,7 @@ describe("a directory without a record", () => {
     const { machine } = (await load("kv")).hosted;
     const formats = formatCheckFor({ hosted: { kind: "custom", machine } });
     const config = configOf(UNNAMED, await fill(await snapshotOf("kv")));
-    const opened = await openData(config, log, null);
+    const opened = await openDataDirectory(config, log, null);
     const checked = checkMachineRecord(config, "custom", formats, opened.storage, log);
     await expect(checked).resolves.toBeTypeOf("function");
     await opened.close();

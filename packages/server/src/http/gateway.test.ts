@@ -14,7 +14,7 @@ import { Gateway } from "./gateway.ts";
 import { serveHttp2Requests } from "./http2.ts";
 
 /** A response's status, and as much of its body as was read. */
-type Answer = readonly [status: number, text: string];
+type HttpResult = readonly [status: number, text: string];
 
 async function serve(
   overrides: Partial<ServiceHost> = {},
@@ -34,44 +34,49 @@ async function serve(
     await node[Symbol.asyncDispose]();
   });
   /** Sends a request, and reads the response until it ends or has `lines` lines. */
-  const ask = (path: string, body?: string, headers = {}, lines = Infinity): Promise<Answer> =>
+  const request = (
+    path: string,
+    body?: string,
+    headers = {},
+    lines = Infinity,
+  ): Promise<HttpResult> =>
     new Promise((resolve, reject) => {
       const method = body === undefined ? "GET" : "POST";
-      const asked = send({ host: "127.0.0.1", port, path, method, headers }, (response) => {
+      const outgoing = send({ host: "127.0.0.1", port, path, method, headers }, (response) => {
         let text = "";
         const done = (): void => resolve([response.statusCode ?? 0, text]);
-        response.on("end", done).on("data", (piece: Buffer) => {
-          text += piece.toString();
+        response.on("end", done).on("data", (chunk: Buffer) => {
+          text += chunk.toString();
           if (text.split("\n").length <= lines) return;
           done();
-          asked.destroy();
+          outgoing.destroy();
         });
       });
-      asked.on("error", reject).end(body);
+      outgoing.on("error", reject).end(body);
     });
-  return { node, port, ask, gateway };
+  return { node, port, request, gateway };
 }
 
 test("JSON requests keep 64-bit lease ids exact, and one body can carry several stream messages", async () => {
-  const { ask } = await serve();
+  const { ask: request } = await serve();
   const id = "9223372036854775807";
-  const [status, granted] = await ask("/v3/lease/grant", `{"ID": ${id}, "TTL": "60"}`);
+  const [status, granted] = await request("/v3/lease/grant", `{"ID": ${id}, "TTL": "60"}`);
   expect([status, JSON.parse(granted)]).toMatchObject([200, { ID: id, TTL: "60" }]);
   const two = `{"ID": "${id}"}{"ID": 5, "no": "{\\"}"}`;
-  const [, renewed] = await ask("/v3/lease/keepalive", two);
-  const answers = renewed.trim().split("\n");
-  expect(answers.map((line) => (JSON.parse(line) as { result: object }).result)).toMatchObject([
+  const [, renewed] = await request("/v3/lease/keepalive", two);
+  const responses = renewed.trim().split("\n");
+  expect(responses.map((line) => (JSON.parse(line) as { result: object }).result)).toMatchObject([
     { ID: id, TTL: "60" },
     { ID: "5" },
   ]);
 });
 
 test("a JSON watch delivers events immediately and stays open after the request body ends", async () => {
-  const { ask } = await serve();
-  const watch = ask("/v3/watch", '{"create_request": {"key": "YQ=="}}', {}, 2);
+  const { ask: request } = await serve();
+  const watch = request("/v3/watch", '{"create_request": {"key": "YQ=="}}', {}, 2);
   // The watch may be created after the first put, so keep writing until it sees an event.
   const over = watch.then(() => true);
-  const put = () => ask("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}').then(() => false);
+  const put = () => request("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}').then(() => false);
   while (!(await Promise.race([over, put()])));
   const [created, event] = (await watch)[1].split("\n").map((line) => JSON.parse(line || "null"));
   expect(created).toMatchObject({ result: { created: true } });
@@ -79,17 +84,17 @@ test("a JSON watch delivers events immediately and stays open after the request 
 });
 
 test("each message of a JSON stream is one HTTP chunk, regardless of its size", async () => {
-  const { port, ask } = await serve();
+  const { port, ask: request } = await serve();
   const value = "A".repeat(400_000);
-  expect((await ask("/v3beta/kv/put", `{"key": "YQ==", "value": "${value}"}`))[0]).toBe(200);
+  expect((await request("/v3beta/kv/put", `{"key": "YQ==", "value": "${value}"}`))[0]).toBe(200);
   const body = '{"create_request": {"key": "YQ==", "start_revision": 2}}';
   const socket = connect(port, "127.0.0.1");
   onTestFinished(() => void socket.destroy());
   const length = `content-length: ${body.length}`;
   socket.write(`POST /v3/watch HTTP/1.1\r\nhost: 127.0.0.1\r\n${length}\r\n\r\n${body}`);
   let text = "";
-  for await (const piece of socket) {
-    text += String(piece);
+  for await (const chunk of socket) {
+    text += String(chunk);
     if (text.endsWith("}\n\r\n") && text.includes('"events"')) break;
   }
   const chunks = text.slice(text.indexOf("\r\n\r\n") + 4).split("\r\n");
@@ -103,10 +108,10 @@ const PUT = ["/v3/kv/put", '{"key": "YQ=="}'] as const;
 const OWN_HOSTS = ["127.0.0.1:1", "[::1]:1", "LocalHost", "node-1.example:7101"];
 
 test("a request with an Origin header is rejected for every host", async () => {
-  const { ask } = await serve();
+  const { ask: request } = await serve();
   for (const host of [...OWN_HOSTS, "page.example:7101"]) {
     for (const origin of [`http://${host}`, "null"]) {
-      const [status, text] = await ask(...PUT, { host, origin });
+      const [status, text] = await request(...PUT, { host, origin });
       expect([status, text]).toEqual([403, expect.stringContaining("expected no header Origin")]);
     }
   }
@@ -117,10 +122,10 @@ test.each([
   ["Node.js's fetch", { "user-agent": "node", "accept-language": "*", "sec-fetch-mode": "cors" }],
   ["PowerShell", { "user-agent": "Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.0" }],
 ])("%s is served under a service name or a proxy's upstream name", async (_client, headers) => {
-  const { ask } = await serve();
+  const { ask: request } = await serve();
   for (const host of [...OWN_HOSTS, "etcd:2379", "raftarium-client:7101", "upstream"]) {
-    expect((await ask(...PUT, { ...headers, host }))[0]).toBe(200);
-    expect((await ask("/version", undefined, { ...headers, host }))[0]).toBe(200);
+    expect((await request(...PUT, { ...headers, host }))[0]).toBe(200);
+    expect((await request("/version", undefined, { ...headers, host }))[0]).toBe(200);
   }
 });
 
@@ -132,8 +137,9 @@ test.each([
     { "user-agent": "node", "accept-language": "" },
   ],
 ])("a browser is recognized by %s, and rejected after DNS rebinding", async (_sign, headers) => {
-  const { ask } = await serve();
-  const get = (host: string): Promise<Answer> => ask("/version", undefined, { ...headers, host });
+  const { ask: request } = await serve();
+  const get = (host: string): Promise<HttpResult> =>
+    request("/version", undefined, { ...headers, host });
   expect(await get("page.example:7101")).toEqual([
     403,
     expect.stringContaining("advertiseClientUrls"),
@@ -142,24 +148,24 @@ test.each([
 });
 
 test("the metrics port serves the health checks, and rejects API calls and web pages", async () => {
-  const { node, ask } = await serve({}, "handleMonitoring");
+  const { node, ask: request } = await serve({}, "handleMonitoring");
   const statuses = (...paths: string[]): Promise<number[]> =>
-    Promise.all(paths.map(async (path) => (await ask(path))[0]));
+    Promise.all(paths.map(async (path) => (await request(path))[0]));
   expect(await statuses("/health", "/livez", "/readyz?verbose")).toEqual([200, 200, 200]);
-  expect((await ask(...PUT))[0]).toBe(404);
-  expect((await ask("/health", undefined, { origin: "http://page.example" }))[0]).toBe(403);
+  expect((await request(...PUT))[0]).toBe(404);
+  expect((await request("/health", undefined, { origin: "http://page.example" }))[0]).toBe(403);
   node.leaderId = null;
   expect(await statuses("/health", "/livez", "/readyz")).toEqual([503, 200, 503]);
 });
 
 test("/health, /livez and /readyz respond in etcd's format", async () => {
-  const { node, ask } = await serve();
-  expect(await ask("/health")).toEqual([200, '{"health":"true","reason":""}']);
-  expect(await ask("/readyz")).toEqual([200, "ok\n"]);
+  const { node, ask: request } = await serve();
+  expect(await request("/health")).toEqual([200, '{"health":"true","reason":""}']);
+  expect(await request("/readyz")).toEqual([200, "ok\n"]);
   node.leaderId = null;
-  expect(await ask("/health")).toEqual([503, '{"health":"false","reason":"RAFT NO LEADER"}']);
-  expect((await ask("/health?serializable=true"))[0]).toBe(200);
-  const [status, text] = await ask("/readyz?exclude=non_learner");
+  expect(await request("/health")).toEqual([503, '{"health":"false","reason":"RAFT NO LEADER"}']);
+  expect((await request("/health?serializable=true"))[0]).toBe(200);
+  const [status, text] = await request("/readyz?exclude=non_learner");
   expect([status, text.split("\n")]).toEqual([
     503,
     [
@@ -169,11 +175,11 @@ test("/health, /livez and /readyz respond in etcd's format", async () => {
       "",
     ],
   ]);
-  expect(await ask("/livez/serializable_read?verbose")).toEqual([
+  expect(await request("/livez/serializable_read?verbose")).toEqual([
     200,
     "[+]serializable_read ok\nok\n",
   ]);
-  expect((await ask("/livez/other"))[0]).toBe(404);
+  expect((await request("/livez/other"))[0]).toBe(404);
 });
 
 test("the Kubernetes manifest's readiness probe needs a leader, and its bootstrap needs no ready pod", async () => {
@@ -188,23 +194,23 @@ test("the Kubernetes manifest's readiness probe needs a leader, and its bootstra
     expect(set.hasIn([...container, probe, "grpc"])).toBe(true);
   }
   const path = String(set.getIn([...container, "readinessProbe", "httpGet", "path"]));
-  const { node, ask } = await serve();
-  expect((await ask(path))[0]).toBe(200);
+  const { node, ask: request } = await serve();
+  expect((await request(path))[0]).toBe(200);
   node.leaderId = null;
-  expect((await ask(path))[0]).toBe(503);
+  expect((await request(path))[0]).toBe(503);
 });
 
 test("a malformed path gets status 404, and a failing endpoint gets 500", async () => {
-  const { ask } = await serve();
-  for (const path of ["//", "//[", "/%"]) expect((await ask(path))[0]).toBe(404);
-  expect((await ask("/metrics"))[0]).toBe(500);
+  const { ask: request } = await serve();
+  for (const path of ["//", "//[", "/%"]) expect((await request(path))[0]).toBe(404);
+  expect((await request("/metrics"))[0]).toBe(500);
 });
 
 /** Connects to the gateway over HTTP/2, behind a gRPC server that has no services. */
 async function serveHttp2() {
   const { gateway } = await serve();
   const server = new Server({ "grpc.enable_channelz": 0 });
-  serveHttp2Requests(server, gateway.answer);
+  serveHttp2Requests(server, gateway.handle);
   const session = connectHttp2(`http://${await bind(server)}`);
   onTestFinished(() => {
     session.destroy();
@@ -212,17 +218,17 @@ async function serveHttp2() {
   });
   const post = (path: string, headers = {}) =>
     session.request({ ":method": "POST", ":path": path, ...headers });
-  const ask = async (path: string, body: string, headers = {}): Promise<Answer> => {
+  const request = async (path: string, body: string, headers = {}): Promise<HttpResult> => {
     const stream = post(path, headers).end(body);
     const [response] = (await once(stream, "response")) as [{ ":status": number }];
     return [response[":status"], (await stream.toArray()).join("")];
   };
-  return { session, post, ask };
+  return { session, post, request };
 }
 
 test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", async () => {
-  const { post, ask } = await serveHttp2();
-  expect((await ask("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}'))[0]).toBe(200);
+  const { post, ask: request } = await serveHttp2();
+  expect((await request("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}'))[0]).toBe(200);
   const watch = post("/v3/watch").end('{"create_request": {"key": "YQ==", "start_revision": 2}}');
   let events = "";
   watch.on("data", (chunk: Buffer) => (events += chunk.toString()));
@@ -230,14 +236,14 @@ test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", as
   watch.close(constants.NGHTTP2_CANCEL);
   const call = post("/no.Such/Method", { "content-type": "application/grpc" }).end();
   expect((await once(call, "response"))[0]).toMatchObject({ "grpc-status": "12" });
-  expect((await ask(...PUT, { origin: "https://page.example" }))[0]).toBe(403);
+  expect((await request(...PUT, { origin: "https://page.example" }))[0]).toBe(403);
   expect(
-    (await ask(...PUT, { ":authority": "page.example", "sec-fetch-site": "same-origin" }))[0],
+    (await request(...PUT, { ":authority": "page.example", "sec-fetch-site": "same-origin" }))[0],
   ).toBe(403);
 });
 
 test("an HTTP/2 request that is cancelled before its end is not executed", async () => {
-  const { ask, session } = await serveHttp2();
+  const { ask: request, session } = await serveHttp2();
   const cancel = new AbortController();
   const put = session.request(
     { ":method": "POST", ":path": "/v3/kv/put" },
@@ -245,10 +251,10 @@ test("an HTTP/2 request that is cancelled before its end is not executed", async
   );
   put.on("error", () => undefined).write('{"key": "Yw=="}');
   // A round trip on the same connection ensures that the server has received the partial request.
-  await ask(...PUT);
+  await request(...PUT);
   cancel.abort();
-  await ask(...PUT);
-  expect(await ask("/v3/kv/range", '{"key": "Yw=="}')).toEqual([
+  await request(...PUT);
+  expect(await request("/v3/kv/range", '{"key": "Yw=="}')).toEqual([
     200,
     expect.not.stringContaining("kvs"),
   ]);

@@ -5,19 +5,19 @@ import type { JsonCalls } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "@raftarium/transport";
 import { API_VERSION } from "../base/api-version.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
-import { refusal } from "./origin-guard.ts";
-import { checkHealth, type HealthParts } from "./health.ts";
+import { rejectionReasonOf } from "./origin-guard.ts";
+import { checkHealth, type HealthDependencies } from "./health.ts";
 
 /**
  * The size limit of a request body. It allows for the base64 encoding of the largest gRPC message.
  */
 const BODY_BYTES_MAX = (FRAME_BYTES_MAX * 4) / 3;
 
-const NO_PAGE = "404 page not found\n";
+const NOT_FOUND_TEXT = "404 page not found\n";
 
 const MONITORING_PATH = /^\/(metrics|health|livez|readyz)(\/|$)/;
 
-export interface GatewayOptions extends HealthParts {
+export interface GatewayOptions extends HealthDependencies {
   readonly calls: JsonCalls;
   readonly metrics: () => Promise<Pick<Metrics, "text">>;
   /** Returns true if a host name is known to belong to a node of this cluster. */
@@ -31,35 +31,36 @@ export class Gateway {
     this.#options = options;
   }
 
-  readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
+  readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
     if (!this.#admit(request, response)) return;
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let length = 0;
-    request.on("data", (piece: Buffer) => {
-      length += piece.length;
-      if (length <= BODY_BYTES_MAX) pieces.push(piece);
+    request.on("data", (chunk: Buffer) => {
+      length += chunk.length;
+      if (length <= BODY_BYTES_MAX) chunks.push(chunk);
     });
     request.on("end", () => {
       // Over HTTP/2, "end" is also emitted for a request that the client cancelled halfway.
       if (request.aborted) return;
       const url = URL.parse(request.url ?? "/", "http://node");
-      if (url === null) return sendText(response, 404, NO_PAGE);
+      if (url === null) return sendText(response, 404, NOT_FOUND_TEXT);
       // etcd used the prefix `/v3beta/` before version 3.4, and still accepts it.
       const pathname = url.pathname.replace(/^\/v3beta\//, "/v3/");
-      if (!pathname.startsWith("/v3/")) this.#sendPage(url, request, response);
+      if (!pathname.startsWith("/v3/")) this.#serveEndpoint(url, request, response);
       else if (length > BODY_BYTES_MAX) {
         const text = `raftarium: expected a request of at most ${BODY_BYTES_MAX} bytes, got ${length}`;
         sendError(response, 429, Status.RESOURCE_EXHAUSTED, text);
-      } else this.#call(pathname, Buffer.concat(pieces).toString(), request, response);
+      } else this.#call(pathname, Buffer.concat(chunks).toString(), request, response);
     });
   };
 
   /** Serves the metrics port. That port has no TLS or authentication, so it must not expose the API. */
-  readonly answerMonitoring = (request: IncomingMessage, response: ServerResponse): void => {
+  readonly handleMonitoring = (request: IncomingMessage, response: ServerResponse): void => {
     if (!this.#admit(request, response)) return;
     request.resume();
     const url = URL.parse(request.url ?? "/", "http://node");
-    if (url !== null && MONITORING_PATH.test(url.pathname)) this.#sendPage(url, request, response);
+    if (url !== null && MONITORING_PATH.test(url.pathname))
+      this.#serveEndpoint(url, request, response);
     else sendText(response, 404, "expected GET /metrics, /health, /livez or /readyz\n");
   };
 
@@ -68,16 +69,16 @@ export class Gateway {
     response.setHeader("x-content-type-options", "nosniff");
     // Over TLS, the client has already checked the host name against the node's certificate.
     const isOwnName = "encrypted" in request.socket ? () => true : this.#options.isOwnName;
-    const reason = refusal(request, isOwnName);
+    const reason = rejectionReasonOf(request, isOwnName);
     if (reason === null) return true;
     request.resume();
     sendError(response, 403, Status.PERMISSION_DENIED, reason);
     return false;
   }
 
-  #sendPage(url: URL, request: IncomingMessage, response: ServerResponse): void {
-    this.#page(url.pathname, url.searchParams, request, response).catch((error: unknown) =>
-      sendText(response, 500, `${String(error)}\n`),
+  #serveEndpoint(url: URL, request: IncomingMessage, response: ServerResponse): void {
+    this.#respondToEndpoint(url.pathname, url.searchParams, request, response).catch(
+      (error: unknown) => sendText(response, 500, `${String(error)}\n`),
     );
   }
 
@@ -88,7 +89,7 @@ export class Gateway {
     else sendError(response, 501, Status.UNIMPLEMENTED, "Method Not Allowed");
   }
 
-  async #page(
+  async #respondToEndpoint(
     path: string,
     query: URLSearchParams,
     { method }: IncomingMessage,
@@ -103,7 +104,7 @@ export class Gateway {
     else if (path === "/metrics") {
       const { type, text } = await (await this.#options.metrics()).text();
       send(response, 200, type, text);
-    } else if (health === null) sendText(response, 404, NO_PAGE);
+    } else if (health === null) sendText(response, 404, NOT_FOUND_TEXT);
     else sendText(response, health.healthy ? 200 : 503, health.text);
   }
 }

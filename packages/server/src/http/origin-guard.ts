@@ -9,7 +9,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 
 /** Returns the host name or IP address in a Host header, without the port. */
-export function nameIn(host: string): string {
+export function hostNameOf(host: string): string {
   return host
     .toLowerCase()
     .replace(/:\d*$/, "")
@@ -22,7 +22,7 @@ export function nameIn(host: string): string {
  * @param isOwnName returns true for a node's host name, whose DNS record an attacker does not
  *   control
  */
-export function refusal(
+export function rejectionReasonOf(
   { method, headers }: Pick<IncomingMessage, "method" | "headers">,
   isOwnName: (name: string) => boolean,
 ): string | null {
@@ -31,7 +31,7 @@ export function refusal(
     return `raftarium: a node does not serve requests from web pages: expected no header Origin, got ${origin}`;
   }
   if (!isFromBrowser(method, headers)) return null;
-  const name = nameIn(host);
+  const name = hostNameOf(host);
   // These hosts cannot be rebound: browsers always send a Host, and do not resolve IP addresses.
   if (name === "" || name === "localhost" || isIP(name) !== 0 || isOwnName(name)) return null;
   return (

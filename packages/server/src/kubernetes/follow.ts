@@ -9,9 +9,9 @@ import type { NodeApi } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 import { membershipOf } from "../base/membership.ts";
-import { askMembers, type Members } from "./members.ts";
+import { connectToMembers, type MembershipClient } from "./members.ts";
 import {
-  beginAnew,
+  resetDataDirectory,
   isLastToLeave,
   isStarted,
   ordinalAt,
@@ -20,17 +20,17 @@ import {
   writeMembership,
   type Pod,
 } from "./pod.ts";
-import { isWanted, ownApiServer, readStatefulSet, type ApiServer } from "./stateful-set.ts";
+import { isWanted, inClusterApiServer, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
-const LOOK_MS = 1000;
+const RECONCILE_INTERVAL_MS = 1000;
 const RETRY_MS = 500;
 /**
  * The interval at which the leader checks for members whose pods exited without removing
  * themselves.
  */
-const SWEEP_MS = 5000;
+const SWEEP_INTERVAL_MS = 5000;
 /** The time for which a terminating pod retries a request to a busy API server. */
-const ASK_MS_MAX = 12_000;
+const API_RETRY_MS_MAX = 12_000;
 /**
  * The time allowed for a pod to remove itself. Several pods may have to go in sequence, all within
  * the manifest's terminationGracePeriodSeconds.
@@ -40,7 +40,7 @@ const LEAVE_MS_MAX = 45_000;
 type Node = Pick<NodeApi<never>, "status">;
 
 /** Runs `request` with a client that is connected to the current members. */
-type Ask = (request: (members: Members) => Promise<void>) => Promise<void>;
+type WithMembers = (request: (members: MembershipClient) => Promise<void>) => Promise<void>;
 
 /** The configuration keys that are determined at run time for a pod. */
 type PodSettings = Pick<NodeConfig, "id" | "join" | "peers">;
@@ -52,10 +52,10 @@ const ownName = (): string => process.env["HOSTNAME"] ?? hostname();
  * Returns placeholder settings for validating the configuration file before the pod's member id is
  * known.
  */
-export const anyMember = (): Omit<PodSettings, "peers"> => ({ id: 1, join: true });
+export const placeholderSettings = (): Omit<PodSettings, "peers"> => ({ id: 1, join: true });
 
 /** Determines which member this pod is. A new pod waits until it has been added to the cluster. */
-export async function settleIn(config: NodeConfig, log: Log): Promise<PodSettings> {
+export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<PodSettings> {
   const { peers, dataDir } = config;
   const pod = podOf(ownName(), peers);
   const known = readMembership(dataDir);
@@ -64,41 +64,45 @@ export async function settleIn(config: NodeConfig, log: Log): Promise<PodSetting
   const others = peers.filter((peer) => peer !== first).map(({ address }) => address);
   const founder = known === null && first !== undefined && { id: first.id, join: false, peers };
   if (founder && (others.length === 0 || isStarted(dataDir))) return founder;
-  const members = askMembers(config, others, (text) =>
+  const members = connectToMembers(config, others, (text) =>
     log.info(`waiting to join the cluster: ${text}`),
   );
   // The volume may be new while the cluster exists. Bootstrapping again would serve clients an
   // empty store.
-  if (founder && (await members.count(founder.id, isLastToLeave(pod, peers)))) {
+  if (founder && (await members.hasMember(founder.id, isLastToLeave(pod, peers)))) {
     members.close();
     return founder;
   }
   const joined = await members.join(pod.address);
   members.close();
   log.info({ nodeId: joined.id, address: pod.address }, "joining the cluster");
-  beginAnew(dataDir, joined);
+  resetDataDirectory(dataDir, joined);
   return { ...joined, join: true };
 }
 
 /** Starts reconciling the membership. Returns a hook to await before the node shuts down. */
-export function follow(config: NodeConfig, node: Node, log: Log): () => Promise<void> {
+export function startReconciling(config: NodeConfig, node: Node, log: Log): () => Promise<void> {
   const pod = podOf(ownName(), config.peers);
-  const server = ownApiServer(process.env);
-  const ask: Ask = async (request) => {
+  const server = inClusterApiServer(process.env);
+  const withMembers: WithMembers = async (request) => {
     const { addresses } = node.status().configuration;
     const others = Object.values(addresses).filter((at) => at !== "" && at !== pod.address);
-    const members = askMembers(config, [...others, pod.address], (text) => log.info(text));
+    const members = connectToMembers(config, [...others, pod.address], (text) => log.info(text));
     await request(members).finally(() => members.close());
   };
   // Report a missing Role now. Otherwise it would go unnoticed until a pod fails to remove itself.
   readStatefulSet(server, pod.set).catch(({ message }: Error) => log.warn(message));
-  const stopTakingPart = repeatedly(LOOK_MS, log, () => takePart(config, node, ask, log));
-  const stopSweeping = repeatedly(SWEEP_MS, log, () => sweep(pod, server, node, ask, log));
+  const stopReconciling = runPeriodically(RECONCILE_INTERVAL_MS, log, () =>
+    reconcileSelf(config, node, withMembers, log),
+  );
+  const stopSweeping = runPeriodically(SWEEP_INTERVAL_MS, log, () =>
+    sweep(pod, server, node, withMembers, log),
+  );
   return async () => {
-    stopTakingPart();
+    stopReconciling();
     // A leader keeps sweeping meanwhile, because unresponsive members can block every other
     // removal.
-    await leave(config, pod, server, ask, log);
+    await leaveIfScaledDown(config, pod, server, withMembers, log);
     stopSweeping();
   };
 }
@@ -107,14 +111,14 @@ export function follow(config: NodeConfig, node: Node, log: Log): () => Promise<
  * Asks for promotion if this node is a learner. If it was removed, exits so that the pod rejoins as
  * a new member.
  */
-async function takePart(
+async function reconcileSelf(
   { id, dataDir }: NodeConfig,
   node: Node,
-  ask: Ask,
+  withMembers: WithMembers,
   log: Log,
 ): Promise<void> {
   const membership = membershipOf(node.status());
-  if (membership === "learner") await ask((members) => members.promote(id));
+  if (membership === "learner") await withMembers((members) => members.promote(id));
   if (membership !== "removed" && membership !== "forgotten") return;
   log.warn("exiting in order to rejoin as a new member");
   writeMembership(dataDir, { id: null });
@@ -125,41 +129,47 @@ async function takePart(
  * On the leader, removes members whose pods were scaled down while they were not running, or were
  * killed.
  */
-async function sweep(pod: Pod, server: ApiServer, node: Node, ask: Ask, log: Log): Promise<void> {
+async function sweep(
+  pod: Pod,
+  server: ApiServer,
+  node: Node,
+  withMembers: WithMembers,
+  log: Log,
+): Promise<void> {
   const { role, progress, configuration } = node.status();
-  const silent = progress.filter(({ recentlyActive }) => !recentlyActive);
-  if (role !== "leader" || silent.length === 0) return;
+  const inactive = progress.filter(({ recentlyActive }) => !recentlyActive);
+  if (role !== "leader" || inactive.length === 0) return;
   const set = await readStatefulSet(server, pod.set);
-  for (const { nodeId } of silent) {
+  for (const { nodeId } of inactive) {
     const ordinal = ordinalAt(configuration.addresses[nodeId] ?? "", pod.set);
     if (ordinal === null || isWanted(ordinal, set)) continue;
     log.info({ nodeId }, `removing a member: ${pod.set}-${ordinal} was scaled down`);
-    await ask((members) => members.remove(nodeId, 0));
+    await withMembers((members) => members.remove(nodeId, 0));
   }
 }
 
-async function leave(
+async function leaveIfScaledDown(
   { id, dataDir }: NodeConfig,
   pod: Pod,
   server: ApiServer,
-  ask: Ask,
+  withMembers: WithMembers,
   log: Log,
 ): Promise<void> {
   try {
-    if (isWanted(pod.ordinal, await insist(() => readStatefulSet(server, pod.set)))) return;
+    if (isWanted(pod.ordinal, await withRetries(() => readStatefulSet(server, pod.set)))) return;
     log.info(`leaving the cluster: ${pod.name} was scaled down`);
-    await ask((members) => members.remove(id, LEAVE_MS_MAX));
+    await withMembers((members) => members.remove(id, LEAVE_MS_MAX));
     writeMembership(dataDir, { id: null });
   } catch (error) {
     log.warn(`shutting down without leaving the cluster: ${(error as Error).message}`);
   }
 }
 
-async function insist<T>(ask: () => Promise<T>): Promise<T> {
-  const until = performance.now() + ASK_MS_MAX;
+async function withRetries<T>(attempt: () => Promise<T>): Promise<T> {
+  const until = performance.now() + API_RETRY_MS_MAX;
   for (;;) {
     try {
-      return await ask();
+      return await attempt();
     } catch (error) {
       if (performance.now() > until) throw error;
       await sleep(RETRY_MS);
@@ -171,18 +181,18 @@ async function insist<T>(ask: () => Promise<T>): Promise<T> {
  * Runs `task` periodically, never concurrently, and logs each distinct failure once. Returns a
  * function that stops it.
  */
-function repeatedly(everyMs: number, log: Log, act: () => Promise<void>): () => void {
+function runPeriodically(everyMs: number, log: Log, task: () => Promise<void>): () => void {
   let busy = false;
-  let said = "";
-  const complain = ({ message }: Error): void => {
-    if (message !== said) log.warn(message);
-    said = message;
+  let lastMessage = "";
+  const logFailure = ({ message }: Error): void => {
+    if (message !== lastMessage) log.warn(message);
+    lastMessage = message;
   };
   const timer = setInterval(() => {
     if (busy) return;
     busy = true;
-    void act()
-      .catch(complain)
+    void task()
+      .catch(logFailure)
       .finally(() => (busy = false));
   }, everyMs);
   return () => clearInterval(timer);

@@ -12,16 +12,16 @@ const RETRY_MS = 500;
  * The request timeout. It covers two long election timeouts and a wait for another membership
  * change.
  */
-const ANSWER_MS_MAX = 5000;
+const REQUEST_TIMEOUT_MS = 5000;
 
-export interface Members {
+export interface MembershipClient {
   /**
    * Returns true if the other nodes list this member, as the nodes of a bootstrapping cluster do.
    *
    * @param assumeIfUnreachable true to return true if no node responds; false to wait for a
    *   response
    */
-  count(id: number, unanswered: boolean): Promise<boolean>;
+  hasMember(id: number, assumeIfUnreachable: boolean): Promise<boolean>;
   /** Adds a new learner at this address, and resolves to its id and the other members. */
   join(address: string): Promise<{ readonly id: number; readonly peers: NodeConfig["peers"] }>;
   /** Requests the promotion once. The leader rejects it while the learner is behind. */
@@ -30,40 +30,40 @@ export interface Members {
    * Resolves once the member is removed. Rejects with the last error if that takes more than
    * `timeoutMs`.
    */
-  remove(id: number, msMax: number): Promise<void>;
+  remove(id: number, timeoutMs: number): Promise<void>;
   close(): void;
 }
 
 /** @param onWait is called with the reason for a retry, whenever the reason changes */
-export function askMembers(
+export function connectToMembers(
   config: Pick<NodeConfig, "tls">,
   addresses: readonly string[],
-  say: (text: string) => void,
-): Members {
+  onWait: (text: string) => void,
+): MembershipClient {
   const { client, close }: Connection = connectNodes(addresses, {
     tls: clientFilesOf(config),
     program: "kubernetes",
-    timeoutMs: ANSWER_MS_MAX,
+    timeoutMs: REQUEST_TIMEOUT_MS,
     user: ownUser(process.env),
   });
   const list = () => client.memberList({ linearizable: true });
-  let said = "";
+  let lastReason = "";
   const wait = async (outcome: Outcome<unknown>): Promise<void> => {
     const text = outcome.outcome === "ok" ? "" : explain(outcome);
-    if (text !== said && text !== "") say(text);
-    said = text;
+    if (text !== lastReason && text !== "") onWait(text);
+    lastReason = text;
     await sleep(RETRY_MS);
   };
 
   return {
-    async count(id, unanswered) {
+    async hasMember(id, assumeIfUnreachable) {
       for (;;) {
         // This read is serializable, because a bootstrapping cluster has no leader yet.
         const listed = await client.memberList({}, { attemptsMax: addresses.length });
         if (listed.outcome === "ok") {
           return listed.value.members.some(({ ID }) => ID === BigInt(id));
         }
-        if (unanswered) return true;
+        if (assumeIfUnreachable) return true;
         await wait(listed);
       }
     },
@@ -91,12 +91,12 @@ export function askMembers(
     async promote(id) {
       await client.memberPromote({ ID: BigInt(id) });
     },
-    async remove(id, msMax) {
-      const until = performance.now() + msMax;
+    async remove(id, timeoutMs) {
+      const deadlineMs = performance.now() + timeoutMs;
       for (;;) {
         const removed = await client.memberRemove({ ID: BigInt(id) });
         if (removed.outcome === "ok" || removed.code === "not found") return;
-        if (performance.now() > until) throw new Error(explain(removed));
+        if (performance.now() > deadlineMs) throw new Error(explain(removed));
         await wait(removed);
       }
     },

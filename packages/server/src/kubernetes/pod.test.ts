@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { beginAnew, ordinalAt, podOf, readMembership } from "./pod.ts";
+import { resetDataDirectory, ordinalAt, podOf, readMembership } from "./pod.ts";
 
 const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };
@@ -29,7 +29,7 @@ test("resetting the data directory deletes the old member's data, even at the ro
   expect(readMembership(volume)).toBeNull();
   mkdirSync(join(volume, "log"));
   writeFileSync(join(volume, "log", "1"), "old");
-  beginAnew(volume, { id: 4, peers });
+  resetDataDirectory(volume, { id: 4, peers });
   expect([readMembership(volume), existsSync(join(volume, "log"))]).toEqual([
     { id: 4, peers },
     false,

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { isWanted, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
 const account = mkdtempSync(join(tmpdir(), "raftarium-account-"));
-const asked: string[] = [];
+const requests: string[] = [];
 let server: ReturnType<typeof createServer>;
 let api: ApiServer;
 
@@ -19,7 +19,7 @@ beforeAll(async () => {
   writeFileSync(join(account, "namespace"), "demo");
   const files = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   server = createServer(files, ({ url = "", headers }, response) => {
-    asked.push(`${url} ${headers.authorization}`);
+    requests.push(`${url} ${headers.authorization}`);
     const name = url.slice(url.lastIndexOf("/") + 1);
     response.statusCode = { gone: 404, hidden: 403 }[name] ?? 200;
     response.end(name === "torn" ? "{" : JSON.stringify({ spec: { replicas: 3 } }));
@@ -39,7 +39,7 @@ test.each([
 
 test("a pod reads its StatefulSet with its service account's token", async () => {
   expect(await readStatefulSet(api, "raftarium")).toEqual({ spec: { replicas: 3 } });
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     "/apis/apps/v1/namespaces/demo/statefulsets/raftarium Bearer of-this-pod",
   ]);
 });
@@ -52,6 +52,8 @@ test("a deleted StatefulSet keeps its members, because its volumes remain", asyn
 test("a failed StatefulSet read names the missing Role or the API server's address", async () => {
   await expect(readStatefulSet(api, "hidden")).rejects.toThrow("expected a Role");
   await expect(readStatefulSet(api, "torn")).rejects.toThrow("cannot read StatefulSet torn");
-  const nobody = { ...api, port: "1" };
-  await expect(readStatefulSet(nobody, "raftarium")).rejects.toThrow("at 127.0.0.1:1: connect");
+  const unreachable = { ...api, port: "1" };
+  await expect(readStatefulSet(unreachable, "raftarium")).rejects.toThrow(
+    "at 127.0.0.1:1: connect",
+  );
 });

@@ -18,10 +18,10 @@ export interface ApiServer {
   readonly account: string;
 }
 
-const ANSWER_MS_MAX = 3000;
+const REQUEST_TIMEOUT_MS = 3000;
 
 /** Returns the in-cluster API server, from the environment that Kubernetes gives every pod. */
-export function ownApiServer({
+export function inClusterApiServer({
   KUBERNETES_SERVICE_HOST: host = "kubernetes.default.svc",
   KUBERNETES_SERVICE_PORT: port = "443",
 }: NodeJS.ProcessEnv): ApiServer {
@@ -49,14 +49,14 @@ export function readStatefulSet(server: ApiServer, name: string): Promise<Statef
       reject(
         new Error(`cannot read StatefulSet ${name} at ${server.host}:${server.port}: ${found}`),
       );
-    const asked = request(
+    const outgoing = request(
       {
         host: server.host,
         port: server.port,
         path,
         ca: read("ca.crt"),
         headers: { authorization: `Bearer ${read("token")}`, accept: "application/json" },
-        timeout: ANSWER_MS_MAX,
+        timeout: REQUEST_TIMEOUT_MS,
       },
       (response) => {
         let text = "";
@@ -65,16 +65,18 @@ export function readStatefulSet(server: ApiServer, name: string): Promise<Statef
         response.on("error", (error) => fail(error.message));
         response.on("end", () => {
           try {
-            resolve(setIn(response.statusCode, text));
+            resolve(parseResponse(response.statusCode, text));
           } catch (error) {
             fail((error as Error).message);
           }
         });
       },
     );
-    asked.on("timeout", () => asked.destroy(new Error(`no response within ${ANSWER_MS_MAX} ms`)));
-    asked.on("error", (error) => fail(error.message));
-    asked.end();
+    outgoing.on("timeout", () =>
+      outgoing.destroy(new Error(`no response within ${REQUEST_TIMEOUT_MS} ms`)),
+    );
+    outgoing.on("error", (error) => fail(error.message));
+    outgoing.end();
   });
 }
 
@@ -83,7 +85,7 @@ export function readStatefulSet(server: ApiServer, name: string): Promise<Statef
  *
  * @throws Error unless the response is a StatefulSet or a 404
  */
-function setIn(status: number | undefined, text: string): StatefulSet | null {
+function parseResponse(status: number | undefined, text: string): StatefulSet | null {
   if (status === 404) return null;
   if (status === 403) throw new Error(`expected a Role that lets this pod get it, ${text}`);
   if (status !== 200) throw new Error(`expected status 200, got ${status}`);

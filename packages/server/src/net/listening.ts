@@ -11,10 +11,10 @@ import { listenForConnections, type ListeningPort } from "./port.ts";
  */
 export function listen(
   { id, listen: address }: NodeConfig,
-  take: (connection: Socket) => void,
+  accept: (connection: Socket) => void,
 ): Promise<ListeningPort> {
-  return listenForConnections(address, take).catch((error: Error) => {
-    throw cannotListen(id, "listen on", address, error);
+  return listenForConnections(address, accept).catch((error: Error) => {
+    throw listenError(id, "listen on", address, error);
   });
 }
 
@@ -25,25 +25,25 @@ export function listen(
  */
 export function listenForMetrics(
   { id, metrics }: NodeConfig,
-  take: (connection: Socket) => void,
+  accept: (connection: Socket) => void,
 ): Promise<ListeningPort> {
   const address = metrics?.listen ?? "";
-  return listenForConnections(address, take).catch((error: Error) => {
-    throw cannotListen(id, "serve metrics on", address, error);
+  return listenForConnections(address, accept).catch((error: Error) => {
+    throw listenError(id, "serve metrics on", address, error);
   });
 }
 
-function cannotListen(nodeId: number, doing: string, address: string, error: Error): Error {
+function listenError(nodeId: number, action: string, address: string, error: Error): Error {
   const found = error.message.includes("EADDRINUSE")
-    ? portTaken(splitAddress(address).port)
+    ? portInUseText(splitAddress(address).port)
     : `${error.message}; choose another address`;
-  return new Error(`cannot start node ${nodeId}: expected to ${doing} ${address}, but ${found}`);
+  return new Error(`cannot start node ${nodeId}: expected to ${action} ${address}, but ${found}`);
 }
 
 /**
  * Explains EADDRINUSE. The port may also be in use as the ephemeral port of an outgoing connection.
  */
-function portTaken(port: number): string {
+function portInUseText(port: number): string {
   return (
     "another process listens there or has an outgoing connection from this port " +
     `(\`lsof -nP -i :${port}\` shows which); stop that process, or choose another address: ` +

@@ -15,19 +15,19 @@ test.each([
 ])(
   "%s is detected from the first bytes however they are split, and no byte is lost",
   async (protocol, text) => {
-    for (const pieces of [[text], text.split("")]) {
+    for (const chunks of [[text], text.split("")]) {
       const connection = new PassThrough();
       const taken: [string, unknown][] = [];
       const take = (name: string) => () => void taken.push([name, connection.read()]);
       splitByProtocol(connection, { http1: take("http1"), http2: take("http2") });
-      let said = "";
-      for (const piece of pieces) {
-        connection.write(piece);
-        said += piece;
+      let written = "";
+      for (const chunk of chunks) {
+        connection.write(chunk);
+        written += chunk;
         await turn();
         if (taken.length > 0) break;
       }
-      expect(taken).toEqual([[protocol, Buffer.from(said)]]);
+      expect(taken).toEqual([[protocol, Buffer.from(written)]]);
     }
   },
 );

@@ -13,7 +13,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from "node:n
 import type { Duplex } from "node:stream";
 import { splitAddress } from "../base/address.ts";
 
-type Take = (connection: Duplex) => void;
+type ConnectionHandler = (connection: Duplex) => void;
 
 /**
  * The start of the HTTP/2 connection preface (RFC 9113, section 3.4). No HTTP/1.1 request begins
@@ -34,9 +34,9 @@ const ignore = (): void => undefined;
  */
 export function splitByProtocol(
   connection: Duplex,
-  { http1, http2 }: { readonly http1: Take; readonly http2: Take },
+  { http1, http2 }: { readonly http1: ConnectionHandler; readonly http2: ConnectionHandler },
 ): void {
-  handOn(connection, (start) => {
+  dispatchByFirstBytes(connection, (start) => {
     const length = Math.min(start.length, HTTP2_START.length);
     if (!start.subarray(0, length).equals(HTTP2_START.subarray(0, length))) return http1;
     return length < HTTP2_START.length ? null : http2;
@@ -48,24 +48,24 @@ export function splitByProtocol(
  *
  * @param choose returns the handler for the bytes so far, or null if it needs more
  */
-export function handOn<Connection extends Duplex>(
+export function dispatchByFirstBytes<Connection extends Duplex>(
   connection: Connection,
   choose: (start: Buffer) => ((connection: Connection) => void) | null,
 ): void {
   let start: Buffer = Buffer.alloc(0);
-  const look = (): void => {
+  const peek = (): void => {
     const bytes = connection.read() as Buffer | null;
     if (bytes === null) return;
     start = Buffer.concat([start, bytes]);
-    const take = choose(start);
-    if (take === null) return;
-    connection.off("readable", look);
+    const accept = choose(start);
+    if (accept === null) return;
+    connection.off("readable", peek);
     connection.unshift(start);
-    take(connection);
+    accept(connection);
   };
   // An error closes the connection, and its handler sees the close event.
   connection.on("error", ignore);
-  connection.on("readable", look);
+  connection.on("readable", peek);
 }
 
 export interface ListeningPort {
@@ -81,22 +81,22 @@ export interface ListeningPort {
  */
 export async function listenForConnections(
   address: string,
-  take: (connection: Socket) => void,
+  accept: (connection: Socket) => void,
 ): Promise<ListeningPort> {
   const { host, port: wanted } = splitAddress(address);
   const servers: Server[] = [];
-  const problems: unknown[] = [];
+  const errors: unknown[] = [];
   let port = wanted;
   for (const { address: ip } of await lookup(host, { all: true })) {
     try {
-      const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, take);
+      const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, accept);
       port = await listen(server, port, ip);
       servers.push(server);
     } catch (error) {
-      problems.push(error);
+      errors.push(error);
     }
   }
-  if (servers.length === 0) throw problems[0];
+  if (servers.length === 0) throw errors[0];
   return {
     port,
     close() {

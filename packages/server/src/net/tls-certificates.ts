@@ -28,14 +28,14 @@ export interface NodeCertificates {
  */
 export function openCertificates(
   config: NodeConfig,
-  onNews?: (text: string) => void,
+  onReload?: (text: string) => void,
 ): NodeCertificates | null {
   const { tls } = config;
   if (tls === undefined) return null;
   const peerFiles = peerFilesOf(config);
   const open = (section: string, files: ConstructorParameters<typeof CertificateFiles>[0]) => {
     try {
-      return new CertificateFiles(files, onNews);
+      return new CertificateFiles(files, onReload);
     } catch (error) {
       throw error instanceof TlsFileError ? new Error(`${section}: ${error.message}`) : error;
     }
@@ -48,7 +48,7 @@ export function openCertificates(
   if (!usages.every((usage) => allowsUsage(certificate, usage))) {
     throw new Error(
       `${peerFiles.certFile}: expected a node's certificate, for servers and clients ` +
-        `(extendedKeyUsage=serverAuth,clientAuth), found ${usesOf(certificate)}`,
+        `(extendedKeyUsage=serverAuth,clientAuth), found ${describeUsage(certificate)}`,
     );
   }
   return { clients, peers };
@@ -73,7 +73,7 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
         "before you add a member, replace it by one with extendedKeyUsage=serverAuth,clientAuth",
     );
   }
-  if (own !== undefined && !names(certificate, own.address)) {
+  if (own !== undefined && !coversAddress(certificate, own.address)) {
     found.add(
       `${certFile}: expected the certificate to name ${splitAddress(own.address).host}, where peers dial this ` +
         "node, found other names in subjectAltName; peers will reject it",
@@ -88,7 +88,7 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
  *
  * @param own this node's files for connections between nodes
  */
-export function isOfNode(
+export function isNodeCertificate(
   certificate: X509Certificate,
   config: NodeConfig,
   own: CertificateFiles,
@@ -102,7 +102,7 @@ export function isOfNode(
   if (!sharesCaWithClients || !hasExtendedKeyUsage(certificateOf(own))) return true;
   // This CA marks its nodes' certificates, so an unmarked one must name a configured peer.
   const addresses = config.peers.flatMap(({ address }) => placesOf(address));
-  return addresses.some((address) => names(certificate, address));
+  return addresses.some((address) => coversAddress(certificate, address));
 }
 
 /** Without a CA for peers the node accepts none: Node.js would otherwise trust every public CA. */
@@ -121,12 +121,12 @@ function certificateOf(files: CertificateFiles): X509Certificate {
   return new X509Certificate(files.texts.cert as string);
 }
 
-function usesOf(certificate: X509Certificate): string {
+function describeUsage(certificate: X509Certificate): string {
   if (allowsUsage(certificate, SERVER_AUTH)) return "one for servers only";
   return allowsUsage(certificate, CLIENT_AUTH) ? "one for clients only" : "one that names neither";
 }
 
-function names(certificate: X509Certificate, address: string): boolean {
+function coversAddress(certificate: X509Certificate, address: string): boolean {
   const { host } = splitAddress(address);
   const found = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
   return found !== undefined;

@@ -5,7 +5,7 @@
  */
 import type { Call } from "@raftarium/grpc";
 
-export interface UnsentLimits {
+export interface BackpressureLimits {
   /** The limit on buffered response bytes for one connection. */
   readonly unsentBytesPerClientMax: number;
   /** The limit on buffered response bytes for all connections together. */
@@ -23,7 +23,7 @@ export const COUNTED_BYTES_MIN = 1024;
 export const SMALL_BYTES_MAX = 64 * 1024;
 
 /** The share of the remaining total limit that one connection may use. */
-const PART_OF_REST_MAX = 0.25;
+const REMAINING_SHARE_MAX = 0.25;
 /**
  * The response bytes built per turn of the event loop, so that other work is not starved. Building
  * 1 MiB takes a few milliseconds.
@@ -31,12 +31,12 @@ const PART_OF_REST_MAX = 0.25;
 export const BYTES_PER_TURN_MAX = 2 * 1024 * 1024;
 
 /** The part of a call that backpressure needs. */
-export type Answered = Pick<Call, "caller" | "cancelled" | "onClose">;
+export type TrackedCall = Pick<Call, "caller" | "cancelled" | "onClose">;
 
-interface Waiting {
+interface WaitingRequest {
   /** Returns true if the request has ended and need not be resumed. */
-  readonly over: () => boolean;
-  readonly go: () => void;
+  readonly hasEnded: () => boolean;
+  readonly resume: () => void;
 }
 
 /**
@@ -46,18 +46,18 @@ interface Waiting {
 interface Account {
   readonly peer: string;
   bytes: number;
-  waiting: Waiting[];
+  waiting: WaitingRequest[];
 }
 
-export class UnsentAnswers {
-  readonly #limits: UnsentLimits;
+export class Backpressure {
+  readonly #limits: BackpressureLimits;
   /** The accounts by connection, from least to most recently served. */
   readonly #accounts = new Map<string, Account>();
   bytes = 0;
   #bytesInTurn = 0;
   #waking = false;
 
-  constructor(limits: UnsentLimits) {
+  constructor(limits: BackpressureLimits) {
     this.#limits = limits;
   }
 
@@ -71,16 +71,16 @@ export class UnsentAnswers {
    * returns false, and calls `resume` once the client has read enough, unless the request has ended
    * by then.
    */
-  whenRoom(call: Answered, over: () => boolean, go: () => void): boolean {
+  whenWritable(call: TrackedCall, hasEnded: () => boolean, resume: () => void): boolean {
     if (this.bytes > 0) {
       const account = this.#accountOf(call);
-      if (account.waiting.length > 0 || !this.#hasRoom(account)) {
+      if (account.waiting.length > 0 || !this.#hasCapacity(account)) {
         this.#accounts.set(account.peer, account);
-        account.waiting.push({ over, go });
+        account.waiting.push({ hasEnded, resume });
         return false;
       }
     }
-    go();
+    resume();
     return true;
   }
 
@@ -88,11 +88,11 @@ export class UnsentAnswers {
    * Counts a response as buffered until it has been sent or its call has ended. Returns false if
    * the response exceeds the limits and must not be sent.
    */
-  add(call: Answered, bytes: number): boolean {
+  add(call: TrackedCall, bytes: number): boolean {
     // A cancelled call holds no memory, and would never report its close.
     if (bytes < COUNTED_BYTES_MIN || call.cancelled) return true;
     const account = this.#accountOf(call);
-    if (bytes > SMALL_BYTES_MAX && !this.#takes(account)) return false;
+    if (bytes > SMALL_BYTES_MAX && !this.#maySend(account)) return false;
     this.#accounts.set(account.peer, account);
     account.bytes += bytes;
     this.bytes += bytes;
@@ -101,14 +101,14 @@ export class UnsentAnswers {
     call.onClose(() => {
       account.bytes -= bytes;
       this.bytes -= bytes;
-      this.#forgetIdle(account);
+      this.#deleteIfIdle(account);
       this.#wakeSoon();
     });
     return true;
   }
 
   /** Returns the error message for a request that was delayed or rejected by backpressure. */
-  reason(call: Answered): string {
+  reason(call: TrackedCall): string {
     const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
     return (
       "raftarium: too many responses are waiting to be read: " +
@@ -122,17 +122,17 @@ export class UnsentAnswers {
   sweep(): void {
     for (const account of this.#accounts.values()) {
       if (account.waiting.length === 0) continue;
-      account.waiting = account.waiting.filter(({ over }) => !over());
-      this.#forgetIdle(account);
+      account.waiting = account.waiting.filter(({ hasEnded }) => !hasEnded());
+      this.#deleteIfIdle(account);
     }
   }
 
-  #accountOf(call: Answered): Account {
+  #accountOf(call: TrackedCall): Account {
     const peer = call.caller.peer;
     return this.#accounts.get(peer) ?? { peer, bytes: 0, waiting: [] };
   }
 
-  #forgetIdle({ peer, bytes, waiting }: Account): void {
+  #deleteIfIdle({ peer, bytes, waiting }: Account): void {
     if (bytes === 0 && waiting.length === 0) this.#accounts.delete(peer);
   }
 
@@ -140,10 +140,10 @@ export class UnsentAnswers {
    * Returns true if a response may be built for this connection. Each connection is limited to a
    * share of the remaining budget, so that many slow clients cannot starve the others.
    */
-  #hasRoom({ bytes }: Account): boolean {
+  #hasCapacity({ bytes }: Account): boolean {
     if (this.#bytesInTurn >= BYTES_PER_TURN_MAX) return false;
     const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
-    const share = (unsentBytesMax - this.bytes) * PART_OF_REST_MAX;
+    const share = (unsentBytesMax - this.bytes) * REMAINING_SHARE_MAX;
     return bytes < SMALL_BYTES_MAX || bytes < Math.min(unsentBytesPerClientMax, share);
   }
 
@@ -152,10 +152,10 @@ export class UnsentAnswers {
    * their connection's limit, because they have taken effect and the client must learn that. As
    * long as some budget remains, a response of any size is accepted.
    */
-  #takes({ bytes }: Account): boolean {
+  #maySend({ bytes }: Account): boolean {
     const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
-    const left = unsentBytesMax - this.bytes;
-    return left > 0 && bytes < Math.max(unsentBytesPerClientMax, left);
+    const remainingBytes = unsentBytesMax - this.bytes;
+    return remainingBytes > 0 && bytes < Math.max(unsentBytesPerClientMax, remainingBytes);
   }
 
   #wakeSoon(): void {
@@ -171,13 +171,13 @@ export class UnsentAnswers {
   /** Resumes waiting requests round-robin across connections, while the limits allow it. */
   #wake(): void {
     for (const account of this.#accounts.values()) {
-      if (account.waiting.length === 0 || !this.#hasRoom(account)) continue;
-      const { over, go } = account.waiting.shift() as Waiting;
+      if (account.waiting.length === 0 || !this.#hasCapacity(account)) continue;
+      const { hasEnded, resume } = account.waiting.shift() as WaitingRequest;
       // Move the account to the end of the map, where this loop will reach it again.
       this.#accounts.delete(account.peer);
       this.#accounts.set(account.peer, account);
-      if (!over()) go();
-      this.#forgetIdle(account);
+      if (!hasEnded()) resume();
+      this.#deleteIfIdle(account);
     }
   }
 }

@@ -19,9 +19,9 @@ import type { Answering } from "@raftarium/transport";
 import { failed } from "../base/errors.ts";
 import { FORWARDED_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";
 
-const NOTHING = new Uint8Array(0);
+const EMPTY_MESSAGE = new Uint8Array(0);
 
-export class PassedCalls {
+export class ForwardedCalls {
   /** The unary methods by gRPC path. */
   readonly methods = new Map<string, UnaryMethod>();
 
@@ -31,19 +31,19 @@ export class PassedCalls {
     }
   }
 
-  take(source: NodeId, request: PassedRequest, answers: Answering): void {
+  handle(source: NodeId, request: PassedRequest, responder: Answering): void {
     const method = this.methods.get(request.method);
     if (method === undefined) {
       const text = `cannot serve a request forwarded by node ${source}: there is no method ${request.method}`;
-      refuse(request.id, answers, failed(Status.UNIMPLEMENTED, text));
+      respondWithError(request.id, responder, failed(Status.UNIMPLEMENTED, text));
       return;
     }
     const message = method.read(viewAsBuffer(request.message));
-    const call = new PassedCall(source, message, request, answers);
-    const done: Respond<unknown> = (error, answer) => {
-      if (error !== null) refuse(request.id, answers, error);
+    const call = new ForwardedCall(source, message, request, responder);
+    const done: Respond<unknown> = (error, response) => {
+      if (error !== null) respondWithError(request.id, responder, error);
       else {
-        const message = method.write(answer);
+        const message = method.write(response);
         const ok = {
           id: request.id,
           code: Status.OK,
@@ -52,27 +52,27 @@ export class PassedCalls {
           headers: [],
           logIndex: call.logIndex,
         };
-        answers.add(ok, () => call.end());
+        responder.add(ok, () => call.end());
       }
     };
     method.handle(call, done);
   }
 }
 
-function refuse(
+function respondWithError(
   id: number,
-  answers: Answering,
+  responder: Answering,
   { code, details, metadata }: Pick<StatusError, "code" | "details" | "metadata">,
 ): void {
   const headers = Object.entries(metadata.getMap()).map(([name, value]) => ({
     name,
     value: String(value),
   }));
-  answers.add({ id, code, details, message: NOTHING, headers });
+  responder.add({ id, code, details, message: EMPTY_MESSAGE, headers });
 }
 
 /** The `Call` adapter for requests that a follower forwards on the peer stream. */
-class PassedCall implements Call, Caller {
+class ForwardedCall implements Call, Caller {
   readonly request: unknown;
   readonly caller: Caller = this;
   /** The follower has replaced the client's credentials with a token. */
@@ -81,15 +81,15 @@ class PassedCall implements Call, Caller {
   readonly deadlineMs = Infinity;
   logIndex = 0;
   readonly #source: NodeId;
-  readonly #arrived: PassedRequest;
-  readonly #answers: Answering;
+  readonly #forwarded: PassedRequest;
+  readonly #responder: Answering;
   readonly #closeListeners = new CloseListeners();
 
-  constructor(source: NodeId, request: unknown, arrived: PassedRequest, answers: Answering) {
+  constructor(source: NodeId, request: unknown, forwarded: PassedRequest, responder: Answering) {
     this.#source = source;
     this.request = request;
-    this.#arrived = arrived;
-    this.#answers = answers;
+    this.#forwarded = forwarded;
+    this.#responder = responder;
   }
 
   setLogIndex(index: number): void {
@@ -97,13 +97,13 @@ class PassedCall implements Call, Caller {
   }
 
   get cancelled(): boolean {
-    return this.#answers.over;
+    return this.#responder.over;
   }
 
   header(name: string): string | undefined {
     if (name === FORWARDED_HEADER) return String(this.#source);
-    if (name === PATIENCE_HEADER) return String(this.#arrived.patienceMs);
-    for (const header of this.#arrived.headers) if (header.name === name) return header.value;
+    if (name === PATIENCE_HEADER) return String(this.#forwarded.patienceMs);
+    for (const header of this.#forwarded.headers) if (header.name === name) return header.value;
     return undefined;
   }
 

@@ -7,19 +7,19 @@ import { callUnary } from "@raftarium/grpc";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
 test("a follower retries a forwarded write if the leader refuses the HTTP/2 stream", async () => {
   await using follower = await serveScriptedNode(1);
   const refused = vi.fn();
-  const leaving = createServer().on("stream", (stream) => {
+  const refusingLeader = createServer().on("stream", (stream) => {
     refused();
     stream.on("error", () => undefined).close(constants.NGHTTP2_REFUSED_STREAM);
     follower.leaderId = 1;
   });
-  onTestFinished(() => void leaving.close());
+  onTestFinished(() => void refusingLeader.close());
   follower.leaderId = 2;
-  follower.addresses[2] = `127.0.0.1:${await listen(leaving)}`;
+  follower.addresses[2] = `127.0.0.1:${await listen(refusingLeader)}`;
   expect(await callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") })).toMatchObject({
     header: { memberId: 1n, revision: 2n },
   });
@@ -52,7 +52,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
   follower.leaderId = 2;
   follower.addresses[2] = `127.0.0.1:${await listen(leader)}`;
   const put = callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") });
-  expect(await refusalOf(put)).toMatch(/^UNAVAILABLE, unknown/);
+  expect(await rejectionOf(put)).toMatch(/^UNAVAILABLE, unknown/);
   expect(follower.machine.stats().revision).toBe(1);
 });
 
@@ -61,8 +61,8 @@ test("a request with an invalid forwarded-by header is treated as a direct clien
   for (const source of ["x", "-1", "1.5", ""]) {
     const metadata = new Metadata();
     metadata.set(FORWARDED_HEADER, source);
-    const answer = callUnary(node.client, KV.method.range, { key: bytesOf("a") }, { metadata });
-    expect(await answer).toMatchObject({ header: { memberId: 1n } });
+    const response = callUnary(node.client, KV.method.range, { key: bytesOf("a") }, { metadata });
+    expect(await response).toMatchObject({ header: { memberId: 1n } });
   }
 });
 

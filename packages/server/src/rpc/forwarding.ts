@@ -10,7 +10,7 @@ import type { StatusError } from "@raftarium/grpc";
 import { encodeRequest, viewAsBuffer } from "@raftarium/grpc";
 import {
   adviceOf,
-  doubtOf,
+  indeterminateErrorOf,
   failed,
   failureOf,
   outcomeOf,
@@ -29,11 +29,11 @@ import type { Request, ServedWrite } from "./request.ts";
  */
 const CONNECT_MS_MAX = 1000;
 
-type Ended = (how: Unanswered<StatusError>) => void;
-type Refused = Pick<ServiceError, "code" | "details" | "metadata">;
+type OnFailure = (failure: Unanswered<StatusError>) => void;
+type RemoteError = Pick<ServiceError, "code" | "details" | "metadata">;
 
 /** Returns the time left until the request's deadline, in milliseconds. */
-function patienceOf({ deadlineMs }: Request): number {
+function remainingMsOf({ deadlineMs }: Request): number {
   return Math.max(1, Math.ceil(deadlineMs - performance.now()));
 }
 
@@ -57,7 +57,7 @@ export class Forwarder {
   readonly #addressOf: (nodeId: NodeId) => string | undefined;
   readonly #onAcknowledged: (index: LogIndex) => void;
   /** The connections to other nodes, by address. */
-  readonly #links = new Map<string, PeerConnection>();
+  readonly #connections = new Map<string, PeerConnection>();
 
   /** @param onAcknowledged receives the log index of each successful write, or 0 if the leader sent none */
   constructor(
@@ -74,25 +74,30 @@ export class Forwarder {
    * Forwards a write. `onFailure` is called at most once, if the write does not get a successful
    * response.
    */
-  forward(write: ServedWrite, leaderId: NodeId, ended: Ended): void {
-    if (!write.ownCall && this.#passOn(write, leaderId, ended)) return;
+  forward(write: ServedWrite, leaderId: NodeId, onFailure: OnFailure): void {
+    if (!write.ownCall && this.#forwardOnStream(write, leaderId, onFailure)) return;
     const address = this.#addressOf(leaderId);
-    if (address === undefined) ended(notSent());
-    else this.#callAt(placesOf(address), write, leaderId, ended);
+    if (address === undefined) onFailure(notSent());
+    else this.#forwardAsCall(placesOf(address), write, leaderId, onFailure);
   }
 
   /**
    * Forwards a write as a gRPC call to the first of the leader's endpoints that accepts a
    * connection.
    */
-  #callAt([place, ...others]: string[], write: ServedWrite, leaderId: NodeId, ended: Ended): void {
-    if (place === undefined) return ended(notSent());
-    const link = this.#linkTo(leaderId, place);
-    if (link === null) return this.#callAt(others, write, leaderId, ended);
-    link.whenReady((isReady) => {
+  #forwardAsCall(
+    [endpoint, ...others]: string[],
+    write: ServedWrite,
+    leaderId: NodeId,
+    onFailure: OnFailure,
+  ): void {
+    if (endpoint === undefined) return onFailure(notSent());
+    const connection = this.#connectionTo(leaderId, endpoint);
+    if (connection === null) return this.#forwardAsCall(others, write, leaderId, onFailure);
+    connection.whenReady((isReady) => {
       if (write.request.over) return;
-      if (isReady) this.#send(link, write, leaderId, ended);
-      else this.#callAt(others, write, leaderId, ended);
+      if (isReady) this.#send(connection, write, leaderId, onFailure);
+      else this.#forwardAsCall(others, write, leaderId, onFailure);
     });
   }
 
@@ -101,50 +106,55 @@ export class Forwarder {
    * one.
    */
   unreachable(nodeId: NodeId): void {
-    for (const place of placesOf(this.#addressOf(nodeId) ?? "")) {
+    for (const endpoint of placesOf(this.#addressOf(nodeId) ?? "")) {
       // Requests that are in flight on the old connection can still complete.
-      this.#links.get(place)?.close();
+      this.#connections.get(endpoint)?.close();
     }
   }
 
   close(): void {
-    for (const link of this.#links.values()) link.close();
+    for (const connection of this.#connections.values()) connection.close();
   }
 
   /** Forwards a write on the existing peer stream. Returns false if it could not be sent. */
-  #passOn({ request, method, message }: ServedWrite, leaderId: NodeId, ended: Ended): boolean {
+  #forwardOnStream(
+    { request, method, message }: ServedWrite,
+    leaderId: NodeId,
+    onFailure: OnFailure,
+  ): boolean {
     const { sendToPeer, isCut } = this.#host;
     if (sendToPeer === undefined) return false;
-    const asked = {
+    const forwarded = {
       method: pathOf(method),
       message: encodeRequest(method.input, message),
-      patienceMs: patienceOf(request),
-      headers: request.headersToPassOn(),
+      patienceMs: remainingMsOf(request),
+      headers: request.forwardingHeaders(),
     };
-    const sent = sendToPeer(leaderId, asked, (answer) => {
+    const sent = sendToPeer(leaderId, forwarded, (response) => {
       // A cut link drops the response, so the request will time out.
       if (request.finished || isCut?.(leaderId) === true) return;
-      if (answer === null) return ended(inDoubt(doubtOf("connection-lost")));
-      const { details, headers } = answer;
-      const code = Status[Status[answer.code] as keyof typeof Status];
+      if (response === null)
+        return onFailure(indeterminate(indeterminateErrorOf("connection-lost")));
+      const { details, headers } = response;
+      const code = Status[Status[response.code] as keyof typeof Status];
       if (code !== Status.OK)
-        return ended(unansweredOf({ code, details, metadata: metadataOf(headers) }));
-      this.#onAcknowledged(answer.logIndex ?? 0);
-      request.succeed(viewAsBuffer(answer.message));
+        return onFailure(failureOfError({ code, details, metadata: metadataOf(headers) }));
+      this.#onAcknowledged(response.logIndex ?? 0);
+      request.succeed(viewAsBuffer(response.message));
     });
     if (sent) request.forwarded(leaderId);
     return sent;
   }
 
   #send(
-    link: PeerConnection,
+    connection: PeerConnection,
     { request, method, message }: ServedWrite,
     leaderId: NodeId,
-    ended: Ended,
+    onFailure: OnFailure,
   ): void {
     const headers: Record<string, string> = { [FORWARDED_HEADER]: String(this.#host.nodeId) };
-    for (const { name, value } of request.headersToPassOn()) headers[name] = value;
-    const leftMs = patienceOf(request);
+    for (const { name, value } of request.forwardingHeaders()) headers[name] = value;
+    const leftMs = remainingMsOf(request);
     // A gRPC deadline would expire while cluster time is frozen, so send the timeout as a header
     // instead.
     const mayFreeze = this.#host.frozen !== undefined;
@@ -156,10 +166,10 @@ export class Forwarder {
       headers,
       timeoutMs: mayFreeze ? undefined : leftMs,
     };
-    link.call(call, (result) => {
+    connection.call(call, (result) => {
       // A cut link drops the response, so the request will time out.
       if (request.finished || this.#host.isCut?.(leaderId) === true) return;
-      if (result.kind !== "response") return ended(unansweredCallOf(result));
+      if (result.kind !== "response") return onFailure(failureOfCall(result));
       this.#onAcknowledged(Number(result.metadata.get(LOG_INDEX_HEADER)[0]) || 0);
       // The leader has put this node's id in the response header, so the bytes are relayed without
       // decoding.
@@ -168,31 +178,31 @@ export class Forwarder {
   }
 
   /** Returns null if the address is malformed, which a member's entry in the log can be. */
-  #linkTo(leaderId: NodeId, address: string): PeerConnection | null {
-    let link = this.#links.get(address);
-    if (link === undefined || link.isClosed) {
+  #connectionTo(leaderId: NodeId, address: string): PeerConnection | null {
+    let connection = this.#connections.get(address);
+    if (connection === undefined || connection.isClosed) {
       if (!URL.canParse(`http://${address}`)) return null;
       const { timeouts, secureFor } = this.#host;
-      link = new PeerConnection(address, {
+      connection = new PeerConnection(address, {
         connectMs: timeouts?.connectMs ?? CONNECT_MS_MAX,
         silenceMs: timeouts?.silenceMs,
         secure: secureFor?.(leaderId),
       });
-      this.#links.set(address, link);
+      this.#connections.set(address, connection);
     }
-    return link;
+    return connection;
   }
 }
 
-function unansweredCallOf(
-  result: Exclude<PeerResult, { kind: "response" }>,
-): Unanswered<StatusError> {
-  if (result.kind === "error") return unansweredOf(result);
-  return result.kind === "unprocessed" ? notSent() : inDoubt(doubtOf(result.kind));
+function failureOfCall(result: Exclude<PeerResult, { kind: "response" }>): Unanswered<StatusError> {
+  if (result.kind === "error") return failureOfError(result);
+  return result.kind === "unprocessed"
+    ? notSent()
+    : indeterminate(indeterminateErrorOf(result.kind));
 }
 
 /** Classifies the leader's error as a definite failure or an indeterminate outcome. */
-function unansweredOf(error: Refused): Unanswered<StatusError> {
+function failureOfError(error: RemoteError): Unanswered<StatusError> {
   const { code, details } = error;
   const outcome = outcomeOf(error);
   const reason = reasonOf(error);
@@ -200,11 +210,13 @@ function unansweredOf(error: Refused): Unanswered<StatusError> {
     const failure = failed(code, details, reason, adviceOf(error));
     return { outcome, failure, isPassing: code === Status.UNAVAILABLE };
   }
-  if (code === Status.DEADLINE_EXCEEDED) return inDoubt(doubtOf("timed-out"));
-  return inDoubt(outcome === null ? doubtOf("connection-lost") : unknown(details, code, reason));
+  if (code === Status.DEADLINE_EXCEEDED) return indeterminate(indeterminateErrorOf("timed-out"));
+  return indeterminate(
+    outcome === null ? indeterminateErrorOf("connection-lost") : unknown(details, code, reason),
+  );
 }
 
-function inDoubt(failure: StatusError): Unanswered<StatusError> {
+function indeterminate(failure: StatusError): Unanswered<StatusError> {
   return { outcome: "unknown", failure, isPassing: false };
 }
 

@@ -2,9 +2,9 @@
 import type { NodeApi, NodeId, RequestHost, SessionNotice, StateMachine } from "@raftarium/node";
 import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
 import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
-import type { AskingCall } from "../auth/principals.ts";
-import type { JsonTokens } from "../auth/jwt.ts";
-import type { UnsentLimits } from "./backpressure.ts";
+import type { CallWithCredentials } from "../auth/principals.ts";
+import type { JwtProvider } from "../auth/jwt.ts";
+import type { BackpressureLimits } from "./backpressure.ts";
 
 /** The key-value store, and the node that replicates it with session deduplication. */
 export interface HostedKv {
@@ -28,7 +28,7 @@ export type Hosted = HostedKv | HostedCustom;
 
 export interface ServiceHost extends RequestHost {
   readonly clusterName: string;
-  readonly backpressureLimits: UnsentLimits;
+  readonly backpressureLimits: BackpressureLimits;
   /** Returns the size of the WAL and the snapshots. */
   readonly diskBytes: () => number;
   /** Returns the free disk space as last measured. */
@@ -52,12 +52,12 @@ export interface ServiceHost extends RequestHost {
    */
   readonly operatorKey?: string | undefined;
   /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
-  readonly jwt?: JsonTokens | undefined;
+  readonly jwt?: JwtProvider | undefined;
   /**
    * Returns the user name in a client's certificate. If omitted, certificates do not authenticate
    * users.
    */
-  readonly certifiedName?: ((call: AskingCall) => string | undefined) | undefined;
+  readonly certifiedName?: ((call: CallWithCredentials) => string | undefined) | undefined;
   /** Returns the members that are not known to support leases and users. */
   readonly membersWithoutLeases: () => readonly NodeId[];
   /** Returns the members that are not known to support negative lease ids. */

@@ -41,7 +41,7 @@ export class InnerCall<Request> implements Call<Request> {
 }
 
 /** Calls a handler as the client of `outer`. Rejects with the handler's StatusError. */
-export function askWithin<I extends DescMessage, O extends DescMessage>(
+export function callInternally<I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
   handle: UnaryHandler<MessageShape<I>, MessageInitShape<O>>,
   request: MessageInitShape<I>,
@@ -49,8 +49,9 @@ export function askWithin<I extends DescMessage, O extends DescMessage>(
 ): Promise<MessageShape<O>> {
   const call = new InnerCall(create(method.input, request), outer);
   return new Promise((resolve, reject) => {
-    handle(call, (error, answer) => {
-      if (error === null) resolve(fromBinary(method.output, encodeAnswer(method.output, answer!)));
+    handle(call, (error, response) => {
+      if (error === null)
+        resolve(fromBinary(method.output, encodeAnswer(method.output, response!)));
       else reject(error);
       call.end();
     });

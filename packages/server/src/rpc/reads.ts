@@ -8,7 +8,7 @@ import type { Pieces, StatusError, Call, Respond } from "@raftarium/grpc";
 import { Request, type Requests } from "./request.ts";
 import type { Writes } from "./writes.ts";
 
-type Answer<Response> = Response | Pieces | StatusError | Promise<Response>;
+type ReadResult<Response> = Response | Pieces | StatusError | Promise<Response>;
 
 export interface Read<Response> {
   readonly method: DescMethodUnary;
@@ -20,7 +20,7 @@ export interface Read<Response> {
   /** Returns the key of a single-key read, formatted for display. Omitted for other reads. */
   key?(): string;
   /** Executes the read, incrementally if it may take long. An incremental read may be restarted. */
-  execute(): Answer<Response> | Steps<Answer<Response>>;
+  execute(): ReadResult<Response> | Steps<ReadResult<Response>>;
 }
 
 export class Reads {
@@ -40,8 +40,8 @@ export class Reads {
       return read.key === undefined ? facts : { ...facts, key: read.key() };
     });
     if (request.finished) return;
-    const start = (): void => this.#look(read, request);
-    if (!read.serializable) return this.#writes.attempts.read(request, start);
+    const start = (): void => this.#execute(read, request);
+    if (!read.serializable) return this.#writes.dispatcher.read(request, start);
     // A serializable read may be stale, so it stops waiting well before it would time out.
     this.#writes.acknowledged.whenApplied(start, (request.startedMs + request.dueMs) / 2);
   }
@@ -50,14 +50,14 @@ export class Reads {
    * Executes a read once backpressure allows it. A delay is harmless, because the read then sees
    * newer state.
    */
-  #look<O>(read: Read<O>, request: Request): void {
+  #execute<O>(read: Read<O>, request: Request): void {
     if (request.over) return;
-    request.whenRoom(() => {
+    request.whenWritable(() => {
       this.#requests.longReads.read(
         request,
         () =>
-          (read.permission === null ? null : request.refusal(read.permission)) ?? read.execute(),
-        (answer) => request.answer(answer),
+          (read.permission === null ? null : request.authorize(read.permission)) ?? read.execute(),
+        (result) => request.respond(result),
       );
     });
   }

@@ -37,33 +37,37 @@ import {
   TOKEN_HEADER,
   isRequestId,
 } from "@raftarium/protocol/headers";
-import { clientOf, writtenClient } from "./client-info.ts";
-import { doubtOf, endOf, failed, failureOf, unknown } from "../base/errors.ts";
-import type { Askers } from "../auth/principals.ts";
+import { clientOf, formatClientHeader } from "./client-info.ts";
+import { indeterminateErrorOf, requestEndOf, failed, failureOf, unknown } from "../base/errors.ts";
+import type { Authenticator } from "../auth/principals.ts";
 import type { ServiceHost } from "./host.ts";
-import { UnsentAnswers } from "./backpressure.ts";
+import { Backpressure } from "./backpressure.ts";
 
 /** The interval at which open requests are checked for timeouts. */
-const SWEEP_MS = 100;
+const SWEEP_INTERVAL_MS = 100;
 
 export class Requests extends OpenRequests<StatusError> {
   declare readonly host: ServiceHost;
-  readonly unsent: UnsentAnswers;
-  readonly turns = new Turns({
+  readonly backpressure: Backpressure;
+  readonly scheduler = new Turns({
     nowMs: () => performance.now(),
     soon: (task) => void setImmediate(task),
   });
-  readonly longReads = new LongReads(this.turns);
+  readonly longReads = new LongReads(this.scheduler);
   readonly observe: (body: ObservationBody) => void;
-  readonly askers: Askers;
+  readonly authenticator: Authenticator;
   /** The timer of the next timeout check, or null if no request is open. */
-  #sweeping: NodeJS.Timeout | null = null;
+  #sweepTimer: NodeJS.Timeout | null = null;
 
-  constructor(host: ServiceHost, askers: Askers, observe: (body: ObservationBody) => void) {
+  constructor(
+    host: ServiceHost,
+    authenticator: Authenticator,
+    observe: (body: ObservationBody) => void,
+  ) {
     super(host, performance.now());
-    this.askers = askers;
+    this.authenticator = authenticator;
     this.observe = observe;
-    this.unsent = new UnsentAnswers(host.backpressureLimits);
+    this.backpressure = new Backpressure(host.backpressureLimits);
   }
 
   override add(request: Request): void {
@@ -80,35 +84,35 @@ export class Requests extends OpenRequests<StatusError> {
   }
 
   unknown(reason: DoubtReason): StatusError {
-    return doubtOf(reason);
+    return indeterminateErrorOf(reason);
   }
 
   endOf(failure: StatusError): RequestEnd {
-    return endOf(failure);
+    return requestEndOf(failure);
   }
 
   override close(): void {
-    if (this.#sweeping !== null) clearTimeout(this.#sweeping);
+    if (this.#sweepTimer !== null) clearTimeout(this.#sweepTimer);
     super.close();
   }
 
   #sweepSoon(): void {
-    this.#sweeping ??= setTimeout(() => {
-      this.#sweeping = null;
+    this.#sweepTimer ??= setTimeout(() => {
+      this.#sweepTimer = null;
       this.sweep(this.nowMs());
-      this.unsent.sweep();
-      if (this.openCount > 0 || this.unsent.size > 0) this.#sweepSoon();
-    }, SWEEP_MS).unref();
+      this.backpressure.sweep();
+      if (this.openCount > 0 || this.backpressure.size > 0) this.#sweepSoon();
+    }, SWEEP_INTERVAL_MS).unref();
   }
 }
 
 /** Sets the member id in a response header to the node that the client contacted, as etcd does. */
-export function nameAnswerer(response: unknown, nodeId: NodeId): void {
+export function setHeaderMemberId(response: unknown, nodeId: NodeId): void {
   const { header } = response as { header?: { memberId?: bigint } };
   if (header?.memberId !== undefined) header.memberId = BigInt(nodeId);
 }
 
-function termsOf(call: Call): RequestTerms {
+function metadataOf(call: Call): RequestTerms {
   const { caller } = call;
   const source = Number(caller.header(FORWARDED_HEADER) ?? 0);
   const headerMs = Number(caller.header(PATIENCE_HEADER) ?? Number.NaN);
@@ -129,10 +133,10 @@ export class Request extends OpenRequest<StatusError> {
   readonly #method: DescMethodUnary;
   readonly #call: Call;
   readonly #done: Respond<never>;
-  #waitsForRoom = false;
+  #isBackpressured = false;
 
   constructor(requests: Requests, method: DescMethodUnary, call: Call, done: Respond<never>) {
-    super(requests, termsOf(call));
+    super(requests, metadataOf(call));
     this.#method = method;
     this.#call = call;
     this.#done = done;
@@ -153,21 +157,21 @@ export class Request extends OpenRequest<StatusError> {
   }
 
   /** The caller's principal, or an error if its credentials are invalid. */
-  get asker(): Asker | StatusError {
-    return this.requests.askers.of(this.#call);
+  get principal(): Asker | StatusError {
+    return this.requests.authenticator.authenticate(this.#call);
   }
 
   /**
    * Returns the error to fail the request with, or null if the caller currently has the permission.
    */
-  refusal(asked: Asked): StatusError | null {
-    return this.requests.askers.refusal(this.#call, asked);
+  authorize(operation: Asked): StatusError | null {
+    return this.requests.authenticator.authorize(this.#call, operation);
   }
 
   /** Returns the headers to send with the request when it is forwarded. */
-  headersToPassOn(): Header[] {
+  forwardingHeaders(): Header[] {
     const headers: Header[] = [];
-    const token = this.requests.askers.tokenOf(this.#call);
+    const token = this.requests.authenticator.forwardingToken(this.#call);
     if (token !== undefined) headers.push({ name: TOKEN_HEADER, value: token });
     if (this.observedId !== null) headers.push({ name: REQUEST_ID_HEADER, value: this.observedId });
     for (const name of [MEMBER_ID_HEADER, ...SESSION_HEADERS]) {
@@ -177,7 +181,7 @@ export class Request extends OpenRequest<StatusError> {
     // Forward the client's identity so that the leader can show who owns a lease. KV calls skip
     // this, because they are the hot path.
     if (this.#method.parent !== KV) {
-      headers.push({ name: CLIENT_HEADER, value: writtenClient(clientOf(this.#call)) });
+      headers.push({ name: CLIENT_HEADER, value: formatClientHeader(clientOf(this.#call)) });
     }
     return headers;
   }
@@ -186,23 +190,24 @@ export class Request extends OpenRequest<StatusError> {
    * Calls `proceed` once backpressure allows it, which is immediately unless the client reads
    * slowly. Only the client's own deadline applies during the wait.
    */
-  whenRoom(go: () => void): void {
-    const { unsent, host } = this.requests;
+  whenWritable(proceed: () => void): void {
+    const { backpressure, host } = this.requests;
     const resume = (): void => {
-      if (this.#waitsForRoom) {
-        this.#waitsForRoom = false;
+      if (this.#isBackpressured) {
+        this.#isBackpressured = false;
         this.deadlineMs = performance.now() + host.requestTimeoutMs();
       }
-      go();
+      proceed();
     };
-    if (unsent.whenRoom(this.#call, () => this.over, resume)) return;
-    this.#waitsForRoom = true;
+    if (backpressure.whenWritable(this.#call, () => this.over, resume)) return;
+    this.#isBackpressured = true;
     this.deadlineMs = Infinity;
   }
 
   override expire(reason: "timed-out" | "stopped"): void {
-    if (this.underWay || !this.#waitsForRoom || reason === "stopped") return super.expire(reason);
-    const text = this.requests.unsent.reason(this.#call);
+    if (this.underWay || !this.#isBackpressured || reason === "stopped")
+      return super.expire(reason);
+    const text = this.requests.backpressure.reason(this.#call);
     this.fail(failed(Status.RESOURCE_EXHAUSTED, text));
   }
 
@@ -210,26 +215,26 @@ export class Request extends OpenRequest<StatusError> {
    * Completes the request with a response or an error, or with a generator or promise that produces
    * one.
    */
-  answer(given: unknown): void {
-    if (given instanceof StatusError) this.fail(given);
-    else if (given instanceof Promise) {
+  respond(result: unknown): void {
+    if (result instanceof StatusError) this.fail(result);
+    else if (result instanceof Promise) {
       const refuse = (error: unknown): void => this.fail(toStatusError(error));
-      void given.then((made) => this.answer(made), refuse);
-    } else if (isSteps(given)) {
+      void result.then((value) => this.respond(value), refuse);
+    } else if (isSteps(result)) {
       // The outcome is already known, so the request must not time out while its response is built.
       this.deadlineMs = Infinity;
-      this.requests.turns.run(
-        given,
+      this.requests.scheduler.run(
+        result,
         () => this.over,
-        (made) => made !== null && this.answer(made),
+        (value) => value !== null && this.respond(value),
       );
-    } else this.succeed(given);
+    } else this.succeed(result);
   }
 
   succeed(response: unknown): void {
     if (this.finished) return;
     if (this.forwardedBy !== null && !(response instanceof Pieces)) {
-      nameAnswerer(response, this.forwardedBy);
+      setHeaderMemberId(response, this.forwardedBy);
     }
     let bytes: Buffer | Pieces;
     try {
@@ -250,9 +255,9 @@ export class Request extends OpenRequest<StatusError> {
       this.fail(this.underWay ? unknown(text, code) : failed(code, text));
       return;
     }
-    const { unsent } = this.requests;
-    if (!unsent.add(this.#call, bytes.length)) {
-      const text = unsent.reason(this.#call);
+    const { backpressure } = this.requests;
+    if (!backpressure.add(this.#call, bytes.length)) {
+      const text = backpressure.reason(this.#call);
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(
         this.underWay ? unknown(`${text}; the write took effect`, code) : failed(code, text),

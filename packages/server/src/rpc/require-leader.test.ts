@@ -4,7 +4,7 @@ import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { callBothWays, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
 const metadata = new Metadata();
 metadata.set("hasleader", "true");
@@ -13,16 +13,16 @@ const options = { metadata };
 test("a unary request with the hasleader header fails immediately while there is no leader", async () => {
   await using node = await serveScriptedNode(1);
   const key = bytesOf("a");
-  const ask = () => [
+  const sendRequests = () => [
     callUnary(node.client, KV.method.put, { key }, options),
     callUnary(node.client, KV.method.range, { key, serializable: true }, options),
     callUnary(node.client, Cluster.method.memberList, {}, options),
     callUnary(node.client, Maintenance.method.status, {}, options),
   ];
-  await Promise.all(ask());
+  await Promise.all(sendRequests());
   node.leaderId = null;
-  for (const call of ask()) {
-    expect(await refusalOf(call)).toBe("UNAVAILABLE, failed: etcdserver: no leader");
+  for (const call of sendRequests()) {
+    expect(await rejectionOf(call)).toBe("UNAVAILABLE, failed: etcdserver: no leader");
   }
   await callUnary(node.client, KV.method.range, { key, serializable: true });
 });
@@ -30,14 +30,14 @@ test("a unary request with the hasleader header fails immediately while there is
 test("a stream with the hasleader header ends after a request timeout without a leader", async () => {
   await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 700 });
   const ended: ServiceError[] = [];
-  const open = (needs: object) =>
+  const open = (callOptions: object) =>
     [Watch.method.watch, Lease.method.leaseKeepAlive].map((method) => {
-      const call = callBothWays(node.client, method as typeof Watch.method.watch, needs);
+      const call = callBothWays(node.client, method as typeof Watch.method.watch, callOptions);
       call.on("data", () => undefined);
       call.on("error", (error: ServiceError) => ended.push(error));
       return call;
     });
-  const patient = open({});
+  const withoutHeader = open({});
   node.leaderId = null;
   open(options);
   await expect.poll(() => ended.length).toBe(2);
@@ -46,6 +46,6 @@ test("a stream with the hasleader header ends after a request timeout without a 
   for (const { code, details } of ended) {
     expect([code, details]).toEqual([Status.UNAVAILABLE, "etcdserver: no leader"]);
   }
-  for (const call of patient) call.cancel();
+  for (const call of withoutHeader) call.cancel();
   await expect.poll(() => ended.map(({ code }) => code).slice(4)).toEqual([1, 1]);
 });

@@ -9,19 +9,19 @@ import type { NodeApi } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
 import { withCheck } from "@raftarium/grpc";
 import type { Call, ServerStreamCall, ServiceHandlers, StatusError } from "@raftarium/grpc";
-import { failureOf, removalOf } from "../base/errors.ts";
+import { failureOf, exclusionErrorOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 
 /** The interval at which the node checks whether it has a leader. */
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
-export class LeaderDemand {
+export class RequireLeader {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
   readonly #streams = new Set<ServerStreamCall>();
   readonly #leaderless = new Leaderless();
-  readonly #looking: NodeJS.Timeout;
-  #isTooLong = false;
+  readonly #pollTimer: NodeJS.Timeout;
+  #isLeaderlessTooLong = false;
   /** True once this node has known a leader since it started. */
   #hadLeader = false;
 
@@ -31,10 +31,10 @@ export class LeaderDemand {
   ) {
     this.#node = node;
     this.#host = host;
-    this.#looking = setInterval(() => this.#look(), LOOK_MS).unref();
+    this.#pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref();
   }
 
-  guarded<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
+  wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
     return withCheck(service, handlers, (method) => (call) => {
       if (call.caller.header("hasleader") !== "true") return;
       if (method === Auth.method.authenticate) this.#admitLogin();
@@ -43,7 +43,7 @@ export class LeaderDemand {
   }
 
   close(): void {
-    clearInterval(this.#looking);
+    clearInterval(this.#pollTimer);
   }
 
   /**
@@ -52,8 +52,9 @@ export class LeaderDemand {
    * @throws StatusError if the node has no leader
    */
   #admit(call: Call, isStream: boolean): void {
-    const isMissing = this.#node.basicStatus().leaderId === null && (!isStream || this.#isTooLong);
-    if (isMissing && this.#host.frozen?.() !== true) throw this.#refusal();
+    const isMissing =
+      this.#node.basicStatus().leaderId === null && (!isStream || this.#isLeaderlessTooLong);
+    if (isMissing && this.#host.frozen?.() !== true) throw this.#noLeaderError();
     if (!isStream) return;
     const stream = call as ServerStreamCall;
     this.#streams.add(stream);
@@ -68,21 +69,25 @@ export class LeaderDemand {
    * @throws StatusError if this node lost its leader too long ago
    */
   #admitLogin(): void {
-    const isMissing = this.#isTooLong && this.#node.basicStatus().leaderId === null;
-    if (isMissing && this.#hadLeader && this.#host.frozen?.() !== true) throw this.#refusal();
+    const isMissing = this.#isLeaderlessTooLong && this.#node.basicStatus().leaderId === null;
+    if (isMissing && this.#hadLeader && this.#host.frozen?.() !== true) throw this.#noLeaderError();
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#host.frozen?.() === true) return;
     const { leaderId } = this.#node.basicStatus();
     this.#hadLeader ||= leaderId !== null;
-    this.#isTooLong = this.#leaderless.look(leaderId, LOOK_MS, this.#host.requestTimeoutMs());
-    if (!this.#isTooLong) return;
-    for (const call of this.#streams) call.end(this.#refusal());
+    this.#isLeaderlessTooLong = this.#leaderless.look(
+      leaderId,
+      POLL_INTERVAL_MS,
+      this.#host.requestTimeoutMs(),
+    );
+    if (!this.#isLeaderlessTooLong) return;
+    for (const call of this.#streams) call.end(this.#noLeaderError());
     this.#streams.clear();
   }
 
-  #refusal(): StatusError {
-    return removalOf(this.#node) ?? failureOf("no-leader");
+  #noLeaderError(): StatusError {
+    return exclusionErrorOf(this.#node) ?? failureOf("no-leader");
   }
 }

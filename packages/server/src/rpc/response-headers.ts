@@ -19,12 +19,12 @@ export function clusterIdOf(clusterName: string): bigint {
 
 export class ResponseHeaders {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus">;
-  #answerer: Responder;
+  #fields: Responder;
   #term: Term = 0;
 
   constructor(clusterName: string, nodeId: NodeId, node: Pick<NodeApi<unknown>, "basicStatus">) {
     this.#node = node;
-    this.#answerer = {
+    this.#fields = {
       clusterId: clusterIdOf(clusterName),
       memberId: BigInt(nodeId),
       raftTerm: 0n,
@@ -36,12 +36,12 @@ export class ResponseHeaders {
    *
    * @param contactedId the node that the client contacted, or null for this node
    */
-  inTerm(term: Term, askedId: NodeId | null = null): Responder {
+  inTerm(term: Term, contactedId: NodeId | null = null): Responder {
     if (term !== this.#term) {
       this.#term = term;
-      this.#answerer = { ...this.#answerer, raftTerm: BigInt(term) };
+      this.#fields = { ...this.#fields, raftTerm: BigInt(term) };
     }
-    return askedId === null ? this.#answerer : { ...this.#answerer, memberId: BigInt(askedId) };
+    return contactedId === null ? this.#fields : { ...this.#fields, memberId: BigInt(contactedId) };
   }
 
   now(): Responder {

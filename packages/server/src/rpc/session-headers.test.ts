@@ -7,7 +7,7 @@ import { callUnary } from "@raftarium/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
 import { TEXT } from "../base/errors.ts";
-import { refusalOf, servePair, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, servePair, serveScriptedNode } from "../testing/scripted-node.ts";
 import type { ServedNode } from "../testing/scripted-node.ts";
 
 const key = bytesOf("fruit");
@@ -61,8 +61,8 @@ describe("writes in a session", () => {
     await put(node, session, 1);
     await callUnary(node.client, SessionService.method.closeSession, { session });
     const refused = `FAILED_PRECONDITION, unknown: ${TEXT.sessionExpired}`;
-    expect(await refusalOf(put(node, session, 1))).toBe(refused);
-    expect(await refusalOf(put(node, 999n, 1))).toBe(refused);
+    expect(await rejectionOf(put(node, session, 1))).toBe(refused);
+    expect(await rejectionOf(put(node, 999n, 1))).toBe(refused);
   });
 
   test("a follower relays the session-not-open reason to the client", async () => {
@@ -79,7 +79,7 @@ describe("writes in a session", () => {
     const session = await open(node);
     await put(node, session, 1);
     await put(node, session, 2, 1);
-    expect(await refusalOf(put(node, session, 1))).toBe(
+    expect(await rejectionOf(put(node, session, 1))).toBe(
       `ALREADY_EXISTS, unknown: ${TEXT.answerForgotten}`,
     );
   });
@@ -90,7 +90,7 @@ describe("writes in a session", () => {
     await put(node, session, 1);
     const headers = { "raftarium-session": `${session}`, "raftarium-sequence": "1" };
     const deletion = callUnary(node.client, KV.method.deleteRange, { key }, inSession(headers));
-    expect(await refusalOf(deletion)).toMatch(/^INVALID_ARGUMENT, .*number/);
+    expect(await rejectionOf(deletion)).toMatch(/^INVALID_ARGUMENT, .*number/);
     await put(node, session, 2);
   });
 
@@ -110,7 +110,7 @@ describe("writes in a session", () => {
     ];
     for (const [headers, text] of cases) {
       const call = callUnary(node.client, KV.method.put, { key }, inSession(headers));
-      expect(await refusalOf(call)).toBe(`INVALID_ARGUMENT, failed: ${text}`);
+      expect(await rejectionOf(call)).toBe(`INVALID_ARGUMENT, failed: ${text}`);
     }
     expect(node.proposalCount).toBe(0);
   });
@@ -119,7 +119,7 @@ describe("writes in a session", () => {
     await using node = await serveScriptedNode(1);
     const headers = inSession({ "raftarium-session": "1", "raftarium-sequence": "1" });
     const call = callUnary(node.client, Cluster.method.memberRemove, { ID: 3n }, headers);
-    expect(await refusalOf(call)).toBe(
+    expect(await rejectionOf(call)).toBe(
       "INVALID_ARGUMENT, failed: MemberRemove: expected no session, got 1",
     );
   });

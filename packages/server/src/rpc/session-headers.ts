@@ -12,7 +12,7 @@ import { TEXT, failed, unknown } from "../base/errors.ts";
  * Returns the write's position in its session, null if it has no session, or an error if a header
  * is invalid.
  */
-export function positionOf(caller: Caller): SessionPosition | StatusError | null {
+export function sessionPositionOf(caller: Caller): SessionPosition | StatusError | null {
   if (caller.header(SESSION_HEADER) === undefined) return null;
   const session = numberOf(caller, SESSION_HEADER, 1);
   const sequence = numberOf(caller, SEQUENCE_HEADER, 1);
@@ -38,7 +38,7 @@ function numberOf(caller: Caller, header: string, min: number): number | string 
  * Returns the error for a write that the session table rejected. An earlier attempt may have been
  * applied.
  */
-export function refusalBySession(notice: SessionNotice): StatusError {
+export function sessionErrorOf(notice: SessionNotice): StatusError {
   switch (notice.session) {
     case "expired":
       return unknown(TEXT.sessionExpired, Status.FAILED_PRECONDITION, "session-not-open");

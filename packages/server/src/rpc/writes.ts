@@ -14,9 +14,9 @@ import type { LogIndex, NodeApi, NodeId, ProposalOutcome, Steps, Term } from "@r
 import type { CommandIntent } from "@raftarium/observer";
 import { StatusError, type Pieces, type Call, type Respond } from "@raftarium/grpc";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
-import { failed, failureOf, kvFailure, removalOf } from "../base/errors.ts";
+import { failed, failureOf, kvFailure, exclusionErrorOf } from "../base/errors.ts";
 import { Forwarder } from "./forwarding.ts";
-import { positionOf, refusalBySession } from "./session-headers.ts";
+import { sessionPositionOf, sessionErrorOf } from "./session-headers.ts";
 import { Request, type Requests, type ServedAttempts, type ServedWrite } from "./request.ts";
 
 type OnOutcome<Result> = (outcome: ProposalOutcome<Result>) => void;
@@ -29,7 +29,7 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
    * Replaces the default, which proposes the command. `hasEnded` returns true once the request is
    * abandoned.
    */
-  propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, isOver: () => boolean): void;
+  propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, hasEnded: () => boolean): void;
   /** True if the request appends nothing to the log and may be sent again after an unknown outcome. */
   readonly isIdempotent?: true;
   /**
@@ -44,7 +44,7 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
    */
   permission?(message: MessageShape<I>): Asked;
   /** Returns an error if the write must not be proposed at the moment, and null otherwise. */
-  refusal?(message: MessageShape<I>): StatusError | null;
+  precheck?(message: MessageShape<I>): StatusError | null;
   describe(command: Uint8Array): string;
   /**
    * Returns the command's intended effect on keys, for observers. Omitted if there is none or it is
@@ -63,18 +63,18 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
   /**
    * Returns the error for a proposal that the core rejects as invalid. Defaults to a generic error.
    */
-  invalid?(): StatusError;
+  invalidError?(): StatusError;
   /**
    * Builds the response or the error from the state machine's result, incrementally if it may be
    * large.
    *
    * @param contactedId the node that the client contacted, or null for this node
    */
-  answer(
+  toResponse(
     result: Result,
     index: LogIndex,
     term: Term,
-    askedId: NodeId | null,
+    contactedId: NodeId | null,
   ): MessageInitShape<O> | StatusError | Steps<Pieces>;
 }
 
@@ -87,7 +87,7 @@ export class Writes {
   readonly #requests: Requests;
   readonly #node: WriteApi;
   readonly #forwarder: Forwarder;
-  readonly attempts: ServedAttempts;
+  readonly dispatcher: ServedAttempts;
   readonly acknowledged: AcknowledgedWrites;
 
   constructor(requests: Requests, node: WriteApi) {
@@ -101,10 +101,10 @@ export class Writes {
       (index) => this.acknowledged.record(index),
     );
     this.#forwarder = forwarder;
-    this.attempts = new Attempts(node, {
+    this.dispatcher = new Attempts(node, {
       later: (task) => void setTimeout(task, RETRY_MS),
       forward: (write, leaderId, ended) => forwarder.forward(write, leaderId, ended),
-      exclusion: () => removalOf(node),
+      exclusion: () => exclusionErrorOf(node),
     });
   }
 
@@ -121,30 +121,32 @@ export class Writes {
     const request = new Request(this.#requests, kind.method, call, done);
     request.start(() => {
       const intent = kind.intent?.(command);
-      const facts = { description: kind.describe(command), write: true };
-      return intent === undefined ? facts : { ...facts, intent };
+      const description = { description: kind.describe(command), write: true };
+      return intent === undefined ? description : { ...description, intent };
     });
     if (request.finished) return;
     const source = request.forwardedBy;
     // Simulate the cut link: drop the request without responding.
     if (source !== null && this.#requests.host.isCut?.(source) === true) return;
-    const position = positionOf(call.caller);
+    const position = sessionPositionOf(call.caller);
     if (position instanceof StatusError) return request.fail(position);
     if (position !== null && kind.takesSession !== true) {
       const text = `${kind.method.name}: expected no session, got ${position.session}`;
       return request.fail(failed(Status.INVALID_ARGUMENT, text));
     }
-    const { asker } = request;
-    if (asker instanceof StatusError) return request.fail(asker);
+    const { principal } = request;
+    if (principal instanceof StatusError) return request.fail(principal);
     const signed =
-      kind.isForSessions === true ? command : this.#requests.askers.from(asker, command);
+      kind.isForSessions === true
+        ? command
+        : this.#requests.authenticator.attachPrincipal(principal, command);
     const logged = kind.takesSession === true ? loggedCommand(signed, position) : signed;
-    const isOfSession = kind.isForSessions === true || position !== null;
-    const owner = isOfSession && typeof asker === "object" ? asker.name : "";
+    const usesSession = kind.isForSessions === true || position !== null;
+    const owner = usesSession && typeof principal === "object" ? principal.name : "";
     const isLarge = kind.mayHaveLargeResponse?.(call.request) === true;
-    const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, asker);
-    if (isLarge) request.whenRoom(() => this.attempts.write(write));
-    else this.attempts.write(write);
+    const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, principal);
+    if (isLarge) request.whenWritable(() => this.dispatcher.write(write));
+    else this.dispatcher.write(write);
   }
 
   unreachable(nodeId: NodeId): void {
@@ -162,7 +164,7 @@ export class Writes {
     call: Call<MessageShape<I>>,
     request: Request,
     isLarge: boolean,
-    asker: Asker,
+    principal: Asker,
   ): ServedWrite {
     const message = call.request;
     const isIdempotent = kind.isIdempotent === true;
@@ -175,33 +177,33 @@ export class Writes {
       // A large response on the peer stream would delay Raft's messages.
       ownCall: kind.ownCall ?? isLarge,
       propose: (done) => {
-        const refusal = kind.refusal?.(message) ?? null;
+        const refusal = kind.precheck?.(message) ?? null;
         if (refusal !== null) request.fail(refusal);
         else if (kind.propose === undefined) this.#node.propose(command, done, onAccepted);
         else kind.propose(done, onAccepted, () => request.over);
       },
       answer({ result, index, term }) {
         const required = kind.permission?.(message);
-        const refused = isOthers(result, asker)
+        const refused = belongsToOtherUser(result, principal)
           ? kvFailure(ERRORS.permissionDenied)
           : required === undefined
             ? null
-            : request.refusal(required);
+            : request.authorize(required);
         if (refused !== null) return request.fail(refused);
         const answer =
           kind.takesSession === true && isSessionNotice(result)
-            ? refusalBySession(result)
-            : kind.answer(result, index, term, request.forwardedBy);
+            ? sessionErrorOf(result)
+            : kind.toResponse(result, index, term, request.forwardedBy);
         if (request.forwardedBy !== null && !isIdempotent) call.setLogIndex?.(index);
-        request.answer(answer);
+        request.respond(answer);
       },
-      invalid: () => kind.invalid?.() ?? failureOf("invalid"),
+      invalid: () => kind.invalidError?.() ?? failureOf("invalid"),
     };
   }
 }
 
 /** Returns true if a deduplicated write's cached result belongs to a different user. */
-function isOthers(result: unknown, asker: Asker): boolean {
+function belongsToOtherUser(result: unknown, principal: Asker): boolean {
   const owner = (result as { readonly askedBy?: string } | null)?.askedBy;
-  return owner !== undefined && (typeof asker === "string" || asker.name !== owner);
+  return owner !== undefined && (typeof principal === "string" || principal.name !== owner);
 }

@@ -2,7 +2,7 @@
 import type { Message } from "@raftarium/node";
 import { getPriority } from "node:os";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { CatchUpTracker, startYielding } from "./catch-up-priority.ts";
+import { CatchUpTracker, lowerPriorityForCatchUp } from "./catch-up-priority.ts";
 
 /** Builds an AppendEntries message with `count` entries after `prevLogIndex`. */
 function append(prevLogIndex: number, count: number, leaderCommit: number): Message {
@@ -23,14 +23,14 @@ const follower = (appliedIndex: number) => ({ role: "follower" as const, applied
 test("a node has not caught up while it receives only committed entries", () => {
   const tracker = new CatchUpTracker();
   for (let index = 0; index < 100_000; index += 1000) {
-    tracker.heard(append(index, 1000, index + 1000));
+    tracker.onMessage(append(index, 1000, index + 1000));
     expect(tracker.hasCaughtUp(follower(index + 1000))).toBe(false);
   }
 });
 
 test("a node has caught up once it receives uncommitted entries and has applied the committed ones", () => {
   const tracker = new CatchUpTracker();
-  tracker.heard(append(50_000, 100, 50_020));
+  tracker.onMessage(append(50_000, 100, 50_020));
   expect(tracker.hasCaughtUp(follower(20_000))).toBe(false);
   expect(tracker.hasCaughtUp(follower(50_000))).toBe(true);
 });
@@ -38,18 +38,18 @@ test("a node has caught up once it receives uncommitted entries and has applied 
 test("in an idle cluster, a node has caught up after ten polls without new entries", () => {
   const tracker = new CatchUpTracker();
   // Without a leader, the node cannot tell whether it is behind.
-  for (let look = 0; look < 100; look += 1) expect(tracker.hasCaughtUp(follower(5))).toBe(false);
-  tracker.heard(append(5, 0, 5));
-  const looks = Array.from({ length: 20 }, () => {
-    tracker.heard(append(5, 0, 5));
+  for (let poll = 0; poll < 100; poll += 1) expect(tracker.hasCaughtUp(follower(5))).toBe(false);
+  tracker.onMessage(append(5, 0, 5));
+  const results = Array.from({ length: 20 }, () => {
+    tracker.onMessage(append(5, 0, 5));
     return tracker.hasCaughtUp(follower(5));
   });
-  expect(looks.indexOf(true)).toBe(10);
+  expect(results.indexOf(true)).toBe(10);
 });
 
 test("a node has not caught up while it receives snapshot chunks", () => {
   const tracker = new CatchUpTracker();
-  tracker.heard(append(5, 0, 5));
+  tracker.onMessage(append(5, 0, 5));
   const chunk = {
     type: "install-snapshot" as const,
     term: 1,
@@ -63,8 +63,8 @@ test("a node has not caught up while it receives snapshot chunks", () => {
     data: new Uint8Array(1),
     done: false,
   } satisfies Message;
-  for (let look = 0; look < 100; look += 1) {
-    tracker.heard(chunk);
+  for (let poll = 0; poll < 100; poll += 1) {
+    tracker.onMessage(chunk);
     expect(tracker.hasCaughtUp(follower(5))).toBe(false);
   }
 });
@@ -80,8 +80,8 @@ test("the CPU priority is restored after ten seconds even if the node is still s
   onTestFinished(() => void vi.useRealTimers());
   const normal = getPriority();
   // The result is null if the process may not raise its priority again.
-  const yielding = startYielding();
-  expect(getPriority() > normal).toBe(yielding !== null);
+  const catchUpPriority = lowerPriorityForCatchUp();
+  expect(getPriority() > normal).toBe(catchUpPriority !== null);
   vi.advanceTimersByTime(11_000);
   expect(getPriority()).toBe(normal);
 });

@@ -12,37 +12,37 @@ import type { Envelope, Message, RaftStatus } from "@raftarium/node";
  * The priority is restored after this time in any case, because other processes may keep the CPU
  * busy forever.
  */
-const YIELDING_MS_MAX = 10_000;
-const LOOK_MS = 50;
+const LOW_PRIORITY_MS_MAX = 10_000;
+const POLL_INTERVAL_MS = 50;
 /**
  * A node that lags by at most this many entries has caught up: under load, some are always in
  * flight.
  */
-const BEHIND_MAX = 1000;
+const LAG_ENTRIES_MAX = 1000;
 /**
  * After this many polls without new entries or snapshot chunks, there is nothing to catch up on.
  */
-const QUIET_LOOKS = 10;
+const QUIET_POLLS = 10;
 /** The bit of CAP_SYS_NICE in the mask of effective capabilities. See capabilities(7). */
-const MAY_RAISE = 1n << 23n;
+const CAP_SYS_NICE = 1n << 23n;
 
 type CatchUpStatus = Pick<RaftStatus, "role" | "appliedIndex">;
 
-export interface Yielding {
+export interface CatchUpPriority {
   /** Call this for every received message, to track the leader's commit index. */
-  heard(envelope: Pick<Envelope, "message">): void;
+  onMessage(envelope: Pick<Envelope, "message">): void;
   /**
    * Starts polling `status`. The priority is restored when the node has caught up or becomes a
    * candidate, and at the latest ten seconds after it was lowered.
    */
-  untilCaughtUp(status: () => CatchUpStatus): void;
+  restoreWhenCaughtUp(status: () => CatchUpStatus): void;
 }
 
 /**
  * Lowers this process's CPU priority. Returns null, without a change, if the priority could not be
  * raised again.
  */
-export function startYielding(): Yielding | null {
+export function lowerPriorityForCatchUp(): CatchUpPriority | null {
   if (process.platform !== "linux" || !mayRaise()) return null;
   const normal = getPriority();
   setPriorities(constants.priority.PRIORITY_LOW);
@@ -51,15 +51,15 @@ export function startYielding(): Yielding | null {
   let statusNow: (() => CatchUpStatus) | null = null;
   // Start the time limit now, because on a busy host even replaying the WAL may exceed it.
   const timer = setInterval(() => {
-    const late = performance.now() - since > YIELDING_MS_MAX;
+    const late = performance.now() - since > LOW_PRIORITY_MS_MAX;
     if (!late && (statusNow === null || !tracker.hasCaughtUp(statusNow()))) return;
     clearInterval(timer);
     setPriorities(normal);
-  }, LOOK_MS);
+  }, POLL_INTERVAL_MS);
   timer.unref();
   return {
-    heard: ({ message }) => tracker.heard(message),
-    untilCaughtUp: (status) => void (statusNow = status),
+    onMessage: ({ message }) => tracker.onMessage(message),
+    restoreWhenCaughtUp: (status) => void (statusNow = status),
   };
 }
 
@@ -74,14 +74,14 @@ export class CatchUpTracker {
    * The number of polls since the last entries or snapshot chunk arrived. Null until a leader is
    * known.
    */
-  #quietLooks: number | null = null;
+  #quietPolls: number | null = null;
 
-  heard(message: Message): void {
-    if (message.type === "install-snapshot") this.#quietLooks = 0;
+  onMessage(message: Message): void {
+    if (message.type === "install-snapshot") this.#quietPolls = 0;
     if (message.type !== "append-entries") return;
-    this.#quietLooks ??= 0;
+    this.#quietPolls ??= 0;
     if (message.entries.length === 0) return;
-    this.#quietLooks = 0;
+    this.#quietPolls = 0;
     const { leaderCommit } = message;
     if (leaderCommit < message.prevLogIndex + message.entries.length) {
       this.#leaderCommit = leaderCommit;
@@ -91,14 +91,14 @@ export class CatchUpTracker {
   /** Returns true if the node has caught up. Call this once per poll. */
   hasCaughtUp({ role, appliedIndex }: CatchUpStatus): boolean {
     if (role !== "follower" && role !== "learner") return true;
-    if (this.#quietLooks !== null && (this.#quietLooks += 1) > QUIET_LOOKS) return true;
-    return this.#leaderCommit > 0 && appliedIndex + BEHIND_MAX >= this.#leaderCommit;
+    if (this.#quietPolls !== null && (this.#quietPolls += 1) > QUIET_POLLS) return true;
+    return this.#leaderCommit > 0 && appliedIndex + LAG_ENTRIES_MAX >= this.#leaderCommit;
   }
 }
 
 function mayRaise(): boolean {
   const mask = /^CapEff:\s*([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1];
-  return mask !== undefined && (BigInt(`0x${mask}`) & MAY_RAISE) !== 0n;
+  return mask !== undefined && (BigInt(`0x${mask}`) & CAP_SYS_NICE) !== 0n;
 }
 
 /**

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { isOfTheNetwork } from "./fatal-errors.ts";
+import { isNetworkError } from "./fatal-errors.ts";
 
 const errorOf = async (attempt: () => unknown): Promise<unknown> => {
   try {
@@ -18,7 +18,7 @@ const errorOf = async (attempt: () => unknown): Promise<unknown> => {
 test("isNetworkError accepts connection errors and rejects disk errors and bugs", async () => {
   const session = connectSession("http://127.0.0.1:1");
   session.on("error", () => undefined).destroy();
-  const ofTheNetwork = [
+  const networkFailures = [
     () => session.setLocalWindowSize(1),
     () => once(connect(1, "127.0.0.1"), "connect"),
     () => {
@@ -28,7 +28,7 @@ test("isNetworkError accepts connection errors and rejects disk errors and bugs"
       throw Object.assign(new Error("accept EMFILE"), { code: "EMFILE", syscall: "accept" });
     },
   ];
-  for (const attempt of ofTheNetwork) expect(isOfTheNetwork(await errorOf(attempt))).toBe(true);
+  for (const attempt of networkFailures) expect(isNetworkError(await errorOf(attempt))).toBe(true);
   const others = [
     () => readFile("/no/such/file"),
     () => {
@@ -39,5 +39,5 @@ test("isNetworkError accepts connection errors and rejects disk errors and bugs"
     },
     () => Promise.reject("not an Error"),
   ];
-  for (const attempt of others) expect(isOfTheNetwork(await errorOf(attempt))).toBe(false);
+  for (const attempt of others) expect(isNetworkError(await errorOf(attempt))).toBe(false);
 });

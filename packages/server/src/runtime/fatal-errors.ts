@@ -21,7 +21,7 @@ const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["accept", "connect", "getad
  * some that arrive late. Such an error affects one connection, and does not indicate a problem with
  * this node.
  */
-export function isOfTheNetwork(error: unknown): boolean {
+export function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const { code, syscall } = error as NodeJS.ErrnoException;
   return (
@@ -33,15 +33,15 @@ export function isOfTheNetwork(error: unknown): boolean {
  * Exits with code 70 on an uncaught error, because the node's behaviour is undefined after a broken
  * invariant.
  */
-export function endOnDefects(log: Log): void {
-  const end = (error: unknown): void => {
-    if (isOfTheNetwork(error)) {
+export function exitOnFatalErrors(log: Log): void {
+  const onError = (error: unknown): void => {
+    if (isNetworkError(error)) {
       log.error({ err: error }, "a connection failed unexpectedly; the node keeps running");
       return;
     }
     log.fatal({ err: error }, error instanceof Error ? error.message : String(error));
     process.exit(70);
   };
-  process.on("uncaughtException", end);
-  process.on("unhandledRejection", end);
+  process.on("uncaughtException", onError);
+  process.on("unhandledRejection", onError);
 }

@@ -16,7 +16,12 @@ function peersOf(...ids: number[]) {
   });
   const changed = (...members: number[]) =>
     peers({ addresses: Object.fromEntries(members.map((id) => [id, `at:${id}`])) });
-  return { peers, changed, current: () => current, announce: (...to: number[]) => (members = to) };
+  return {
+    peers,
+    changed,
+    current: () => current,
+    replicateTo: (...to: number[]) => (members = to),
+  };
 }
 
 test("the membership in the log overrides the configured peers", () => {
@@ -38,13 +43,13 @@ test("a removed member with an empty address is not dialled", () => {
 });
 
 test("a leader stays connected to a removed node for as long as it replicates to it", () => {
-  const { changed, current, announce } = peersOf(1, 2, 3);
-  announce(2, 3);
+  const { changed, current, replicateTo } = peersOf(1, 2, 3);
+  replicateTo(2, 3);
   changed(1, 2);
   expect(current()).toEqual([1, 2, 3]);
   vi.advanceTimersByTime(1000);
   expect(current()).toEqual([1, 2, 3]);
-  announce(2);
+  replicateTo(2);
   vi.advanceTimersByTime(1000);
   expect(current()).toEqual([1, 2]);
   expect(vi.getTimerCount()).toBe(0);

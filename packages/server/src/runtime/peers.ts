@@ -5,7 +5,7 @@
 import type { Configuration, NodeId } from "@raftarium/node";
 
 /** The interval at which the leader checks whether it still replicates to a removed node. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 export interface PeersOptions {
   /** The peers in the configuration file. They are dialled until the log contains a membership. */
@@ -28,22 +28,22 @@ export function createPeers({
   replicationTargets,
 }: PeersOptions): (configuration: Pick<Configuration, "addresses">) => void {
   let current = configured;
-  let agreed = configured;
+  let memberPeers = configured;
   let timer: NodeJS.Timeout | undefined;
-  const settle = (): void => {
+  const update = (): void => {
     clearTimeout(timer);
     const targets = replicationTargets();
-    const leaving = [...current].filter(([id]) => !agreed.has(id) && targets.includes(id));
-    current = new Map([...leaving, ...agreed]);
+    const removed = [...current].filter(([id]) => !memberPeers.has(id) && targets.includes(id));
+    current = new Map([...removed, ...memberPeers]);
     setPeers(current);
-    if (leaving.length > 0) timer = setTimeout(settle, LOOK_MS).unref();
+    if (removed.length > 0) timer = setTimeout(update, POLL_INTERVAL_MS).unref();
   };
   return ({ addresses }) => {
     // The log's addresses take precedence over the configuration file's, unless those are newer. A
     // removed member has an empty address.
     const members = Object.entries(addresses).filter(([, address]) => address !== "");
     const known = members.map(([id, at]) => [Number(id), addressOf(Number(id)) ?? at] as const);
-    agreed = known.length > 0 ? new Map(known) : configured;
-    settle();
+    memberPeers = known.length > 0 ? new Map(known) : configured;
+    update();
   };
 }

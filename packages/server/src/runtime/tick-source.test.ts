@@ -24,21 +24,21 @@ test.each([
 });
 
 test("after an event loop stall, pending socket data is read before ticks are reported", async () => {
-  const happened: string[] = [];
-  const server = createServer((socket) => socket.on("data", () => happened.push("received")));
+  const events: string[] = [];
+  const server = createServer((socket) => socket.on("data", () => events.push("received")));
   const socket = createConnection(await listen(server), "127.0.0.1");
   onTestFinished(() => {
     socket.destroy();
     server.close();
   });
-  const say = (): Promise<void> =>
+  const send = (): Promise<void> =>
     new Promise((resolve) => void socket.write("x", () => resolve()));
-  await say();
-  await expect.poll(() => happened).toEqual(["received"]);
+  await send();
+  await expect.poll(() => events).toEqual(["received"]);
   const ticks = new TickSource({
     tickMs: 10,
-    onTick: (count) => happened.push(`${count} ticks`),
-    onElapsed: () => happened.push("too early"),
+    onTick: (count) => events.push(`${count} ticks`),
+    onElapsed: () => events.push("too early"),
     ticksUntilDue: () => 1,
     onTickUs() {},
   });
@@ -48,18 +48,18 @@ test("after an event loop stall, pending socket data is read before ticks are re
   // Block the event loop until several ticks are overdue.
   for (const begin = performance.now(); performance.now() - begin < 100;);
   ticks.catchUp();
-  await expect.poll(() => happened.length).toBeGreaterThan(2);
-  expect(happened.slice(0, 3)).toEqual(["received", "received", "3 ticks"]);
+  await expect.poll(() => events.length).toBeGreaterThan(2);
+  expect(events.slice(0, 3)).toEqual(["received", "received", "3 ticks"]);
 });
 
 test("catchUp does not report the tick at which a timer is due", async () => {
-  const happened: string[] = [];
+  const events: string[] = [];
   let due = 20;
   const ticks = new TickSource({
     tickMs: 10,
-    onTick: (count) => happened.push(`woke after ${count}`),
+    onTick: (count) => events.push(`woke after ${count}`),
     onElapsed(count) {
-      happened.push(`caught up ${count}`);
+      events.push(`caught up ${count}`);
       due -= count;
     },
     ticksUntilDue: () => due,
@@ -72,26 +72,26 @@ test("catchUp does not report the tick at which a timer is due", async () => {
   ticks.catchUp();
   due = 20;
   ticks.reconsider();
-  expect(happened).toEqual(["caught up 19"]);
-  await expect.poll(() => happened.length).toBe(2);
-  expect(Number(happened[1]?.split(" ").at(-1))).toBeLessThanOrEqual(3);
+  expect(events).toEqual(["caught up 19"]);
+  await expect.poll(() => events.length).toBe(2);
+  expect(Number(events[1]?.split(" ").at(-1))).toBeLessThanOrEqual(3);
 });
 
 test("the tick source sleeps until a timer is due, and reports every tick exactly once", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const heard: string[] = [];
+  const reports: string[] = [];
   let due = 3;
   const ticks = new TickSource({
     tickMs: 10,
-    onTick: (count) => heard.push(`woke after ${count}`),
-    onElapsed: (count) => heard.push(`caught up ${count}`),
+    onTick: (count) => reports.push(`woke after ${count}`),
+    onElapsed: (count) => reports.push(`caught up ${count}`),
     ticksUntilDue: () => due,
     onTickUs() {},
   });
   ticks.set(1, false);
   vi.advanceTimersByTime(29);
-  expect(heard).toEqual([]);
+  expect(reports).toEqual([]);
   due = 1000;
   vi.advanceTimersByTime(1);
   vi.advanceTimersByTime(25);
@@ -101,11 +101,11 @@ test("the tick source sleeps until a timer is due, and reports every tick exactl
   due = 4;
   ticks.reconsider();
   vi.advanceTimersByTime(36);
-  expect(heard).toEqual(["woke after 3", "caught up 2", "woke after 4"]);
+  expect(reports).toEqual(["woke after 3", "caught up 2", "woke after 4"]);
   expect(ticks.passedMs).toBe(90);
   // In slow motion, one tick lasts longer than the longest sleep.
   ticks.set(0.02, false);
   vi.advanceTimersByTime(1000);
-  expect(heard.slice(3)).toEqual(["woke after 1", "woke after 1"]);
+  expect(reports.slice(3)).toEqual(["woke after 1", "woke after 1"]);
   ticks.stop();
 });

@@ -36,7 +36,7 @@ export class TickSource {
   /** Set while the source sleeps. */
   #timer: NodeJS.Timeout | null = null;
   /** Set between the timer and the tick, while pending I/O is processed. */
-  #listening: NodeJS.Immediate | null = null;
+  #pendingWake: NodeJS.Immediate | null = null;
   #intervalMs = 0;
   /** The `performance.now()` time at which the first uncounted tick ends. */
   #dueAt = 0;
@@ -44,9 +44,9 @@ export class TickSource {
   #wakeAt = 0;
   #isRunning = false;
   #count = 0;
-  readonly #followers = new Set<() => void>();
+  readonly #listeners = new Set<() => void>();
   /** The fraction of the current tick that remains. Valid while time is frozen. */
-  #left = 1;
+  #tickFractionLeft = 1;
 
   constructor(options: TickSourceOptions) {
     this.#options = options;
@@ -70,20 +70,21 @@ export class TickSource {
     if (intervalMs === this.#intervalMs) return;
     this.catchUp();
     const now = performance.now();
-    if (this.#intervalMs > 0) this.#left = Math.max(0, (this.#dueAt - now) / this.#intervalMs);
+    if (this.#intervalMs > 0)
+      this.#tickFractionLeft = Math.max(0, (this.#dueAt - now) / this.#intervalMs);
     this.#intervalMs = intervalMs;
     this.stop();
     this.#options.onTickUs(this.tickUs);
     if (intervalMs === 0) return;
-    this.#dueAt = now + this.#left * intervalMs;
+    this.#dueAt = now + this.#tickFractionLeft * intervalMs;
     this.#isRunning = true;
     this.#sleep();
   }
 
   /** Calls `listener` after each `onTick`. Returns a function that unsubscribes. */
   follow(listener: () => void): () => void {
-    this.#followers.add(listener);
-    return () => this.#followers.delete(listener);
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
   }
 
   /** Reports the ticks that have elapsed during the current sleep. */
@@ -112,14 +113,14 @@ export class TickSource {
    * time is frozen.
    */
   usUntil(ticks: number): number {
-    return Math.round((ticks - 1 + this.#left) * this.#options.tickMs * 1000);
+    return Math.round((ticks - 1 + this.#tickFractionLeft) * this.#options.tickMs * 1000);
   }
 
   /** Advances frozen time by `us` microseconds of cluster time. */
   pass(us: number): void {
     if (this.#intervalMs > 0) return;
-    this.#left -= us / 1000 / this.#options.tickMs;
-    for (; this.#left <= ROUNDING; this.#left += 1) {
+    this.#tickFractionLeft -= us / 1000 / this.#options.tickMs;
+    for (; this.#tickFractionLeft <= ROUNDING; this.#tickFractionLeft += 1) {
       this.#count += 1;
       this.#report(1);
     }
@@ -129,8 +130,8 @@ export class TickSource {
     this.#isRunning = false;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    if (this.#listening !== null) clearImmediate(this.#listening);
-    this.#listening = null;
+    if (this.#pendingWake !== null) clearImmediate(this.#pendingWake);
+    this.#pendingWake = null;
   }
 
   /** Counts and returns the ticks that have ended since the last count. */
@@ -145,8 +146,8 @@ export class TickSource {
    * Returns the time at which `ticks` more ticks will have elapsed, capped by the longest sleep.
    */
   #wakeFor(ticks: number): number {
-    const most = Math.floor(SLEEP_MS_MAX / this.#intervalMs);
-    return this.#dueAt + (Math.max(1, Math.min(ticks, most)) - 1) * this.#intervalMs;
+    const ticksMax = Math.floor(SLEEP_MS_MAX / this.#intervalMs);
+    return this.#dueAt + (Math.max(1, Math.min(ticks, ticksMax)) - 1) * this.#intervalMs;
   }
 
   #sleep(): void {
@@ -157,25 +158,25 @@ export class TickSource {
       this.#timer = null;
       // Read the sockets before ticking. After a stall, heartbeats may be waiting there, and the
       // node must not mistake its own pause for silence from its peers.
-      this.#listening = setImmediate(() => this.#wake());
+      this.#pendingWake = setImmediate(() => this.#wake());
     }, leftMs);
   }
 
   #wake(): void {
-    this.#listening = null;
+    this.#pendingWake = null;
     const now = performance.now();
     const interval = this.#intervalMs;
     // Add half a tick, because sums of fractional intervals may fall just short of a whole tick.
-    const mostAt = this.#wakeAt + (CATCH_UP_TICKS_MAX + 0.5) * interval;
-    const count = this.#countUntil(Math.min(now, mostAt));
+    const catchUpLimitAt = this.#wakeAt + (CATCH_UP_TICKS_MAX + 0.5) * interval;
+    const count = this.#countUntil(Math.min(now, catchUpLimitAt));
     this.#dueAt += interval * Math.max(0, 1 + Math.floor((now - this.#dueAt) / interval));
     if (count > 0) this.#report(count);
     // A callback may have stopped or rescheduled the source.
-    if (this.#isRunning && this.#timer === null && this.#listening === null) this.#sleep();
+    if (this.#isRunning && this.#timer === null && this.#pendingWake === null) this.#sleep();
   }
 
   #report(count: number): void {
     this.#options.onTick(count);
-    for (const listener of this.#followers) listener();
+    for (const listener of this.#listeners) listener();
   }
 }

@@ -40,15 +40,17 @@ export function alarmsOf(full: readonly NodeId[], request: AlarmRequest): Alarm[
       "cannot raise an alarm: a node raises its own alarms, and clears them when the cause is gone";
     return failed(Status.UNIMPLEMENTED, text);
   }
-  const isOfDisks = alarm === AlarmType.NONE || alarm === AlarmType.NOSPACE;
-  const asked = full.filter((id) => isOfDisks && (memberID === 0n || memberID === BigInt(id)));
-  if (action === Action.DEACTIVATE && asked.length > 0) {
+  const includesNoSpace = alarm === AlarmType.NONE || alarm === AlarmType.NOSPACE;
+  const matching = full.filter(
+    (id) => includesNoSpace && (memberID === 0n || memberID === BigInt(id)),
+  );
+  if (action === Action.DEACTIVATE && matching.length > 0) {
     const text =
-      `cannot clear the alarm: the disk of node ${asked.join(", ")} is still full; ` +
+      `cannot clear the alarm: the disk of node ${matching.join(", ")} is still full; ` +
       "free some space there, or delete keys and compact, and the alarm clears automatically";
     return failed(Status.FAILED_PRECONDITION, text);
   }
-  return asked.map((id) => ({ memberID: BigInt(id), alarm: AlarmType.NOSPACE }));
+  return matching.map((id) => ({ memberID: BigInt(id), alarm: AlarmType.NOSPACE }));
 }
 
 /** Formats the alarms for the `errors` field of Status, as etcd does. */

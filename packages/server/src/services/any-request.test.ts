@@ -15,7 +15,7 @@ import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts"
 
 const REQUESTS = 20;
 /** The deadline of each call. Some calls, such as locks and watches, would otherwise never end. */
-const PATIENCE_MS = 300;
+const TIMEOUT_MS = 300;
 
 const numbers = fc.constantFrom(0n, 1n, 2n, 7n, 2n ** 53n, 2n ** 63n - 1n);
 /**
@@ -38,10 +38,11 @@ const SCALARS: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
 };
 
 function messageOf(desc: DescMessage, depth = 4): fc.Arbitrary<object> {
-  const one = ({ scalar, enum: words, message }: DescField): fc.Arbitrary<unknown> => {
+  const one = ({ scalar, enum: enumType, message }: DescField): fc.Arbitrary<unknown> => {
     if (message !== undefined) return messageOf(message, depth - 1);
     // 99 stands for an enum value from a later version.
-    if (words != null) return fc.constantFrom(...words.values.map((word) => word.number), 99);
+    if (enumType != null)
+      return fc.constantFrom(...enumType.values.map((enumValue) => enumValue.number), 99);
     return SCALARS[scalar]!;
   };
   const fields = desc.members.flatMap((member) => {
@@ -69,7 +70,7 @@ const headers = fc.record(
   { requiredKeys: [] },
 );
 
-async function ask(
+async function send(
   { client }: ServedNode,
   method: DescMethod,
   request: object,
@@ -77,13 +78,13 @@ async function ask(
 ): Promise<void> {
   const metadata = new Metadata();
   for (const [name, value] of Object.entries(given)) metadata.set(name, String(value));
-  const settings = { metadata, deadline: Date.now() + PATIENCE_MS };
+  const settings = { metadata, deadline: Date.now() + TIMEOUT_MS };
   if (method.methodKind === "unary") {
     await callUnary(client, method as never, request as never, settings);
     return;
   }
-  const isBothWays = method.methodKind === "bidi_streaming";
-  const call = isBothWays
+  const isBidi = method.methodKind === "bidi_streaming";
+  const call = isBidi
     ? callBothWays(client, method as never, settings)
     : callServerStream(client, method as never, request as never, settings);
   await new Promise((resolve, reject) => {
@@ -91,7 +92,7 @@ async function ask(
       .on("data", () => undefined)
       .on("end", resolve)
       .on("error", reject);
-    if (isBothWays) (call as ReturnType<typeof callBothWays>).write(request as never);
+    if (isBidi) (call as ReturnType<typeof callBothWays>).write(request as never);
   });
 }
 
@@ -101,11 +102,11 @@ test("the node survives arbitrary requests to every method", { timeout: 120_000 
   const methods = node.services.descriptors.flatMap((service) => service.methods);
   expect(methods.length).toBeGreaterThan(40);
   for (const [seed, method] of methods.entries()) {
-    const asked = fc.sample(fc.tuple(messageOf(method.input), headers), {
+    const samples = fc.sample(fc.tuple(messageOf(method.input), headers), {
       seed,
       numRuns: REQUESTS,
     });
-    await Promise.all(asked.map((one) => ask(node, method, ...one).catch(() => undefined)));
+    await Promise.all(samples.map((one) => send(node, method, ...one).catch(() => undefined)));
     node.leaderId = 1;
   }
   const { members } = await callUnary(node.client, Cluster.method.memberList, {});

@@ -13,18 +13,18 @@ import { failed } from "../base/errors.ts";
 const SECRET_BYTES = 32;
 
 type Methods = typeof Auth.method;
-export type Reading =
+export type ReadMethod =
   | "authStatus"
   | "authenticate"
   | "userGet"
   | "userList"
   | "roleGet"
   | "roleList";
-export type Change = Exclude<keyof Methods, Reading>;
-export type Asking<Name extends keyof Methods> = MessageShape<Methods[Name]["input"]>;
+export type WriteMethod = Exclude<keyof Methods, ReadMethod>;
+export type RequestOf<Name extends keyof Methods> = MessageShape<Methods[Name]["input"]>;
 
 export const COMMANDS: {
-  readonly [Name in Change]: (request: Asking<Name>) => Omit<UsersRequest, "kind">;
+  readonly [Name in WriteMethod]: (request: RequestOf<Name>) => Omit<UsersRequest, "kind">;
 } = {
   authEnable: () => ({
     action: "enable",

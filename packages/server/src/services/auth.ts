@@ -21,12 +21,12 @@ import {
 } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { Passwords, isHash, unmatchableHash } from "../auth/passwords.ts";
-import { COMMANDS, permissionToWire, type Asking, type Change } from "./auth-commands.ts";
+import { COMMANDS, permissionToWire, type RequestOf, type WriteMethod } from "./auth-commands.ts";
 import { failed, kvFailure } from "../base/errors.ts";
 import { InnerCall } from "../rpc/inner-call.ts";
 import type { KvServiceParts } from "./kv.ts";
-import { refusalWithoutLeases } from "./lease.ts";
-import { notServed } from "./not-served.ts";
+import { checkLeaseSupport } from "./lease.ts";
+import { unimplementedService } from "./not-served.ts";
 import { Request } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteKind } from "../rpc/writes.ts";
@@ -55,12 +55,15 @@ export class AuthService {
     this.#parts = parts;
     const { method } = Auth;
     const changes = Object.fromEntries(
-      (Object.keys(COMMANDS) as Change[]).map((name) => [name, this.#change(name)]),
-    ) as unknown as Pick<Implementation, Change>;
+      (Object.keys(COMMANDS) as WriteMethod[]).map((name) => [name, this.#change(name)]),
+    ) as unknown as Pick<Implementation, WriteMethod>;
     this.handlers = {
       ...changes,
-      userAdd: this.#hashing(method.userAdd, changes.userAdd),
-      userChangePassword: this.#hashing(method.userChangePassword, changes.userChangePassword),
+      userAdd: this.#withPasswordHashing(method.userAdd, changes.userAdd),
+      userChangePassword: this.#withPasswordHashing(
+        method.userChangePassword,
+        changes.userChangePassword,
+      ),
       authStatus: this.#read(method.authStatus, { kind: "anybody" }, () => {
         const { isEnabled: enabled, revision } = this.#users;
         return { enabled, authRevision: BigInt(revision) };
@@ -92,18 +95,22 @@ export class AuthService {
     return this.#parts.hosted.machine.users();
   }
 
-  #change(name: Change): UnaryHandler<never, object> {
+  #change(name: WriteMethod): UnaryHandler<never, object> {
     const { hosted, host, headers, writes } = this.#parts;
     const kind: WriteKind<DescMessage, DescMessage, KvResult> = {
       method: Auth.method[name],
       describe: (command) => hosted.machine.describe(command),
-      refusal: () => refusalWithoutLeases(hosted, host),
-      answer(result, _index, term, askedId) {
+      precheck: () => checkLeaseSupport(hosted, host),
+      toResponse(result, _index, term, contactedId) {
         if (!result.ok) return kvFailure(result);
-        return { header: headerToWire(result.response.revision, headers.inTerm(term, askedId)) };
+        return {
+          header: headerToWire(result.response.revision, headers.inTerm(term, contactedId)),
+        };
       },
     };
-    const commandOf = COMMANDS[name] as (request: never) => ReturnType<(typeof COMMANDS)[Change]>;
+    const commandOf = COMMANDS[name] as (
+      request: never,
+    ) => ReturnType<(typeof COMMANDS)[WriteMethod]>;
     return (call, done) => {
       const command = encodeCommand({ kind: "users", ...commandOf(call.request) });
       const isTooLarge = command.length > hosted.limits.requestBytesMax;
@@ -122,8 +129,8 @@ export class AuthService {
     return (call, done) => {
       const { request } = call;
       const execute = () => this.#withHeader(answer(request));
-      const asked = typeof permission === "function" ? permission(request) : permission;
-      const read = { method, permission: asked, serializable: false, describe, execute };
+      const required = typeof permission === "function" ? permission(request) : permission;
+      const read = { method, permission: required, serializable: false, describe, execute };
       reads.read(read, call, done as Respond<object>);
     };
   }
@@ -141,19 +148,19 @@ export class AuthService {
       const request = new Request(requests, Auth.method.authenticate, call, done);
       request.start(() => ({ description: "log in", write: false, serializable: false }));
       if (request.finished) return;
-      writes.attempts.read(request, () => {
+      writes.dispatcher.read(request, () => {
         // The request timeout limits the wait for a leader. In the password queue only the client's
         // deadline applies: a retry would start again at the end of the queue.
         request.deadlineMs = Infinity;
         request.lastFailure = null;
-        request.answer(this.#logIn(call.request, () => request.over));
+        request.respond(this.#logIn(call.request, () => request.over));
       });
     };
   }
 
   /** Verifies the password again if it was changed in the meantime. */
   async #logIn(
-    { name, password }: Asking<"authenticate">,
+    { name, password }: RequestOf<"authenticate">,
     isAbandoned: () => boolean,
   ): Promise<object> {
     for (;;) {
@@ -162,7 +169,7 @@ export class AuthService {
       const isValid = await this.#passwords.verify(password, user, isAbandoned);
       if (this.#users.get(name)?.since !== user?.since || !this.#users.isEnabled) continue;
       if (!isValid || user === undefined) return WRONG_PASSWORD;
-      return this.#withHeader({ token: this.#parts.requests.askers.tokenFor(user) });
+      return this.#withHeader({ token: this.#parts.requests.authenticator.issueToken(user) });
     }
   }
 
@@ -170,20 +177,20 @@ export class AuthService {
    * Wraps a handler so that it receives the password's hash. The password is never forwarded,
    * replicated or stored.
    */
-  #hashing<I extends DescMessage, O>(
+  #withPasswordHashing<I extends DescMessage, O>(
     { input }: DescMethodUnary<I>,
     handle: UnaryHandler<MessageShape<I>, O>,
   ): UnaryHandler<MessageShape<I>, O> {
     return (call, done) => {
       // Build a new message, because the original one would be forwarded with the password in it.
       const request = call.request as unknown as WithPassword;
-      const { $typeName: _, password, hashedPassword, ...facts } = request;
+      const { $typeName: _, password, hashedPassword, ...fields } = request;
       if (password === "" && hashedPassword !== "") {
         // A follower forwards the hash that it has made.
         return isHash(hashedPassword) ? handle(call, done) : done(UNSUPPORTED_HASH);
       }
-      const goOn = (hash: string): void => {
-        const hashed = create(input, { ...facts, hashedPassword: hash } as never);
+      const proceed = (hash: string): void => {
+        const hashed = create(input, { ...fields, hashedPassword: hash } as never);
         const inner = new InnerCall(hashed, call);
         handle(inner, (error, answer) => {
           done(error, answer);
@@ -192,10 +199,10 @@ export class AuthService {
       };
       // As in etcd, a change without a new password disables logins by password.
       const isChange = input.typeName === Auth.method.userChangePassword.input.typeName;
-      if (isChange && password === "") return goOn(unmatchableHash());
+      if (isChange && password === "") return proceed(unmatchableHash());
       void this.#passwords
         .hash(password, () => call.cancelled)
-        .then(goOn, (error: unknown) => done(toStatusError(error)));
+        .then(proceed, (error: unknown) => done(toStatusError(error)));
     };
   }
 }
@@ -204,12 +211,12 @@ export class AuthService {
  * Returns the Auth handlers for a cluster that cannot have users. They report that auth is
  * disabled, so clients continue without logging in.
  */
-export function withoutUsers(
+export function disabledAuthService(
   headers: ResponseHeaders,
   reason: string,
 ): ServiceHandlers<typeof Auth> {
   return {
-    ...notServed(Auth, reason),
+    ...unimplementedService(Auth, reason),
     authStatus(_call, done) {
       done(null, { header: headerToWire(0, headers.now()), enabled: false, authRevision: 1n });
     },

@@ -1,7 +1,7 @@
 /** Tests the time-based retention of MVCC history. */
 import { bytesOf, createKv, encodePut } from "@raftarium/kv";
 import { expect, test } from "vitest";
-import { HistoryKeeper } from "./auto-compaction.ts";
+import { HistoryRetention } from "./auto-compaction.ts";
 
 function put(kv: ReturnType<typeof createKv>, count: number, value = "1"): void {
   for (let at = 0; at < count; at += 1) kv.apply(encodePut(bytesOf("a"), bytesOf(value)), 1);
@@ -15,12 +15,12 @@ function maintain(kv: ReturnType<typeof createKv>): number {
 
 test("auto-compaction keeps the last five minutes of history regardless of the revision limit", () => {
   const kv = createKv({ historyRevisionsMax: 10 });
-  const keeper = new HistoryKeeper(kv, 300_000);
+  const retention = new HistoryRetention(kv, 300_000);
   const compactedAt: number[] = [];
   for (let minute = 0; minute < 12; minute += 1) {
-    keeper.look(minute * 60_000);
+    retention.update(minute * 60_000);
     put(kv, 100);
-    keeper.look(minute * 60_000 + 59_000);
+    retention.update(minute * 60_000 + 59_000);
     compactedAt.push(maintain(kv));
   }
   // At the end of each minute, the history covers the last five minutes and little more.
@@ -33,7 +33,7 @@ test("auto-compaction keeps the last five minutes of history regardless of the r
 
 test("the older half of the history is compacted when it exceeds its memory limit", () => {
   const kv = createKv({ historyRevisionsMax: 10, historyBytesMax: 200_000 });
-  new HistoryKeeper(kv, 300_000).look(0);
+  new HistoryRetention(kv, 300_000).update(0);
   put(kv, 100, "x".repeat(1000));
   expect(maintain(kv)).toBe(-1);
   put(kv, 100, "x".repeat(1000));

@@ -6,39 +6,39 @@
 import type { KvMachine } from "@raftarium/kv";
 
 /** The interval between two updates, in cluster time. */
-const LOOK_MS = 1000;
+const UPDATE_INTERVAL_MS = 1000;
 /** The number of revision samples per retention period. */
-const MARKS = 30;
+const SAMPLES_PER_PERIOD = 30;
 
-interface Mark {
+interface RevisionSample {
   readonly atMs: number;
   readonly revision: number;
 }
 
-export class HistoryKeeper {
+export class HistoryRetention {
   readonly #machine: Pick<KvMachine, "keepFrom" | "stats">;
-  readonly #keptMs: number;
-  readonly #marks: Mark[] = [];
-  #lookAtMs = -Infinity;
+  readonly #retentionMs: number;
+  readonly #samples: RevisionSample[] = [];
+  #nextUpdateMs = -Infinity;
 
-  constructor(machine: Pick<KvMachine, "keepFrom" | "stats">, keptMs: number) {
+  constructor(machine: Pick<KvMachine, "keepFrom" | "stats">, retentionMs: number) {
     this.#machine = machine;
-    this.#keptMs = keptMs;
+    this.#retentionMs = retentionMs;
   }
 
   /** Tells the store which revisions to retain. Call this periodically with the cluster time. */
-  look(nowMs: number): void {
-    if (this.#keptMs === 0 || nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
-    const marks = this.#marks;
+  update(nowMs: number): void {
+    if (this.#retentionMs === 0 || nowMs < this.#nextUpdateMs) return;
+    this.#nextUpdateMs = nowMs + UPDATE_INTERVAL_MS;
+    const samples = this.#samples;
     const { revision } = this.#machine.stats();
-    const last = marks.at(-1);
-    if (last === undefined || nowMs - last.atMs >= this.#keptMs / MARKS) {
-      marks.push({ atMs: nowMs, revision });
+    const last = samples.at(-1);
+    if (last === undefined || nowMs - last.atMs >= this.#retentionMs / SAMPLES_PER_PERIOD) {
+      samples.push({ atMs: nowMs, revision });
     }
-    while (marks.length > 1 && nowMs - marks[1]!.atMs >= this.#keptMs) marks.shift();
-    const [oldest] = marks;
-    const isOldEnough = oldest !== undefined && nowMs - oldest.atMs >= this.#keptMs;
+    while (samples.length > 1 && nowMs - samples[1]!.atMs >= this.#retentionMs) samples.shift();
+    const [oldest] = samples;
+    const isOldEnough = oldest !== undefined && nowMs - oldest.atMs >= this.#retentionMs;
     this.#machine.keepFrom(isOldEnough ? oldest.revision : 0);
   }
 }

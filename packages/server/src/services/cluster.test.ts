@@ -4,7 +4,7 @@ import { Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
-import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
 test("MemberList returns every member with its name and URLs", async () => {
   await using node = await serveScriptedNode(2);
@@ -48,15 +48,15 @@ test("an invalid membership change is rejected with etcd's error", async () => {
   const nonsense = ["nonsense", "http://127.0.0.1:99999", "http://%zz:7101", "http://a@b:7101"];
   const long = `http://${"a.".repeat(200)}b:7101`;
   for (const url of [...nonsense, "http://[1::2::3]:7101", "http://300.1.1.1:7101", long]) {
-    expect(await refusalOf(add(url)), url).toBe(invalid);
+    expect(await rejectionOf(add(url)), url).toBe(invalid);
   }
-  expect(await refusalOf(add(`http://${node.address}`))).toBe(
+  expect(await rejectionOf(add(`http://${node.address}`))).toBe(
     "FAILED_PRECONDITION, failed: etcdserver: Peer URLs already exists",
   );
   const remove = callUnary(node.client, Cluster.method.memberRemove, { ID: 9n });
-  expect(await refusalOf(remove)).toBe("NOT_FOUND, failed: etcdserver: member not found");
+  expect(await rejectionOf(remove)).toBe("NOT_FOUND, failed: etcdserver: member not found");
   const promote = callUnary(node.client, Cluster.method.memberPromote, { ID: 1n });
-  expect(await refusalOf(promote)).toBe(
+  expect(await rejectionOf(promote)).toBe(
     "FAILED_PRECONDITION, failed: etcdserver: can only promote a learner member",
   );
 });
@@ -73,10 +73,10 @@ test("a membership change is rejected if a majority of the new voters would not 
   const remove = (ID: bigint) => callUnary(node.client, Cluster.method.memberRemove, { ID });
   node.active = [3];
   const text = "etcdserver: re-configuration failed due to not enough started members";
-  expect(await refusalOf(add(false))).toBe(
+  expect(await rejectionOf(add(false))).toBe(
     `FAILED_PRECONDITION, failed: ${text}; 2 of the 4 voters would run; start them, or add the new one as a learner and promote it once it runs`,
   );
-  expect(await refusalOf(remove(3n))).toBe(
+  expect(await rejectionOf(remove(3n))).toBe(
     `FAILED_PRECONDITION, failed: ${text}; 1 of the 2 voters would run; restart the unavailable members first`,
   );
   expect(changes).toEqual([]);
@@ -101,19 +101,19 @@ test("SetVoters makes exactly the given members voters, and the others learners"
   node.onChange = (change) => changes.push(change);
   const set = (...nodeIds: bigint[]) =>
     callUnary(node.client, MembershipService.method.setVoters, { nodeIds });
-  expect(await refusalOf(set())).toBe(
+  expect(await rejectionOf(set())).toBe(
     "INVALID_ARGUMENT, failed: cannot set the voters: expected at least one member, got none",
   );
-  expect(await refusalOf(set(2n, 9n))).toContain("etcdserver: member not found");
+  expect(await rejectionOf(set(2n, 9n))).toContain("etcdserver: member not found");
   // An inactive learner does not count as a running voter.
-  expect(await refusalOf(set(2n, 4n))).toContain("1 of the 2 voters would run");
+  expect(await rejectionOf(set(2n, 4n))).toContain("1 of the 2 voters would run");
   node.active = [1, 3, 4];
   await set(2n, 4n, 4n);
   expect(changes).toEqual([
     { kind: "replace", voters: [2, 4], learners: [1, 3], addresses: node.addresses },
   ]);
   node.behind = 1001;
-  expect(await refusalOf(set(2n, 4n))).toContain("in sync with leader");
+  expect(await rejectionOf(set(2n, 4n))).toContain("in sync with leader");
   // A member that is already a voter may lag, because the others can commit without it.
   await set(1n, 2n, 3n);
   expect(changes).toHaveLength(2);
@@ -123,11 +123,11 @@ test("a membership change that the core rejects fails with a specific error", as
   await using node = await serveScriptedNode(2);
   node.learners = [4];
   const promote = callUnary(node.client, Cluster.method.memberPromote, { ID: 4n });
-  expect(await refusalOf(promote)).toBe(
+  expect(await rejectionOf(promote)).toBe(
     "FAILED_PRECONDITION, failed: etcdserver: can only promote a learner member which is in sync with leader",
   );
   const remove = callUnary(node.client, Cluster.method.memberRemove, { ID: 3n });
-  expect(await refusalOf(remove)).toBe(
+  expect(await rejectionOf(remove)).toBe(
     "FAILED_PRECONDITION, failed: etcdserver: re-configuration failed due to not enough started members; node 3 is the only voter; add another first",
   );
 });
@@ -156,13 +156,13 @@ test("MemberAdd assigns an id that was never used, or the requested id", async (
       addresses: { 2: node.address, 9: "", 12: "127.0.0.1:1" },
     },
   ]);
-  expect(await refusalOf(add(true, "3"))).toBe(
+  expect(await rejectionOf(add(true, "3"))).toBe(
     "FAILED_PRECONDITION, failed: etcdserver: member ID already exist",
   );
-  expect(await refusalOf(add(true, "7"))).toBe(
+  expect(await rejectionOf(add(true, "7"))).toBe(
     "FAILED_PRECONDITION, failed: cannot add node 7: a removed node may have had this id; expected 10 or more",
   );
-  expect(await refusalOf(add(true, "-3"))).toMatch(/^INVALID_ARGUMENT/);
+  expect(await rejectionOf(add(true, "-3"))).toMatch(/^INVALID_ARGUMENT/);
 });
 
 test("a member can have several peer URLs, which are sorted and must be unique in the cluster", async () => {
@@ -182,7 +182,7 @@ test("a member can have several peer URLs, which are sorted and must be unique i
   const { members } = await callUnary(node.client, Cluster.method.memberList, {});
   expect(members.find(({ ID }) => ID === 3n)?.peerURLs).toEqual(peerURLs.toReversed());
   const add = (urls: string[]) =>
-    refusalOf(
+    rejectionOf(
       callUnary(node.client, Cluster.method.memberAdd, { peerURLs: urls, isLearner: true }),
     );
   const taken = await add(["http://10.2.0.9:7101", "http://10.1.0.3:7101"]);
@@ -202,7 +202,7 @@ test("MemberUpdate moves a voter only if the other voters form a majority withou
   expect((await move()).members).toHaveLength(3);
   expect(changes).toEqual([{ kind: "move", nodeId: 3, address: "127.0.0.1:7199" }]);
   node.active = [3];
-  expect(await refusalOf(move())).toMatch(
+  expect(await rejectionOf(move())).toMatch(
     /^FAILED_PRECONDITION.*1 of the 3 voters would run; correct its address in the configuration files/,
   );
   expect(changes).toHaveLength(1);

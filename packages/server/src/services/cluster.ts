@@ -16,11 +16,11 @@ import { failed } from "../base/errors.ts";
 import type { ServiceHost } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import {
-  BRING_BACK,
+  RESTART_ADVICE,
   NOT_IN_SYNC,
-  changing,
+  memberChangeHandler,
   type MembershipApi,
-  type Planned,
+  type PlannedChange,
 } from "./member-change.ts";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Reads } from "../rpc/reads.ts";
@@ -56,14 +56,14 @@ export function clusterService(
         done,
       );
     },
-    memberAdd: changing(
+    memberAdd: memberChangeHandler(
       node,
       writes,
       Cluster.method.memberAdd,
       (configuration, call) => {
         const given = call.caller.header(MEMBER_ID_HEADER);
         const nodeId = given === undefined ? unusedId(configuration) : Number(given);
-        return additionOf(configuration, nodeId, call.request);
+        return planAddition(configuration, nodeId, call.request);
       },
       (change) => {
         // A new voter is the last one in the list.
@@ -71,7 +71,7 @@ export function clusterService(
         return { ...list(), member: members().find((member) => member.ID === ID) ?? { ID } };
       },
     ),
-    memberRemove: changing(
+    memberRemove: memberChangeHandler(
       node,
       writes,
       Cluster.method.memberRemove,
@@ -80,11 +80,11 @@ export function clusterService(
         const voters = configuration.voters.filter((voter) => voter !== nodeId);
         const change = { kind: "remove", nodeId } as const;
         // The core refuses to remove the last voter.
-        return voters.length === 0 ? { change } : { change, voters, advice: BRING_BACK };
+        return voters.length === 0 ? { change } : { change, voters, advice: RESTART_ADVICE };
       },
       list,
     ),
-    memberUpdate: changing(
+    memberUpdate: memberChangeHandler(
       node,
       writes,
       Cluster.method.memberUpdate,
@@ -93,17 +93,17 @@ export function clusterService(
         const address = addressIn(request.peerURLs);
         const { voters, addresses } = configuration;
         const change = { kind: "move", nodeId, address } as const;
-        refuseTaken(configuration, nodeId, address);
+        assertAddressFree(configuration, nodeId, address);
         if (addsPlaces(addresses[nodeId] ?? "", address) || !voters.includes(nodeId))
           return { change };
         // A moved voter cannot vote until it runs at its new address, so it does not count towards
         // the quorum.
-        const running = voters.map((voter) => (voter === nodeId ? NOBODY : voter));
-        return { change, voters: running, advice: MOVE_BY_FILES };
+        const running = voters.map((voter) => (voter === nodeId ? NO_NODE : voter));
+        return { change, voters: running, advice: MOVE_ADVICE };
       },
       list,
     ),
-    memberPromote: changing(
+    memberPromote: memberChangeHandler(
       node,
       writes,
       Cluster.method.memberPromote,
@@ -119,7 +119,7 @@ export function clusterService(
           throw failed(Status.FAILED_PRECONDITION, NOT_IN_SYNC);
         }
         const voters = [...configuration.voters, nodeId];
-        return { change: { kind: "promote", nodeId }, voters, advice: BRING_BACK };
+        return { change: { kind: "promote", nodeId }, voters, advice: RESTART_ADVICE };
       },
       list,
     ),
@@ -135,7 +135,7 @@ function membersOf(configuration: Configuration, host: MemberHost): Member[] {
     .map((id) => {
       const address = addresses[id];
       const peerURLs =
-        address === undefined ? [] : placesOf(address).map((place) => `${scheme}://${place}`);
+        address === undefined ? [] : placesOf(address).map((endpoint) => `${scheme}://${endpoint}`);
       const member = { ID: BigInt(id), peerURLs, isLearner: learners.includes(id) };
       const published = host.clientUrlsOf?.(id);
       const hasStarted = published !== null || identities?.directories[id] !== undefined;
@@ -162,8 +162,8 @@ const URL_PATTERN = /^https?:\/\/([^/]+)\/?$/;
 /** The maximum number of peer URLs of one member. */
 const URLS_MAX = 16;
 /** A placeholder id that no node has. */
-const NOBODY = 0;
-const MOVE_BY_FILES =
+const NO_NODE = 0;
+const MOVE_ADVICE =
   "correct its address in the configuration files of all nodes instead, and restart them";
 
 /**
@@ -173,15 +173,15 @@ const MOVE_BY_FILES =
  * @throws StatusError if a URL is invalid
  */
 function addressIn(urls: readonly string[]): string {
-  const places = urls.slice(0, URLS_MAX).map((url) => URL_PATTERN.exec(url)?.[1] ?? "");
+  const endpoints = urls.slice(0, URLS_MAX).map((url) => URL_PATTERN.exec(url)?.[1] ?? "");
   // Sort the endpoints, as etcd does.
-  if (places.length > 0 && places.length === urls.length && places.every(isAddress))
-    return [...new Set(places)].toSorted().join();
+  if (endpoints.length > 0 && endpoints.length === urls.length && endpoints.every(isAddress))
+    return [...new Set(endpoints)].toSorted().join();
   throw failed(Status.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid");
 }
 
 /** @throws StatusError if another member has this address */
-function refuseTaken({ addresses }: Configuration, nodeId: NodeId, address: string): void {
+function assertAddressFree({ addresses }: Configuration, nodeId: NodeId, address: string): void {
   const isTaken = Object.entries(addresses).some(
     ([other, taken]) => Number(other) !== nodeId && isSameAddress(address, taken),
   );
@@ -201,11 +201,11 @@ function unusedId({ voters, learners, addresses }: Configuration): NodeId {
  *
  * @throws StatusError if the id or the address is invalid or in use
  */
-function additionOf(
+function planAddition(
   configuration: Configuration,
   nodeId: NodeId,
   { peerURLs, isLearner }: Pick<MemberAddRequest, "peerURLs" | "isLearner">,
-): Planned {
+): PlannedChange {
   const address = addressIn(peerURLs);
   if (!Number.isSafeInteger(nodeId) || nodeId < 1) {
     const text = `cannot add a member: expected ${MEMBER_ID_HEADER} to be from 1 up, got ${nodeId}`;
@@ -220,7 +220,7 @@ function additionOf(
     const text = `cannot add node ${nodeId}: a removed node may have had this id; expected ${unused} or more`;
     throw failed(Status.FAILED_PRECONDITION, text);
   }
-  refuseTaken(configuration, nodeId, address);
+  assertAddressFree(configuration, nodeId, address);
   if (isLearner) return { change: { kind: "add-learner", nodeId, address } };
   const next = [...voters, nodeId];
   const all = { ...addresses, [nodeId]: address };

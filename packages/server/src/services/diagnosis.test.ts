@@ -1,27 +1,31 @@
 /** Tests the diagnosis that a node reports in its status. */
 import { BLANK_NODE } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { whyHere } from "./diagnosis.ts";
+import { diagnoseLocally } from "./diagnosis.ts";
 
 const configuration = { ...BLANK_NODE.configuration, voters: [1, 2, 3, 4, 5] };
 const NODE = { ...BLANK_NODE, nodeId: 1, configuration };
 
 test("a leader's diagnosis reports a missing quorum, and a follower's only its own problems", () => {
   const leader = { ...NODE, role: "leader", leaderId: 1 } as const;
-  expect(whyHere(leader, [], 0)).toBeNull();
-  expect(whyHere(leader, [5], 0)).toBeNull();
-  expect(whyHere(leader, [2, 3, 4], 0)).toBe("Node 1 reaches 2 of 5 nodes; a write needs 3");
+  expect(diagnoseLocally(leader, [], 0)).toBeNull();
+  expect(diagnoseLocally(leader, [5], 0)).toBeNull();
+  expect(diagnoseLocally(leader, [2, 3, 4], 0)).toBe(
+    "Node 1 reaches 2 of 5 nodes; a write needs 3",
+  );
   const follower = { ...NODE, leaderId: 2 };
-  expect(whyHere(follower, [], 0)).toBeNull();
-  expect(whyHere({ ...follower, waitingSinceUs: 1_000_000 }, [], 3_100_000)).toBe(
+  expect(diagnoseLocally(follower, [], 0)).toBeNull();
+  expect(diagnoseLocally({ ...follower, waitingSinceUs: 1_000_000 }, [], 3_100_000)).toBe(
     "Node 1 waits for its disk, 2.1 s",
   );
 });
 
 test("the diagnosis of a node without a leader describes the state of the election", () => {
-  expect(whyHere(NODE, [], 0)).toBe(
+  expect(diagnoseLocally(NODE, [], 0)).toBe(
     "Node 1 knows no leader: when its timer runs out, it asks for votes",
   );
-  const asking = { ...NODE, role: "candidate", votesGranted: [1] } as const;
-  expect(whyHere(asking, [], 0)).toBe("Node 1 asks for votes: it has 1 of the 3 that it needs");
+  const candidate = { ...NODE, role: "candidate", votesGranted: [1] } as const;
+  expect(diagnoseLocally(candidate, [], 0)).toBe(
+    "Node 1 asks for votes: it has 1 of the 3 that it needs",
+  );
 });

@@ -26,23 +26,30 @@ const CUT = {
  *
  * @param inactivePeers on a leader, the peers that have not responded recently
  */
-export function whyHere(view: NodeView, silent: readonly number[], nowUs: number): string | null {
+export function diagnoseLocally(
+  view: NodeView,
+  inactivePeers: readonly number[],
+  nowUs: number,
+): string | null {
   const { nodeId, configuration, role, leaderId } = view;
-  const folding = createFold();
-  const emit = (about: number, body: ObservationBody): void =>
-    folding.apply({ nodeId: about, incarnation: 1, sequence: 0, timeUs: nowUs, body });
+  const fold = createFold();
+  const emit = (subjectId: number, body: ObservationBody): void =>
+    fold.apply({ nodeId: subjectId, incarnation: 1, sequence: 0, timeUs: nowUs, body });
   const { voters, votersOutgoing, learners } = configuration;
   for (const member of new Set([nodeId, ...voters, ...votersOutgoing, ...learners])) {
     emit(member, RUNNING);
   }
   emit(nodeId, { kind: "node-view", view: { ...view, incarnation: 1 } });
-  const links = silent.map((source) => ({ ...CUT, source, target: nodeId }));
+  const links = inactivePeers.map((source) => ({ ...CUT, source, target: nodeId }));
   emit(0, { kind: "links-changed", links });
-  const why = whyOfNode(folding.snapshot(), nodeId);
-  if (why === null || why.kind === "few-copies") return null;
+  const diagnosis = whyOfNode(fold.snapshot(), nodeId);
+  if (diagnosis === null || diagnosis.kind === "few-copies") return null;
   // The state of other nodes is unknown here, so a follower reports only its own problems.
   const follows = role !== "leader" && leaderId !== null;
-  if (why.kind === "learns" || (follows && why.kind !== "disk-waits" && why.kind !== "excluded"))
+  if (
+    diagnosis.kind === "learns" ||
+    (follows && diagnosis.kind !== "disk-waits" && diagnosis.kind !== "excluded")
+  )
     return null;
-  return whyText(why, nowUs);
+  return whyText(diagnosis, nowUs);
 }

@@ -5,25 +5,25 @@ import type { Election, LeaderKey } from "@raftarium/protocol/election";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { lineOf, putAt } from "@raftarium/kv";
 import { failed } from "../base/errors.ts";
-import type { Lines } from "./wait-queues.ts";
+import type { WaitQueues } from "./wait-queues.ts";
 
-export function electionService(lines: Lines): ServiceHandlers<typeof Election> {
+export function electionService(queues: WaitQueues): ServiceHandlers<typeof Election> {
   return {
     campaign: unaryHandler(async ({ name, lease: given, value }, call) => {
-      const place = await lines.join(name, given, value, call);
-      const { header, key, createRevision, lease } = place;
+      const entry = await queues.join(name, given, value, call);
+      const { header, key, createRevision, lease } = entry;
       return { header, leader: { name, key, rev: BigInt(createRevision), lease } as LeaderKey };
     }),
     proclaim: unaryHandler(async ({ leader, value }, call) => {
       if (leader === undefined) throw NO_KEY;
       const { key, rev, lease } = leader;
-      const place = { key, createRevision: Number(rev), lease };
-      const { succeeded, header } = await lines.txn(putAt(place, value), call);
+      const entry = { key, createRevision: Number(rev), lease };
+      const { succeeded, header } = await queues.txn(putAt(entry, value), call);
       if (!succeeded) throw failed(Status.UNKNOWN, "election: not leader");
       return { header };
     }),
     leader: unaryHandler(async ({ name }, call) => {
-      const { kvs, header } = await lines.first(name, call);
+      const { kvs, header } = await queues.first(name, call);
       if (kvs.length === 0) throw failed(Status.UNKNOWN, "election: no leader");
       return { header, kv: kvs[0] };
     }),
@@ -32,7 +32,7 @@ export function electionService(lines: Lines): ServiceHandlers<typeof Election> 
       const observe = async (): Promise<void> => {
         let sent: KeyValue | undefined;
         for (;;) {
-          const { kvs, header } = await lines.first(name, call);
+          const { kvs, header } = await queues.first(name, call);
           const [kv] = kvs;
           if (kv !== undefined && kv.modRevision !== sent?.modRevision) {
             // Wait until the response is sent, so that a slow client skips to the latest leader
@@ -41,7 +41,7 @@ export function electionService(lines: Lines): ServiceHandlers<typeof Election> 
             sent = kv;
           }
           const fromRevision = Number(header?.revision ?? 0n) + 1;
-          await lines.change({ watched: [lineOf(name)], fromRevision }, call);
+          await queues.waitForChange({ watched: [lineOf(name)], fromRevision }, call);
         }
       };
       observe().catch((error: unknown) => {
@@ -50,8 +50,8 @@ export function electionService(lines: Lines): ServiceHandlers<typeof Election> 
     },
     resign: unaryHandler(async ({ leader }, call) => {
       if (leader === undefined) throw NO_KEY;
-      const place = { key: leader.key, createRevision: Number(leader.rev) };
-      const { header } = await lines.leave(place, call);
+      const entry = { key: leader.key, createRevision: Number(leader.rev) };
+      const { header } = await queues.leave(entry, call);
       return { header };
     }),
   };

@@ -10,15 +10,15 @@ import type { ServiceHandlers } from "@raftarium/grpc";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService, TokenService } from "@raftarium/protocol/machine";
 import { TokenSync } from "../auth/token-sync.ts";
-import { AuthService, withoutUsers } from "./auth.ts";
+import { AuthService, disabledAuthService } from "./auth.ts";
 import { electionService } from "./election.ts";
-import { HistoryKeeper } from "./auto-compaction.ts";
+import { HistoryRetention } from "./auto-compaction.ts";
 import type { ServiceHost } from "../rpc/host.ts";
 import { kvService, type KvServiceParts } from "./kv.ts";
 import { LeaseService } from "./lease.ts";
-import { Lines } from "./wait-queues.ts";
+import { WaitQueues } from "./wait-queues.ts";
 import { lockService } from "./lock.ts";
-import { notServed } from "./not-served.ts";
+import { unimplementedService } from "./not-served.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { WatchService } from "./watch.ts";
 
@@ -35,46 +35,46 @@ export type Serve = <S extends DescService>(service: S, handlers: ServiceHandler
 export function serveKv(
   parts: KvServiceParts & { readonly host: ServiceHost },
   serve: Serve,
-  serveHere: Serve,
+  serveLocally: Serve,
 ): () => void {
   const kv = kvService(parts);
-  const watching = new WatchService(parts);
+  const watchService = new WatchService(parts);
   const leases = new LeaseService(parts);
-  const keeper = new HistoryKeeper(parts.hosted.machine, parts.host.historyMsMin);
+  const retention = new HistoryRetention(parts.hosted.machine, parts.host.historyMsMin);
   const { host, hosted } = parts;
-  const stopKeeping = host.onTimeAdvance(() => keeper.look(host.clusterMs()));
-  const standing = new Standing({
+  const stopRetention = host.onTimeAdvance(() => retention.update(host.clusterMs()));
+  const clientState = new Standing({
     ...hosted,
     lessor: leases.lessor,
-    streams: watching.streams,
+    streams: watchService.streams,
     observing: host.observing,
     viewsSent: host.viewsSent ?? (() => 0),
   });
-  host.pollWhileObserved?.(() => standing.look());
-  const lines = new Lines(kv, leases.handlers, watching.watches);
-  const tokenSync = new TokenSync(parts.requests.askers.tokens, hosted, host);
+  host.pollWhileObserved?.(() => clientState.look());
+  const queues = new WaitQueues(kv, leases.handlers, watchService.watches);
+  const tokenSync = new TokenSync(parts.requests.authenticator.tokens, hosted, host);
   serve(TokenService, tokenSync.handlers);
   serve(KV, kv);
   serve(Lease, leases.handlers);
   serve(RenewalService, leases.renewals);
   serve(Auth, new AuthService(parts).handlers);
-  serveHere(Watch, watching.handlers);
-  serveHere(Lock, lockService(lines, kv));
-  serveHere(Election, electionService(lines));
+  serveLocally(Watch, watchService.handlers);
+  serveLocally(Lock, lockService(queues, kv));
+  serveLocally(Election, electionService(queues));
   return () => {
-    stopKeeping();
+    stopRetention();
     tokenSync.close();
-    lines.close();
-    watching.close();
+    queues.close();
+    watchService.close();
     leases.close();
   };
 }
 
-export function refuseKv(serve: Serve, headers: ResponseHeaders): () => void {
+export function serveKvAsUnimplemented(serve: Serve, headers: ResponseHeaders): () => void {
   const reason = "this cluster runs a custom state machine: use StateMachineService";
   for (const service of [KV, Watch, Lease, Lock, Election] as const) {
-    serve(service, notServed(service, reason));
+    serve(service, unimplementedService(service, reason));
   }
-  serve(Auth, withoutUsers(headers, reason));
+  serve(Auth, disabledAuthService(headers, reason));
   return () => undefined;
 }

@@ -38,7 +38,7 @@ import { SEQUENCE_HEADER } from "@raftarium/protocol/headers";
 import { RangeAnswer, answerInSteps } from "@raftarium/protocol/kv-steps";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import { refusalWithoutLeases } from "./lease.ts";
+import { checkLeaseSupport } from "./lease.ts";
 import { rangeStream } from "./range-stream.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { Reads } from "../rpc/reads.ts";
@@ -61,7 +61,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     ...writeKind(parts, KV.method.put, "put", putToWire),
     mayHaveLargeResponse: ({ prevKv }: PutRequest) => prevKv,
     refusal: ({ lease }: PutRequest) =>
-      lease === 0n ? null : refusalWithoutLeases(hosted, parts.host),
+      lease === 0n ? null : checkLeaseSupport(hosted, parts.host),
   };
   const deleteRange = {
     ...writeKind(parts, KV.method.deleteRange, "delete-range", answerInSteps),
@@ -71,7 +71,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     ...writeKind(parts, KV.method.txn, "txn", answerInSteps),
     mayHaveLargeResponse: () => true,
     refusal(request: TxnRequest) {
-      const refusal = refusalWithoutLeases(hosted, parts.host);
+      const refusal = checkLeaseSupport(hosted, parts.host);
       if (refusal === null || hasLease(request)) return refusal;
       const parsed = txnFromWire(request);
       return !("ok" in parsed) && putsDeletedKey(parsed) ? refusal : null;
@@ -83,12 +83,12 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
    * Validates a request. One that `apply` would reject in any state fails here, without a log
    * entry.
    */
-  const accepted = <Asked extends Operation | Exclude<Command, Operation>>(
+  const accepted = <Parsed extends Operation | Exclude<Command, Operation>>(
     method: DescMethodUnary,
-    request: Asked | KvFailure,
+    request: Parsed | KvFailure,
     call: Call,
     done: Respond<never>,
-  ): request is Asked => {
+  ): request is Parsed => {
     const failure = "ok" in request ? request : validate(request, limits);
     if (failure === null) return true;
     const refused = new Request(requests, method, call, done);
@@ -105,15 +105,15 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     range(call, done) {
       const request = rangeFromWire(call.request);
       if (!accepted(KV.method.range, request, call, done)) return;
-      const isOne = (request.rangeEnd?.length ?? 0) === 0;
+      const isSingleKey = (request.rangeEnd?.length ?? 0) === 0;
       const execute = () =>
-        isOne
-          ? answerOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
+        isSingleKey
+          ? responseOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
           : rangeInSteps(parts, request);
       const describe = (): string => describeRequest(request);
       const { method } = KV;
       const { serializable } = call.request;
-      const key = isOne ? { key: (): string => textOf(request.key) } : {};
+      const key = isSingleKey ? { key: (): string => textOf(request.key) } : {};
       const read = {
         method: method.range,
         permission: request,
@@ -162,9 +162,9 @@ function* rangeInSteps(
   { hosted, headers }: KvServiceParts,
   request: RangeRequest,
 ): Steps<Pieces | StatusError> {
-  const answer = new RangeAnswer();
-  const found = yield* hosted.machine.rangeInSteps(request, answer.take);
-  return found.ok ? answer.finish(found.response, headers.now()) : kvFailure(found);
+  const encoder = new RangeAnswer();
+  const found = yield* hosted.machine.rangeInSteps(request, encoder.take);
+  return found.ok ? encoder.finish(found.response, headers.now()) : kvFailure(found);
 }
 
 function* readTxnInSteps(
@@ -181,7 +181,7 @@ function writeKind<I extends DescMessage, O extends DescMessage, Kind extends Kv
   kind: Kind,
   toWire: (
     response: Extract<KvResponse, { readonly kind: Kind }>,
-    answerer: Responder,
+    headerFields: Responder,
   ) => MessageInitShape<O> | Steps<Pieces>,
 ): WriteKind<I, O, KvResult> {
   return {
@@ -189,8 +189,8 @@ function writeKind<I extends DescMessage, O extends DescMessage, Kind extends Kv
     takesSession: true,
     describe: (command) => hosted.machine.describe(command),
     intent: (command) => hosted.machine.intent(command),
-    answer: (result, _index, term, askedId) =>
-      answerOf(result, (response) => {
+    toResponse: (result, _index, term, contactedId) =>
+      responseOf(result, (response) => {
         if (response.kind !== kind) {
           // The session returned the cached result of an earlier write with the same sequence
           // number.
@@ -200,12 +200,12 @@ function writeKind<I extends DescMessage, O extends DescMessage, Kind extends Kv
           return failed(Status.INVALID_ARGUMENT, text);
         }
         const expected = response as Extract<KvResponse, { readonly kind: Kind }>;
-        return toWire(expected, headers.inTerm(term, askedId));
+        return toWire(expected, headers.inTerm(term, contactedId));
       }),
   };
 }
 
-function answerOf<Response extends KvResponse, Wire>(
+function responseOf<Response extends KvResponse, Wire>(
   result: KvResult<Response>,
   toWire: (response: Response) => Wire,
 ): Wire | StatusError {

@@ -22,8 +22,8 @@ import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
 
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
-const TTL_MIN = 2;
-const LISTING = (): string => "list the leases";
+const TTL_SECONDS_MIN = 2;
+const describeList = (): string => "list the leases";
 const NO_COMMAND = new Uint8Array(0);
 
 export interface LeaseServiceParts {
@@ -39,22 +39,22 @@ export class LeaseService {
   readonly renewals: ServiceHandlers<typeof RenewalService>;
   readonly #parts: LeaseServiceParts;
   readonly lessor: Lessor;
-  readonly #stopLooking: () => void;
+  readonly #stopExpiring: () => void;
 
   constructor(parts: LeaseServiceParts) {
     this.#parts = parts;
     const { machine } = parts.hosted;
     this.lessor = new Lessor(() => machine.leases());
-    this.#stopLooking = parts.host.onTimeAdvance(() => this.#look());
+    this.#stopExpiring = parts.host.onTimeAdvance(() => this.#expireLeases());
     const { writes, reads } = parts;
     const { method } = Lease;
-    const timeToLive = this.#byLeader(
+    const timeToLive = this.#leaderOnly(
       method.leaseTimeToLive,
       "get the TTL of",
       ({ ID, keys }) => (keys ? { kind: "lease-keys", id: ID } : { kind: "user" }),
       (request) => this.#timeToLive(request.ID, request.keys),
     );
-    const renew = this.#byLeader(
+    const renew = this.#leaderOnly(
       RenewalService.method.renew,
       "renew",
       // Renewing a lease needs the same permission as revoking it.
@@ -68,7 +68,7 @@ export class LeaseService {
       leaseGrant: (call, done) => {
         const { ID, TTL } = call.request;
         const id = ID === 0n ? newId() : ID;
-        const ttl = Math.max(TTL_MIN, Number(TTL));
+        const ttl = Math.max(TTL_SECONDS_MIN, Number(TTL));
         const command = { kind: "lease-grant", id, ttl } as const;
         const refused = validate(command);
         if (refused !== null) return done(kvFailure(refused));
@@ -77,9 +77,9 @@ export class LeaseService {
           return { header, ID: id, TTL: BigInt(ttl) };
         });
         const refusal = (): StatusError | null =>
-          refusalWithoutLeases(parts.hosted, parts.host) ??
-          (id < 0n ? refusalOfNegativeId(parts.hosted, parts.host) : null);
-        writes.write({ ...kind, refusal }, encodeCommand(command), call, done);
+          checkLeaseSupport(parts.hosted, parts.host) ??
+          (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null);
+        writes.write({ ...kind, precheck: refusal }, encodeCommand(command), call, done);
       },
       leaseRevoke: (call, done) => {
         const command = { kind: "lease-revoke", id: call.request.ID } as const;
@@ -97,7 +97,7 @@ export class LeaseService {
             method: method.leaseLeases,
             permission: { kind: "leases" },
             serializable: false,
-            describe: LISTING,
+            describe: describeList,
             execute,
           },
           call,
@@ -112,7 +112,7 @@ export class LeaseService {
   }
 
   close(): void {
-    this.#stopLooking();
+    this.#stopExpiring();
   }
 
   #header(): ReturnType<typeof headerToWire> {
@@ -120,7 +120,7 @@ export class LeaseService {
     return headerToWire(hosted.machine.stats().revision, headers.now());
   }
 
-  #look(): void {
+  #expireLeases(): void {
     const { host, hosted } = this.#parts;
     const { node, machine } = hosted;
     this.lessor.keepTime(host.clusterMs(), {
@@ -138,10 +138,10 @@ export class LeaseService {
       method,
       describe: (command) => hosted.machine.describe(command),
       intent: (command) => hosted.machine.intent(command),
-      refusal: () => refusalWithoutLeases(hosted, host),
-      answer: (result, _index, term, askedId) =>
+      precheck: () => checkLeaseSupport(hosted, host),
+      toResponse: (result, _index, term, contactedId) =>
         result.ok
-          ? answer(headerToWire(result.response.revision, headers.inTerm(term, askedId)))
+          ? answer(headerToWire(result.response.revision, headers.inTerm(term, contactedId)))
           : kvFailure(result),
     };
   }
@@ -149,9 +149,9 @@ export class LeaseService {
   /**
    * Defines a request that the leader serves without a log entry, after confirming its leadership.
    */
-  #byLeader<I extends DescMessage, O extends DescMessage>(
+  #leaderOnly<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
-    words: string,
+    verb: string,
     permission: (request: MessageShape<I>) => Asked,
     answer: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
   ) {
@@ -159,25 +159,26 @@ export class LeaseService {
     return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
       method,
       permission,
-      describe: () => `${words} lease ${leaseIdOf(call)}`,
+      describe: () => `${verb} lease ${leaseIdOf(call)}`,
       intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
       isIdempotent: true,
       propose: (done) => askAsLeader(node, done),
-      answer: () => {
-        this.#look();
+      toResponse: () => {
+        this.#expireLeases();
         return answer(call.request, call);
       },
     });
   }
 
   #timeToLive(id: bigint, withKeys: boolean) {
-    const left = this.lessor.left(id);
+    const remainingSeconds = this.lessor.left(id);
     const lease = this.#parts.hosted.machine.leases().get(id);
-    if (left === null || lease === undefined) return { header: this.#header(), ID: id, TTL: -1n };
+    if (remainingSeconds === null || lease === undefined)
+      return { header: this.#header(), ID: id, TTL: -1n };
     return {
       header: this.#header(),
       ID: id,
-      TTL: BigInt(Math.floor(left)),
+      TTL: BigInt(Math.floor(remainingSeconds)),
       grantedTTL: BigInt(lease.ttl),
       keys: withKeys ? [...lease.keys].toSorted().map((name) => Buffer.from(name, "latin1")) : [],
     };
@@ -185,9 +186,9 @@ export class LeaseService {
 
   #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest>): void {
     let openCount = 0;
-    let isOver = false;
+    let hasClientEnded = false;
     const endIfDone = (): void => {
-      if (isOver && openCount === 0) call.end();
+      if (hasClientEnded && openCount === 0) call.end();
     };
     call.onRequest(({ ID }) => {
       openCount += 1;
@@ -203,7 +204,7 @@ export class LeaseService {
       });
     });
     call.onRequestsEnd(() => {
-      isOver = true;
+      hasClientEnded = true;
       endIfDone();
     });
   }
@@ -213,7 +214,7 @@ export class LeaseService {
  * Returns an error if some member may not support leases, users, or transactions that put a key
  * they delete. That member's state would diverge after such a command.
  */
-export function refusalWithoutLeases(
+export function checkLeaseSupport(
   { machine }: HostedKv,
   host: Pick<ServiceHost, "membersWithoutLeases">,
 ): StatusError | null {
@@ -228,7 +229,7 @@ export function refusalWithoutLeases(
 }
 
 /** Older versions reject a negative id when they apply the grant, so their state would diverge. */
-function refusalOfNegativeId({ machine }: HostedKv, host: ServiceHost): StatusError | null {
+function checkNegativeIdSupport({ machine }: HostedKv, host: ServiceHost): StatusError | null {
   if (machine.leases().hadNegativeId) return null;
   const unsupported = host.membersWithoutNegativeLeaseIds();
   if (unsupported.length === 0) return null;

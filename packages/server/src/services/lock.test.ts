@@ -5,7 +5,7 @@ import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
 import { Lock } from "@raftarium/protocol/lock";
 import { expect, test } from "vitest";
-import { refusalOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
 const name = bytesOf("jobs");
 
@@ -22,17 +22,17 @@ test("a lock is granted in request order, and skips a waiter that has cancelled"
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const got: string[] = [];
-  const lock = async (who: string, signal?: AbortSignal) => {
+  const lock = async (label: string, signal?: AbortSignal) => {
     const lease = await leaseOf(node);
     const settings = signal === undefined ? {} : { signal };
-    const answer = callUnary(client, Lock.method.lock, { name, lease }, settings);
+    const response = callUnary(client, Lock.method.lock, { name, lease }, settings);
     const key = `jobs/${lease.toString(16)}`;
     await expect.poll(() => keysOf(node)).toContain(key);
-    void answer.then(
-      () => got.push(who),
+    void response.then(
+      () => got.push(label),
       () => undefined,
     );
-    return { answer, lease, key };
+    return { response, lease, key };
   };
   const first = await lock("first");
   const gone = new AbortController();
@@ -47,7 +47,7 @@ test("a lock is granted in request order, and skips a waiter that has cancelled"
   expect(got).toEqual(["first", "third"]);
   // A waiter whose lease is revoked fails immediately.
   await callUnary(client, Lease.method.leaseRevoke, { ID: fourth.lease });
-  expect(await refusalOf(fourth.answer)).toContain("mutex: session is expired");
+  expect(await rejectionOf(fourth.answer)).toContain("mutex: session is expired");
   expect(await keysOf(node)).toEqual([third.key]);
 });
 
@@ -55,7 +55,7 @@ test("a lock waiter gets UNAVAILABLE when the node stops, and keeps its position
   await using node = await serveScriptedNode(1);
   const lease = await leaseOf(node);
   await callUnary(node.client, Lock.method.lock, { name, lease: 0n });
-  const waiting = refusalOf(callUnary(node.client, Lock.method.lock, { name, lease }));
+  const waiting = rejectionOf(callUnary(node.client, Lock.method.lock, { name, lease }));
   await expect.poll(() => keysOf(node)).toHaveLength(2);
   node.services.close();
   expect(await waiting).toMatch(/^UNAVAILABLE/);
@@ -67,7 +67,7 @@ test("an election has one leader at a time, which can proclaim new values until 
   const { client } = node;
   const { method } = Election;
   const leading = callUnary(client, method.leader, { name });
-  expect(await refusalOf(leading)).toContain("election: no leader");
+  expect(await rejectionOf(leading)).toContain("election: no leader");
   const seen: string[] = [];
   const observing = callServerStream(client, method.observe, { name });
   observing.on("data", ({ kv }: LeaderResponse) => seen.push(textOf(kv!.value)));
@@ -88,7 +88,7 @@ test("an election has one leader at a time, which can proclaim new values until 
   await other;
   await expect.poll(() => seen.at(-1)).toBe("other");
   const late = callUnary(client, method.proclaim, { leader: one!, value: bytesOf("late") });
-  expect(await refusalOf(late)).toContain("election: not leader");
+  expect(await rejectionOf(late)).toContain("election: not leader");
   observing.cancel();
 });
 
@@ -140,12 +140,12 @@ test("lock, user and role names that exceed the request size limit are rejected"
   await using node = await serveScriptedNode(1);
   const { client } = node;
   const long = "n".repeat(2_000_000);
-  const asked = [
+  const calls = [
     callUnary(client, Lock.method.lock, { name: bytesOf(long) }),
     callUnary(client, Auth.method.roleAdd, { name: long }),
     callUnary(client, Auth.method.userAdd, { name: long, password: "secret" }),
   ];
-  for (const refusal of await Promise.all(asked.map(refusalOf))) {
+  for (const refusal of await Promise.all(calls.map(rejectionOf))) {
     expect(refusal).toContain("etcdserver: request is too large");
   }
 });

@@ -2,23 +2,23 @@
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { Lock } from "@raftarium/protocol/lock";
-import { askWithin } from "../rpc/inner-call.ts";
-import type { Lines } from "./wait-queues.ts";
+import { callInternally } from "../rpc/inner-call.ts";
+import type { WaitQueues } from "./wait-queues.ts";
 
 const NO_VALUE = new Uint8Array(0);
 
 export function lockService(
-  lines: Lines,
+  queues: WaitQueues,
   kv: ServiceHandlers<typeof KV>,
 ): ServiceHandlers<typeof Lock> {
   return {
     lock: unaryHandler(async ({ name, lease }, call) => {
-      const { header, key } = await lines.join(name, lease, NO_VALUE, call);
+      const { header, key } = await queues.join(name, lease, NO_VALUE, call);
       return { header, key };
     }),
     unlock: unaryHandler(async ({ key }, call) => {
       const { method } = KV;
-      const { header } = await askWithin(method.deleteRange, kv.deleteRange, { key }, call);
+      const { header } = await callInternally(method.deleteRange, kv.deleteRange, { key }, call);
       return { header };
     }),
   };

@@ -5,7 +5,7 @@ import { AlarmRequest_AlarmAction, AlarmType, KV, Maintenance } from "@raftarium
 import type { SnapshotResponse } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
 test("Status reports the version, leader, Raft position and database size", async () => {
   await using node = await serveScriptedNode(2);
@@ -41,26 +41,26 @@ test("a full disk raises a NOSPACE alarm until space is freed", async () => {
     errors: ["memberID:2 alarm:NOSPACE"],
   });
   const refused = "cannot clear the alarm: the disk of node 2 is still full; free some space there";
-  expect(await refusalOf(alarm(end))).toContain(refused);
+  expect(await rejectionOf(alarm(end))).toContain(refused);
   full = false;
   expect(await alarm(end)).toEqual([]);
   // The leader also reports the alarms of other members.
   node.full = [3];
   expect(await alarm()).toEqual([expect.objectContaining({ memberID: 3n })]);
   const raise = { action: AlarmRequest_AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE };
-  expect(await refusalOf(alarm(raise))).toMatch(/^UNIMPLEMENTED/);
+  expect(await rejectionOf(alarm(raise))).toMatch(/^UNIMPLEMENTED/);
 });
 
 test("MoveLeader succeeds only on the leader and only with a voter as the target", async () => {
   await using node = await serveScriptedNode(2);
   const move = (targetID: bigint) =>
     callUnary(node.client, Maintenance.method.moveLeader, { targetID });
-  expect(await refusalOf(move(9n))).toBe(
+  expect(await rejectionOf(move(9n))).toBe(
     "FAILED_PRECONDITION, failed: etcdserver: bad leader transferee",
   );
   await move(1n);
   expect(node.leaderId).toBe(1);
-  expect(await refusalOf(move(3n))).toBe("FAILED_PRECONDITION, failed: etcdserver: not leader");
+  expect(await rejectionOf(move(3n))).toBe("FAILED_PRECONDITION, failed: etcdserver: not leader");
 });
 
 test("cancelling a snapshot stream releases the history that it pinned", async () => {

@@ -14,9 +14,9 @@ import { TEXT, failed, kvFailure } from "../base/errors.ts";
 import type { Hosted, ServiceHost } from "../rpc/host.ts";
 import type { Reads } from "../rpc/reads.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import { misplacedText } from "../base/membership.ts";
+import { unexpectedAddressText } from "../base/membership.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
-import { whyHere } from "./diagnosis.ts";
+import { diagnoseLocally } from "./diagnosis.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
 
 const CLUSTER_VERSION = API_VERSION.replace(/\.\d+$/, "");
@@ -52,7 +52,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
         propose: (outcome) => askAsLeader(node, outcome),
         // Older versions do not serve this method on the peer stream.
         ownCall: true,
-        answer,
+        toResponse: answer,
       } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
       writes.write(kind, NO_COMMAND, call, done);
     },
@@ -60,9 +60,9 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
     // Space is reclaimed continuously, so there is nothing to defragment.
     defragment: (_call, done) => done(null, { header: header() }),
-    hash: (call, done) => reads.read(hashing(parts, hash, 0), call, done),
+    hash: (call, done) => reads.read(hashRead(parts, hash, 0), call, done),
     hashKV(call, done) {
-      reads.read(hashing(parts, hashKV, Number(call.request.revision)), call, done);
+      reads.read(hashRead(parts, hashKV, Number(call.request.revision)), call, done);
     },
     snapshot(call) {
       const { clusterName } = host;
@@ -73,7 +73,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       // A downgrade is never in progress, so cancelling one always succeeds.
       const isDone = action === DowngradeRequest_DowngradeAction.CANCEL;
       if (isDone) done(null, { header: header(), version: CLUSTER_VERSION });
-      else done(refusalOfDowngrade(version));
+      else done(downgradeError(version));
     },
     moveLeader(call, done) {
       const { role, configuration, progress } = node.status();
@@ -84,8 +84,8 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       } else if (!configuration.voters.includes(target)) {
         done(failed(Status.FAILED_PRECONDITION, BAD_TRANSFEREE));
       } else if (isFull) {
-        const why = `the disk of node ${target} is full; free some space there first`;
-        done(failed(Status.FAILED_PRECONDITION, BAD_TRANSFEREE, undefined, why));
+        const advice = `the disk of node ${target} is full; free some space there first`;
+        done(failed(Status.FAILED_PRECONDITION, BAD_TRANSFEREE, undefined, advice));
       } else {
         if (target !== host.nodeId) node.transferLeadership(target);
         awaitLeader(target, call, done);
@@ -99,16 +99,16 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
     done: (error: StatusError | null, response?: object) => void,
   ): void {
     const deadlineMs = performance.now() + host.requestTimeoutMs();
-    const look = (): void => {
+    const poll = (): void => {
       if (call.cancelled) return;
       if (node.basicStatus().leaderId === target) done(null, {});
-      else if (performance.now() < deadlineMs) setTimeout(look, TRANSFER_POLL_MS);
+      else if (performance.now() < deadlineMs) setTimeout(poll, TRANSFER_POLL_MS);
       else {
         const text = "etcdserver: request timed out, leader transfer took too long";
         done(failed(Status.UNAVAILABLE, text));
       }
     };
-    look();
+    poll();
   }
 }
 
@@ -127,10 +127,12 @@ function statusOf(
 ): MessageInitShape<typeof Maintenance.method.status.output> {
   const status = node.status();
   const { id, term, leaderId, commitIndex, appliedIndex, configuration, progress } = status;
-  const silent = progress.filter((peer) => !peer.recentlyActive).map(({ nodeId }) => nodeId);
-  const misplaced = misplacedText(status);
-  const why =
-    misplaced === null ? whyHere(node.view(true), silent, nowUs()) : `Node ${id} ${misplaced}`;
+  const inactivePeers = progress.filter((peer) => !peer.recentlyActive).map(({ nodeId }) => nodeId);
+  const misplaced = unexpectedAddressText(status);
+  const diagnosis =
+    misplaced === null
+      ? diagnoseLocally(node.view(true), inactivePeers, nowUs())
+      : `Node ${id} ${misplaced}`;
   const dbSize = host.diskBytes();
   return {
     header: headerToWire(revisionOf(hosted), headers.inTerm(term)),
@@ -148,7 +150,7 @@ function statusOf(
     errors: [
       ...(leaderId === null ? [TEXT.noLeader] : []),
       ...alarmTexts(fullDisks(host, status)),
-      ...(why === null ? [] : [why]),
+      ...(diagnosis === null ? [] : [diagnosis]),
     ],
     // This is false for a node that was removed or is waiting to be added.
     isLearner: configuration.learners.includes(id),
@@ -160,7 +162,7 @@ function statusOf(
  * Defines a read that hashes this node's local state, however stale, for comparison with other
  * nodes.
  */
-function hashing(parts: MaintenanceParts, method: DescMethodUnary, revision: number) {
+function hashRead(parts: MaintenanceParts, method: DescMethodUnary, revision: number) {
   const describe = (): string => `hash all keys${revision > 0 ? ` at revision ${revision}` : ""}`;
   return {
     method,
@@ -171,12 +173,12 @@ function hashing(parts: MaintenanceParts, method: DescMethodUnary, revision: num
   };
 }
 
-function* hashInSteps({ hosted, headers }: MaintenanceParts, asked: number) {
+function* hashInSteps({ hosted, headers }: MaintenanceParts, revision: number) {
   if (hosted.kind !== "kv") {
     const text = "this cluster runs a custom state machine: only the key-value store has hashes";
     return failed(Status.UNIMPLEMENTED, text);
   }
-  const found = yield* hosted.machine.hashInSteps(asked);
+  const found = yield* hosted.machine.hashInSteps(revision);
   if (!found.ok) return kvFailure(found);
   return {
     header: headerToWire(found.currentRevision, headers.now()),
@@ -192,7 +194,7 @@ const VERSION_PATTERN = /^v?\d+\.\d+(\.\d+.*)?$/;
  * Returns etcd's error for an unsupported downgrade. Older versions are installed one node at a
  * time instead.
  */
-function refusalOfDowngrade(version: string): StatusError {
+function downgradeError(version: string): StatusError {
   const text = VERSION_PATTERN.test(version)
     ? "etcdserver: invalid downgrade target version"
     : "etcdserver: wrong downgrade target version format";

@@ -34,14 +34,14 @@ export const NOT_IN_SYNC =
   "etcdserver: can only promote a learner member which is in sync with leader";
 
 /** Each change must leave a running majority. Otherwise it could never be committed or undone. */
-const NOT_ENOUGH = "etcdserver: re-configuration failed due to not enough started members";
+const NOT_ENOUGH_STARTED = "etcdserver: re-configuration failed due to not enough started members";
 
 const NO_COMMAND = new Uint8Array(0);
 
 /** The advice if too few voters would be running. */
-export const BRING_BACK = "restart the unavailable members first";
+export const RESTART_ADVICE = "restart the unavailable members first";
 
-export interface Planned {
+export interface PlannedChange {
   readonly change: ConfigurationChange;
   /** The voters after the change, if a majority of them must be running. */
   readonly voters?: readonly NodeId[];
@@ -53,15 +53,15 @@ export interface Planned {
  * Computes the requested change from the current membership. It throws a StatusError if the change
  * is invalid.
  */
-type Plan = (configuration: Configuration) => Planned;
+type Plan = (configuration: Configuration) => PlannedChange;
 
 /** Returns the handler of a method that changes the membership. */
-export function changing<I extends DescMessage, O extends DescMessage>(
+export function memberChangeHandler<I extends DescMessage, O extends DescMessage>(
   node: MembershipApi,
   writes: Writes,
   method: DescMethodUnary<I, O>,
-  plan: (configuration: Configuration, call: Call<MessageShape<I>>) => Planned,
-  answer: (change: ConfigurationChange) => MessageInitShape<O>,
+  plan: (configuration: Configuration, call: Call<MessageShape<I>>) => PlannedChange,
+  toResponse: (change: ConfigurationChange) => MessageInitShape<O>,
 ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
   return (call, done) => {
     const change = new MemberChange(node, (configuration) => plan(configuration, call));
@@ -69,9 +69,9 @@ export function changing<I extends DescMessage, O extends DescMessage>(
       method,
       propose: change.propose,
       ownCall: true,
-      describe: () => describeChange(change.made),
-      invalid: () => change.refusal ?? refusalByCore(change.made),
-      answer: () => answer(change.made),
+      describe: () => describeChange(change.latest),
+      invalid: () => change.error ?? coreRejectionOf(change.latest),
+      toResponse: () => toResponse(change.latest),
     } as const;
     writes.write(kind, NO_COMMAND, call, done);
   };
@@ -83,11 +83,11 @@ class MemberChange {
   /**
    * The change as last proposed or, before the first proposal, as planned when the request arrived.
    */
-  made: ConfigurationChange;
+  latest: ConfigurationChange;
   /** The error if the change has become invalid since the request arrived. */
-  refusal: StatusError | null = null;
+  error: StatusError | null = null;
   /** Each voter's `lastHeardTick` when this request first checked it in the current term. */
-  readonly #heardBefore = new Map<NodeId, number>();
+  readonly #initialHeardTicks = new Map<NodeId, number>();
   #term: Term = 0;
 
   /** @throws StatusError if the change is invalid for the membership that this node knows */
@@ -95,32 +95,32 @@ class MemberChange {
     this.#node = node;
     this.#plan = plan;
     const planned = plan(node.configuration());
-    this.made = planned.change;
+    this.latest = planned.change;
     this.#canCommit(planned);
   }
 
   readonly propose = (
     done: (outcome: ProposalOutcome<null>) => void,
     onAccepted: (index: LogIndex, term: Term) => void,
-    isOver: () => boolean,
+    hasEnded: () => boolean,
   ): void => {
-    if (isOver()) return;
+    if (hasEnded()) return;
     try {
       const planned = this.#plan(this.#node.configuration());
       if (!this.#canCommit(planned)) {
         // These voters will either respond to the next heartbeat or soon count as inactive.
-        setTimeout(() => this.propose(done, onAccepted, isOver), RETRY_MS);
+        setTimeout(() => this.propose(done, onAccepted, hasEnded), RETRY_MS);
         return;
       }
-      this.made = planned.change;
+      this.latest = planned.change;
     } catch (error) {
-      this.refusal = toStatusError(error);
+      this.error = toStatusError(error);
       done({ kind: "refused", reason: "invalid", leaderId: null });
       return;
     }
-    const change = this.made;
-    this.#node.changeConfiguration(change, (answer) => {
-      const outcome = isDoneAlready(answer, change, this.#node) ?? answer;
+    const change = this.latest;
+    this.#node.changeConfiguration(change, (result) => {
+      const outcome = noOpOutcomeOf(result, change, this.#node) ?? result;
       if (outcome.kind === "applied") onAccepted(outcome.index, outcome.term);
       done(outcome);
     });
@@ -134,10 +134,10 @@ class MemberChange {
    *
    * @throws StatusError if too few of the voters are active
    */
-  #canCommit({ voters, advice }: Planned): boolean {
+  #canCommit({ voters, advice }: PlannedChange): boolean {
     const { role, id, term, progress } = this.#node.status();
     if (voters === undefined || role !== "leader") return true;
-    if (term !== this.#term) this.#heardBefore.clear();
+    if (term !== this.#term) this.#initialHeardTicks.clear();
     this.#term = term;
     const own = Number(voters.includes(id));
     const running = progress.filter(
@@ -145,17 +145,17 @@ class MemberChange {
     );
     const count = own + running.length;
     if (count * 2 <= voters.length) {
-      const why = `${count} of the ${voters.length} voters would run; ${advice}`;
-      throw failed(Status.FAILED_PRECONDITION, NOT_ENOUGH, "members-silent", why);
+      const detail = `${count} of the ${voters.length} voters would run; ${advice}`;
+      throw failed(Status.FAILED_PRECONDITION, NOT_ENOUGH_STARTED, "members-silent", detail);
     }
-    const heard = running.filter((peer) => this.#hasAnswered(peer)).length;
-    return (own + heard) * 2 > voters.length;
+    const respondedCount = running.filter((peer) => this.#hasResponded(peer)).length;
+    return (own + respondedCount) * 2 > voters.length;
   }
 
-  #hasAnswered({ nodeId, lastHeardTick }: PeerProgress): boolean {
+  #hasResponded({ nodeId, lastHeardTick }: PeerProgress): boolean {
     if (lastHeardTick === undefined) return true;
-    const before = this.#heardBefore.get(nodeId);
-    if (before === undefined) this.#heardBefore.set(nodeId, lastHeardTick);
+    const before = this.#initialHeardTicks.get(nodeId);
+    if (before === undefined) this.#initialHeardTicks.set(nodeId, lastHeardTick);
     return before !== undefined && lastHeardTick > before;
   }
 }
@@ -163,7 +163,7 @@ class MemberChange {
 /**
  * Converts the core's rejection of a no-op change into a success. Returns null for other outcomes.
  */
-function isDoneAlready(
+function noOpOutcomeOf(
   outcome: ProposalOutcome<null>,
   change: ConfigurationChange,
   node: MembershipApi,
@@ -186,13 +186,13 @@ function isSameSet(left: readonly NodeId[], right: readonly NodeId[]): boolean {
 }
 
 /** Returns the error for a change that the core rejected although it passed the checks here. */
-function refusalByCore(change: ConfigurationChange): StatusError {
+function coreRejectionOf(change: ConfigurationChange): StatusError {
   switch (change.kind) {
     case "promote":
       return failed(Status.FAILED_PRECONDITION, NOT_IN_SYNC);
     case "remove": {
-      const why = `node ${change.nodeId} is the only voter; add another first`;
-      return failed(Status.FAILED_PRECONDITION, NOT_ENOUGH, undefined, why);
+      const detail = `node ${change.nodeId} is the only voter; add another first`;
+      return failed(Status.FAILED_PRECONDITION, NOT_ENOUGH_STARTED, undefined, detail);
     }
     case "move": {
       const { nodeId, address } = change;

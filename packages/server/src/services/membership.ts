@@ -9,26 +9,32 @@ import type { ServiceHandlers } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { memberOf } from "./cluster.ts";
 import { failed } from "../base/errors.ts";
-import { BRING_BACK, NOT_IN_SYNC, changing } from "./member-change.ts";
-import type { MembershipApi, Planned } from "./member-change.ts";
+import { RESTART_ADVICE, NOT_IN_SYNC, memberChangeHandler } from "./member-change.ts";
+import type { MembershipApi, PlannedChange } from "./member-change.ts";
 import type { Writes } from "../rpc/writes.ts";
 
 const { setVoters } = MembershipService.method;
-type Asked = MessageShape<typeof setVoters.input>;
+type SetVotersRequest = MessageShape<typeof setVoters.input>;
 
 /** A learner that lags by more entries than this would delay every commit as a voter. */
-const BEHIND_MAX = 1000;
+const LAG_ENTRIES_MAX = 1000;
 
 export function membershipService(
   node: MembershipApi,
   writes: Writes,
 ): ServiceHandlers<typeof MembershipService> {
-  const plan = (configuration: Configuration, call: { readonly request: Asked }): Planned =>
-    changeTo(node, configuration, call.request);
-  return { setVoters: changing(node, writes, setVoters, plan, () => ({})) };
+  const plan = (
+    configuration: Configuration,
+    call: { readonly request: SetVotersRequest },
+  ): PlannedChange => planVoters(node, configuration, call.request);
+  return { setVoters: memberChangeHandler(node, writes, setVoters, plan, () => ({})) };
 }
 
-function changeTo(node: MembershipApi, configuration: Configuration, { nodeIds }: Asked): Planned {
+function planVoters(
+  node: MembershipApi,
+  configuration: Configuration,
+  { nodeIds }: SetVotersRequest,
+): PlannedChange {
   const voters: NodeId[] = [];
   for (const id of nodeIds) {
     const nodeId = memberOf(configuration, id);
@@ -45,7 +51,7 @@ function changeTo(node: MembershipApi, configuration: Configuration, { nodeIds }
   const learners = members.filter((nodeId) => !voters.includes(nodeId));
   const { addresses } = configuration;
   const change = { kind: "replace", voters, learners, addresses } as const;
-  return { change, voters, advice: BRING_BACK };
+  return { change, voters, advice: RESTART_ADVICE };
 }
 
 /**
@@ -56,5 +62,5 @@ function lagsBehind(node: MembershipApi, nodeId: NodeId): boolean {
   const { role, lastIndex, progress, configuration } = node.status();
   if (role !== "leader" || !configuration.learners.includes(nodeId)) return false;
   const known = progress.find((peer) => peer.nodeId === nodeId);
-  return known?.state !== "replicate" || lastIndex - known.matchIndex > BEHIND_MAX;
+  return known?.state !== "replicate" || lastIndex - known.matchIndex > LAG_ENTRIES_MAX;
 }

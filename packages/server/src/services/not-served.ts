@@ -7,7 +7,10 @@ import { status as Status } from "@grpc/grpc-js";
 import type { ServiceHandlers } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 
-export function notServed<S extends DescService>(service: S, reason: string): ServiceHandlers<S> {
+export function unimplementedService<S extends DescService>(
+  service: S,
+  reason: string,
+): ServiceHandlers<S> {
   // Throwing works for both unary and streaming methods.
   const refuse = (): never => {
     throw failed(Status.UNIMPLEMENTED, reason);

@@ -3,7 +3,7 @@ import { bytesOf } from "@raftarium/kv";
 import { KV, type RangeResponse, type RangeStreamResponse } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { refusalOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
 test("the chunks of RangeStream add up to the Range response, despite concurrent writes", async () => {
   await using node = await serveScriptedNode(1);
@@ -36,13 +36,13 @@ test("the chunks of RangeStream add up to the Range response, despite concurrent
 
 test("RangeStream rejects custom sort orders and revision filters with etcd's errors", async () => {
   await using node = await serveScriptedNode(1);
-  const ask = async (request: object): Promise<void> => {
+  const send = async (request: object): Promise<void> => {
     const call = callServerStream(node.client, KV.method.rangeStream, request);
     for await (const _ of call);
   };
   const key = bytesOf("a");
   const refusals = [{ key, sortOrder: 2 }, { key, maxModRevision: 3n }, {}].map((request) =>
-    refusalOf(ask(request)),
+    rejectionOf(send(request)),
   );
   expect(await Promise.all(refusals)).toEqual([
     "UNIMPLEMENTED, failed: RangeStream does not support custom sort orders",

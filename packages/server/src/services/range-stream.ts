@@ -16,13 +16,13 @@ import {
   type ServerStreamCall,
 } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
-import { askWithin } from "../rpc/inner-call.ts";
+import { callInternally } from "../rpc/inner-call.ts";
 
 /**
  * The target size of a chunk. The first chunk has few keys, because their size is not known yet.
  */
-const PART_BYTES = 1024 * 1024;
-const FIRST_KEYS = 100;
+const CHUNK_BYTES = 1024 * 1024;
+const FIRST_CHUNK_KEYS = 100;
 
 type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
 
@@ -31,7 +31,7 @@ export function rangeStream(
   range: MethodHandler<typeof KV.method.range>,
 ): MethodHandler<typeof KV.method.rangeStream> {
   return (call) => {
-    const refused = refusalOf(call.request);
+    const refused = unsupportedOptionError(call.request);
     if (refused !== null) return call.end(refused);
     send(call, range).then(
       () => call.end(),
@@ -44,7 +44,7 @@ export function rangeStream(
  * Each chunk starts after the last key of the previous one, so only key order gives a correct
  * result.
  */
-function refusalOf(request: RangeRequest): StatusError | null {
+function unsupportedOptionError(request: RangeRequest): StatusError | null {
   const { sortOrder, sortTarget, minModRevision, maxModRevision } = request;
   const isByKey =
     sortTarget === Target.KEY && (sortOrder === Order.NONE || sortOrder === Order.ASCEND);
@@ -54,9 +54,9 @@ function refusalOf(request: RangeRequest): StatusError | null {
     request.minCreateRevision,
     request.maxCreateRevision,
   ];
-  const what = isByKey ? "revision filters" : "custom sort orders";
+  const feature = isByKey ? "revision filters" : "custom sort orders";
   if (isByKey && filters.every((revision) => revision === 0n)) return null;
-  return failed(Status.UNIMPLEMENTED, `RangeStream does not support ${what}`);
+  return failed(Status.UNIMPLEMENTED, `RangeStream does not support ${feature}`);
 }
 
 async function send(call: Call, range: MethodHandler<typeof KV.method.range>): Promise<void> {
@@ -64,10 +64,10 @@ async function send(call: Call, range: MethodHandler<typeof KV.method.range>): P
   let { key, revision, serializable } = call.request;
   let header: RangeResponse["header"];
   let sent = 0;
-  let keys = Math.min(FIRST_KEYS, wanted);
+  let keys = Math.min(FIRST_CHUNK_KEYS, wanted);
   while (!call.cancelled) {
-    const part = { ...call.request, key, revision, serializable, limit: BigInt(keys) };
-    const found = await askWithin(KV.method.range, range, part, call);
+    const chunkRequest = { ...call.request, key, revision, serializable, limit: BigInt(keys) };
+    const found = await callInternally(KV.method.range, range, chunkRequest, call);
     header ??= found.header;
     const { kvs, more, count } = found;
     const total = BigInt(sent) + count;
@@ -81,6 +81,6 @@ async function send(call: Call, range: MethodHandler<typeof KV.method.range>): P
     if (revision <= 0n) revision = header?.revision ?? 0n;
     key = Buffer.concat([kvs.at(-1)!.key, Buffer.alloc(1)]);
     const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1);
-    keys = Math.min(Math.ceil((kvs.length * PART_BYTES) / bytes), 100 * kvs.length, wanted - sent);
+    keys = Math.min(Math.ceil((kvs.length * CHUNK_BYTES) / bytes), 100 * kvs.length, wanted - sent);
   }
 }

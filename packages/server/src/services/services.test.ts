@@ -7,7 +7,7 @@ import { callUnary } from "@raftarium/grpc";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { describe, expect, test, vi } from "vitest";
 import { clusterIdOf } from "./index.ts";
-import { refusalOf, servePair, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, servePair, serveScriptedNode } from "../testing/scripted-node.ts";
 import type { ServedNode } from "../testing/scripted-node.ts";
 
 const key = bytesOf("fruit");
@@ -73,10 +73,14 @@ describe("a leader", () => {
 
   test("a read-only txn is served without a log entry", async () => {
     await using node = await serveScriptedNode(1);
-    const answer = await callUnary(node.client, KV.method.txn, {
+    const response = await callUnary(node.client, KV.method.txn, {
       success: [{ request: { case: "requestRange", value: { key } } }],
     });
-    expect([answer.succeeded, answer.responses.length, node.proposalCount]).toEqual([true, 1, 0]);
+    expect([response.succeeded, response.responses.length, node.proposalCount]).toEqual([
+      true,
+      1,
+      0,
+    ]);
   });
 
   test("after a compaction, compacted and future revisions are rejected", async () => {
@@ -85,11 +89,11 @@ describe("a leader", () => {
     await put(node, "b");
     await callUnary(node.client, KV.method.compact, { revision: 3n });
     const old = callUnary(node.client, KV.method.range, { key, revision: 2n });
-    expect(await refusalOf(old)).toBe(
+    expect(await rejectionOf(old)).toBe(
       "OUT_OF_RANGE, failed: etcdserver: mvcc: required revision has been compacted",
     );
     const again = callUnary(node.client, KV.method.compact, { revision: 9n });
-    expect(await refusalOf(again)).toBe(
+    expect(await rejectionOf(again)).toBe(
       "OUT_OF_RANGE, failed: etcdserver: mvcc: required revision is a future revision",
     );
   });
@@ -105,7 +109,7 @@ describe("a leader", () => {
       ],
     ] as const;
     for (const [call, text] of refused) {
-      expect(await refusalOf(call)).toBe(`INVALID_ARGUMENT, failed: ${text}`);
+      expect(await rejectionOf(call)).toBe(`INVALID_ARGUMENT, failed: ${text}`);
     }
     expect(node.proposalCount).toBe(0);
     expect(node.observed.slice(0, 2)).toMatchObject([
@@ -124,7 +128,7 @@ describe("a leader", () => {
       accepted(1, 1);
       done({ kind: "unknown", leaderId: null });
     };
-    expect(await refusalOf(put(node, "x"))).toBe(
+    expect(await rejectionOf(put(node, "x"))).toBe(
       "UNAVAILABLE, unknown: etcdserver: request timed out, possibly due to previous leader failure",
     );
     expect(node.proposalCount).toBe(1);
@@ -145,30 +149,30 @@ describe("a leader", () => {
     const frozen = (): boolean => node.proposalCount === 0; // Start the timeout at the proposal.
     await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 1, frozen });
     node.onPropose = (_command, _done, accepted) => accepted(1, 1);
-    expect(await refusalOf(put(node, "x"))).toBe(
+    expect(await rejectionOf(put(node, "x"))).toBe(
       "UNAVAILABLE, unknown: etcdserver: request timed out",
     );
     node.onPropose = null;
     node.leaderId = null;
-    expect(await refusalOf(put(node, "x"))).toBe("UNAVAILABLE, failed: etcdserver: no leader");
-    expect(await refusalOf(get(node))).toBe("UNAVAILABLE, failed: etcdserver: no leader");
+    expect(await rejectionOf(put(node, "x"))).toBe("UNAVAILABLE, failed: etcdserver: no leader");
+    expect(await rejectionOf(get(node))).toBe("UNAVAILABLE, failed: etcdserver: no leader");
   });
 
   test("a request does not time out while time is frozen, but does afterwards", async () => {
-    let stands = true;
-    let looks = 0;
+    let isFrozen = true;
+    let checkCount = 0;
     const frozen = () => {
-      looks += 1;
-      return stands;
+      checkCount += 1;
+      return isFrozen;
     };
     await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 150, frozen });
     node.onPropose = (_command, _done, accepted) => accepted(1, 1);
     let isOver = false;
-    const failing = refusalOf(put(node, "x")).finally(() => (isOver = true));
+    const failing = rejectionOf(put(node, "x")).finally(() => (isOver = true));
     // The node checks for timeouts ten times a second.
-    await expect.poll(() => looks).toBeGreaterThan(5);
+    await expect.poll(() => checkCount).toBeGreaterThan(5);
     expect(isOver).toBe(false);
-    stands = false;
+    isFrozen = false;
     expect(await failing).toContain("etcdserver: request timed out");
   });
 
@@ -181,7 +185,7 @@ describe("a leader", () => {
     vi.useFakeTimers({ toFake: ["setTimeout"] });
     const call = callUnary(node.client, KV.method.put, { key }, { deadline });
     vi.useRealTimers();
-    expect(await refusalOf(call)).toBe("UNAVAILABLE, failed: etcdserver: no leader");
+    expect(await rejectionOf(call)).toBe("UNAVAILABLE, failed: etcdserver: no leader");
   });
 
   test("a pending write gets an unknown outcome when the node stops", async () => {
@@ -192,7 +196,7 @@ describe("a leader", () => {
         resolve();
       };
     });
-    const waiting = refusalOf(put(node, "x"));
+    const waiting = rejectionOf(put(node, "x"));
     await accepted;
     node.services.close();
     expect(await waiting).toBe("UNAVAILABLE, unknown: etcdserver: server stopped");
@@ -214,15 +218,15 @@ describe("a leader", () => {
   test("StateMachineService is unimplemented on a node with the key-value store", async () => {
     await using node = await serveScriptedNode(1);
     const call = callUnary(node.client, StateMachineService.method.propose, { command: key });
-    expect(await refusalOf(call)).toMatch(/^UNIMPLEMENTED/);
+    expect(await rejectionOf(call)).toMatch(/^UNIMPLEMENTED/);
   });
 });
 
 describe("a follower", () => {
   test("a follower forwards a write, and both nodes observe it under one request id", async () => {
     await using nodes = await servePair();
-    const answer = await put(nodes.follower, "pear");
-    expect(answer.header).toMatchObject({ memberId: 1n, revision: 2n });
+    const response = await put(nodes.follower, "pear");
+    expect(response.header).toMatchObject({ memberId: 1n, revision: 2n });
     expect(nodes.follower.observed).toMatchObject([
       { kind: "request-started", requestId: "1.1.1" },
       { kind: "request-forwarded", requestId: "1.1.1", leaderId: 2 },
@@ -236,7 +240,7 @@ describe("a follower", () => {
   test("a follower relays an error from the leader's state machine", async () => {
     await using nodes = await servePair();
     const call = callUnary(nodes.follower.client, KV.method.put, { key, ignoreValue: true });
-    expect(await refusalOf(call)).toBe("INVALID_ARGUMENT, failed: etcdserver: key not found");
+    expect(await rejectionOf(call)).toBe("INVALID_ARGUMENT, failed: etcdserver: key not found");
   });
 
   test("a follower retries a forwarded write if the target reports that it is not the leader", async () => {
@@ -273,7 +277,7 @@ describe("a follower", () => {
       // The connection breaks while the write is in flight.
       void nodes.leader[Symbol.asyncDispose]();
     };
-    expect(await refusalOf(put(nodes.follower, "second"))).toMatch(
+    expect(await rejectionOf(put(nodes.follower, "second"))).toMatch(
       /^UNAVAILABLE, unknown: etcdserver: (request timed out, possibly|server stopped)/,
     );
     expect(nodes.leader.proposalCount).toBe(2);
@@ -303,7 +307,7 @@ describe("a follower", () => {
     const cut = { isCut: (source: number) => source === 1 };
     await using nodes = await servePair({ requestTimeoutMs: () => 300 }, cut);
     const { follower, leader } = nodes;
-    expect(await refusalOf(put(follower, "x"))).toBe(
+    expect(await rejectionOf(put(follower, "x"))).toBe(
       "UNAVAILABLE, unknown: etcdserver: request timed out",
     );
     expect(leader.proposalCount).toBe(0);
@@ -313,7 +317,7 @@ describe("a follower", () => {
     const cut = { requestTimeoutMs: () => 300, isCut: (source: number) => source === 2 };
     await using nodes = await servePair(cut);
     const { follower, leader } = nodes;
-    expect(await refusalOf(put(follower, "x"))).toBe(
+    expect(await rejectionOf(put(follower, "x"))).toBe(
       "UNAVAILABLE, unknown: etcdserver: request timed out",
     );
     expect(leader.machine.stats().revision).toBe(2);
@@ -343,8 +347,8 @@ describe("a removed node", () => {
     const refusal =
       "UNAVAILABLE, failed: raftarium: node 3 was removed from the cluster; use one of its members " +
       "(to rejoin, this node needs an empty data directory and a new id)";
-    expect(await refusalOf(put(node, "x"))).toBe(refusal);
-    expect(await refusalOf(get(node))).toBe(refusal);
+    expect(await rejectionOf(put(node, "x"))).toBe(refusal);
+    expect(await rejectionOf(get(node))).toBe(refusal);
     expect(node.proposalCount).toBe(1);
   });
 

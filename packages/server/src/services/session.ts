@@ -34,14 +34,14 @@ export function sessionService(writes: Writes): ServiceHandlers<typeof SessionSe
 function kindOf<I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
   description: string,
-  answer: (notice: SessionNotice) => MessageInitShape<O> | null,
+  toResponse: (notice: SessionNotice) => MessageInitShape<O> | null,
 ): WriteKind<I, O> {
   return {
     method,
     isForSessions: true,
     describe: () => description,
-    answer: (result) =>
-      (isSessionNotice(result) ? answer(result) : null) ??
+    toResponse: (result) =>
+      (isSessionNotice(result) ? toResponse(result) : null) ??
       failed(
         Status.INTERNAL,
         `${method.name}: expected a result from the session table, got another result`,

@@ -21,7 +21,7 @@ type SnapshotCall = ServerStreamCall<
  * An open snapshot pins data in the store, so the stream is aborted if the client stops reading for
  * this long.
  */
-const UNREAD_MS_MAX = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 export interface SnapshotSource {
   readonly clusterName: string;
@@ -42,7 +42,7 @@ function send(call: SnapshotCall, { clusterName, hosted, headers, version }: Sna
   const revision = kind === "kv" ? machine.stats().revision : 0;
   const header = headerToWire(revision, headers.now());
   let leftBytes = machine.snapshotBytes?.() ?? 0;
-  const pieces = backupOf(
+  const chunks = backupOf(
     {
       cluster: clusterName,
       stateMachine: kind,
@@ -52,26 +52,26 @@ function send(call: SnapshotCall, { clusterName, hosted, headers, version }: Sna
     },
     machine.snapshot(),
   );
-  let waiting: NodeJS.Timeout | undefined;
+  let idleTimer: NodeJS.Timeout | undefined;
   const next = (): void => {
-    clearTimeout(waiting);
+    clearTimeout(idleTimer);
     if (call.cancelled) return;
-    const { value: piece } = pieces.next();
-    if (piece === undefined) return call.end();
-    const { bytes: blob, isLast } = piece;
+    const { value: chunk } = chunks.next();
+    if (chunk === undefined) return call.end();
+    const { bytes: blob, isLast } = chunk;
     leftBytes = Math.max(1, leftBytes - blob.length);
-    waiting = setTimeout(() => {
+    idleTimer = setTimeout(() => {
       const text =
         "raftarium: the snapshot was aborted, because the client has not read from it for a minute";
       call.end(failed(Status.DEADLINE_EXCEEDED, text));
-    }, UNREAD_MS_MAX).unref();
+    }, IDLE_TIMEOUT_MS).unref();
     // Yield to the event loop between chunks.
     const remainingBytes = BigInt(isLast ? 0 : leftBytes);
     call.write({ header, remainingBytes, blob, version }, () => void setImmediate(next));
   };
   call.onClose(() => {
-    clearTimeout(waiting);
-    pieces.return(undefined);
+    clearTimeout(idleTimer);
+    chunks.return(undefined);
   });
   next();
 }

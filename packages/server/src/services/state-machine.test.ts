@@ -4,16 +4,16 @@ import { status as Status } from "@grpc/grpc-js";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
-import { describingAnything } from "../runtime/state-machine-loader.ts";
-import { machineService } from "./state-machine.ts";
+import { withSafeDescribe } from "../runtime/state-machine-loader.ts";
+import { stateMachineService } from "./state-machine.ts";
 import { Reads } from "../rpc/reads.ts";
 import { Requests } from "../rpc/request.ts";
-import { Askers } from "../auth/principals.ts";
+import { Authenticator } from "../auth/principals.ts";
 import type { ServiceHost } from "../rpc/host.ts";
 import { Writes } from "../rpc/writes.ts";
 
 /** A state machine that throws on an empty query. */
-const touchy: StateMachine = {
+const throwingMachine: StateMachine = {
   apply: (command) => ({ result: command, changes: [] }),
   query(question) {
     if (question.length === 0) throw new Error("expected a question, got nothing");
@@ -28,15 +28,15 @@ const touchy: StateMachine = {
 /** Returns the response, or the error's code, message and outcome. */
 function query(question: Uint8Array, serializable: boolean): unknown {
   const host = { requestTimeoutMs: () => 1000, observing: () => false } as Partial<ServiceHost>;
-  const requests = new Requests(host as ServiceHost, new Askers(null), () => undefined);
+  const requests = new Requests(host as ServiceHost, new Authenticator(null), () => undefined);
   const node = {
     read: (done) => done({ kind: "ready", index: 1 }),
     basicStatus: () => ({ appliedIndex: 1 }),
   } as NodeApi<Uint8Array | SessionNotice>;
-  const hosted = { kind: "custom", machine: touchy, node, commandBytesMax: 10 } as unknown;
+  const hosted = { kind: "custom", machine: throwingMachine, node, commandBytesMax: 10 } as unknown;
   const writes = new Writes(requests, node);
-  const service = machineService(
-    hosted as Parameters<typeof machineService>[0],
+  const service = stateMachineService(
+    hosted as Parameters<typeof stateMachineService>[0],
     new Reads(requests, writes),
     writes,
   );
@@ -71,8 +71,8 @@ test.each([true, false])(
 );
 
 test("a command that makes describe throw is described by its length", () => {
-  const machine = describingAnything({
-    ...touchy,
+  const machine = withSafeDescribe({
+    ...throwingMachine,
     describe(this: StateMachine, command) {
       if (command.length === 0) throw new Error("nothing to describe");
       return `${this.rows(1).length} rows, ${command.join(" ")}`;

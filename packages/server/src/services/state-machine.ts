@@ -14,7 +14,7 @@ import type { WriteKind, Writes } from "../rpc/writes.ts";
 
 type Propose = typeof StateMachineService.method.propose;
 
-export function machineService(
+export function stateMachineService(
   { machine, commandBytesMax }: HostedCustom,
   reads: Reads,
   writes: Writes,
@@ -24,7 +24,7 @@ export function machineService(
     takesSession: true,
     describe: (command) => machine.describe(command),
     mayHaveLargeResponse: () => true,
-    answer: (result, index, term) => ({ result, index: BigInt(index), term: BigInt(term) }),
+    toResponse: (result, index, term) => ({ result, index: BigInt(index), term: BigInt(term) }),
   };
   return {
     propose(call, done) {

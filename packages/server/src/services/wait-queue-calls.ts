@@ -23,7 +23,9 @@ import {
   type TxnResponse,
 } from "@raftarium/protocol/etcd";
 
-export function rangeCall(request: RangeRequest): MessageInitShape<typeof KV.method.range.input> {
+export function toRangeRequest(
+  request: RangeRequest,
+): MessageInitShape<typeof KV.method.range.input> {
   const { key, rangeEnd = NO_END, limit = 0, maxCreateRevision = 0 } = request;
   return {
     key,
@@ -35,7 +37,7 @@ export function rangeCall(request: RangeRequest): MessageInitShape<typeof KV.met
   };
 }
 
-export function txnCall(txn: LineTxn): MessageInitShape<typeof KV.method.txn.input> {
+export function toTxnRequest(txn: LineTxn): MessageInitShape<typeof KV.method.txn.input> {
   return {
     compare: txn.compare.map(({ key, result, target, operand }) => ({
       key,
@@ -46,15 +48,15 @@ export function txnCall(txn: LineTxn): MessageInitShape<typeof KV.method.txn.inp
         value: BigInt(operand),
       },
     })),
-    success: txn.success.map(operationCall),
-    failure: txn.failure.map(operationCall),
+    success: txn.success.map(toRequestOp),
+    failure: txn.failure.map(toRequestOp),
   };
 }
 
-function operationCall(operation: PutRequest | DeleteRangeRequest | RangeRequest) {
+function toRequestOp(operation: PutRequest | DeleteRangeRequest | RangeRequest) {
   const { kind, key } = operation;
   if (kind === "range") {
-    return { request: { case: "requestRange" as const, value: rangeCall(operation) } };
+    return { request: { case: "requestRange" as const, value: toRangeRequest(operation) } };
   }
   if (kind === "delete-range") {
     return { request: { case: "requestDeleteRange" as const, value: { key } } };
@@ -63,7 +65,7 @@ function operationCall(operation: PutRequest | DeleteRangeRequest | RangeRequest
   return { request: { case: "requestPut" as const, value: { key, value, lease } } };
 }
 
-export function rangeAnswer({ header, kvs, more, count }: RangeResponse): Kv.RangeResponse {
+export function fromRangeResponse({ header, kvs, more, count }: RangeResponse): Kv.RangeResponse {
   const found = kvs.map((kv) => ({
     ...kv,
     createRevision: Number(kv.createRevision),
@@ -75,9 +77,9 @@ export function rangeAnswer({ header, kvs, more, count }: RangeResponse): Kv.Ran
 }
 
 /** Converts a txn response. Only its range results are kept, because wait queues use no others. */
-export function txnAnswer({ header, succeeded, responses }: TxnResponse): Kv.TxnResponse {
+export function fromTxnResponse({ header, succeeded, responses }: TxnResponse): Kv.TxnResponse {
   const read = responses.flatMap(({ response }) =>
-    response.case === "responseRange" ? [rangeAnswer(response.value)] : [],
+    response.case === "responseRange" ? [fromRangeResponse(response.value)] : [],
   );
   return { kind: "txn", revision: Number(header?.revision ?? 0n), succeeded, responses: read };
 }

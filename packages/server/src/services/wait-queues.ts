@@ -22,25 +22,30 @@ import { KV, Lease } from "@raftarium/protocol/etcd";
 import type { RangeResponse, ResponseHeader } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError, Call } from "@raftarium/grpc";
 import { failed, failureOf } from "../base/errors.ts";
-import { askWithin, type OuterCall } from "../rpc/inner-call.ts";
-import { rangeAnswer, rangeCall, txnAnswer, txnCall } from "./wait-queue-calls.ts";
+import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
+import {
+  fromRangeResponse,
+  toRangeRequest,
+  fromTxnResponse,
+  toTxnRequest,
+} from "./wait-queue-calls.ts";
 
 /** The TTL in seconds of the lease that is granted for a request without one. */
-const OWN_LEASE_TTL = 60n;
+const DEFAULT_LEASE_TTL = 60n;
 /** The delay before a read of the queue is retried. */
-const AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
-export interface AnsweredPlace extends LinePlace {
+export interface QueueEntryWithHeader extends LinePlace {
   readonly header: ResponseHeader | undefined;
 }
 
-interface Walked<Result> {
+interface ProcedureResult<Result> {
   readonly result: Result;
   /** The header of the last response. */
   readonly header: ResponseHeader | undefined;
 }
 
-export class Lines {
+export class WaitQueues {
   readonly #kv: ServiceHandlers<typeof KV>;
   readonly #leases: ServiceHandlers<typeof Lease>;
   readonly #watches: Watches;
@@ -73,50 +78,51 @@ export class Lines {
     givenLease: bigint,
     value: Uint8Array,
     call: Call,
-  ): Promise<AnsweredPlace> {
+  ): Promise<QueueEntryWithHeader> {
     const lease = givenLease === 0n ? await this.#grant(call) : givenLease;
-    const { result: place } = await this.#walk(takePlace(name, lease, value), call);
+    const { result: entry } = await this.#run(takePlace(name, lease, value), call);
     const wasThere = !call.cancelled;
     try {
-      const { result: isFirst, header } = await this.#walk(waitForTurn(name, place), call);
+      const { result: isFirst, header } = await this.#run(waitForTurn(name, entry), call);
       if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
-      return { ...place, header };
+      return { ...entry, header };
     } catch (error) {
-      const leaving = call.cancelled ? giveUpPlace(place, wasThere) : null;
-      if (leaving !== null) await this.#txnInPlaceOf(call, leaving).catch(() => undefined);
+      const cleanup = call.cancelled ? giveUpPlace(entry, wasThere) : null;
+      if (cleanup !== null)
+        await this.#txnIgnoringCancellation(call, cleanup).catch(() => undefined);
       throw error;
     }
   }
 
-  async #walk<Result>(line: Line<Result>, call: Call): Promise<Walked<Result>> {
-    let answer: KvResponse | undefined;
+  async #run<Result>(procedure: Line<Result>, call: Call): Promise<ProcedureResult<Result>> {
+    let response: KvResponse | undefined;
     let header: ResponseHeader | undefined;
     for (;;) {
-      const step = line.next(answer);
+      const step = procedure.next(response);
       if (step.done === true) return { result: step.value, header };
-      const asked = step.value;
-      if (asked.kind === "change") {
-        await this.change(asked, call);
-        answer = undefined;
-      } else if (asked.kind === "range") {
-        const found = await this.#read(asked, call);
+      const request = step.value;
+      if (request.kind === "change") {
+        await this.waitForChange(request, call);
+        response = undefined;
+      } else if (request.kind === "range") {
+        const found = await this.#read(request, call);
         ({ header } = found);
-        answer = rangeAnswer(found);
+        response = fromRangeResponse(found);
       } else {
-        const done = await this.txn(asked, call);
+        const done = await this.txn(request, call);
         ({ header } = done);
-        answer = txnAnswer(done);
+        response = fromTxnResponse(done);
       }
     }
   }
 
   /** Deletes a queue entry, unless its key has been recreated since. */
-  leave(place: Omit<LinePlace, "lease">, call: Call) {
-    return this.#txnInPlaceOf(call, leaveLine(place));
+  leave(entry: Omit<LinePlace, "lease">, call: Call) {
+    return this.#txnIgnoringCancellation(call, leaveLine(entry));
   }
 
   /** Runs a txn as the caller, even if the call has been cancelled. */
-  #txnInPlaceOf({ caller }: Call, txn: LineTxn) {
+  #txnIgnoringCancellation({ caller }: Call, txn: LineTxn) {
     return this.txn(txn, { caller, cancelled: false });
   }
 
@@ -127,11 +133,14 @@ export class Lines {
   }
 
   txn(txn: LineTxn, call: OuterCall) {
-    return askWithin(KV.method.txn, this.#kv.txn, txnCall(txn), call);
+    return callInternally(KV.method.txn, this.#kv.txn, toTxnRequest(txn), call);
   }
 
-  async change({ watched, fromRevision }: Omit<LineChange, "kind">, call: Call): Promise<void> {
-    this.check(call);
+  async waitForChange(
+    { watched, fromRevision }: Omit<LineChange, "kind">,
+    call: Call,
+  ): Promise<void> {
+    this.assertActive(call);
     let watches: readonly Watch[] = [];
     let wake = ignore;
     let stopListening = ignore;
@@ -147,11 +156,11 @@ export class Lines {
     for (const watch of watches) watch.close();
     stopListening();
     this.#waiting.delete(wake);
-    this.check(call);
+    this.assertActive(call);
   }
 
   /** @throws StatusError if the call was cancelled or the node is stopping */
-  check(call: Call): void {
+  assertActive(call: Call): void {
     if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");
   }
@@ -162,19 +171,20 @@ export class Lines {
    */
   async #read(range: RangeRequest, call: Call): Promise<RangeResponse> {
     for (;;) {
-      this.check(call);
+      this.assertActive(call);
       try {
-        return await askWithin(KV.method.range, this.#kv.range, rangeCall(range), call);
+        return await callInternally(KV.method.range, this.#kv.range, toRangeRequest(range), call);
       } catch (error) {
         if ((error as StatusError).code !== Status.UNAVAILABLE) throw error;
-        await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+        await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
       }
     }
   }
 
   async #grant(call: Call): Promise<bigint> {
-    const request = { TTL: OWN_LEASE_TTL };
-    return (await askWithin(Lease.method.leaseGrant, this.#leases.leaseGrant, request, call)).ID;
+    const request = { TTL: DEFAULT_LEASE_TTL };
+    return (await callInternally(Lease.method.leaseGrant, this.#leases.leaseGrant, request, call))
+      .ID;
   }
 }
 

@@ -19,17 +19,17 @@ import { headerToWire } from "@raftarium/protocol/kv";
 import type { WatchAnswer, WatchAnswers } from "@raftarium/protocol/kv-steps";
 import { clientOf } from "../rpc/client-info.ts";
 import { failed } from "../base/errors.ts";
-import type { Askers } from "../auth/principals.ts";
+import type { Authenticator } from "../auth/principals.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { Writes } from "../rpc/writes.ts";
 
-export type WatchAnswerInit = MessageInitShape<typeof WatchResponseSchema>;
-export type WatchCall = BidiStreamCall<WatchRequest, WatchAnswerInit>;
+export type WatchResponseInit = MessageInitShape<typeof WatchResponseSchema>;
+export type WatchCall = BidiStreamCall<WatchRequest, WatchResponseInit>;
 
 interface StreamParts {
   readonly headers: ResponseHeaders;
   readonly writes: Pick<Writes, "acknowledged">;
-  readonly requests: { readonly askers: Askers };
+  readonly requests: { readonly authenticator: Authenticator };
 }
 
 /** After UNAVAILABLE, clients log in again and resume their watches. A cancellation would be final. */
@@ -40,23 +40,23 @@ const LOGIN_REQUIRED = failed(
 
 export class WatchCallStream extends WatchStream<WatchAnswer> {
   readonly #call: WatchCall;
-  readonly #askers: Askers;
+  readonly #authenticator: Authenticator;
   #isClosed = false;
 
   constructor(
     call: WatchCall,
     watches: Watches,
-    answers: WatchAnswers,
-    { headers, writes, requests: { askers } }: StreamParts,
+    encoder: WatchAnswers,
+    { headers, writes, requests: { authenticator } }: StreamParts,
   ) {
     const sender = {
-      ...senderTo(call, headers, answers),
+      ...senderTo(call, headers, encoder),
       refusal: (range: KeyRange) =>
-        askers.refusal(call, { kind: "range", ...range })?.details ?? null,
+        authenticator.authorize(call, { kind: "range", ...range })?.details ?? null,
     };
     super(watches, sender, clientOf(call));
     this.#call = call;
-    this.#askers = askers;
+    this.#authenticator = authenticator;
     // A watch that starts now must not report a write that this node has already acknowledged.
     call.onRequest((request) => writes.acknowledged.whenApplied(() => this.#handle(request)));
   }
@@ -74,12 +74,13 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
   }
 
   /** Applies a change of users, roles or the auth status to the open watches. */
-  checkRights(): void {
-    const askers = this.#askers;
-    const asker = askers.ofOpenWatches(this.#call);
-    if (asker === null) return this.end(LOGIN_REQUIRED);
+  checkPermissions(): void {
+    const authenticator = this.#authenticator;
+    const principal = authenticator.principalOfOpenWatches(this.#call);
+    if (principal === null) return this.end(LOGIN_REQUIRED);
     this.cancelDenied(
-      (range) => askers.refusalFor(asker, { kind: "range", ...range })?.details ?? null,
+      (range) =>
+        authenticator.authorizePrincipal(principal, { kind: "range", ...range })?.details ?? null,
     );
   }
 
@@ -102,16 +103,16 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
 function senderTo(
   call: WatchCall,
   headers: ResponseHeaders,
-  answers: WatchAnswers,
+  encoder: WatchAnswers,
 ): WatchSender<WatchAnswer> {
   return {
-    begin: (withPrevious) => answers.begin(withPrevious),
-    send({ revision, ...facts }: WatchNotice, taken) {
-      call.write({ header: headerToWire(revision, headers.now()), ...facts }, taken);
+    begin: (withPrevious) => encoder.begin(withPrevious),
+    send({ revision, ...fields }: WatchNotice, taken) {
+      call.write({ header: headerToWire(revision, headers.now()), ...fields }, taken);
     },
     sendEvents(watchId, events, isPart, taken) {
-      const answer = answers.finish(events, watchId, headers.now(), isPart);
-      call.write(answer as unknown as WatchAnswerInit, taken);
+      const response = encoder.finish(events, watchId, headers.now(), isPart);
+      call.write(response as unknown as WatchResponseInit, taken);
     },
   };
 }

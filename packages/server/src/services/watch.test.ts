@@ -9,14 +9,14 @@ import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts"
 
 type Union = NonNullable<MessageInitShape<typeof Watch.method.watch.input>["requestUnion"]>;
 
-function watching({ client }: ServedNode) {
+function openWatchStream({ client }: ServedNode) {
   const call = callBothWays(client, Watch.method.watch);
-  const answers: WatchResponse[] = [];
+  const responses: WatchResponse[] = [];
   const ended: ServiceError[] = [];
-  call.on("data", (answer: WatchResponse) => answers.push(answer));
+  call.on("data", (response: WatchResponse) => responses.push(response));
   call.on("error", (error: ServiceError) => ended.push(error));
-  const ask = (requestUnion: Union): boolean => call.write({ requestUnion });
-  return { call, answers, ended, ask };
+  const send = (requestUnion: Union): boolean => call.write({ requestUnion });
+  return { call, responses, ended, send };
 }
 
 function create(key: string, more: object = {}): Union {
@@ -37,13 +37,13 @@ const seen = ({ watchId, header, events }: WatchResponse) => ({
 test("a watch is created at the current revision, and its events carry their last revision", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
-  const { call, answers, ask } = watching(node);
-  ask(create("a", { startRevision: 3n }));
-  ask(create("a"));
-  await expect.poll(() => answers.length).toBe(3);
+  const { call, answers: responses, ask: send } = openWatchStream(node);
+  send(create("a", { startRevision: 3n }));
+  send(create("a"));
+  await expect.poll(() => responses.length).toBe(3);
   await put(node, "a", "4");
-  await expect.poll(() => answers.length).toBe(5);
-  expect(answers.map(seen)).toEqual([
+  await expect.poll(() => responses.length).toBe(5);
+  expect(responses.map(seen)).toEqual([
     { watchId: 0n, revision: 4n, events: [] },
     { watchId: 0n, revision: 4n, events: ["a=2@3", "a=3@4"] },
     { watchId: 1n, revision: 4n, events: [] },
@@ -56,26 +56,26 @@ test("a watch is created at the current revision, and its events carry their las
 test("a progress response is sent once all watches on the stream have caught up", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
-  const { call, answers, ask } = watching(node);
-  ask(create("a", { startRevision: 2n }));
-  ask({ case: "progressRequest", value: {} });
-  await expect.poll(() => answers.length).toBe(3);
-  expect(seen(answers[2]!)).toEqual({ watchId: -1n, revision: 4n, events: [] });
+  const { call, answers: responses, ask: send } = openWatchStream(node);
+  send(create("a", { startRevision: 2n }));
+  send({ case: "progressRequest", value: {} });
+  await expect.poll(() => responses.length).toBe(3);
+  expect(seen(responses[2]!)).toEqual({ watchId: -1n, revision: 4n, events: [] });
   call.cancel();
 });
 
 test("events are not buffered for a slow client, which catches up from the history instead", async () => {
   await using node = await serveScriptedNode(1);
-  const { call, answers, ask } = watching(node);
-  ask(create("a"));
-  await expect.poll(() => answers.length).toBe(1);
+  const { call, answers: responses, ask: send } = openWatchStream(node);
+  send(create("a"));
+  await expect.poll(() => responses.length).toBe(1);
   call.pause();
   const value = new Uint8Array(100_000).fill(120);
   const puts = async (count: number): Promise<void> => {
     for (let at = 0; at < count; at += 1) await put(node, "a", value);
   };
   const revisions = (): bigint[] =>
-    answers.flatMap(({ events }) => events.map(({ kv }) => kv!.modRevision));
+    responses.flatMap(({ events }) => events.map(({ kv }) => kv!.modRevision));
   await puts(60);
   call.resume();
   // The history still has every event.
@@ -84,19 +84,19 @@ test("events are not buffered for a slow client, which catches up from the histo
   await puts(60);
   await callUnary(node.client, KV.method.compact, { revision: 121n });
   call.resume();
-  await expect.poll(() => answers.at(-1)?.canceled).toBe(true);
-  expect(answers.at(-1)).toMatchObject({ watchId: 0n, compactRevision: 121n });
-  const heard = revisions();
-  expect(heard).toEqual(heard.map((_, at) => BigInt(at + 2)));
-  expect(heard.length).toBeLessThan(100);
+  await expect.poll(() => responses.at(-1)?.canceled).toBe(true);
+  expect(responses.at(-1)).toMatchObject({ watchId: 0n, compactRevision: 121n });
+  const received = revisions();
+  expect(received).toEqual(received.map((_, at) => BigInt(at + 2)));
+  expect(received.length).toBeLessThan(100);
   call.cancel();
 });
 
 test("watch streams end with UNAVAILABLE when the node stops", async () => {
   await using node = await serveScriptedNode(1);
-  const { answers, ended, ask } = watching(node);
-  ask(create("a"));
-  await expect.poll(() => answers.length).toBe(1);
+  const { answers: responses, ended, ask: send } = openWatchStream(node);
+  send(create("a"));
+  await expect.poll(() => responses.length).toBe(1);
   node.services.close();
   await expect.poll(() => ended.map(({ code }) => code)).toEqual([Status.UNAVAILABLE]);
   expect(ended[0]?.details).toBe("etcdserver: server stopped");

@@ -6,7 +6,7 @@ import type { Watches } from "@raftarium/kv";
 import type { Watch } from "@raftarium/protocol/etcd";
 import { WatchAnswers } from "@raftarium/protocol/kv-steps";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
-import { failureOf, removalOf } from "../base/errors.ts";
+import { failureOf, exclusionErrorOf } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { Requests } from "../rpc/request.ts";
 import type { Writes } from "../rpc/writes.ts";
@@ -14,9 +14,9 @@ import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { WatchCallStream } from "./watch-stream.ts";
 
 /** The interval of progress notifications for watches that request them, as in etcd. */
-const PROGRESS_MS = 600_000;
+const PROGRESS_INTERVAL_MS = 600_000;
 /** The interval at which the node checks whether it was removed or excluded from the cluster. */
-const LOOK_MS = 500;
+const EXCLUSION_CHECK_INTERVAL_MS = 500;
 
 export interface WatchServiceParts {
   readonly hosted: HostedKv;
@@ -43,18 +43,18 @@ export class WatchService {
     this.#parts = parts;
     const { hosted, host, requests } = parts;
     const watches = hosted.machine.watches((steps, isOver) =>
-      requests.turns.run(steps, isOver, () => undefined),
+      requests.scheduler.run(steps, isOver, () => undefined),
     );
     this.watches = watches;
-    const answers = new WatchAnswers();
+    const encoder = new WatchAnswers();
     this.#unfollow = hosted.node.follow(() => {
-      this.#checkRights();
+      this.#checkPermissions();
       watches.advance();
-      answers.forget();
+      encoder.forget();
     });
     this.handlers = {
       watch: (call) => {
-        const stream = new WatchCallStream(call, watches, answers, parts);
+        const stream = new WatchCallStream(call, watches, encoder, parts);
         // Track sent events from the start, because a client that fails over is sent its missed
         // events immediately.
         if (host.observing()) stream.sent = { count: 0, last: null };
@@ -67,10 +67,10 @@ export class WatchService {
       },
     };
     this.#timers = [
-      setInterval(() => this.#look(), LOOK_MS).unref(),
+      setInterval(() => this.#endIfExcluded(), EXCLUSION_CHECK_INTERVAL_MS).unref(),
       setInterval(() => {
         for (const stream of this.streams) stream.notifyProgress();
-      }, PROGRESS_MS).unref(),
+      }, PROGRESS_INTERVAL_MS).unref(),
     ];
   }
 
@@ -85,20 +85,20 @@ export class WatchService {
   }
 
   /** Checks the watches' permissions after an auth change, before any later write is delivered. */
-  #checkRights(): void {
+  #checkPermissions(): void {
     const { isEnabled, revision } = this.#parts.hosted.machine.users();
     const checked = isEnabled ? revision : 0;
     if (checked === this.#checkedRevision) return;
     this.#checkedRevision = checked;
-    for (const stream of this.streams) stream.checkRights();
+    for (const stream of this.streams) stream.checkPermissions();
   }
 
-  #look(): void {
+  #endIfExcluded(): void {
     const { host, hosted } = this.#parts;
     if (this.streams.size === 0 || host.frozen?.() === true) return;
     if (hosted.node.basicStatus().leaderId !== null) return;
     // A removed or excluded node receives no more writes, so its watchers must fail over.
-    const removal = removalOf(hosted.node);
+    const removal = exclusionErrorOf(hosted.node);
     if (removal !== null) this.#end(removal);
   }
 

@@ -1,54 +1,54 @@
 /** Tests the log lines about unreachable peers and a missing leader. */
 import type { NodeId, RaftStatus } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
-import { createReachLog, whatIsMissing } from "./connectivity-log.ts";
+import { createConnectivityLog, describeQuorum } from "./connectivity-log.ts";
 import { createScriptedNode } from "../testing/scripted-node.ts";
 
-const LOOK_MS = 50;
+const STEP_MS = 50;
 const REFUSED = "connection refused";
 
 let lines: string[];
-let troubles: Map<NodeId, string | null>;
+let reasons: Map<NodeId, string | null>;
 let status: RaftStatus;
 let nowMs: number;
-let look: ReturnType<typeof createReachLog>;
+let update: ReturnType<typeof createConnectivityLog>;
 
 beforeEach(() => {
   lines = [];
-  troubles = new Map([2, 3].map((id) => [id, null]));
+  reasons = new Map([2, 3].map((id) => [id, null]));
   status = createScriptedNode(1).api.status();
   const write = (first: unknown, text?: string): void =>
     void lines.push(text === undefined ? String(first) : `${text} ${JSON.stringify(first)}`);
   const log = { info: write, warn: write };
   nowMs = 0;
-  look = createReachLog(log, { electionTimeoutMaxMs: 600 }, () => troubles);
+  update = createConnectivityLog(log, { electionTimeoutMaxMs: 600 }, () => reasons);
 });
 
 /** Advances the time, and returns the lines that were logged meanwhile. */
 function pass(seconds: number): string[] {
   const before = lines.length;
-  for (let ms = 0; ms < seconds * 1000; ms += LOOK_MS) look(status, (nowMs += LOOK_MS));
+  for (let ms = 0; ms < seconds * 1000; ms += STEP_MS) update(status, (nowMs += STEP_MS));
   return lines.slice(before);
 }
 
 test("an unreachable peer is logged after a grace period, every minute, on a new reason and on recovery", () => {
   expect(pass(5)).toEqual([]);
-  troubles.set(2, REFUSED);
+  reasons.set(2, REFUSED);
   expect(pass(1)).toEqual([]);
-  troubles.set(2, null);
+  reasons.set(2, null);
   expect(pass(5)).toEqual([]);
-  troubles.set(2, REFUSED);
+  reasons.set(2, REFUSED);
   expect(pass(30)).toEqual([`cannot reach a peer {"peerId":2,"reason":"${REFUSED}"}`]);
   expect(pass(60)).toHaveLength(1);
-  troubles.set(2, "no answer");
+  reasons.set(2, "no answer");
   expect(pass(30)).toEqual(['cannot reach a peer {"peerId":2,"reason":"no answer"}']);
-  troubles.set(2, null);
+  reasons.set(2, null);
   expect(pass(30)).toEqual(['a peer is reachable again {"peerId":2}']);
 });
 
 test("log lines about a peer are rate-limited even if the reason keeps changing", () => {
   for (let second = 0; second < 60; second += 1) {
-    troubles.set(2, second % 2 === 0 ? REFUSED : "no answer");
+    reasons.set(2, second % 2 === 0 ? REFUSED : "no answer");
     pass(1);
   }
   expect(lines.length).toBeGreaterThan(1);
@@ -56,14 +56,14 @@ test("log lines about a peer are rate-limited even if the reason keeps changing"
 });
 
 test("a peer that was removed is no longer logged", () => {
-  troubles.set(2, REFUSED);
+  reasons.set(2, REFUSED);
   pass(5);
-  troubles.delete(2);
+  reasons.delete(2);
   expect(pass(70)).toEqual([]);
 });
 
 test("a voter that has had no leader for long logs the reachable voters once a minute", () => {
-  troubles.set(2, REFUSED).set(3, "no answer");
+  reasons.set(2, REFUSED).set(3, "no answer");
   const noLeader = (): string[] => lines.filter((line) => line.startsWith("no leader"));
   pass(20);
   expect(noLeader()).toEqual([]);
@@ -86,15 +86,17 @@ test("a voter that has had no leader for long logs the reachable voters once a m
 });
 
 test("describeQuorum reports the half of a joint configuration that lacks a quorum, if any", () => {
-  const troubled = new Map([2, 3, 4, 5].map((id) => [id, id > 3 ? REFUSED : null]));
+  const unreachable = new Map([2, 3, 4, 5].map((id) => [id, id > 3 ? REFUSED : null]));
   const joint = { voters: [1, 2, 3], votersOutgoing: [1, 4, 5] };
-  expect(whatIsMissing(1, joint, troubled)).toBe(
+  expect(describeQuorum(1, joint, unreachable)).toBe(
     `can reach 1 of 3 voters (itself); 2 are needed; node 4: ${REFUSED}; node 5: ${REFUSED}`,
   );
   const one = { voters: [1, 2, 4, 6], votersOutgoing: [] };
-  expect(whatIsMissing(1, one, troubled)).toBe(
+  expect(describeQuorum(1, one, unreachable)).toBe(
     `can reach 2 of 4 voters (itself, node 2); 3 are needed; node 4: ${REFUSED}; node 6: unknown to this node`,
   );
   const enough = { voters: [1, 2, 4], votersOutgoing: [] };
-  expect(whatIsMissing(1, enough, troubled)).toMatch(/^can reach 2 of 3 .* may follow a leader/);
+  expect(describeQuorum(1, enough, unreachable)).toMatch(
+    /^can reach 2 of 3 .* may follow a leader/,
+  );
 });

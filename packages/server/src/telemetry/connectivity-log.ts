@@ -5,18 +5,18 @@
 import type { Configuration, NodeId, RaftStatus } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
-import { membershipOf, misplacedText } from "../base/membership.ts";
+import { membershipOf, unexpectedAddressText } from "../base/membership.ts";
 
-const LOOK_MS = 1000;
+const CHECK_INTERVAL_MS = 1000;
 /** Shorter interruptions, such as a restart or an election, are not logged. */
 const PEER_GRACE_MS = 2000;
 const LEADER_GRACE_MS_MIN = 5000;
 const LEADER_GRACE_ELECTIONS = 3;
-const AGAIN_MS = 60_000;
+const REPEAT_INTERVAL_MS = 60_000;
 /** The minimum time between two log lines about the same peer, even if the reason changes. */
-const CHANGED_MS = 10_000;
+const CHANGE_INTERVAL_MS = 10_000;
 
-interface Trouble {
+interface PeerOutage {
   readonly sinceMs: number;
   reportedMs: number | null;
   reportedReason: string;
@@ -27,37 +27,37 @@ interface Trouble {
  *
  * @param getReasons returns for each peer why it is unreachable, or null if it is reachable
  */
-export function createReachLog(
+export function createConnectivityLog(
   log: Pick<Log, "info" | "warn">,
   { electionTimeoutMaxMs }: Pick<NodeConfig["timing"], "electionTimeoutMaxMs">,
-  troubles: () => ReadonlyMap<NodeId, string | null>,
+  getReasons: () => ReadonlyMap<NodeId, string | null>,
 ): (status: RaftStatus, atMs: number) => void {
   const leaderGraceMs = Math.max(
     LEADER_GRACE_MS_MIN,
     LEADER_GRACE_ELECTIONS * electionTimeoutMaxMs,
   );
-  const known = new Map<NodeId, Trouble>();
+  const outages = new Map<NodeId, PeerOutage>();
   let nowMs = 0;
-  let lookAtMs = LOOK_MS;
+  let nextCheckMs = CHECK_INTERVAL_MS;
   let leaderMs = 0;
   let reportedMs: number | null = null;
 
   const reportPeer = (peerId: NodeId, reason: string | null): void => {
-    const trouble = known.get(peerId) ?? { sinceMs: nowMs, reportedMs: null, reportedReason: "" };
+    const outage = outages.get(peerId) ?? { sinceMs: nowMs, reportedMs: null, reportedReason: "" };
     if (reason === null) {
-      if (trouble.reportedMs !== null) log.info({ peerId }, "a peer is reachable again");
-      known.delete(peerId);
+      if (outage.reportedMs !== null) log.info({ peerId }, "a peer is reachable again");
+      outages.delete(peerId);
       return;
     }
-    known.set(peerId, trouble);
-    const waitMs = reason === trouble.reportedReason ? AGAIN_MS : CHANGED_MS;
+    outages.set(peerId, outage);
+    const waitMs = reason === outage.reportedReason ? REPEAT_INTERVAL_MS : CHANGE_INTERVAL_MS;
     const due =
-      trouble.reportedMs === null
-        ? nowMs - trouble.sinceMs >= PEER_GRACE_MS
-        : nowMs - trouble.reportedMs >= waitMs;
+      outage.reportedMs === null
+        ? nowMs - outage.sinceMs >= PEER_GRACE_MS
+        : nowMs - outage.reportedMs >= waitMs;
     if (!due) return;
-    trouble.reportedMs = nowMs;
-    trouble.reportedReason = reason;
+    outage.reportedMs = nowMs;
+    outage.reportedReason = reason;
     log.warn({ peerId, reason }, "cannot reach a peer");
   };
 
@@ -67,18 +67,23 @@ export function createReachLog(
       leaderMs = nowMs;
       reportedMs = null;
     }
-    if (nowMs < lookAtMs) return;
-    lookAtMs = nowMs + LOOK_MS;
-    const reasons = troubles();
-    for (const peerId of known.keys()) if (!reasons.has(peerId)) known.delete(peerId);
+    if (nowMs < nextCheckMs) return;
+    nextCheckMs = nowMs + CHECK_INTERVAL_MS;
+    const reasons = getReasons();
+    for (const peerId of outages.keys()) if (!reasons.has(peerId)) outages.delete(peerId);
     for (const [peerId, reason] of reasons) reportPeer(peerId, reason);
     const lastedMs = nowMs - leaderMs;
-    if (lastedMs < leaderGraceMs || (reportedMs !== null && nowMs - reportedMs < AGAIN_MS)) return;
+    if (
+      lastedMs < leaderGraceMs ||
+      (reportedMs !== null && nowMs - reportedMs < REPEAT_INTERVAL_MS)
+    )
+      return;
     if (membershipOf(status) !== "voter") return;
-    const lasts = reportedMs !== null;
+    const suggestRecovery = reportedMs !== null;
     reportedMs = nowMs;
     const missing =
-      misplacedText(status) ?? whatIsMissing(status.id, status.configuration, reasons, lasts);
+      unexpectedAddressText(status) ??
+      describeQuorum(status.id, status.configuration, reasons, suggestRecovery);
     log.warn(`no leader for ${Math.round(lastedMs / 1000)} s: ${missing}`);
   };
 }
@@ -89,13 +94,14 @@ export function createReachLog(
  *
  * @param suggestRecovery true to mention `--recover`, because the outage has lasted a long time
  */
-export function whatIsMissing(
+export function describeQuorum(
   id: NodeId,
   { voters, votersOutgoing }: Pick<Configuration, "voters" | "votersOutgoing">,
-  troubles: ReadonlyMap<NodeId, string | null>,
-  lasts = false,
+  unreachableReasons: ReadonlyMap<NodeId, string | null>,
+  suggestRecovery = false,
 ): string {
-  const isReached = (voter: NodeId): boolean => voter === id || troubles.get(voter) === null;
+  const isReached = (voter: NodeId): boolean =>
+    voter === id || unreachableReasons.get(voter) === null;
   const groups = [voters, votersOutgoing].filter((group) => group.length > 0);
   const lacking = groups.find((group) => 2 * group.filter(isReached).length <= group.length);
   const group = lacking ?? voters;
@@ -104,11 +110,11 @@ export function whatIsMissing(
   const needed = Math.floor(group.length / 2) + 1;
   const reasons = group
     .filter((voter) => !isReached(voter))
-    .map((voter) => `; node ${voter}: ${troubles.get(voter) ?? "unknown to this node"}`);
+    .map((voter) => `; node ${voter}: ${unreachableReasons.get(voter) ?? "unknown to this node"}`);
   const found = `can reach ${reached.length} of ${group.length} voters (${names})`;
   const verdict =
     lacking === undefined
       ? "that is a quorum, but they may follow a leader that this node cannot reach"
-      : `${needed} are needed${lasts ? " (if the others are permanently lost, see --recover)" : ""}`;
+      : `${needed} are needed${suggestRecovery ? " (if the others are permanently lost, see --recover)" : ""}`;
   return `${found}; ${verdict}${reasons.join("")}`;
 }

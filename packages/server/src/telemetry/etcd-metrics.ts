@@ -5,14 +5,14 @@ import type { DescService } from "@bufbuild/protobuf";
 import type { NodeId } from "@raftarium/node";
 import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Counter, Gauge, Histogram, exponentialBuckets, type Registry } from "prom-client";
-import { addCounter, addGauge, type Measured, type RequestListener } from "./measuring.ts";
+import { addCounter, addGauge, type MetricSources, type RequestListener } from "./measuring.ts";
 import { API_VERSION } from "../base/api-version.ts";
 
 const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];
 
 /** Registers the metrics, and returns the listener that records finished requests. */
-export function addEtcdMetrics(registry: Registry, measured: Measured): RequestListener {
-  const { node, storage, hosted } = measured;
+export function addEtcdMetrics(registry: Registry, sources: MetricSources): RequestListener {
+  const { node, storage, hosted } = sources;
   const registers = [registry];
   const gauges: Readonly<Record<string, readonly [help: string, read: () => number]>> = {
     server_has_leader: [
@@ -26,7 +26,7 @@ export function addEtcdMetrics(registry: Registry, measured: Measured): RequestL
     mvcc_db_total_size_in_bytes: ["Log and snapshots on disk", () => storage.stats().diskBytes],
     server_quota_backend_bytes: [
       "Size of log and snapshots at which the disk counts as full",
-      () => storage.stats().diskBytes + measured.freeBytes(),
+      () => storage.stats().diskBytes + sources.freeBytes(),
     ],
     ...(hosted.kind === "kv" && {
       mvcc_db_total_size_in_use_in_bytes: [
@@ -48,14 +48,14 @@ export function addEtcdMetrics(registry: Registry, measured: Measured): RequestL
     registry,
     "etcd_server_leader_changes_seen_total",
     "Leaders that this node has learned of since it started",
-    () => measured.leaderChanges.count,
+    () => sources.leaderChanges.count,
   );
-  addDiskMetrics(registry, measured);
-  addPeerMetrics(registry, measured);
+  addDiskMetrics(registry, sources);
+  addPeerMetrics(registry, sources);
   return addRequestMetrics(registry);
 }
 
-function addDiskMetrics(registry: Registry, { storage }: Measured): void {
+function addDiskMetrics(registry: Registry, { storage }: MetricSources): void {
   const shared = { buckets: exponentialBuckets(0.001, 2, 14), registers: [registry] };
   const durations = {
     log: new Histogram({
@@ -73,7 +73,7 @@ function addDiskMetrics(registry: Registry, { storage }: Measured): void {
   storage.observeSyncs((file, durationUs) => durations[file].observe(durationUs / 1e6));
 }
 
-function addPeerMetrics(registry: Registry, { transport }: Measured): void {
+function addPeerMetrics(registry: Registry, { transport }: MetricSources): void {
   const shared = { labelNames: ["To"], registers: [registry] };
   const roundTrips = new Histogram({
     name: "etcd_network_peer_round_trip_time_seconds",
@@ -133,7 +133,7 @@ function addRequestMetrics(registry: Registry): RequestListener {
   };
 }
 
-function isLearner({ id, configuration }: ReturnType<Measured["node"]["status"]>): boolean {
+function isLearner({ id, configuration }: ReturnType<MetricSources["node"]["status"]>): boolean {
   return configuration.learners.includes(id);
 }
 

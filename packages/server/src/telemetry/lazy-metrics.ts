@@ -1,14 +1,14 @@
 /** Loads the metrics library on first use. Requests are not counted before that. */
-import type { Measured } from "./measuring.ts";
+import type { MetricSources } from "./measuring.ts";
 import type { Metrics } from "./metrics.ts";
 
 export class LazyMetrics {
-  readonly #measured: Measured;
+  readonly #sources: MetricSources;
   #loading: Promise<Metrics> | null = null;
   #metrics: Metrics | null = null;
 
-  constructor(measured: Measured) {
-    this.#measured = measured;
+  constructor(sources: MetricSources) {
+    this.#sources = sources;
   }
 
   readonly load = (): Promise<Metrics> => (this.#loading ??= this.#load());
@@ -18,7 +18,7 @@ export class LazyMetrics {
 
   async #load(): Promise<Metrics> {
     const { createMetrics } = await import("./metrics.ts");
-    this.#metrics = createMetrics(this.#measured);
+    this.#metrics = createMetrics(this.#sources);
     return this.#metrics;
   }
 }

@@ -11,7 +11,7 @@ import type { ServiceHost } from "../rpc/host.ts";
 /** Records a finished request. `method` is the RPC's name and `code` gRPC's, such as `NOT_FOUND`. */
 export type RequestListener = NonNullable<ServiceHost["requestEnded"]>;
 
-export interface Measured {
+export interface MetricSources {
   readonly node: Pick<NodeApi<never>, "status">;
   readonly storage: Pick<OpenedStorage, "stats" | "observeSyncs">;
   /** Returns by how many bytes the data can grow before writes are refused. */

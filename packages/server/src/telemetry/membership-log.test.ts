@@ -42,8 +42,8 @@ function logged(...statuses: readonly Status[]): string[] {
         ? `${level} ${first}`
         : `${level} ${message} ${JSON.stringify(first)}`,
     );
-  const look = createMembershipLog({ info: write("info"), warn: write("warn") } as never);
-  for (const status of statuses) look(status);
+  const update = createMembershipLog({ info: write("info"), warn: write("warn") } as never);
+  for (const status of statuses) update(status);
   return lines;
 }
 
@@ -78,12 +78,12 @@ test("a removed node logs its removal once, including after a restart", () => {
 });
 
 test("a joining node logs when it becomes a learner and when it becomes a voter", () => {
-  const nobody = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
+  const empty = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
   const others = { ...FOLLOWER.configuration, addresses: ADDRESSES };
   const joined = { ...others, addresses: { ...ADDRESSES, 4: "a:4" } };
   const newcomer = { ...FOLLOWER, id: 4, leaderId: 1 };
   const lines = logged(
-    { ...newcomer, leaderId: null, configuration: nobody },
+    { ...newcomer, leaderId: null, configuration: empty },
     // The node first receives configurations from before it was added.
     { ...newcomer, configuration: others },
     { ...newcomer, role: "learner", configuration: { ...joined, learners: [4] } },

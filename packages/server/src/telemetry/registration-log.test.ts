@@ -1,7 +1,7 @@
 /** Tests which voters count as unregistered, and how excluded peers are reported. */
 import type { RaftStatus } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { missingIn, withStrangers } from "./registration-log.ts";
+import { unregisteredVoters, withExcludedPeers } from "./registration-log.ts";
 
 const members = { voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} };
 
@@ -17,18 +17,18 @@ function leader(
 }
 
 test("a voter is unregistered until it has reported its directory id and stored all ids", () => {
-  const heard = { directoryId: 12, matchIndex: 3 };
+  const reported = { directoryId: 12, matchIndex: 3 };
   const silent = { directoryId: 0, matchIndex: 0 };
-  expect(missingIn(leader(members, { 2: heard, 3: silent }))).toEqual([3]);
+  expect(unregisteredVoters(leader(members, { 2: reported, 3: silent }))).toEqual([3]);
   const identities = { clusterId: 11, directories: { 1: 11, 2: 12, 3: 13 } };
   const stored = { directoryId: 13, matchIndex: 4 };
   const registered = { ...members, identities };
-  expect(missingIn(leader(registered, { 2: heard, 3: stored }))).toEqual([2]);
-  expect(missingIn(leader(registered, { 2: stored, 3: stored }))).toEqual([]);
+  expect(unregisteredVoters(leader(registered, { 2: reported, 3: stored }))).toEqual([2]);
+  expect(unregisteredVoters(leader(registered, { 2: stored, 3: stored }))).toEqual([]);
 });
 
 test("a connected peer with a mismatched directory id is reported as unreachable", () => {
-  const reasons = withStrangers(new Map([[2, null]]), { strangers: [2] });
+  const reasons = withExcludedPeers(new Map([[2, null]]), { strangers: [2] });
   expect(reasons.get(2)).toContain("another data directory than the cluster knows");
-  expect(withStrangers(new Map([[2, null]]), {}).get(2)).toBeNull();
+  expect(withExcludedPeers(new Map([[2, null]]), {}).get(2)).toBeNull();
 });

@@ -4,7 +4,7 @@
  */
 
 /** The sampling interval. A shorter stall may be missed. */
-const LOOK_MS = 5;
+const SAMPLE_INTERVAL_MS = 5;
 
 export interface Stall {
   readonly seconds: number;
@@ -12,34 +12,34 @@ export interface Stall {
    * The most CPU time that the main thread used in one stall. During the rest of a stall it was not
    * running.
    */
-  readonly processorSeconds: number;
+  readonly cpuSeconds: number;
 }
 
-const NONE: Stall = { seconds: 0, processorSeconds: 0 };
+const NONE: Stall = { seconds: 0, cpuSeconds: 0 };
 
 /**
  * Returns this thread's CPU time in microseconds. Before Node.js 23.9, it covers all threads of the
  * process.
  */
-function processorUs(): number {
+function cpuTimeUs(): number {
   const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
   return user + system;
 }
 
-export class StallWatch {
+export class StallMonitor {
   readonly #timer: NodeJS.Timeout;
   #lastMs = performance.now();
-  #lastProcessorUs = processorUs();
+  #lastCpuUs = cpuTimeUs();
   #longest = NONE;
 
   constructor() {
-    this.#timer = setInterval(() => this.#look(), LOOK_MS);
+    this.#timer = setInterval(() => this.#sample(), SAMPLE_INTERVAL_MS);
     this.#timer.unref();
   }
 
   /** Returns the longest stall since the previous call. */
   take(): Stall {
-    this.#look();
+    this.#sample();
     const longest = this.#longest;
     this.#longest = NONE;
     return longest;
@@ -49,18 +49,18 @@ export class StallWatch {
     clearInterval(this.#timer);
   }
 
-  #look(): void {
+  #sample(): void {
     const nowMs = performance.now();
-    const nowProcessorUs = processorUs();
-    const seconds = (nowMs - this.#lastMs - LOOK_MS) / 1000;
+    const nowCpuUs = cpuTimeUs();
+    const seconds = (nowMs - this.#lastMs - SAMPLE_INTERVAL_MS) / 1000;
     if (seconds > 0) {
-      const computed = Math.min(seconds, (nowProcessorUs - this.#lastProcessorUs) / 1e6);
+      const busySeconds = Math.min(seconds, (nowCpuUs - this.#lastCpuUs) / 1e6);
       this.#longest = {
         seconds: Math.max(seconds, this.#longest.seconds),
-        processorSeconds: Math.max(computed, this.#longest.processorSeconds),
+        cpuSeconds: Math.max(busySeconds, this.#longest.cpuSeconds),
       };
     }
     this.#lastMs = nowMs;
-    this.#lastProcessorUs = nowProcessorUs;
+    this.#lastCpuUs = nowCpuUs;
   }
 }
