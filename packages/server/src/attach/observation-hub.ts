@@ -9,7 +9,7 @@
 import type { NodeApi } from "@raftarium/node";
 import { messageKey, type Observation, type ObservationBody } from "@raftarium/observer";
 import type { PeerTransport } from "@raftarium/transport";
-import { Sampler } from "./sample.ts";
+import { Sampler } from "./sampler.ts";
 
 /** A node counts as busy if it produces more observations than this in one window. */
 const OBSERVATIONS_PER_WINDOW_MAX = 100;

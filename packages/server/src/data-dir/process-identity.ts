@@ -6,7 +6,7 @@ import type { Configuration, DirectoryId, LogIndex, Storage, Term } from "@rafta
 import type { NodeConfig } from "../config/load.ts";
 import { readNumber, writeDurably } from "../base/durable-file.ts";
 import { nextIncarnation } from "../base/incarnation.ts";
-import { loadAddressOverrides } from "./own-address.ts";
+import { loadAddressOverrides } from "./addresses.ts";
 
 export interface ProcessIdentity {
   readonly incarnation: number;

@@ -26,7 +26,7 @@ import { failed, kvFailure } from "../base/errors.ts";
 import { InnerCall } from "../rpc/inner-call.ts";
 import type { KvServiceParts } from "./kv.ts";
 import { checkLeaseSupport } from "./lease.ts";
-import { unimplementedService } from "./not-served.ts";
+import { unimplementedService } from "./unimplemented.ts";
 import { Request } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteKind } from "../rpc/writes.ts";

@@ -18,7 +18,7 @@ import { kvService, type KvServiceParts } from "./kv.ts";
 import { LeaseService } from "./lease.ts";
 import { WaitQueues } from "./wait-queues.ts";
 import { lockService } from "./lock.ts";
-import { unimplementedService } from "./not-served.ts";
+import { unimplementedService } from "./unimplemented.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { WatchService } from "./watch.ts";
 

@@ -5,7 +5,12 @@ import type { DescService } from "@bufbuild/protobuf";
 import type { NodeId } from "@raftarium/node";
 import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Counter, Gauge, Histogram, exponentialBuckets, type Registry } from "prom-client";
-import { addCounter, addGauge, type MetricSources, type RequestListener } from "./measuring.ts";
+import {
+  addCounter,
+  addGauge,
+  type MetricSources,
+  type RequestListener,
+} from "./metric-sources.ts";
 import { API_VERSION } from "../base/api-version.ts";
 
 const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];

@@ -1,5 +1,5 @@
 /** Loads the metrics library on first use. Requests are not counted before that. */
-import type { MetricSources } from "./measuring.ts";
+import type { MetricSources } from "./metric-sources.ts";
 import type { Metrics } from "./metrics.ts";
 
 export class LazyMetrics {

@@ -1,6 +1,6 @@
 /** Tests which items Sampler selects. */
 import { expect, test } from "vitest";
-import { Sampler } from "./sample.ts";
+import { Sampler } from "./sampler.ts";
 
 /** Offers the numbers from 1 to `count`, and returns those that the sampler admits. */
 function admitted(sample: Sampler, count: number): number[] {

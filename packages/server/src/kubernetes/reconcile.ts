@@ -9,7 +9,7 @@ import type { NodeApi } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 import { membershipOf } from "../base/membership.ts";
-import { connectToMembers, type MembershipClient } from "./members.ts";
+import { connectToMembers, type MembershipClient } from "./membership-client.ts";
 import {
   resetDataDirectory,
   isLastToLeave,
