@@ -98,7 +98,7 @@ async function main(): Promise<number | null> {
       autoCompactionMode: args["auto-compaction-mode"],
       autoCompactionRetention: args["auto-compaction-retention"],
     };
-    const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/follow") : null;
+    const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/reconcile") : null;
     const loaded = checkCertificates(
       loadConfig(args.config, { ...flags, ...pod?.placeholderSettings() }),
     );

@@ -1,3 +1,5 @@
+/** Rate-based sampling of the messages and requests that a busy node reports to observers. */
+
 /**
  * Samples numbered items: all of them at a low rate, and otherwise those whose number is a multiple
  * of a power of two. The samples of different nodes are therefore subsets of one another, so a

@@ -121,11 +121,11 @@ test("every method rejects callers that lack its required permission", async () 
     if (requirement === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
     const asAnonymous = await errorOf(method, request, "");
     const asAnn = await errorOf(method, request, "ann");
-    expect({ name, need: requirement, byNobody: asAnonymous, byAnn: asAnn }).toEqual({
+    expect({ name, requirement, asAnonymous, asAnn }).toEqual({
       name,
-      need: requirement,
-      byNobody: requirement === "none" ? asAnonymous : noUser,
-      byAnn: requirement === "per-key" || requirement === "root" ? denied : asAnn,
+      requirement,
+      asAnonymous: requirement === "none" ? asAnonymous : noUser,
+      asAnn: requirement === "per-key" || requirement === "root" ? denied : asAnn,
     });
     if (requirement === "user") expect([denied, noUser]).not.toContain(asAnn);
   }

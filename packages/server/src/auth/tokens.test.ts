@@ -77,7 +77,7 @@ test("a forged token is rejected, and a password change invalidates existing tok
     `${facts}.${signature}.`,
     `${facts}.x`,
   ]) {
-    expect({ forged, asker: other.read(forged) }).toEqual({ forged, asker: null });
+    expect({ forged, principal: other.read(forged) }).toEqual({ forged, principal: null });
   }
   const before = sign();
   expect(other.read(before)).not.toBe(null);

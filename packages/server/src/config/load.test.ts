@@ -274,8 +274,8 @@ describe("hand-written files", () => {
       /stateMachine: expected kv \(the built-in store\) or a module, got KV: .*\/KV: no such file/,
     );
     expect(missing("./mine.js")).toThrow("mine.js: no such file");
-    const there = `${good}stateMachine: config.ts\n`;
-    expect(parseConfig(there, import.meta.filename).config.stateMachine).toBe("config.ts");
+    const there = `${good}stateMachine: load.ts\n`;
+    expect(parseConfig(there, import.meta.filename).config.stateMachine).toBe("load.ts");
   });
 
   test("listening on all interfaces produces no warning", () => {

@@ -173,9 +173,9 @@ test("a module that cannot restore a snapshot gets an error that names the setti
 
 test("--restore refuses a backup of another module, and records the right one", async () => {
   const file = join(temporary(), "backup.db");
-  const facts = { cluster: "c", stateMachine: "custom", stateMachineName: "counter" } as const;
+  const metadata = { cluster: "c", stateMachine: "custom", stateMachineName: "counter" } as const;
   const state = (await load(COUNTER)).hosted.machine.snapshot();
-  const chunks = [...backupOf({ ...facts, takenAt: "today" }, state)];
+  const chunks = [...backupOf({ ...metadata, takenAt: "today" }, state)];
   writeFileSync(file, Buffer.concat(chunks.map(({ bytes }) => bytes)));
   const dataDir = temporary();
   const run = (machine: string) => restore(configOf(machine, dataDir), "node.json", file, log);

@@ -11,7 +11,7 @@ import { parseAllDocuments } from "yaml";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
 import { Gateway } from "./gateway.ts";
-import { serveHttp2Requests } from "./http2.ts";
+import { serveHttp2Requests } from "./connections.ts";
 
 /** A response's status, and as much of its body as was read. */
 type HttpResult = readonly [status: number, text: string];
@@ -58,7 +58,7 @@ async function serve(
 }
 
 test("JSON requests keep 64-bit lease ids exact, and one body can carry several stream messages", async () => {
-  const { ask: request } = await serve();
+  const { request } = await serve();
   const id = "9223372036854775807";
   const [status, granted] = await request("/v3/lease/grant", `{"ID": ${id}, "TTL": "60"}`);
   expect([status, JSON.parse(granted)]).toMatchObject([200, { ID: id, TTL: "60" }]);
@@ -72,7 +72,7 @@ test("JSON requests keep 64-bit lease ids exact, and one body can carry several 
 });
 
 test("a JSON watch delivers events immediately and stays open after the request body ends", async () => {
-  const { ask: request } = await serve();
+  const { request } = await serve();
   const watch = request("/v3/watch", '{"create_request": {"key": "YQ=="}}', {}, 2);
   // The watch may be created after the first put, so keep writing until it sees an event.
   const over = watch.then(() => true);
@@ -84,7 +84,7 @@ test("a JSON watch delivers events immediately and stays open after the request 
 });
 
 test("each message of a JSON stream is one HTTP chunk, regardless of its size", async () => {
-  const { port, ask: request } = await serve();
+  const { port, request } = await serve();
   const value = "A".repeat(400_000);
   expect((await request("/v3beta/kv/put", `{"key": "YQ==", "value": "${value}"}`))[0]).toBe(200);
   const body = '{"create_request": {"key": "YQ==", "start_revision": 2}}';
@@ -108,7 +108,7 @@ const PUT = ["/v3/kv/put", '{"key": "YQ=="}'] as const;
 const OWN_HOSTS = ["127.0.0.1:1", "[::1]:1", "LocalHost", "node-1.example:7101"];
 
 test("a request with an Origin header is rejected for every host", async () => {
-  const { ask: request } = await serve();
+  const { request } = await serve();
   for (const host of [...OWN_HOSTS, "page.example:7101"]) {
     for (const origin of [`http://${host}`, "null"]) {
       const [status, text] = await request(...PUT, { host, origin });
@@ -122,7 +122,7 @@ test.each([
   ["Node.js's fetch", { "user-agent": "node", "accept-language": "*", "sec-fetch-mode": "cors" }],
   ["PowerShell", { "user-agent": "Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.0" }],
 ])("%s is served under a service name or a proxy's upstream name", async (_client, headers) => {
-  const { ask: request } = await serve();
+  const { request } = await serve();
   for (const host of [...OWN_HOSTS, "etcd:2379", "raftarium-client:7101", "upstream"]) {
     expect((await request(...PUT, { ...headers, host }))[0]).toBe(200);
     expect((await request("/version", undefined, { ...headers, host }))[0]).toBe(200);
@@ -137,7 +137,7 @@ test.each([
     { "user-agent": "node", "accept-language": "" },
   ],
 ])("a browser is recognized by %s, and rejected after DNS rebinding", async (_sign, headers) => {
-  const { ask: request } = await serve();
+  const { request } = await serve();
   const get = (host: string): Promise<HttpResult> =>
     request("/version", undefined, { ...headers, host });
   expect(await get("page.example:7101")).toEqual([
@@ -148,7 +148,7 @@ test.each([
 });
 
 test("the metrics port serves the health checks, and rejects API calls and web pages", async () => {
-  const { node, ask: request } = await serve({}, "handleMonitoring");
+  const { node, request } = await serve({}, "handleMonitoring");
   const statuses = (...paths: string[]): Promise<number[]> =>
     Promise.all(paths.map(async (path) => (await request(path))[0]));
   expect(await statuses("/health", "/livez", "/readyz?verbose")).toEqual([200, 200, 200]);
@@ -159,7 +159,7 @@ test("the metrics port serves the health checks, and rejects API calls and web p
 });
 
 test("/health, /livez and /readyz respond in etcd's format", async () => {
-  const { node, ask: request } = await serve();
+  const { node, request } = await serve();
   expect(await request("/health")).toEqual([200, '{"health":"true","reason":""}']);
   expect(await request("/readyz")).toEqual([200, "ok\n"]);
   node.leaderId = null;
@@ -194,14 +194,14 @@ test("the Kubernetes manifest's readiness probe needs a leader, and its bootstra
     expect(set.hasIn([...container, probe, "grpc"])).toBe(true);
   }
   const path = String(set.getIn([...container, "readinessProbe", "httpGet", "path"]));
-  const { node, ask: request } = await serve();
+  const { node, request } = await serve();
   expect((await request(path))[0]).toBe(200);
   node.leaderId = null;
   expect((await request(path))[0]).toBe(503);
 });
 
 test("a malformed path gets status 404, and a failing endpoint gets 500", async () => {
-  const { ask: request } = await serve();
+  const { request } = await serve();
   for (const path of ["//", "//[", "/%"]) expect((await request(path))[0]).toBe(404);
   expect((await request("/metrics"))[0]).toBe(500);
 });
@@ -227,7 +227,7 @@ async function serveHttp2() {
 }
 
 test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", async () => {
-  const { post, ask: request } = await serveHttp2();
+  const { post, request } = await serveHttp2();
   expect((await request("/v3/kv/put", '{"key": "YQ==", "value": "Yg=="}'))[0]).toBe(200);
   const watch = post("/v3/watch").end('{"create_request": {"key": "YQ==", "start_revision": 2}}');
   let events = "";
@@ -243,7 +243,7 @@ test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", as
 });
 
 test("an HTTP/2 request that is cancelled before its end is not executed", async () => {
-  const { ask: request, session } = await serveHttp2();
+  const { request, session } = await serveHttp2();
   const cancel = new AbortController();
   const put = session.request(
     { ":method": "POST", ":path": "/v3/kv/put" },

@@ -25,9 +25,9 @@ export interface Read<Response> {
 
 export class Reads {
   readonly #requests: Requests;
-  readonly #writes: Pick<Writes, "attempts" | "acknowledged">;
+  readonly #writes: Pick<Writes, "dispatcher" | "acknowledged">;
 
-  constructor(requests: Requests, writes: Pick<Writes, "attempts" | "acknowledged">) {
+  constructor(requests: Requests, writes: Pick<Writes, "dispatcher" | "acknowledged">) {
     this.#requests = requests;
     this.#writes = writes;
   }
@@ -52,7 +52,7 @@ export class Reads {
    */
   #execute<O>(read: Read<O>, request: Request): void {
     if (request.over) return;
-    request.whenWritable(() => {
+    request.whenRoom(() => {
       this.#requests.longReads.read(
         request,
         () =>

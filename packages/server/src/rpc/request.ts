@@ -117,13 +117,13 @@ function metadataOf(call: Call): RequestTerms {
   const source = Number(caller.header(FORWARDED_HEADER) ?? 0);
   const headerMs = Number(caller.header(PATIENCE_HEADER) ?? Number.NaN);
   const name = caller.header(REQUEST_ID_HEADER) ?? "";
-  const hasPatience = headerMs > 0;
+  const hasTimeoutHeader = headerMs > 0;
   return {
     // Any client can send this header, so ignore values that are not valid node ids.
     forwardedBy: Number.isSafeInteger(source) && source > 0 ? source : null,
     name: isRequestId(name) ? name : null,
-    patienceMs: hasPatience ? headerMs : call.deadlineMs - Date.now(),
-    hasPatience,
+    patienceMs: hasTimeoutHeader ? headerMs : call.deadlineMs - Date.now(),
+    hasPatience: hasTimeoutHeader,
   };
 }
 
@@ -190,7 +190,7 @@ export class Request extends OpenRequest<StatusError> {
    * Calls `proceed` once backpressure allows it, which is immediately unless the client reads
    * slowly. Only the client's own deadline applies during the wait.
    */
-  whenWritable(proceed: () => void): void {
+  whenRoom(proceed: () => void): void {
     const { backpressure, host } = this.requests;
     const resume = (): void => {
       if (this.#isBackpressured) {

@@ -145,7 +145,7 @@ export class Writes {
     const owner = usesSession && typeof principal === "object" ? principal.name : "";
     const isLarge = kind.mayHaveLargeResponse?.(call.request) === true;
     const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, principal);
-    if (isLarge) request.whenWritable(() => this.dispatcher.write(write));
+    if (isLarge) request.whenRoom(() => this.dispatcher.write(write));
     else this.dispatcher.write(write);
   }
 
@@ -177,8 +177,8 @@ export class Writes {
       // A large response on the peer stream would delay Raft's messages.
       ownCall: kind.ownCall ?? isLarge,
       propose: (done) => {
-        const refusal = kind.precheck?.(message) ?? null;
-        if (refusal !== null) request.fail(refusal);
+        const error = kind.precheck?.(message) ?? null;
+        if (error !== null) request.fail(error);
         else if (kind.propose === undefined) this.#node.propose(command, done, onAccepted);
         else kind.propose(done, onAccepted, () => request.over);
       },
@@ -190,12 +190,12 @@ export class Writes {
             ? null
             : request.authorize(required);
         if (refused !== null) return request.fail(refused);
-        const answer =
+        const response =
           kind.takesSession === true && isSessionNotice(result)
             ? sessionErrorOf(result)
             : kind.toResponse(result, index, term, request.forwardedBy);
         if (request.forwardedBy !== null && !isIdempotent) call.setLogIndex?.(index);
-        request.respond(answer);
+        request.respond(response);
       },
       invalid: () => kind.invalidError?.() ?? failureOf("invalid"),
     };

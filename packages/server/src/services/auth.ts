@@ -2,6 +2,7 @@
  * Implements etcdserverpb.Auth: logins, and the users, roles and permissions in the replicated auth
  * store.
  */
+import { randomBytes } from "node:crypto";
 import {
   create,
   type DescMessage,
@@ -10,7 +11,16 @@ import {
   type MessageShape,
 } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { ERRORS, encodeCommand, type Asked, type KvResult } from "@raftarium/kv";
+import {
+  ERRORS,
+  encodeCommand,
+  type Asked,
+  type KvResult,
+  ACCESSES,
+  type Permission,
+  type UsersRequest,
+} from "@raftarium/kv";
+import type { Permission as WirePermission } from "@raftarium/protocol/auth";
 import { Auth } from "@raftarium/protocol/etcd";
 import {
   StatusError,
@@ -21,7 +31,6 @@ import {
 } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { Passwords, isHash, unmatchableHash } from "../auth/passwords.ts";
-import { COMMANDS, permissionToWire, type RequestOf, type WriteMethod } from "./auth-commands.ts";
 import { failed, kvFailure } from "../base/errors.ts";
 import { InnerCall } from "../rpc/inner-call.ts";
 import type { KvServiceParts } from "./kv.ts";
@@ -43,6 +52,8 @@ const UNSUPPORTED_HASH = failed(
 );
 
 const ROOT: Asked = { kind: "root" };
+
+const describeRead = (): string => "look up users and roles";
 
 type Implementation = ServiceHandlers<typeof Auth>;
 
@@ -122,15 +133,20 @@ export class AuthService {
   #read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     permission: Asked | ((request: MessageShape<I>) => Asked),
-    answer: (request: MessageShape<I>) => object,
+    query: (request: MessageShape<I>) => object,
   ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
     const { reads } = this.#parts;
-    const describe = (): string => "look up users and roles";
     return (call, done) => {
       const { request } = call;
-      const execute = () => this.#withHeader(answer(request));
+      const execute = () => this.#withHeader(query(request));
       const required = typeof permission === "function" ? permission(request) : permission;
-      const read = { method, permission: required, serializable: false, describe, execute };
+      const read = {
+        method,
+        permission: required,
+        serializable: false,
+        describe: describeRead,
+        execute,
+      };
       reads.read(read, call, done as Respond<object>);
     };
   }
@@ -192,8 +208,8 @@ export class AuthService {
       const proceed = (hash: string): void => {
         const hashed = create(input, { ...fields, hashedPassword: hash } as never);
         const inner = new InnerCall(hashed, call);
-        handle(inner, (error, answer) => {
-          done(error, answer);
+        handle(inner, (error, response) => {
+          done(error, response);
           inner.end();
         });
       };
@@ -228,4 +244,65 @@ interface WithPassword {
   readonly $typeName: string;
   readonly password: string;
   readonly hashedPassword: string;
+}
+
+const SECRET_BYTES = 32;
+
+type Methods = typeof Auth.method;
+type ReadMethod = "authStatus" | "authenticate" | "userGet" | "userList" | "roleGet" | "roleList";
+type WriteMethod = Exclude<keyof Methods, ReadMethod>;
+type RequestOf<Name extends keyof Methods> = MessageShape<Methods[Name]["input"]>;
+
+/** Converts each request that changes users or roles into a state machine command. */
+const COMMANDS: {
+  readonly [Name in WriteMethod]: (request: RequestOf<Name>) => Omit<UsersRequest, "kind">;
+} = {
+  authEnable: () => ({
+    action: "enable",
+    secret: randomBytes(SECRET_BYTES).toString("base64url"),
+  }),
+  authDisable: () => ({ action: "disable" }),
+  userAdd: ({ name: user, hashedPassword, options }) => ({
+    action: "add-user",
+    user,
+    secret: options?.noPassword === true ? "" : hashedPassword,
+  }),
+  userChangePassword: ({ name: user, hashedPassword: secret }) => ({
+    action: "set-password",
+    user,
+    secret,
+  }),
+  userDelete: ({ name: user }) => ({ action: "delete-user", user }),
+  userGrantRole: ({ user, role }) => ({ action: "grant-role", user, role }),
+  userRevokeRole: ({ name: user, role }) => ({ action: "revoke-role", user, role }),
+  roleAdd: ({ name: role }) => ({ action: "add-role", role }),
+  roleDelete: ({ role }) => ({ action: "delete-role", role }),
+  roleGrantPermission: ({ name: role, perm }) => ({
+    action: "grant-permission",
+    role,
+    ...(perm !== undefined && { permission: permissionFromWire(perm) }),
+  }),
+  roleRevokePermission: ({ role, key, rangeEnd }) => ({
+    action: "revoke-permission",
+    role,
+    permission: { access: "read", key, rangeEnd },
+  }),
+};
+
+/**
+ * Converts a permission from its wire form. `ACCESSES` is indexed by etcd's enum values.
+ *
+ * @throws StatusError if the permission type is unknown
+ */
+function permissionFromWire({ permType, key, rangeEnd }: WirePermission): Permission {
+  const access = ACCESSES[permType];
+  if (access === undefined) {
+    const text = `raftarium: expected permType to be READ, WRITE or READWRITE, got ${permType}`;
+    throw failed(Status.INVALID_ARGUMENT, text);
+  }
+  return { access, key, rangeEnd };
+}
+
+function permissionToWire({ access, key, rangeEnd }: Permission) {
+  return { permType: ACCESSES.indexOf(access), key, rangeEnd };
 }

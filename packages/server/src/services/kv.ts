@@ -60,7 +60,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const put = {
     ...writeKind(parts, KV.method.put, "put", putToWire),
     mayHaveLargeResponse: ({ prevKv }: PutRequest) => prevKv,
-    refusal: ({ lease }: PutRequest) =>
+    precheck: ({ lease }: PutRequest) =>
       lease === 0n ? null : checkLeaseSupport(hosted, parts.host),
   };
   const deleteRange = {
@@ -70,11 +70,11 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const txn = {
     ...writeKind(parts, KV.method.txn, "txn", answerInSteps),
     mayHaveLargeResponse: () => true,
-    refusal(request: TxnRequest) {
-      const refusal = checkLeaseSupport(hosted, parts.host);
-      if (refusal === null || hasLease(request)) return refusal;
+    precheck(request: TxnRequest) {
+      const error = checkLeaseSupport(hosted, parts.host);
+      if (error === null || hasLease(request)) return error;
       const parsed = txnFromWire(request);
-      return !("ok" in parsed) && putsDeletedKey(parsed) ? refusal : null;
+      return !("ok" in parsed) && putsDeletedKey(parsed) ? error : null;
     },
   };
   const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
@@ -111,18 +111,10 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
           ? responseOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
           : rangeInSteps(parts, request);
       const describe = (): string => describeRequest(request);
-      const { method } = KV;
       const { serializable } = call.request;
       const key = isSingleKey ? { key: (): string => textOf(request.key) } : {};
-      const read = {
-        method: method.range,
-        permission: request,
-        serializable,
-        describe,
-        ...key,
-        execute,
-      };
-      reads.read(read, call, done);
+      const read = { method: KV.method.range, permission: request, serializable, ...key };
+      reads.read({ ...read, describe, execute }, call, done);
     },
     put(call, done) {
       const request = putFromWire(call.request);

@@ -76,10 +76,10 @@ export class LeaseService {
           this.lessor.heldBy(id, clientOf(call));
           return { header, ID: id, TTL: BigInt(ttl) };
         });
-        const refusal = (): StatusError | null =>
+        const precheck = (): StatusError | null =>
           checkLeaseSupport(parts.hosted, parts.host) ??
           (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null);
-        writes.write({ ...kind, precheck: refusal }, encodeCommand(command), call, done);
+        writes.write({ ...kind, precheck }, encodeCommand(command), call, done);
       },
       leaseRevoke: (call, done) => {
         const command = { kind: "lease-revoke", id: call.request.ID } as const;
@@ -131,7 +131,7 @@ export class LeaseService {
 
   #kind<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
-    answer: (header: ReturnType<typeof headerToWire>) => MessageInitShape<O>,
+    toResponse: (header: ReturnType<typeof headerToWire>) => MessageInitShape<O>,
   ): WriteKind<I, O, KvResult> {
     const { hosted, headers, host } = this.#parts;
     return {
@@ -141,7 +141,7 @@ export class LeaseService {
       precheck: () => checkLeaseSupport(hosted, host),
       toResponse: (result, _index, term, contactedId) =>
         result.ok
-          ? answer(headerToWire(result.response.revision, headers.inTerm(term, contactedId)))
+          ? toResponse(headerToWire(result.response.revision, headers.inTerm(term, contactedId)))
           : kvFailure(result),
     };
   }
@@ -153,7 +153,7 @@ export class LeaseService {
     method: DescMethodUnary<I, O>,
     verb: string,
     permission: (request: MessageShape<I>) => Asked,
-    answer: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
+    toResponse: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
   ) {
     const { node } = this.#parts.hosted;
     return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
@@ -165,7 +165,7 @@ export class LeaseService {
       propose: (done) => askAsLeader(node, done),
       toResponse: () => {
         this.#expireLeases();
-        return answer(call.request, call);
+        return toResponse(call.request, call);
       },
     });
   }
@@ -194,11 +194,11 @@ export class LeaseService {
       openCount += 1;
       const request = create(LeaseKeepAliveRequestSchema, { ID });
       const inner = new InnerCall(request, call);
-      this.renewals.renew(inner, (error, answer) => {
+      this.renewals.renew(inner, (error, response) => {
         openCount -= 1;
         inner.end();
         if (call.cancelled) return;
-        if (error === null) call.write(answer as never);
+        if (error === null) call.write(response as never);
         else call.end(error);
         endIfDone();
       });

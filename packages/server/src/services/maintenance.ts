@@ -41,7 +41,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
   const header = () => headerToWire(revisionOf(hosted), headers.now());
   return {
     alarm(call, done) {
-      const answer = () => {
+      const toResponse = () => {
         const alarms = alarmsOf(fullDisks(host, node.status()), call.request);
         return Array.isArray(alarms) ? { header: header(), alarms } : alarms;
       };
@@ -52,7 +52,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
         propose: (outcome) => askAsLeader(node, outcome),
         // Older versions do not serve this method on the peer stream.
         ownCall: true,
-        toResponse: answer,
+        toResponse,
       } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
       writes.write(kind, NO_COMMAND, call, done);
     },

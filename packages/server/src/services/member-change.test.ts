@@ -35,7 +35,7 @@ async function transferringLeader(meanwhile: (node: ScriptedNode) => void) {
 
 describe("a membership change that had to wait", () => {
   test("a delayed MemberAdd does not restore a member that was removed meanwhile", async () => {
-    const { node, made: changes } = await transferringLeader((now) => {
+    const { node, changes } = await transferringLeader((now) => {
       now.voters = [1, 2];
     });
     await using _end = node;
@@ -44,7 +44,7 @@ describe("a membership change that had to wait", () => {
   });
 
   test("a delayed MemberAdd does not reuse an id that was assigned meanwhile", async () => {
-    const { node, made: changes } = await transferringLeader((now) => {
+    const { node, changes } = await transferringLeader((now) => {
       now.voters = [1, 2, 3, 4];
       now.addresses[4] = "d:1";
     });
@@ -56,7 +56,7 @@ describe("a membership change that had to wait", () => {
   });
 
   test("a delayed MemberAdd is rejected if too few voters are still running", async () => {
-    const { node, made: changes } = await transferringLeader((now) => {
+    const { node, changes } = await transferringLeader((now) => {
       now.active = [1, 2];
     });
     await using _end = node;
@@ -65,7 +65,7 @@ describe("a membership change that had to wait", () => {
   });
 
   test("a delayed MemberRemove fails if the member was removed meanwhile", async () => {
-    const { node, made: changes } = await transferringLeader((now) => {
+    const { node, changes } = await transferringLeader((now) => {
       now.voters = [1, 2];
     });
     await using _end = node;

@@ -70,7 +70,7 @@ export function memberChangeHandler<I extends DescMessage, O extends DescMessage
       propose: change.propose,
       ownCall: true,
       describe: () => describeChange(change.latest),
-      invalid: () => change.error ?? coreRejectionOf(change.latest),
+      invalidError: () => change.error ?? coreRejectionOf(change.latest),
       toResponse: () => toResponse(change.latest),
     } as const;
     writes.write(kind, NO_COMMAND, call, done);

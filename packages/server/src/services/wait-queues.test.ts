@@ -39,15 +39,15 @@ test("a lock is granted in request order, and skips a waiter that has cancelled"
   const second = await lock("second", gone.signal);
   const third = await lock("third");
   const fourth = await lock("fourth");
-  expect(textOf((await first.answer).key)).toBe(first.key);
+  expect(textOf((await first.response).key)).toBe(first.key);
   gone.abort();
   await expect.poll(() => keysOf(node)).not.toContain(second.key);
   await callUnary(client, Lock.method.unlock, { key: bytesOf(first.key) });
-  await third.answer;
+  await third.response;
   expect(got).toEqual(["first", "third"]);
   // A waiter whose lease is revoked fails immediately.
   await callUnary(client, Lease.method.leaseRevoke, { ID: fourth.lease });
-  expect(await rejectionOf(fourth.answer)).toContain("mutex: session is expired");
+  expect(await rejectionOf(fourth.response)).toContain("mutex: session is expired");
   expect(await keysOf(node)).toEqual([third.key]);
 });
 

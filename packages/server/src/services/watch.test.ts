@@ -37,7 +37,7 @@ const seen = ({ watchId, header, events }: WatchResponse) => ({
 test("a watch is created at the current revision, and its events carry their last revision", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
-  const { call, answers: responses, ask: send } = openWatchStream(node);
+  const { call, responses, send } = openWatchStream(node);
   send(create("a", { startRevision: 3n }));
   send(create("a"));
   await expect.poll(() => responses.length).toBe(3);
@@ -56,7 +56,7 @@ test("a watch is created at the current revision, and its events carry their las
 test("a progress response is sent once all watches on the stream have caught up", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
-  const { call, answers: responses, ask: send } = openWatchStream(node);
+  const { call, responses, send } = openWatchStream(node);
   send(create("a", { startRevision: 2n }));
   send({ case: "progressRequest", value: {} });
   await expect.poll(() => responses.length).toBe(3);
@@ -66,7 +66,7 @@ test("a progress response is sent once all watches on the stream have caught up"
 
 test("events are not buffered for a slow client, which catches up from the history instead", async () => {
   await using node = await serveScriptedNode(1);
-  const { call, answers: responses, ask: send } = openWatchStream(node);
+  const { call, responses, send } = openWatchStream(node);
   send(create("a"));
   await expect.poll(() => responses.length).toBe(1);
   call.pause();
@@ -94,7 +94,7 @@ test("events are not buffered for a slow client, which catches up from the histo
 
 test("watch streams end with UNAVAILABLE when the node stops", async () => {
   await using node = await serveScriptedNode(1);
-  const { answers: responses, ended, ask: send } = openWatchStream(node);
+  const { responses, ended, send } = openWatchStream(node);
   send(create("a"));
   await expect.poll(() => responses.length).toBe(1);
   node.services.close();
