@@ -54,7 +54,7 @@ networkTest("a node recovers from a long partition well before TCP would retrans
     await put(third!, "all are there");
     const output = victim.process?.output() ?? "";
     expect(output).toMatch(
-      /no leader for \d+ s: reaches 1 of 3 voters \(itself\); 2 are needed; node/,
+      /no leader for \d+ s: can reach 1 of 3 voters \(itself\); 2 are needed; node/,
     );
     expect(output).toMatch(/cannot reach a peer/);
   }

@@ -164,7 +164,7 @@ mountTest("a leader whose disk is full hands over, follows, and catches up", asy
   });
   const said = (): string => first.process?.output() ?? "";
   await eventually("it says that there is room", () =>
-    said().includes("there is room on the disk again"),
+    said().includes("the disk has free space again"),
   );
   expect(said().match(/the disk is full/g)).toHaveLength(1);
 });

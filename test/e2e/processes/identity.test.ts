@@ -55,10 +55,10 @@ test("a node that lost its data directory elects nobody and acknowledges nothing
   cluster.start(3);
   const second = cluster.member(2);
   await eventually("node 2 to say why it takes no part", () =>
-    second.process?.output().includes("takes no part: the cluster knows node 2"),
+    second.process?.output().includes("is excluded: the cluster knows node 2"),
   );
   await expect(put(cluster.member(3).client, "lost")).rejects.toThrow();
-  await expect(put(second.client, "lost")).rejects.toThrow("takes no part");
+  await expect(put(second.client, "lost")).rejects.toThrow("is excluded");
 
   cluster.start(1);
   const { client } = cluster.member(1);
@@ -125,7 +125,7 @@ test("who founded a cluster of its own does not become half a member of another"
   });
   await eventually("node 4 to refuse writes, and to say why", async () => {
     const refusal = await put(client, "alone").then(String, String);
-    return refusal.includes("it founded a cluster of its own");
+    return refusal.includes("it bootstrapped a cluster of its own");
   });
   await surelyPut((await cluster.leader()).client, "more");
 });

@@ -170,7 +170,7 @@ mountTest("a container ends at once while its node waits to join", async () => {
   const apart = ["--pid", "--fork", "--kill-child", process.execPath, ...node];
   const running = run("unshare", apart, directory, { ...process.env, HOSTNAME: "pod-3" });
   onTestFinished(() => void running.child.kill("SIGKILL"));
-  await eventually("it waits", () => /waits to join/.exec(running.output()));
+  await eventually("it waits", () => /waiting to join/.exec(running.output()));
   const first = execFileSync("pgrep", ["-P", String(running.pid)], { encoding: "utf8" });
   process.kill(Number(first), "SIGTERM");
   expect(await running.ended).toBe(0);

@@ -239,7 +239,7 @@ test("nodes that were removed and live on disturb nobody, whether they know it o
   );
   // Whoever asks it hears at once that it is no member, and what to do.
   expect(await refused(put("x", knows))).toContain(
-    `node ${knows} was removed from the cluster; ask one of its members`,
+    `node ${knows} was removed from the cluster; use one of its members`,
   );
   const logOf = (id: number) => cluster.member(id).process?.output() ?? "";
   expect(logOf(knows).match(/"msg":"was removed from the cluster/g)).toHaveLength(1);

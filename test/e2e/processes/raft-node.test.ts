@@ -179,7 +179,7 @@ describe("a cluster by hand", () => {
     );
     expect(await failing(["--check", "--config", file])).toEqual({
       code: 0,
-      said: expect.stringContaining(`${join(homedir(), "none")} (a first start)`) as string,
+      said: expect.stringContaining(`${join(homedir(), "none")} (new)`) as string,
     });
   });
 

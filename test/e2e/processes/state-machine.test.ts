@@ -88,7 +88,7 @@ test("the key-value API says that this is another machine", async () => {
   const error = await refused.catch((reason: unknown) => reason as ServiceError);
   expect(error).toMatchObject({
     code: Status.UNIMPLEMENTED,
-    details: "this cluster runs a state machine of its own: ask StateMachineService",
+    details: "this cluster runs a custom state machine: use StateMachineService",
   });
 });
 
