@@ -1,7 +1,10 @@
-/** What clients that share keys ask, and what they know by then. */
+/**
+ * Generates the operations of the shared-key workload and tracks the last value that a client saw
+ * for each key.
+ */
 import type { Action, Value } from "@raftarium/linearizability";
 
-/** What each action is chosen by, out of ten. */
+/** The operation mix. Clients sample this list uniformly, so each entry has a weight of 10%. */
 export const ACTIONS = [
   "get",
   "get",
@@ -33,7 +36,7 @@ export function actionOf(
   }
 }
 
-/** What a client knows of a key after an answer. */
+/** Records in `seen` the value that a successful operation read or wrote. */
 export function remember(seen: Map<string, Value>, action: Action): void {
   if (action.kind === "get" || action.kind === "put") seen.set(action.key, action.value);
   if (action.kind === "delete") seen.set(action.key, null);

@@ -1,3 +1,4 @@
+/** Tests attaching the web UI to a running cluster, with TLS, control tokens, agents and auth. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +22,7 @@ const logs = new Map<number, () => string>();
 let cluster: TestCluster;
 let page: Playground;
 let agentRunning: Running | undefined;
-/** Of the nodes and the agent. */
+/** The certificate that the nodes and the agent share. */
 let certificate: CertificateOf;
 let tls: object;
 const tokenFile = join(directory, "token");
@@ -32,7 +33,7 @@ beforeAll(async () => {
   tls = { ...certificate, trustedCaFile: authority.file };
   const attached = { token: TOKEN, control: true };
   writeFileSync(tokenFile, attached.token);
-  // This test's own clients come without TLS.
+  // Allow plaintext, because this test's own gRPC clients do not use TLS.
   cluster = await startCluster(3, { tls: { ...tls, allowPlain: true }, attach: attached });
   for (const { id } of cluster.members) keepLog(id);
   await cluster.leader();
@@ -49,7 +50,10 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Of this process and those before it. */
+/**
+ * Appends the output of the node's current process to the log collected from its earlier
+ * incarnations.
+ */
 function keepLog(id: number): void {
   const before = logs.get(id)?.() ?? "";
   const { process: running } = cluster.member(id);
@@ -61,7 +65,7 @@ interface Line {
   readonly term?: number;
 }
 
-/** Who led which term from that one on, as the nodes' own logs have it. */
+/** Returns the leader of each term from `sinceTerm` on, according to the nodes' logs. */
 function leadersByLogs(sinceTerm: number): string[] {
   return [...logs].flatMap(([id, log]) =>
     log()
@@ -76,7 +80,7 @@ function leadersByLogs(sinceTerm: number): string[] {
 const healthOf = async (id: number) =>
   (await page.nodes()).find((node) => node.id === String(id))?.health;
 
-test("a page finds all nodes from one, and shows what their logs have while two are lost and come back", async () => {
+test("an attached web UI discovers all nodes from one address and reports the same leaders as their logs while two nodes restart", async () => {
   expect((await page.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
   const first = await cluster.leader();
   const { term } = await page.leader();
@@ -92,7 +96,7 @@ test("a page finds all nodes from one, and shows what their logs have while two 
   await cluster.kill(first.id);
   await end(other.process!);
   other.process = null;
-  await eventually("both are seen to have ended", async () => {
+  await eventually("one node is reported as crashed and the other as stopped", async () => {
     const healths = [await healthOf(first.id), await healthOf(other.id)];
     return String(healths) === "HEALTH_CRASHED,HEALTH_STOPPED";
   });
@@ -103,25 +107,27 @@ test("a page finds all nodes from one, and shows what their logs have while two 
   await cluster.leader();
   await page.put("fruit", "pear");
 
-  const told = await eventually("the page has every leader", async () => {
-    // Looked up each time: on a busy machine there may be one more by now.
+  const told = await eventually("the web UI has recorded every leader", async () => {
+    // Read the logs on every attempt, because a loaded host can cause another election.
     const expected = leadersByLogs(Number(term));
     expect(expected.length).toBeGreaterThan(1);
     const all = await page.recorded();
     const led = all.flatMap(({ nodeId, body }) => {
-      const told = body.kind === "node-view" ? body.view : body;
-      const leads = "role" in told && told.role === "leader";
-      return leads ? [`node ${nodeId} leads term ${told.term}`] : [];
+      const state = body.kind === "node-view" ? body.view : body;
+      const leads = "role" in state && state.role === "leader";
+      return leads ? [`node ${nodeId} leads term ${state.term}`] : [];
     });
     const seen = [...new Set(led)].toSorted();
     if (String(seen) === String(expected.toSorted())) return all;
-    throw new Error(`the page has: ${seen.join(", ")}; the logs: ${expected.join(", ")}`);
+    throw new Error(
+      `the web UI recorded: ${seen.join(", ")}; the logs contain: ${expected.join(", ")}`,
+    );
   });
   const early = told.filter(({ body, timeUs }) => "sentAtUs" in body && body.sentAtUs > timeUs);
   expect(early).toEqual([]);
 });
 
-test("a member that joins later is found, and its agent can stop it, for a page with the token", async () => {
+test("an attached web UI with the token discovers a new member and crashes, restarts and pauses it through its agent", async () => {
   const [port, agentPort] = await freePorts(2);
   const address = `127.0.0.1:${port}`;
   const file = join(directory, "node4.yaml");
@@ -136,19 +142,19 @@ test("a member that joins later is found, and its agent can stop it, for a page 
   await callUnary(cluster.member(1).client, Cluster.method.memberAdd, asked);
 
   const isRunning = async () => (await healthOf(4)) === "HEALTH_RUNNING";
-  await eventually("node 4 is found", isRunning);
+  await eventually("node 4 is discovered", isRunning);
   await expect(page.call("Freeze")).rejects.toThrow(`attach.control: true in ${file}`);
   await page.call("CrashNode", { nodeId: 4 });
-  await eventually("it is gone", async () => !(await isRunning()));
+  await eventually("node 4 is down", async () => !(await isRunning()));
   await page.call("RestartNode", { nodeId: 4 });
-  await eventually("node 4 is back", isRunning);
+  await eventually("node 4 has restarted", isRunning);
   await page.call("PauseNode", { nodeId: 4 });
   expect(await healthOf(4)).toBe("HEALTH_PAUSED");
   await page.call("ResumeNode", { nodeId: 4 });
-  await eventually("node 4 goes on", isRunning);
+  await eventually("node 4 has resumed", isRunning);
 });
 
-test("with --user the web UI observes and writes while auth is enabled, and logs in again when its token ends", async () => {
+test("with --user the web UI observes and writes while auth is enabled, and logs in again when its token is invalidated", async () => {
   const single = await startCluster(1);
   onTestFinished(() => single.close());
   const { client, address } = await single.leader();
@@ -165,7 +171,7 @@ test("with --user the web UI observes and writes while auth is enabled, and logs
   await asRoot.leader();
   await asRoot.put("fruit", "pear");
 
-  // Setting a password ends the user's tokens, even if it is the same password.
+  // Setting a password invalidates the user's tokens, even if the password is unchanged.
   const metadata = new Metadata();
   metadata.set("token", (await callUnary(client, authenticate, root)).token);
   await callUnary(client, userChangePassword, root, { metadata });

@@ -1,4 +1,7 @@
-/** What a node's configuration can ask of the core, in real processes. */
+/**
+ * Tests optional Raft features on real processes: leader priority, lease reads and the limit on
+ * uncommitted bytes.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { ServiceError } from "@grpc/grpc-js";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
@@ -22,8 +25,8 @@ async function get({ client }: Member, key: string): Promise<string | undefined>
   return kvs[0] === undefined ? undefined : new TextDecoder().decode(kvs[0].value);
 }
 
-test("the leader hands over to a node of higher priority, also when that was away", async () => {
-  // Ten of the longest election timeouts are four seconds.
+test("the leader transfers leadership to a node that restarts with a higher priority", async () => {
+  // Shorten the timeouts so that ten maximum election timeouts take only four seconds.
   const timing = { heartbeatMs: 30, electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400 };
   cluster = await startCluster(3, { timing });
   const preferred = cluster.member(2);
@@ -37,7 +40,7 @@ test("the leader hands over to a node of higher priority, also when that was awa
   for (const member of cluster.members) expect(await get(member, "k")).toBe("v");
 });
 
-test("with lease reads every node reads what was acknowledged, also after the leader died", async () => {
+test("with lease reads every node returns the last acknowledged write, before and after a leader crash", async () => {
   cluster = await startCluster(3, { features: { leaseReads: true } });
   const first = await cluster.leader();
   for (let count = 0; count < 20; count += 1) {
@@ -53,13 +56,13 @@ test("with lease reads every node reads what was acknowledged, also after the le
   }
 });
 
-test("what can't be committed is refused beyond the limit, and taken again afterwards", async () => {
+test("a leader without a quorum rejects writes above uncommittedBytesMax, and writes succeed once the quorum is back", async () => {
   const limits = { uncommittedBytesMax: 4096 };
   cluster = await startCluster(3, { limits });
   const value = new Uint8Array(1000);
-  // Some are in the log, and nobody knows of them; the rest is refused, and did nothing. All over again
-  // if the leader had time to notice that it is alone.
-  const refused = await eventually("fifteen of twenty writes are refused", async () => {
+  // The first few writes enter the log and have an unknown outcome; the rest are rejected with no
+  // effect. Retry if the leader noticed the loss of its quorum first.
+  const refused = await eventually("at least 15 of 20 writes are rejected", async () => {
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);
     for (const { process } of others) process?.child.kill("SIGSTOP");
@@ -78,7 +81,7 @@ test("what can't be committed is refused beyond the limit, and taken again after
     expect(error?.metadata.get("raftarium-outcome")).toEqual(["failed"]);
   }
   const next = await eventually("a leader", () => cluster.leader());
-  await eventually("writes are taken again", () => put(next, "again", value));
+  await eventually("writes succeed again", () => put(next, "again", value));
   const status = await callUnary(next.client, Maintenance.method.status, {});
   expect(status.leader).not.toBe(0n);
 });

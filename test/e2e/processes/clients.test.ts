@@ -1,4 +1,7 @@
-/** Clients as people have them, as processes: raft-client, and etcd's own where it is installed. */
+/**
+ * Tests the command-line clients against a real cluster: raft-client, and etcdctl if it is
+ * installed.
+ */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -36,7 +39,7 @@ function raftClient(...argv: string[]): Promise<Ended> {
 }
 
 describe("raft-client", () => {
-  test("adds a key and gets it, by any node", async () => {
+  test("raft-client adds a key and reads it from every node", async () => {
     expect(await raftClient("--action", "add", "--key", "K", "--value", "V")).toEqual({
       exitCode: 0,
       output: "OK\n",
@@ -47,37 +50,39 @@ describe("raft-client", () => {
     }
   });
 
-  test("txn ends with its third part, though more could be typed", async () => {
+  test("raft-client txn exits after the third section of its input, although stdin stays open", async () => {
     const running = run(process.execPath, [program, "--endpoints", endpoints(), "txn"]);
     running.child.stdin?.write('value(typed) == 1\n\nget typed\n\nput typed 5"\n\n');
     expect(await running.ended).toBe(0);
     expect(running.output()).toBe("FAILURE\nOK\n");
   });
 
-  test("lock ends as its command did, or says why it could not run it", async () => {
+  test("raft-client lock exits with its command's exit code, or reports why the command could not start", async () => {
     const done = await raftClient("lock", "job", "--", "sh", "-c", "echo $RAFTARIUM_FENCE; exit 7");
     expect(done).toEqual({ exitCode: 7, output: expect.stringMatching(/^\d+\n$/) });
     const { exitCode, output } = await raftClient("lock", "job", "--", "no-such-command");
     expect([exitCode, output]).toEqual([1, expect.stringMatching(/cannot run .*no-such-command/)]);
   });
 
-  test("writes on after the leader's crash, and what was written is there", async () => {
+  test("raft-client writes after a leader crash and reads the earlier data", async () => {
     const crashed = await cluster.leader();
     expect((await raftClient("put", "before", "1")).exitCode).toBe(0);
     await cluster.kill(crashed.id);
-    // Whoever is asked first: a dead node, or a follower that has yet to find a leader.
+    // The write must succeed even if the client first tries the dead node or a follower that has no
+    // leader yet.
     expect(await raftClient("put", "after", "2")).toEqual({ exitCode: 0, output: "OK\n" });
     expect((await raftClient("get", "before")).output).toBe("1\n");
     cluster.start(crashed.id);
     await cluster.leader();
   });
 
-  test("says that nothing was done while no majority runs, and never that all is well", async () => {
+  test("without a quorum raft-client fails writes and linearizable reads, but serves serializable reads", async () => {
     const [first, second] = cluster.members.map(({ id }) => id);
     await cluster.kill(first as number);
     await cluster.kill(second as number);
     const put = await raftClient("--timeout", "3s", "put", "lonely", "1");
-    // The last node may have been the leader: then the write is in its log, its fate open.
+    // If the surviving node was the leader, the write is in its log and the outcome is unknown
+    // (exit code 2).
     expect([1, 2]).toContain(put.exitCode);
     const get = await raftClient("--timeout", "3s", "get", "before");
     expect(get.exitCode).toBe(1);
@@ -86,13 +91,14 @@ describe("raft-client", () => {
     cluster.start(first as number);
     cluster.start(second as number);
     await cluster.leader();
-    // If it was said to be undone, it is; if its fate was open, the state decides.
+    // A write that was reported as failed must be absent. A write with an unknown outcome may be
+    // present or absent.
     const found = await raftClient("get", "lonely");
     if (put.exitCode === 1) expect(found.output).toContain("no such key");
     else expect(found.output).toMatch(/^1\n$|no such key/);
   });
 
-  test("brings a node in as a learner, makes it a voter, and takes it out again", async () => {
+  test("raft-client member adds a learner, promotes it and removes it", async () => {
     const [port = 0] = await freePorts(1);
     const address = `127.0.0.1:${port}`;
     const config = join(cluster.directory, "node4.yaml");
@@ -107,7 +113,7 @@ describe("raft-client", () => {
     const joining = run(process.execPath, [await nodeProgram(), "--config", config]);
     try {
       const alone = ["--endpoints", address, "get", "--serializable", "joined"];
-      await eventually("the learner has what was written before it came", async () => {
+      await eventually("the learner has replicated the earlier write", async () => {
         const { output } = await finish(run(process.execPath, [program, ...alone]));
         return output === "yes\n";
       });
@@ -126,7 +132,7 @@ describe("raft-client", () => {
     expect((await raftClient("put", "joined", "no longer")).exitCode).toBe(0);
   });
 
-  test("takes a voter at once, by joint consensus; what could not go on is refused", async () => {
+  test("raft-client member changes voters by joint consensus and rejects invalid or unsafe changes", async () => {
     const refused = async (...argv: string[]): Promise<string> => {
       const { exitCode, output } = await raftClient("member", ...argv);
       expect(exitCode, argv.join(" ")).toBe(1);
@@ -142,7 +148,7 @@ describe("raft-client", () => {
     expect(await refused("promote", `${alive}`)).toContain("can only promote a learner");
     expect(await refused("add", leader.address)).toContain("Peer URLs already exists");
     expect(await refused("add", "nonsense")).toContain("member URLs are invalid");
-    // A learner that is not even there has not caught up.
+    // A learner that was never started has not caught up, so it cannot be promoted.
     const learner = await raftClient("member", "add", address, "--learner");
     const id = /^(\d+) .* learner$/m.exec(learner.output)?.[1] ?? "";
     expect(await refused("promote", id)).toContain("in sync with leader");
@@ -150,29 +156,34 @@ describe("raft-client", () => {
     expect((await raftClient("member", "remove", id)).exitCode).toBe(0);
 
     await cluster.kill(dead);
-    // Though it was heard a moment ago.
+    // The killed node must count as down, although the leader received a message from it a moment
+    // ago.
     expect(await refused("add", address)).toContain("2 of the 4 voters would run");
     expect(await refused("remove", `${alive}`)).toContain("1 of the 2 voters would run");
     cluster.start(dead);
     await cluster.leader();
-    // Three of four go on without the one that is not there yet.
-    const added = await eventually("all three are heard", async () => {
-      const attempt = await raftClient("member", "add", address);
-      return attempt.exitCode === 0 ? attempt : undefined;
-    });
+    // Three of four voters form a quorum, so the new voter does not need to be running.
+    const added = await eventually(
+      "the voter is added once all three nodes are reachable",
+      async () => {
+        const attempt = await raftClient("member", "add", address);
+        return attempt.exitCode === 0 ? attempt : undefined;
+      },
+    );
     expect(added.output).toMatch(/ voter$/m);
     const voter = /^(\d+) .*$/m.exec(added.output.trimEnd().split("\n").at(-1) ?? "")?.[1] ?? "";
     expect(Number(voter)).toBeGreaterThan(Number(id));
     expect((await raftClient("put", "joint", "yes")).exitCode).toBe(0);
     expect((await raftClient("member", "remove", voter)).exitCode).toBe(0);
 
-    // Any change at once, here and back: one votes, and the leader is not the one.
+    // Shrink to a single voter that is not the current leader in one change, then restore all three
+    // voters.
     const lonely = await raftClient("member", "voters", `${alive}`);
     expect(lonely.output.match(/ learner$/gm)).toHaveLength(2);
     expect((await cluster.leader()).id).toBe(alive);
     expect((await raftClient("put", "lonely", "yes")).exitCode).toBe(0);
     expect(await refused("voters", "99")).toContain("member not found");
-    await eventually("all vote again", async () => {
+    await eventually("all three nodes are voters again", async () => {
       const { exitCode } = await raftClient("member", "voters", "1,2,3");
       return exitCode === 0;
     });
@@ -194,7 +205,7 @@ describe.skipIf(!etcdctlInstalled)(title, () => {
     return output;
   }
 
-  test("puts, gets, deletes, compacts and compares", async () => {
+  test("etcdctl runs put, get, txn, del and compaction", async () => {
     expect(await etcdctl(["put", "ctl/fruit", "pear"])).toBe("OK\n");
     expect(await etcdctl(["put", "--prev-kv", "ctl/fruit", "apple"])).toBe("OK\nctl/fruit\npear\n");
     expect(await etcdctl(["get", "--prefix", "ctl/"])).toBe("ctl/fruit\napple\n");
@@ -204,7 +215,7 @@ describe.skipIf(!etcdctlInstalled)(title, () => {
     expect(await etcdctl(["compaction", "2"])).toBe("compacted revision 2\n");
   });
 
-  test("sees members, status and health, and moves the leader", async () => {
+  test("etcdctl lists members, reports status and health, and transfers leadership", async () => {
     expect((await etcdctl(["member", "list"])).trimEnd().split("\n")).toHaveLength(3);
     const [, ...rows] = JSON.parse(await etcdctl(["endpoint", "status", "-w", "json"])) as {
       readonly Status: { readonly leader: number; readonly version: string };

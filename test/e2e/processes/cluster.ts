@@ -1,4 +1,7 @@
-/** Real raft-node processes, as a person would start them: one YAML file each. */
+/**
+ * Starts a cluster of real raft-node processes for tests, with one YAML configuration file per
+ * node.
+ */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,43 +18,49 @@ export interface Member {
   readonly address: string;
   readonly config: string;
   readonly client: Client;
-  /** null: not running. */
+  /** The node's process, or null if the node is not running. */
   process: Running | null;
 }
 
 export interface TestCluster {
-  /** Of its configurations, and of the data of node N: `node-N`. */
+  /** The directory that holds the configuration files and each node's data directory, `node-N`. */
   readonly directory: string;
   readonly members: readonly Member[];
-  /** Of all members, as host:port. */
+  /** The addresses of all members, as host:port. */
   readonly addresses: readonly string[];
   start(id: number): void;
   kill(id: number): Promise<void>;
   member(id: number): Member;
-  /** The one leader that all running members agree on. */
+  /** Waits until all running members agree on a leader, and returns that leader. */
   leader(): Promise<Member>;
   close(): Promise<void>;
 }
 
-/** A node that was away is found again soon: by default a client waits longer and longer. */
+/**
+ * Caps gRPC's exponential reconnect backoff, so that a client reconnects quickly to a restarted
+ * node.
+ */
 const QUICK_TO_RETURN = {
   "grpc.initial_reconnect_backoff_ms": 50,
   "grpc.max_reconnect_backoff_ms": 500,
 };
 
-/** The longest election timeout of a node that nobody configured otherwise, milliseconds. */
+/** The maximum election timeout in a node's default configuration. */
 export const ELECTION_TIMEOUT_MS_MAX = 600;
 
-/** As `pnpm raft-node` and the playground start one (docs/configuration.md, Memory). */
+/**
+ * The Node.js flags that `pnpm raft-node` and the playground also use (docs/configuration.md,
+ * Memory).
+ */
 const NODE_FLAGS = ["--max-semi-space-size=16"];
 
-/** Where a node runs. */
+/** The network environment in which a node runs. */
 export interface NodeHost {
-  /** Where it listens, and its peers find it. */
+  /** The address on which the node listens and which its peers dial. */
   readonly address: string;
-  /** Where this process finds it, in gRPC's words. */
+  /** The gRPC target at which the test process reaches the node. */
   readonly target: string;
-  /** The command line that starts a program there. */
+  /** Returns the command line that runs a program on this host. */
   inside(program: string, args: readonly string[]): readonly [string, ...string[]];
 }
 
@@ -63,16 +72,20 @@ async function loopback(count: number): Promise<NodeHost[]> {
   }));
 }
 
-/** The file of raft-node, as playgrounds start it: built once, for all tests and for them. */
+/**
+ * Returns the path of the raft-node bundle, which is built once and shared by all tests and
+ * playgrounds.
+ */
 export const nodeProgram = (): Promise<string> =>
   bundleNode(join(import.meta.dirname, "../../.."), null);
 
 /**
- * Writes the configurations of `count` nodes and starts them all.
+ * Writes the configuration files of `count` nodes and starts all of them.
  *
- * @param settings more of the configuration, for every node, or by its id
- * @param directory by default an empty one
- * @param places one for each node; by default they all listen on the loopback interface
+ * @param settings extra configuration for every node, or a function that returns it for a node id.
+ * @param directory holds the configuration files and the data. Defaults to a new temporary
+ *   directory.
+ * @param nodeHosts one host per node. By default all nodes listen on the loopback interface.
  */
 export async function startCluster(
   count: number,
@@ -121,7 +134,7 @@ export async function startCluster(
     },
     leader() {
       const running = members.filter((member) => member.process !== null);
-      return eventually("a leader that all agree on", async () => {
+      return eventually("all running nodes agree on a leader", async () => {
         const leaders = await Promise.all(
           running.map(async ({ client }) => {
             const status = await callUnary(

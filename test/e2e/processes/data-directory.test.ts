@@ -1,4 +1,4 @@
-/** A cluster of real nodes goes on with the data directories that a released version wrote. */
+/** Tests that real nodes start from data directories written by a released version. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -14,7 +14,10 @@ import { end, eventually, run } from "./spawn.ts";
 
 const { bytes } = content;
 
-/** The members' addresses are in the data: whoever has this port beside them may use them. */
+/**
+ * Reserves the member addresses that are stored in the fixture. Port 7200 on the first member's IP
+ * address acts as a lock between concurrent test runs.
+ */
 async function reserveAddresses(): Promise<void> {
   await eventually(
     "the members' addresses to be free",
@@ -29,44 +32,47 @@ async function reserveAddresses(): Promise<void> {
   );
 }
 
-// Elsewhere 127.0.0.1 is the only loopback address.
-test.runIf(process.platform === "linux")("format 1: three nodes go on from it", async () => {
-  await reserveAddresses();
-  const directory = mkdtempSync(join(tmpdir(), "raftarium-format-1-"));
-  const program = await nodeProgram();
-  const peers = content.ADDRESSES.map((address, index) => ({ id: index + 1, address }));
-  for (const { id, address } of peers) {
-    const dataDir = join(directory, `node-${id}`);
-    content.copyDataDirectory(id, dataDir);
-    const config = join(directory, `node${id}.yaml`);
-    const settings = { ...content.SETTINGS, id, listen: address, dataDir, peers };
-    writeFileSync(config, stringify(settings));
-    const running = run(process.execPath, [program, "--config", config]);
-    onTestFinished(() => end(running));
-  }
+// Only Linux provides loopback addresses other than 127.0.0.1 by default.
+test.runIf(process.platform === "linux")(
+  "three nodes start from format 1 data directories and keep their keys, compaction and sessions",
+  async () => {
+    await reserveAddresses();
+    const directory = mkdtempSync(join(tmpdir(), "raftarium-format-1-"));
+    const program = await nodeProgram();
+    const peers = content.ADDRESSES.map((address, index) => ({ id: index + 1, address }));
+    for (const { id, address } of peers) {
+      const dataDir = join(directory, `node-${id}`);
+      content.copyDataDirectory(id, dataDir);
+      const config = join(directory, `node${id}.yaml`);
+      const settings = { ...content.SETTINGS, id, listen: address, dataDir, peers };
+      writeFileSync(config, stringify(settings));
+      const running = run(process.execPath, [program, "--config", config]);
+      onTestFinished(() => end(running));
+    }
 
-  for (const address of content.ADDRESSES) {
-    const client = new Client(address, credentials.createInsecure());
-    onTestFinished(() => client.close());
-    await eventually(`${address} knows a leader`, async () => {
-      const { leader } = await callUnary(client, Maintenance.method.status, {});
-      return leader > 0n;
-    });
-    const range = { key: bytes("key/"), rangeEnd: bytes("key0") };
-    const { kvs } = await callUnary(client, KV.method.range, range);
-    expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(
-      Array.from({ length: content.KEY_COUNT }, (_, number) =>
-        Buffer.from(content.valueOf(number)).toString(),
-      ),
-    );
-    const deleted = await callUnary(client, KV.method.range, { key: bytes("deleted") });
-    expect(deleted.kvs).toEqual([]);
-    const old = { key: bytes("once"), revision: BigInt(content.COMPACTED_REVISION - 1) };
-    await expect(callUnary(client, KV.method.range, old)).rejects.toThrow("has been compacted");
-    const put = { key: bytes("once"), value: bytes("yes") };
-    const metadata = content.sessionHeaders();
-    const { header } = await callUnary(client, KV.method.put, put, { metadata });
-    expect(header?.revision).toBe(2n);
-    await callUnary(client, KV.method.put, { key: bytes("more"), value: bytes(address) });
-  }
-});
+    for (const address of content.ADDRESSES) {
+      const client = new Client(address, credentials.createInsecure());
+      onTestFinished(() => client.close());
+      await eventually(`${address} knows a leader`, async () => {
+        const { leader } = await callUnary(client, Maintenance.method.status, {});
+        return leader > 0n;
+      });
+      const range = { key: bytes("key/"), rangeEnd: bytes("key0") };
+      const { kvs } = await callUnary(client, KV.method.range, range);
+      expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(
+        Array.from({ length: content.KEY_COUNT }, (_, number) =>
+          Buffer.from(content.valueOf(number)).toString(),
+        ),
+      );
+      const deleted = await callUnary(client, KV.method.range, { key: bytes("deleted") });
+      expect(deleted.kvs).toEqual([]);
+      const old = { key: bytes("once"), revision: BigInt(content.COMPACTED_REVISION - 1) };
+      await expect(callUnary(client, KV.method.range, old)).rejects.toThrow("has been compacted");
+      const put = { key: bytes("once"), value: bytes("yes") };
+      const metadata = content.sessionHeaders();
+      const { header } = await callUnary(client, KV.method.put, put, { metadata });
+      expect(header?.revision).toBe(2n);
+      await callUnary(client, KV.method.put, { key: bytes("more"), value: bytes(address) });
+    }
+  },
+);

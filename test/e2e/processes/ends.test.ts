@@ -1,4 +1,4 @@
-/** How a playground ends: whatever happens to it, no process of its nodes stays behind. */
+/** Tests playground startup errors and shutdown: no node process may outlive the playground. */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { createServer } from "node:net";
@@ -19,7 +19,7 @@ async function start(...args: string[]): Promise<Playground> {
 
 const emptyDirectory = () => mkdtempSync(join(tmpdir(), "raftarium-ends-"));
 
-/** False for a zombie too: nobody may have collected it yet. */
+/** Returns true if the process is running. A zombie that has not been reaped yet counts as dead. */
 function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -36,11 +36,11 @@ async function pids(playground: Playground): Promise<number[]> {
 }
 
 function gone(nodes: readonly number[]): Promise<true> {
-  return eventually("all nodes gone", () => !nodes.some(isAlive));
+  return eventually("all node processes have exited", () => !nodes.some(isAlive));
 }
 
 test.each(["SIGTERM", "SIGINT"] as const)(
-  "%s: it ends with exit code 0, a paused node included",
+  "on %s the playground exits with code 0 and stops all nodes, including a paused one",
   async (signal) => {
     const playground = await start();
     const nodes = await pids(playground);
@@ -52,7 +52,7 @@ test.each(["SIGTERM", "SIGINT"] as const)(
   },
 );
 
-test("SIGKILL: it can do nothing any more, and still no node stays behind, not even a paused one", async () => {
+test("after SIGKILL of the playground all nodes exit, including a paused one", async () => {
   const playground = await start();
   const nodes = await pids(playground);
   await playground.call("PauseNode", { nodeId: "2" });
@@ -61,7 +61,7 @@ test("SIGKILL: it can do nothing any more, and still no node stays behind, not e
   await gone(nodes);
 });
 
-test("SIGTERM to npx, which passes nothing on: no process stays behind, and the port is free", async () => {
+test("after SIGTERM to npx, which does not forward signals, the nodes exit and the playground's port is released", async () => {
   const npx = join(emptyDirectory(), "npx.cjs");
   writeFileSync(
     npx,
@@ -73,7 +73,7 @@ test("SIGTERM to npx, which passes nothing on: no process stays behind, and the 
   const nodes = await pids(playground);
   playground.running.child.kill("SIGTERM");
   await gone(nodes);
-  await eventually("the page's port is free", () =>
+  await eventually("the web UI's port is free", () =>
     fetch(playground.url).then(
       () => undefined,
       () => true,
@@ -81,7 +81,7 @@ test("SIGTERM to npx, which passes nothing on: no process stays behind, and the 
   );
 });
 
-test("with --data-dir, what was written is there after a SIGKILL and a new start", async () => {
+test("a playground with --data-dir keeps its data across a SIGKILL and a restart", async () => {
   const directory = emptyDirectory();
   const before = await start("--data-dir", directory);
   await before.put("fruit", "pear");
@@ -102,7 +102,7 @@ test("with --data-dir, what was written is there after a SIGKILL and a new start
   expect(other.output()).toContain("expected --nodes 3, which it was created with, got 5");
 });
 
-test("a port that is taken, for the page or for a node, is named with what to do", async () => {
+test("the playground reports a web UI or node port that is in use, and suggests a fix", async () => {
   const taken = (await freePortsInARow(2)) + 1;
   const server = createServer().listen(taken, "127.0.0.1");
   await once(server, "listening");
@@ -123,7 +123,7 @@ test("a port that is taken, for the page or for a node, is named with what to do
   await new Promise((resolve) => void server.close(resolve));
 });
 
-test("a wrong flag is named, and nothing is started", async () => {
+test("the playground reports an invalid flag value and exits with code 1", async () => {
   const playground = run(process.execPath, [main, "--nodes", "12"]);
   expect(await playground.ended).toBe(1);
   expect(playground.output()).toContain("Expected a whole number from 1 to 9, got '12'.");

@@ -1,7 +1,7 @@
 /**
- * Real processes under load: killed, paused and partitioned. Not deterministic: it can only show
- * that nothing was lost this time, and that everything that clients were answered has an explanation.
- * The simulation is where such things are proven.
+ * Kills, pauses and partitions real nodes under load, then checks durability and linearizability.
+ * These tests are not deterministic and cover one execution each; the simulator provides the
+ * systematic coverage.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { SharingClients } from "./history.ts";
@@ -20,7 +20,7 @@ afterAll(() => playground.close());
 
 afterEach(async () => expect(await playground.violations()).toEqual([]));
 
-/** All nodes run and have applied the same. */
+/** Waits until all nodes are running and have the same applied index. */
 function converged(): Promise<true> {
   return eventually("all nodes at the same applied index", async () => {
     const nodes = await playground.nodes();
@@ -41,8 +41,8 @@ async function sharingClients(name: string): Promise<SharingClients> {
   );
 }
 
-describe("under load, no acknowledged write is lost and all answers are linearizable when", () => {
-  test("the leader is killed, again and again", async () => {
+describe("durability and linearizability under load", () => {
+  test("no acknowledged write is lost and the history is linearizable when the leader is killed repeatedly", async () => {
     const writers = new Writers(playground, "kill", 8);
     const clients = await sharingClients("kill");
     await writers.more(50);
@@ -63,7 +63,7 @@ describe("under load, no acknowledged write is lost and all answers are lineariz
     await writers.expectNothingLost();
   });
 
-  test("the leader is paused and wakes up deposed, asked before it knows", async () => {
+  test("no acknowledged write is lost and the history is linearizable when a deposed leader resumes with reads queued", async () => {
     const writers = new Writers(playground, "pause", 8);
     const clients = await sharingClients("pause");
     await writers.more(50);
@@ -77,8 +77,8 @@ describe("under load, no acknowledged write is lost and all answers are lineariz
     const next = await playground.leader([leader.id]);
     await writers.more(50);
     await clients.more(30);
-    // What it knows is old by now, and it still thinks that it leads. These questions wait in its
-    // socket when it wakes up: it must not answer any before it has asked the others.
+    // The paused node has stale data and still believes that it is the leader. These reads wait in
+    // its socket until it resumes, and it must not serve them without contacting a quorum.
     await clients.overwriteAll(next.id);
     const answered = clients.askAtOnce(sleeper, 8);
     await playground.call("ResumeNode", { nodeId: leader.id });
@@ -92,7 +92,7 @@ describe("under load, no acknowledged write is lost and all answers are lineariz
     await writers.expectNothingLost();
   });
 
-  test("the leader is cut off with a minority, then healed", async () => {
+  test("no acknowledged write is lost and the history is linearizable when the leader is partitioned into a minority", async () => {
     const writers = new Writers(playground, "cut", 8);
     const clients = await sharingClients("cut");
     await writers.more(50);

@@ -1,6 +1,6 @@
 /**
- * A checkout in a folder whose name means something in an address, started by a user without a home
- * directory.
+ * Tests the playground in a checkout whose path contains URL metacharacters, run by a user without
+ * a home directory.
  */
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,8 +15,8 @@ const root = join(import.meta.dirname, "../../..");
 const parent = mkdtempSync(join(tmpdir(), "raftarium-folders-"));
 
 /**
- * The checkout appears in the folder, too, but only to this playground; what others have built of the
- * page is hidden from it.
+ * Bind-mounts the checkout at the test folder in a private mount namespace, and hides existing
+ * builds of the web UI.
  */
 const SCRIPT = `
 mount --bind "$1" "$2" && cd "$2" || exit
@@ -36,18 +36,21 @@ async function start(name: string, ...flags: string[]): Promise<Playground> {
   return playgroundOf(run("unshare", inside));
 }
 
-mountTest("in folders named 'c#' and '100%25' the page is there, and what it imports", async () => {
-  const playgrounds = await Promise.all([start("c#"), start("100%25", "--dev")]);
-  try {
-    for (const { running } of playgrounds) expect(running.output()).not.toContain("cannot build");
-    const [, dev] = playgrounds;
-    // One that imports a package of ours; as a browser resolves it.
-    const module = await (await fetch(`${dev.url}/src/ui/rich-text.tsx`)).text();
-    const named = [...module.matchAll(/from "(\/@fs\/[^"]+)"/g)].map(([, path = ""]) => path);
-    expect(named).not.toEqual([]);
-    const answers = await Promise.all(named.map((path) => fetch(new URL(path, dev.url))));
-    expect(answers.map(({ status }) => status)).toEqual(named.map(() => 200));
-  } finally {
-    await Promise.all(playgrounds.map((playground) => playground.close()));
-  }
-});
+mountTest(
+  "the playground serves the web UI and its imports from folders named 'c#' and '100%25'",
+  async () => {
+    const playgrounds = await Promise.all([start("c#"), start("100%25", "--dev")]);
+    try {
+      for (const { running } of playgrounds) expect(running.output()).not.toContain("cannot build");
+      const [, dev] = playgrounds;
+      // Fetch a module that imports a workspace package, and resolve its imports as a browser would.
+      const module = await (await fetch(`${dev.url}/src/ui/rich-text.tsx`)).text();
+      const named = [...module.matchAll(/from "(\/@fs\/[^"]+)"/g)].map(([, path = ""]) => path);
+      expect(named).not.toEqual([]);
+      const answers = await Promise.all(named.map((path) => fetch(new URL(path, dev.url))));
+      expect(answers.map(({ status }) => status)).toEqual(named.map(() => 200));
+    } finally {
+      await Promise.all(playgrounds.map((playground) => playground.close()));
+    }
+  },
+);

@@ -1,4 +1,4 @@
-/** Nodes on small file systems of their own, which fill up. */
+/** Tests how nodes handle a full disk, by giving each node its own small file system. */
 import { appendFileSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -48,23 +48,25 @@ const put = ({ client }: Member, number: number) =>
     { deadline: Date.now() + 10_000 },
   );
 
-/** What etcdctl asks for. */
+/** Lists the active alarms, as `etcdctl alarm list` does. */
 const alarms = async ({ client }: Member) =>
   (await callUnary(client, Maintenance.method.alarm, {})).alarms.map(({ alarm }) => alarm);
 
-/** What a person does: delete, compact, and go on. */
+/**
+ * Frees space as an operator would: deletes a key range, compacts, and waits until a put succeeds.
+ */
 async function freeSpace(member: Member, from: number, to: number): Promise<void> {
   const { client } = member;
   const range = { key: keyOf(from), rangeEnd: keyOf(to) };
   const { header } = await callUnary(client, KV.method.deleteRange, range);
   await callUnary(client, KV.method.compact, { revision: header!.revision });
-  await eventually("puts are taken again", async () => {
+  await eventually("puts succeed again", async () => {
     await put(member, to);
     return true;
   });
 }
 
-/** Puts key after key until one is refused; returns how many there are, and why no more. */
+/** Puts consecutive keys until a put fails. Returns the total number of keys and the error. */
 async function fill(member: Member, from = 0): Promise<{ count: number; error: unknown }> {
   for (let count = from; ; count += 1) {
     try {
@@ -76,12 +78,12 @@ async function fill(member: Member, from = 0): Promise<{ count: number; error: u
 }
 
 /**
- * The same, until the alarm is seen as well. It may end before anybody asks: a snapshot that is under
- * way frees the log.
+ * Repeats `fill` until the NOSPACE alarm is observed too. The alarm can clear before it is queried,
+ * because a snapshot in progress frees WAL space.
  */
 function fillUntilAlarm(member: Member): ReturnType<typeof fill> {
   let count = 0;
-  return eventually("a refusal and its alarm", async () => {
+  return eventually("a rejected put and a NOSPACE alarm", async () => {
     const filled = await fill(member, count);
     count = filled.count;
     expect(await alarms(member)).toEqual([AlarmType.NOSPACE]);
@@ -89,7 +91,7 @@ function fillUntilAlarm(member: Member): ReturnType<typeof fill> {
   });
 }
 
-/** Somebody else's file takes all that is left. */
+/** Fills the rest of the node's disk with an unrelated file, and returns the file's path. */
 function takeAllSpace(id: number): string {
   const file = join(diskOf(id), "somebody-elses");
   for (const size of [MIB, 4096]) {
@@ -106,29 +108,29 @@ function takeAllSpace(id: number): string {
 }
 
 mountTest(
-  "a cluster of one: deletes and a compaction free the disk, without a restart",
+  "a single node recovers from a full disk through deletes and compaction, without a restart",
   async () => {
     const mebibytes = 40;
     const { members } = await start(1, mebibytes);
     const only = members[0] as Member;
     await cluster!.leader();
-    // More than the disk holds: snapshots alone can't make room for that.
+    // Write more in total than the disk holds, so that snapshots alone cannot free enough space.
     for (let written = 0; written <= mebibytes * MIB;) {
       const { count, error } = await fillUntilAlarm(only);
       expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
       const [advice] = (error as ServiceError).metadata.get(ADVICE_HEADER);
       expect(advice).toContain("delete keys and compact");
-      // A fair part of the disk was of use.
+      // The node must store a reasonable amount of data before it reports a full disk.
       if (written === 0) expect(count * VALUE_BYTES).toBeGreaterThan(8 * MIB);
       written += count * VALUE_BYTES;
       await freeSpace(only, 0, Math.floor(count / 2));
       await expect.poll(() => alarms(only)).toEqual([]);
-      // What was not deleted is there.
+      // Keys that were not deleted are intact.
       const { kvs } = await callUnary(only.client, KV.method.range, { key: keyOf(count - 1) });
       expect(kvs[0]?.value).toEqual(new Uint8Array(VALUE_BYTES).fill(count - 1));
       await freeSpace(only, 0, count);
     }
-    // One may be under way still; none stays behind.
+    // A snapshot may still be in progress, but no temporary file may remain once it completes.
     const unfinished = (): string[] =>
       readdirSync(diskOf(1)).filter((name) => name.endsWith(".tmp"));
     await expect.poll(unfinished).toEqual([]);
@@ -136,51 +138,59 @@ mountTest(
   },
 );
 
-mountTest("a leader whose disk is full hands over, follows, and catches up", async () => {
-  await start(3, 64);
-  const first = await cluster!.leader();
-  const others = cluster!.members.filter(({ id }) => id !== first.id);
-  await put(first, 0);
-  const file = takeAllSpace(first.id);
-  let written = 0;
-  const next = await eventually("a leader with room", async () => {
-    written += 1;
-    await put(others[0] as Member, written);
+mountTest(
+  "a leader with a full disk transfers leadership, and catches up once space is freed",
+  async () => {
+    await start(3, 64);
+    const first = await cluster!.leader();
+    const others = cluster!.members.filter(({ id }) => id !== first.id);
+    await put(first, 0);
+    const file = takeAllSpace(first.id);
+    let written = 0;
+    const next = await eventually("a node with free disk space is the leader", async () => {
+      written += 1;
+      await put(others[0] as Member, written);
+      const leader = await cluster!.leader();
+      return leader.id === first.id ? undefined : leader;
+    });
+    // Write more than the space that the full node has reserved for votes and log entries.
+    for (const until = written + 160; written < until;) await put(next, (written += 1));
+    expect((await cluster!.leader()).id).not.toBe(first.id);
+    const move = callUnary(next.client, Maintenance.method.moveLeader, {
+      targetID: BigInt(first.id),
+    });
+    await expect(move).rejects.toMatchObject({ code: Status.FAILED_PRECONDITION });
+    rmSync(file);
+    await eventually("the node has caught up", async () => {
+      const request = { key: keyOf(written), serializable: true };
+      const { kvs } = await callUnary(first.client, KV.method.range, request);
+      return kvs.length === 1;
+    });
+    const said = (): string => first.process?.output() ?? "";
+    await eventually("the node logs that it has free space", () =>
+      said().includes("the disk has free space again"),
+    );
+    expect(said().match(/the disk is full/g)).toHaveLength(1);
+  },
+);
+
+mountTest(
+  "when all disks are full the leader still accepts the deletes and compaction that free space",
+  async () => {
+    await start(3, 32);
     const leader = await cluster!.leader();
-    return leader.id === first.id ? undefined : leader;
-  });
-  // More than the full disk has kept for what is promised.
-  for (const until = written + 160; written < until;) await put(next, (written += 1));
-  expect((await cluster!.leader()).id).not.toBe(first.id);
-  const move = callUnary(next.client, Maintenance.method.moveLeader, {
-    targetID: BigInt(first.id),
-  });
-  await expect(move).rejects.toMatchObject({ code: Status.FAILED_PRECONDITION });
-  rmSync(file);
-  await eventually("the node has caught up", async () => {
-    const request = { key: keyOf(written), serializable: true };
-    const { kvs } = await callUnary(first.client, KV.method.range, request);
-    return kvs.length === 1;
-  });
-  const said = (): string => first.process?.output() ?? "";
-  await eventually("it says that there is room", () =>
-    said().includes("the disk has free space again"),
-  );
-  expect(said().match(/the disk is full/g)).toHaveLength(1);
-});
+    const { count, error } = await fill(leader);
+    expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
+    await freeSpace(leader, 0, count);
+    // Two full disks of three are enough to reject puts; the third may have had a little space left.
+    const full = cluster!.members.filter(({ process }) =>
+      process?.output().includes("disk is full"),
+    );
+    expect(full.length).toBeGreaterThanOrEqual(2);
+  },
+);
 
-mountTest("where all disks are full the leader still takes what frees them", async () => {
-  await start(3, 32);
-  const leader = await cluster!.leader();
-  const { count, error } = await fill(leader);
-  expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
-  await freeSpace(leader, 0, count);
-  // Of three, two are enough to refuse puts; the third may have had a little room left.
-  const full = cluster!.members.filter(({ process }) => process?.output().includes("disk is full"));
-  expect(full.length).toBeGreaterThanOrEqual(2);
-});
-
-mountTest("a node starts on a full disk, and can be freed", async () => {
+mountTest("a node starts on a full disk and recovers through deletes and compaction", async () => {
   const { members } = await start(1, 32);
   const only = members[0] as Member;
   await cluster!.leader();
@@ -189,7 +199,7 @@ mountTest("a node starts on a full disk, and can be freed", async () => {
   await cluster!.kill(only.id);
   cluster!.start(only.id);
   await cluster!.leader();
-  // A snapshot that was under way may have left some room.
+  // A snapshot that was in progress at the crash may have left some free space.
   const more = await fill(only);
   expect(more.error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
   await freeSpace(only, 0, Math.max(count, more.count));

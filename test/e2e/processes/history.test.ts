@@ -1,4 +1,7 @@
-/** The judge of real processes' answers must be able to say no. */
+/**
+ * Tests that the linearizability check of the end-to-end tests detects violations and classifies
+ * errors correctly.
+ */
 import { mkdtemp, readFile, readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,7 +32,7 @@ const staleRead: Operation = {
 };
 const faults = [{ label: "node 2 paused", from: 5, to: 25 }];
 
-test("a history that nothing explains fails, and is left for a person to look at", async () => {
+test("expectLinearizable rejects a stale read and writes the history and its visualization to files", async () => {
   const judged = expectLinearizable({
     name: "stale",
     operations: [staleRead, write],
@@ -44,7 +47,7 @@ test("a history that nothing explains fails, and is left for a person to look at
   expect(picture).toContain("node 2 paused");
 });
 
-test("a write of unknown outcome may have been carried out, or not: nothing is left", async () => {
+test("expectLinearizable accepts a write of unknown outcome that was not applied, and writes no files", async () => {
   const operations: Operation[] = [{ ...write, outcome: "unknown" }, staleRead];
   await expectLinearizable({ name: "unknown", operations, faults, directory });
   expect(await readdir(directory)).toEqual([]);
@@ -58,6 +61,9 @@ test.each([
   ["failed_precondition", "unknown", "unknown"],
   ["failed_precondition", null, "fail"],
   ["invalid_argument", null, "fail"],
-])("%s of a node that says %s: %s", (code, outcomeHeader, outcome) => {
-  expect(new Refusal("KV/Put", code, "no", outcomeHeader).outcome).toBe(outcome);
-});
+])(
+  "an error with code %s and outcome header %s is recorded as %s",
+  (code, outcomeHeader, outcome) => {
+    expect(new Refusal("KV/Put", code, "no", outcomeHeader).outcome).toBe(outcome);
+  },
+);

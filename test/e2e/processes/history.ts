@@ -1,6 +1,6 @@
 /**
- * Clients that share keys and write down what they asked, when, and the answers; and the
- * judge of that: is there an order that explains all of it?
+ * Runs clients on shared keys, records their operations with timestamps, and checks that the
+ * history is linearizable.
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
@@ -15,10 +15,16 @@ import { Refusal, base64Of, textOf, type AskOptions, type KeyValueClient } from 
 import { eventually } from "./spawn.ts";
 
 const KEYS = 4;
-/** Rests keep the history short, so that the check of it is a matter of a second. */
+/**
+ * The delay between a client's operations. It keeps the history short enough to check in about a
+ * second.
+ */
 const REST_MS = 40;
 const REST_AFTER_REFUSAL_MS = 200;
-/** Who asks a node that answers nothing gives up, and goes on as somebody else. */
+/**
+ * The request timeout. After a timeout the outcome is unknown, so the client continues under a new
+ * client id.
+ */
 const PATIENCE_MS = 1000;
 const PATIENCE_AT_THE_END_MS = 10_000;
 const CHECK_MS_MAX = 30_000;
@@ -32,7 +38,10 @@ interface OpenBand extends FaultBand {
   to: number | null;
 }
 
-/** One client for each node; it asks that node only, whatever becomes of the node. */
+/**
+ * A workload on shared keys with one client per node. Each client keeps using its node even while
+ * that node is down.
+ */
 export class SharingClients {
   readonly #client: KeyValueClient;
   readonly #name: string;
@@ -45,7 +54,10 @@ export class SharingClients {
   readonly #loops: Promise<void>[];
   #clientCount = 0;
 
-  /** @param name of the history, and the beginning of its keys: nobody else may write those. */
+  /**
+   * @param name the name of the history and the prefix of its keys. No other client may write those
+   *   keys.
+   */
   constructor(client: KeyValueClient, name: string, nodeIds: readonly string[]) {
     this.#client = client;
     this.#name = name;
@@ -54,7 +66,7 @@ export class SharingClients {
     this.#loops = nodeIds.map((nodeId, index) => this.#work(nodeId, createRandom(index)));
   }
 
-  /** Nanoseconds since the creation, by a clock that nobody sets. */
+  /** Returns the nanoseconds since construction, on a monotonic clock. */
   #now(): number {
     return Number(process.hrtime.bigint() - this.#startNs);
   }
@@ -69,7 +81,8 @@ export class SharingClients {
     let client = this.#newClient();
     let unanswered: string | null = null;
     for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
-      // Who was not answered looks what has become of it: that is when a node may know too little.
+      // After an unsuccessful operation, read the same key: this is when a node is most likely to
+      // be stale.
       const key: string = unanswered ?? this.#keys[random.integer(0, KEYS - 1)]!;
       const kind = unanswered === null ? ACTIONS[random.integer(0, ACTIONS.length - 1)]! : "get";
       const asked = actionOf(kind, key, `${nodeId}.${round}`, seen.get(key) ?? null);
@@ -97,13 +110,13 @@ export class SharingClients {
     return this.#operations.filter(({ outcome }) => outcome === "ok").length;
   }
 
-  /** Waits until so many more operations are answered. */
+  /** Waits until `count` more operations have succeeded. */
   more(count: number): Promise<true> {
     const goal = this.#answered + count;
-    return eventually(`${count} more answered operations`, () => this.#answered >= goal);
+    return eventually(`${count} more successful operations`, () => this.#answered >= goal);
   }
 
-  /** Writes each of the shared keys once more, at this node; it must take them. */
+  /** Overwrites every shared key through the given node, and expects each write to succeed. */
   async overwriteAll(nodeId: string): Promise<void> {
     const client = this.#newClient();
     for (const key of this.#keys) {
@@ -114,8 +127,8 @@ export class SharingClients {
   }
 
   /**
-   * Asks for each shared key through another client, so many times at once, each time as somebody
-   * else. Resolves with how many were answered, and not refused.
+   * Reads every shared key `times` times concurrently through `client`, each read under a new
+   * client id. Returns the number of successful reads.
    */
   async askAtOnce(client: KeyValueClient, times: number): Promise<number> {
     const keys = Array.from({ length: times }, () => this.#keys).flat();
@@ -130,7 +143,10 @@ export class SharingClients {
     return answer.filter(({ outcome }) => outcome === "ok").length;
   }
 
-  /** For the picture: something is wrong from now on, until what is handed back is called. */
+  /**
+   * Marks the start of a fault in the history visualization. Returns a function that marks the
+   * fault's end.
+   */
   fault(label: string): () => void {
     const band: OpenBand = { label, from: this.#now(), to: null };
     this.#faults.push(band);
@@ -142,7 +158,10 @@ export class SharingClients {
     await Promise.all(this.#loops);
   }
 
-  /** When all have stopped and all nodes are well: each node is asked for each key once more. */
+  /**
+   * Reads every key from every node once more, then checks the history. Call this after `stop()`,
+   * when all nodes are healthy.
+   */
   async expectLinearizable(): Promise<void> {
     await Promise.all(this.#nodeIds.map((nodeId) => this.#readAll(nodeId)));
     await expectLinearizable({
@@ -157,7 +176,7 @@ export class SharingClients {
     for (const key of this.#keys) {
       const asked = actionOf("get", key, "", null);
       const { outcome } = await this.#ask(client, asked, nodeId, PATIENCE_AT_THE_END_MS);
-      expect(outcome, `node ${nodeId}, asked for ${key} when all was well`).toBe("ok");
+      expect(outcome, `the final read of ${key} at node ${nodeId}`).toBe("ok");
     }
   }
 }
@@ -170,7 +189,7 @@ async function carryOut(
   try {
     return { action: await answerOf(client, asked, options), outcome: "ok" };
   } catch (error) {
-    // A connection that broke says nothing of what became of the request.
+    // After a connection error the outcome of the request is unknown.
     return { action: asked, outcome: error instanceof Refusal ? error.outcome : "unknown" };
   }
 }
@@ -211,22 +230,22 @@ async function answerOf(
       return { ...action, swapped: succeeded };
     }
     case "txn":
-      throw new Error("expected an action of one key, got a txn");
+      throw new Error("expected a single-key action, got a txn");
   }
 }
 
 interface Recorded {
-  /** Of the files, should it come to that. */
+  /** The name used in the report files that are written if the check fails. */
   readonly name: string;
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultBand[];
-  /** Where the files go. */
+  /** The directory for the report files. */
   readonly directory?: string;
 }
 
 /**
- * Fails unless some order explains the history. Then the history and its picture are written for
- * whoever wants to know why, and the message says where.
+ * Throws unless the history is found to be linearizable. On failure, writes the history and its
+ * HTML visualization to files and names them in the error.
  */
 export async function expectLinearizable({
   name,
@@ -247,9 +266,9 @@ export async function expectLinearizable({
   await writeFile(picture, historyPage({ title: name, history, result, faults, lines }));
   const [shownFile, shownPicture] = [file, picture].map((path) => relative("", path));
   throw new Error(
-    `expected an order that explains ${history.length} operations; the verdict is ` +
+    `expected a linearizable history of ${history.length} operations; the verdict is ` +
       `${result.verdict}: ${result.sentence}\n` +
-      `the history: ${shownFile}\nits picture: ${shownPicture}\n` +
+      `history: ${shownFile}\nvisualization: ${shownPicture}\n` +
       `to check it again: pnpm raft-client check-history ${shownFile}`,
   );
 }

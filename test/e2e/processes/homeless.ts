@@ -1,4 +1,9 @@
-/** What Node.js is like for a user whom the system doesn't know, as in a container, without HOME. */
+/**
+ * Simulates a user without a home directory, such as a container user with no passwd entry and no
+ * HOME.
+ */
+
+/** A preload module that makes `os.homedir()` throw. */
 const CODE = `
 import os from "node:os";
 import { syncBuiltinESMExports } from "node:module";
@@ -6,7 +11,9 @@ os.homedir = () => { throw new Error("uv_os_homedir returned ENOENT"); };
 syncBuiltinESMExports();
 `;
 
-/** For the environment of a process: those that it starts are so, too. */
+/**
+ * Environment variables that make `os.homedir()` throw in a Node.js process and in its children.
+ */
 export const HOMELESS = {
   NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(CODE)}`,
 } as const;

@@ -1,4 +1,7 @@
-/** A node's id alone doesn't say that it remembers what it promised under it: real processes. */
+/**
+ * Tests that a real node is fenced if its data directory is lost, is outdated or belongs to another
+ * cluster.
+ */
 import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
@@ -23,12 +26,15 @@ function put(client: Client, key: string): Promise<unknown> {
   return callUnary(client, KV.method.put, { key: bytes(key), value: bytes("1") }, soon());
 }
 
-/** Once more if there is no answer in time: the machine may have a lot to do. */
+/** Retries a put until it succeeds, because a request can time out on a loaded host. */
 function surelyPut(client: Client, key: string): Promise<unknown> {
   return eventually(`a put of ${key}`, () => put(client, key));
 }
 
-/** From then on a lost directory is told from a new one: every log names everybody's. */
+/**
+ * Waits until every node has applied the entry that registers the directory ids. From then on the
+ * cluster can distinguish a lost data directory from a new one.
+ */
 async function untilRegistered(cluster: TestCluster): Promise<void> {
   const lastIndexOf = async ({ client }: { client: Client }): Promise<bigint> => {
     return (await callUnary(client, Maintenance.method.status, {}, soon())).raftAppliedIndex;
@@ -39,7 +45,7 @@ async function untilRegistered(cluster: TestCluster): Promise<void> {
   });
 }
 
-test("a node that lost its data directory elects nobody and acknowledges nothing", async () => {
+test("a node that lost its data directory neither votes nor acknowledges writes", async () => {
   const cluster = await startThree();
   await cluster.leader();
   await untilRegistered(cluster);
@@ -54,7 +60,7 @@ test("a node that lost its data directory elects nobody and acknowledges nothing
   cluster.start(2);
   cluster.start(3);
   const second = cluster.member(2);
-  await eventually("node 2 to say why it takes no part", () =>
+  await eventually("node 2 to log why it is excluded", () =>
     second.process?.output().includes("is excluded: the cluster knows node 2"),
   );
   await expect(put(cluster.member(3).client, "lost")).rejects.toThrow();
@@ -62,12 +68,12 @@ test("a node that lost its data directory elects nobody and acknowledges nothing
 
   cluster.start(1);
   const { client } = cluster.member(1);
-  const { kvs } = await eventually("nodes 1 and 3 to go on", () =>
+  const { kvs } = await eventually("nodes 1 and 3 to serve reads", () =>
     callUnary(client, KV.method.range, { key: bytes("a"), rangeEnd: bytes("z") }, soon()),
   );
   expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(["a", "b", "c"]);
 
-  // The way back: the directory itself, where it was only out of place.
+  // The node rejoins once its original data directory is restored.
   await cluster.kill(2);
   rmSync(lost, { recursive: true });
   renameSync(`${lost}.away`, lost);
@@ -75,7 +81,7 @@ test("a node that lost its data directory elects nobody and acknowledges nothing
   await surelyPut(second.client, "d");
 });
 
-test("an older copy of a data directory is noticed by nodes that have heard more of the node", async () => {
+test("peers that saw a node's later state reject it when it restarts from an older copy of its data directory", async () => {
   const cluster = await startThree();
   const leader = await cluster.leader();
   const other = cluster.members.find((member) => member !== leader)!;
@@ -84,10 +90,10 @@ test("an older copy of a data directory is noticed by nodes that have heard more
   await cluster.kill(other.id);
   cpSync(dataDir, `${dataDir}.copy`, { recursive: true });
   cluster.start(other.id);
-  // What it has applied it has acknowledged, but for the last, maybe.
+  // The node has acknowledged every write that it has applied, except possibly the last one.
   for (const key of ["after", "later", "last"]) {
     await surelyPut(other.client, key);
-    await eventually(`${key} to be there`, async () => {
+    await eventually(`${key} to be applied`, async () => {
       const request = { key: bytes(key), serializable: true };
       const { kvs } = await callUnary(other.client, KV.method.range, request, soon());
       return kvs.length > 0;
@@ -97,13 +103,13 @@ test("an older copy of a data directory is noticed by nodes that have heard more
   rmSync(dataDir, { recursive: true });
   renameSync(`${dataDir}.copy`, dataDir);
   cluster.start(other.id);
-  await eventually("the others to refuse it", () =>
+  await eventually("the peers to reject the node", () =>
     other.process?.output().includes("its data directory is an older copy"),
   );
   await surelyPut(leader.client, "on");
 });
 
-test("who founded a cluster of its own does not become half a member of another", async () => {
+test("a node that bootstrapped its own cluster rejects writes after it is added to another cluster", async () => {
   const cluster = await startThree();
   const { directory } = cluster;
   const leader = await cluster.leader();
@@ -123,7 +129,7 @@ test("who founded a cluster of its own does not become half a member of another"
   await callUnary(leader.client, Cluster.method.memberAdd, request, {
     deadline: Date.now() + 10_000,
   });
-  await eventually("node 4 to refuse writes, and to say why", async () => {
+  await eventually("node 4 to reject writes with the reason", async () => {
     const refusal = await put(client, "alone").then(String, String);
     return refusal.includes("it bootstrapped a cluster of its own");
   });

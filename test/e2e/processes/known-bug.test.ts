@@ -1,11 +1,14 @@
-/** `pnpm start --bug`: real processes, one of which breaks a promise; what watches them names it. */
+/**
+ * Tests `pnpm start --bug`, which injects a known bug into one real node so that the invariant
+ * checker reports it.
+ */
 import { expect, test } from "vitest";
 import { SHOWN_NAMES, shownBug } from "../../tools/mutants/shown.ts";
 import { startPlayground } from "./playground.ts";
 import { end, eventually, run } from "./spawn.ts";
 import { join } from "node:path";
 
-test("a node that votes blindly is caught: a leader lacks what is committed", async () => {
+test("with --bug votes-blindly the playground reports a leader completeness violation", async () => {
   const playground = await startPlayground([
     "--nodes",
     "3",
@@ -17,7 +20,7 @@ test("a node that votes blindly is caught: a leader lacks what is committed", as
   try {
     expect(playground.running.output()).toContain("Node 1 has a bug: votes are given without");
     const broken = await eventually(
-      "a broken promise",
+      "an invariant violation",
       async () => {
         await spoil();
         const found = await playground.violations();
@@ -30,7 +33,10 @@ test("a node that votes blindly is caught: a leader lacks what is committed", as
     await playground.close();
   }
 
-  /** Who has missed a write stands for election, with the vote of node 1. */
+  /**
+   * Makes a node that missed a committed write campaign, so that it can win with the vote of the
+   * buggy node 1.
+   */
   async function spoil(): Promise<void> {
     let leader = await playground.leader();
     if (leader.id === "1") {
@@ -52,12 +58,12 @@ test("a node that votes blindly is caught: a leader lacks what is committed", as
   }
 });
 
-test("every bug that is offered has a patch", () => {
+test("every bug that --bug offers has a patch", () => {
   expect(SHOWN_NAMES.filter((name) => shownBug(name) === null)).toEqual([]);
   expect(shownBug("toString")).toBeNull();
 });
 
-test("an unknown name lists the bugs that there are", async () => {
+test("--bug with an unknown name lists the available bugs", async () => {
   const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
   const running = run(process.execPath, [main, "--port", "0", "--bug", "nonsense"]);
   await running.ended;

@@ -1,4 +1,7 @@
-/** Nodes as pods of a StatefulSet, whose API server is this test: what changes the members, and what doesn't. */
+/**
+ * Tests automatic membership changes of nodes that run as StatefulSet pods, against a mock
+ * Kubernetes API server.
+ */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
@@ -16,7 +19,10 @@ import { eventually, run, type Running } from "./spawn.ts";
 
 const ACCOUNT = "/run/secrets/kubernetes.io/serviceaccount";
 
-/** Sees these names, and this account, where a pod has them. */
+/**
+ * A shell script that gives a process a pod's /etc/hosts and service account, inside a private
+ * mount namespace.
+ */
 const INSIDE = `
   mount --bind "$0/hosts" /etc/hosts
   mount -t tmpfs none /run
@@ -24,7 +30,7 @@ const INSIDE = `
   cp "$0/account/"* ${ACCOUNT}
   exec "$@"`;
 
-/** A StatefulSet of pods that end and start when the test says so. */
+/** Creates a mock StatefulSet whose pods the test starts and stops. */
 async function openStatefulSet() {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-pods-"));
   const program = await nodeProgram();
@@ -68,7 +74,7 @@ async function openStatefulSet() {
     };
     const running = run("unshare", args, directory, env);
     pods.set(ordinal, running);
-    // As Kubernetes does with a container that ends by itself.
+    // Restart a container that exits with an error, as Kubernetes does.
     void running.ended.then(
       (code) => code === 1 && pods.get(ordinal) === running && start(ordinal),
     );
@@ -88,7 +94,9 @@ async function openStatefulSet() {
     start,
     stop,
     scale: (replicas: number) => void (set.spec.replicas = replicas),
-    /** As a StatefulSet does that deletes the volumes of those who are scaled away. */
+    /**
+     * Deletes a pod's volume, as a StatefulSet with the retention policy `whenScaled: Delete` does.
+     */
     deleteVolume: (ordinal: number) =>
       rmSync(join(directory, `pod-${ordinal}`), { recursive: true }),
     lead: (id: bigint) =>
@@ -97,7 +105,9 @@ async function openStatefulSet() {
         if (moved.outcome !== "ok") throw new Error(moved.message);
         return true;
       }),
-    /** `1 4`: the members by their ids, once all vote. */
+    /**
+     * Waits until the members are exactly the given ids, such as `1 4`, and all of them are voters.
+     */
     voters: (expected: string) =>
       eventually(`voters ${expected}`, async () => {
         const listed = await client.memberList({ linearizable: true });
@@ -110,53 +120,58 @@ async function openStatefulSet() {
   };
 }
 
-mountTest("who is scaled away leaves the members, who restarts does not", async () => {
-  const set = await openStatefulSet();
-  for (const ordinal of [0, 1, 2]) set.start(ordinal);
-  await set.voters("1 2 3");
+mountTest(
+  "a pod is removed from the cluster when the StatefulSet scales down, but not when the pod restarts",
+  async () => {
+    const set = await openStatefulSet();
+    for (const ordinal of [0, 1, 2]) set.start(ordinal);
+    await set.voters("1 2 3");
 
-  set.scale(4);
-  set.start(3);
-  await set.voters("1 2 3 4");
-  await set.stop(3);
-  await set.voters("1 2 3 4");
+    set.scale(4);
+    set.start(3);
+    await set.voters("1 2 3 4");
+    await set.stop(3);
+    await set.voters("1 2 3 4");
 
-  // One is down. Without it, the last one to leave finds no majority for that, unless it is removed first.
-  await set.lead(2n);
-  set.scale(1);
-  await set.stop(2);
-  await set.stop(1);
-  await set.voters("1");
+    // One pod is down. It must be removed first, or the last pod to leave has no quorum for its own
+    // removal.
+    await set.lead(2n);
+    set.scale(1);
+    await set.stop(2);
+    await set.stop(1);
+    await set.voters("1");
 
-  // Their volumes were left behind.
-  set.scale(3);
-  set.start(1);
-  await set.voters("1 5");
-  set.start(2);
-  await set.voters("1 5 6");
+    // Scale up again with the old volumes still in place.
+    set.scale(3);
+    set.start(1);
+    await set.voters("1 5");
+    set.start(2);
+    await set.voters("1 5 6");
 
-  // It has no time to leave.
-  await set.stop(2, "SIGKILL");
-  set.scale(2);
-  await set.voters("1 5");
+    // A killed pod has no time to remove itself from the cluster.
+    await set.stop(2, "SIGKILL");
+    set.scale(2);
+    await set.voters("1 5");
 
-  set.scale(0);
-  await Promise.all([0, 1].map((ordinal) => set.stop(ordinal)));
-  set.scale(2);
-  for (const ordinal of [0, 1]) set.start(ordinal);
-  await set.voters("1 5");
+    set.scale(0);
+    await Promise.all([0, 1].map((ordinal) => set.stop(ordinal)));
+    set.scale(2);
+    for (const ordinal of [0, 1]) set.start(ordinal);
+    await set.voters("1 5");
 
-  // They are a majority of the first three, and have no trace of a cluster.
-  set.scale(1);
-  await set.stop(1);
-  await set.voters("1");
-  for (const ordinal of [1, 2]) set.deleteVolume(ordinal);
-  set.scale(3);
-  for (const ordinal of [1, 2]) set.start(ordinal);
-  expect(await set.voters("1 7 8")).toBe("1 7 8");
-});
+    // Two pods with empty volumes are a majority of the initial three peers, but must not bootstrap a
+    // new cluster.
+    set.scale(1);
+    await set.stop(1);
+    await set.voters("1");
+    for (const ordinal of [1, 2]) set.deleteVolume(ordinal);
+    set.scale(3);
+    for (const ordinal of [1, 2]) set.start(ordinal);
+    expect(await set.voters("1 7 8")).toBe("1 7 8");
+  },
+);
 
-mountTest("a container ends at once while its node waits to join", async () => {
+mountTest("a container exits on SIGTERM while its node is waiting to join", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-container-"));
   const config = join(directory, "pod.yaml");
   const [port = 0] = await freePorts(1);
@@ -170,7 +185,7 @@ mountTest("a container ends at once while its node waits to join", async () => {
   const apart = ["--pid", "--fork", "--kill-child", process.execPath, ...node];
   const running = run("unshare", apart, directory, { ...process.env, HOSTNAME: "pod-3" });
   onTestFinished(() => void running.child.kill("SIGKILL"));
-  await eventually("it waits", () => /waiting to join/.exec(running.output()));
+  await eventually("the node is waiting to join", () => /waiting to join/.exec(running.output()));
   const first = execFileSync("pgrep", ["-P", String(running.pid)], { encoding: "utf8" });
   process.kill(Number(first), "SIGTERM");
   expect(await running.ended).toBe(0);

@@ -1,3 +1,4 @@
+/** Tests the computation of leaderless intervals from observations. */
 import { message, observed, role, type Said } from "@raftarium/observer/testing";
 import type { Role } from "@raftarium/raft";
 import { expect, test } from "vitest";
@@ -5,18 +6,18 @@ import { windowsOf } from "./leaderless.ts";
 
 const became = (ms: number, nodeId: number, to: Role): Said => [nodeId, role(to, 1), ms * 1000];
 
-test("from the last leader's stepping down, or from its last words, to the next leader", () => {
+test("a leaderless interval lasts from the leader's step-down, or its last message, to the next election win", () => {
   const reports = observed([
     became(1, 1, "candidate"),
     became(5, 1, "leader"),
-    // Asked in vain: no window.
+    // A failed pre-vote does not start a leaderless interval.
     became(10, 2, "pre-candidate"),
     became(20, 2, "follower"),
     became(100, 1, "learner"),
     became(104, 2, "candidate"),
     became(109, 2, "leader"),
     [2, { kind: "message-sent", ...message(2, 9) }, 250_000],
-    // Nobody reported that node 2 stepped down.
+    // The observation that node 2 stepped down is missing.
     became(300, 3, "pre-candidate"),
     became(310, 3, "candidate"),
     became(330, 3, "leader"),

@@ -1,4 +1,4 @@
-/** When nobody led, from what the nodes themselves reported. */
+/** Computes the intervals in which a cluster had no leader from the nodes' observations. */
 import type { Observation } from "@raftarium/observer";
 import type { Role } from "@raftarium/raft";
 import { expect } from "vitest";
@@ -6,9 +6,10 @@ import { ELECTION_TIMEOUT_MS_MAX } from "./cluster.ts";
 import type { Playground } from "./playground.ts";
 
 /**
- * There was a window, and none was longer than one election.
+ * Asserts that the cluster was leaderless at least once, and never for longer than an election
+ * timeout plus an allowance for host stalls.
  *
- * @param pauseMs the longest time for which the machine stood still
+ * @param pauseMs the longest measured stall of the host.
  */
 export async function expectShortWindows(playground: Playground, pauseMs: number): Promise<void> {
   const windows = windowsOf(await playground.recorded());
@@ -19,10 +20,11 @@ export async function expectShortWindows(playground: Playground, pauseMs: number
 }
 
 /**
- * Every window without a leader between the first leader and the first crash, in ms.
+ * Returns the duration in ms of each leaderless interval between the first election and the first
+ * crash.
  *
- * A window begins when the last leader steps down, or, where its last words were lost, with the
- * last that it reported anything. It ends with the next leader.
+ * An interval begins when the leader steps down or, if that observation was lost, when the leader
+ * sent its last message. The interval ends when the next leader is elected.
  */
 export function windowsOf(observations: readonly Observation[]): readonly number[] {
   const leaders = new Set<number>();
@@ -36,18 +38,19 @@ export function windowsOf(observations: readonly Observation[]): readonly number
       const [before] = leaders;
       const fromUs = before === undefined ? sinceUs : (lastReportUs.get(before) ?? timeUs);
       if (fromUs !== null) windows.push((timeUs - fromUs) / 1000);
-      // Who led before leads no more, whether that was reported or not.
+      // A new leader replaces the previous one, even if no step-down was observed.
       leaders.clear();
       leaders.add(nodeId);
     } else if (leaders.delete(nodeId)) sinceUs = timeUs;
   };
 
-  // Reported one after the other, but by several nodes: their stamps give the order.
+  // Observations from different nodes arrive interleaved, so sort them by timestamp.
   for (const { nodeId, timeUs, body } of observations.toSorted((a, b) => a.timeUs - b.timeUs)) {
     if (body.kind === "health-changed" && body.health === "crashed") break;
     if (body.kind === "role-changed") became(nodeId, body.role, timeUs);
     else if (body.kind === "node-view") became(nodeId, body.view.role, timeUs);
-    // What others report of a node's process, or of a message that it sent, is not from the node.
+    // Count only `message-sent` as a sign of activity: other observations about a node can come
+    // from other processes.
     if (body.kind === "message-sent") lastReportUs.set(nodeId, timeUs);
   }
   return windows;

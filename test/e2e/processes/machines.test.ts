@@ -1,4 +1,4 @@
-/** Faults of one node's machine, in real processes: its disk and its clock. */
+/** Tests injected disk and clock faults on real node processes. */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { nodeById, type ClusterNode } from "@raftarium/observer";
 import { startPlayground, type NodeStatus, type Playground } from "./playground.ts";
@@ -14,15 +14,15 @@ afterAll(() => playground.close());
 
 afterEach(async () => expect(await playground.violations()).toEqual([]));
 
-/** What the playground's stream says of a node now. */
+/** Returns a node's current state according to the playground's observations. */
 async function seen(id: string): Promise<ClusterNode> {
   const node = nodeById(await playground.view(), Number(id));
-  if (node === undefined) throw new Error(`nothing is known of node ${id}`);
+  if (node === undefined) throw new Error(`expected observations of node ${id}, found none`);
   return node;
 }
 
 async function shown(id: string, condition: (node: ClusterNode) => boolean): Promise<void> {
-  await eventually(`node ${id} is shown so: ${String(condition)}`, async () =>
+  await eventually(`node ${id} satisfies ${String(condition)}`, async () =>
     condition(await seen(id)),
   );
 }
@@ -34,28 +34,28 @@ async function follower(): Promise<NodeStatus> {
   return found;
 }
 
-test("a slow disk makes each sync take longer; a sound one ends that", async () => {
+test("an injected disk delay slows fsync until the fault is cleared", async () => {
   const { id } = await follower();
   await playground.call("SetDisk", { nodeId: id, delayMs: 200 });
   await shown(id, ({ disk }) => disk.delayMs === 200 && !disk.fail && !disk.full);
-  await eventually("a slow sync", async () => {
+  await eventually("a slow fsync", async () => {
     await playground.put("slow", "yes");
     return (await seen(id)).lastSyncUs >= 200_000;
   });
   await playground.call("SetDisk", { nodeId: id });
-  await eventually("a quick sync", async () => {
+  await eventually("a fast fsync", async () => {
     await playground.put("slow", "no");
     return (await seen(id)).lastSyncUs < 200_000;
   });
 });
 
-test("a disk that fails ends the node, once: the next process finds another disk", async () => {
+test("an injected disk failure crashes the node, and the restarted node has a healthy disk", async () => {
   const leader = await playground.leader();
   await playground.put("before", "kept");
   await playground.call("SetDisk", { nodeId: leader.id, fail: true });
-  // The write that meets it is of unknown outcome.
+  // The write that hits the disk failure has an unknown outcome.
   await playground.put("during", "perhaps").catch(() => {});
-  const ended = await eventually("the node has ended", async () => {
+  const ended = await eventually("the node has crashed", async () => {
     const node = await seen(leader.id);
     return node.health === "crashed" ? node : undefined;
   });
@@ -68,11 +68,11 @@ test("a disk that fails ends the node, once: the next process finds another disk
   expect(await playground.get("after", leader.id)).toBe("kept");
 });
 
-test("a leader with a full disk hands over, and writes go on", async () => {
+test("a leader with an injected full disk transfers leadership, and writes continue", async () => {
   const leader = await playground.leader();
   await playground.call("SetDisk", { nodeId: leader.id, full: true });
   const big = "x".repeat(1_000_000);
-  const next = await eventually("a leader with room", async () => {
+  const next = await eventually("a node with free disk space is the leader", async () => {
     await playground.put("big", big);
     const now = await playground.leader();
     return now.id === leader.id ? undefined : now;
@@ -86,12 +86,12 @@ test("a leader with a full disk hands over, and writes go on", async () => {
   );
 });
 
-test("full disks refuse writes definitely, and take them again when there is space", async () => {
+test("the cluster rejects writes while all disks are full and accepts them once space is available", async () => {
   const ids = [1, 2, 3];
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId, full: true });
   const big = "x".repeat(1_000_000);
-  // What is allocated already may still be used up.
-  const refusal = await eventually("a write is refused", () =>
+  // Writes can still succeed until the preallocated space is used up.
+  const refusal = await eventually("a write is rejected", () =>
     playground.put("big", big).then(
       () => undefined,
       (error: Error) => error.message,
@@ -100,26 +100,26 @@ test("full disks refuse writes definitely, and take them again when there is spa
   expect(refusal).toContain("space exceeded");
   expect(await playground.get("big")).toBe(big);
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId });
-  await eventually("writes are taken again", async () => {
+  await eventually("writes succeed again", async () => {
     await playground.put("big", "small");
     return true;
   });
   expect(await playground.get("big")).toBe("small");
 });
 
-test("a fast clock ticks faster, and so the election timer of its node", async () => {
+test("doubling a node's clock rate halves the tick of its election timer, even after a restart", async () => {
   const { id } = await follower();
   const tickUs = async () => (await seen(id)).timer?.tickUs;
   const right = await eventually("the election timer runs", tickUs);
   await playground.call("SetClock", { nodeId: id, rate: 2 });
   await shown(id, ({ clockRate }) => clockRate === 2);
-  await eventually("ticks of half the length", async () => (await tickUs()) === right / 2);
+  await eventually("the tick duration is halved", async () => (await tickUs()) === right / 2);
   await playground.call("CrashNode", { nodeId: id });
   await playground.call("RestartNode", { nodeId: id });
   await eventually(
-    "the clock is as wrong after a restart",
+    "the tick duration is still halved after a restart",
     async () => (await tickUs()) === right / 2,
   );
   await playground.call("SetClock", { nodeId: id, rate: 1 });
-  await eventually("the clock is right again", async () => (await tickUs()) === right);
+  await eventually("the tick duration is back to normal", async () => (await tickUs()) === right);
 });

@@ -1,6 +1,6 @@
 /**
- * Members that come and go while clients write. Real processes and real time: not deterministic;
- * how long anything took is printed, and judged by what an election took in the same run.
+ * Tests membership changes on real processes while clients write. Timing is not deterministic, so
+ * durations are printed and compared with an election in the same run.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,7 +24,7 @@ async function start(...args: string[]): Promise<Playground> {
   return playground;
 }
 
-/** A change of the members may take as long as a busy machine needs. */
+/** Calls a membership RPC with a timeout that is long enough for a loaded host. */
 function change(playground: Playground, method: string, body: object = {}) {
   return playground.call<{ nodeId: string }>(method, body, 60_000);
 }
@@ -35,7 +35,7 @@ async function ids(playground: Playground): Promise<string[]> {
 
 async function refused(call: Promise<unknown>): Promise<string> {
   return call.then(
-    () => "it was not refused",
+    () => "the call was not rejected",
     (error: Error) => error.message,
   );
 }
@@ -62,7 +62,7 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
   const roles = async () => (await playground.nodes()).map(({ role }) => role);
   expect((await roles()).filter((role) => role === "ROLE_FOLLOWER")).toHaveLength(4);
 
-  // The leader first: it hands over.
+  // Remove the leader first, which makes it transfer leadership.
   const first = await playground.leader();
   await change(playground, "RemoveNode", { nodeId: first.id });
   const next = await playground.leader([first.id]);
@@ -73,7 +73,7 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
   const longestMs = writers.longestSilence(begunMs);
   const pauseMs = pulse.longestPause(begunMs);
 
-  // The yardstick: a leader that is killed, so that an election timeout must pass.
+  // Measure a baseline: after the leader is killed, writes stall for at least an election timeout.
   const victim = await playground.leader();
   const crashedMs = performance.now();
   await playground.call("CrashNode", { nodeId: victim.id });
@@ -86,18 +86,19 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
 
   print(
     `grew to five in ${Math.round(grownMs - begunMs)} ms; at most ${Math.round(longestMs)} ms ` +
-      `without an acknowledged write, ${Math.round(electionMs)} ms when the leader was killed; the machine stood still for ${Math.round(pauseMs)} ms`,
+      `without an acknowledged write, ${Math.round(electionMs)} ms when the leader was killed; the host stalled for ${Math.round(pauseMs)} ms`,
   );
   expect(await ids(playground)).toHaveLength(3);
-  // Had anybody to wait for a new node, that would be for most of the time that it took to add it.
+  // If writes had to wait for a new node, they would stall for most of the time that AddNode took.
   expect(longestMs).toBeLessThan(Math.max(electionMs, slowestMs / 2) + 3 * pauseMs);
-  // Only the leader that was removed left a window, and it handed over.
+  // Only the removal of the leader causes a leaderless interval, and the leadership transfer keeps
+  // it short.
   await expectShortWindows(playground, pauseMs);
   await writers.expectNothingLost();
   expect(await playground.violations()).toEqual([]);
 });
 
-test("a wiped node comes back as a new member, with what the others know", async () => {
+test("a wiped node rejoins as a new member and replicates the existing data", async () => {
   const playground = await start("--nodes", "3");
   await playground.put("kept", "yes");
   const before = (await playground.nodes())[1] as NodeStatus;
@@ -108,7 +109,7 @@ test("a wiped node comes back as a new member, with what the others know", async
   expect(after).toMatchObject({ address: before.address, incarnation: "1" });
   expect(after.pid).not.toBe(before.pid);
   expect(await playground.get("kept", "4")).toBe("yes");
-  // It votes: with it, one of the others can be spared.
+  // The new member is a voter, so the cluster tolerates the crash of another node.
   const leader = await playground.leader();
   const spared = ["1", "3"].find((id) => id !== leader.id) ?? "";
   await playground.call("CrashNode", { nodeId: spared });
@@ -116,7 +117,7 @@ test("a wiped node comes back as a new member, with what the others know", async
   expect(await playground.violations()).toEqual([]);
 });
 
-test("what would end the cluster is refused with a sentence", async () => {
+test("the playground rejects membership changes that would lose the quorum, and gives the reason", async () => {
   const playground = await start("--nodes", "1");
   expect(await refused(change(playground, "RemoveNode", { nodeId: "1" }))).toContain(
     "cannot remove node 1: expected another voter to remain, but it is the only one",
@@ -141,12 +142,12 @@ test("what would end the cluster is refused with a sentence", async () => {
   await playground.call("Freeze");
   expect(await refused(change(playground, "AddNode"))).toContain("it is frozen; thaw it first");
   await playground.call("Thaw");
-  // One that is dead can be removed: the others agree to it.
+  // A crashed node can be removed, because the remaining nodes form a quorum.
   await change(playground, "RemoveNode", { nodeId: follower });
   await playground.put("after", "yes");
 });
 
-test("links and speed hold for a new node at once; its members are kept with the data", async () => {
+test("adding nodes preserves the playground's speed, and the membership persists across a playground restart", async () => {
   const directory = emptyDirectory();
   const arguments_ = ["--nodes", "3", "--data-dir", directory];
   const first = await start(...arguments_);
@@ -168,7 +169,7 @@ test("links and speed hold for a new node at once; its members are kept with the
   expect((await change(second, "AddNode")).nodeId).toBe("6");
 });
 
-test("who was made a learner stays one over a restart; who had yet to vote votes then", async () => {
+test("after a playground restart a demoted node stays a learner, and a node that was still joining is promoted", async () => {
   const directory = emptyDirectory();
   const arguments_ = ["--nodes", "3", "--data-dir", directory];
   const first = await start(...arguments_);
@@ -181,7 +182,7 @@ test("who was made a learner stays one over a restart; who had yet to vote votes
   await callUnary(client, MembershipService.method.setVoters, voters, { deadline });
   await first.close();
 
-  // As if it had ended while node 5 caught up.
+  // Simulate a playground that exited while node 5 was catching up.
   const file = join(directory, "members.json");
   const members = JSON.parse(readFileSync(file, "utf8")) as { nodes: { id: number }[] };
   expect(members.nodes).not.toContainEqual(expect.objectContaining({ joining: true }));
@@ -195,17 +196,20 @@ test("who was made a learner stays one over a restart; who had yet to vote votes
     ["ROLE_FOLLOWER", "ROLE_LEADER"].includes(await roleOf("5")),
   );
   expect(await roleOf("4")).toBe("ROLE_LEARNER");
-  await eventually("that it votes is kept", () => !readFileSync(file, "utf8").includes("joining"));
+  await eventually(
+    "the promotion is saved in members.json",
+    () => !readFileSync(file, "utf8").includes("joining"),
+  );
 });
 
-/** How the node is, as it says itself. */
+/** Returns the node's response to the Status RPC. */
 function statusOf(cluster: TestCluster, id: number) {
   const deadline = Date.now() + 2000;
   return callUnary(cluster.member(id).client, Maintenance.method.status, {}, { deadline });
 }
 
-test("nodes that were removed and live on disturb nobody, whether they know it or not", async () => {
-  // Long enough that no busy machine makes anybody campaign for another reason.
+test("removed nodes that keep running do not disrupt the cluster, whether or not they saw their removal", async () => {
+  // Use long election timeouts so that a loaded host does not cause unrelated elections.
   const timing = { electionTimeoutMinMs: 1500, electionTimeoutMaxMs: 3000 };
   const cluster = await startCluster(5, { timing });
   onTestFinished(() => cluster.close());
@@ -230,14 +234,15 @@ test("nodes that were removed and live on disturb nobody, whether they know it o
     );
   sleeper?.kill("SIGSTOP");
   for (const id of [sleeps, knows]) {
-    // Where the machine is busy, members may count as silent for a moment: then it is refused.
+    // On a loaded host members can briefly appear inactive, which makes the leader reject the
+    // removal.
     await eventually(`node ${id} is removed`, () => remove(id));
   }
   await eventually(
-    "who was removed knows that it has no leader any more",
+    "the removed node reports no leader",
     async () => (await statusOf(cluster, knows)).leader === 0n,
   );
-  // Whoever asks it hears at once that it is no member, and what to do.
+  // The removed node immediately rejects requests and tells the client to use a member.
   expect(await refused(put("x", knows))).toContain(
     `node ${knows} was removed from the cluster; use one of its members`,
   );
@@ -247,14 +252,15 @@ test("nodes that were removed and live on disturb nobody, whether they know it o
   const { raftTerm } = await statusOf(cluster, leader.id);
   sleeper?.kill("SIGCONT");
   await eventually(
-    "who slept through its removal hears no leader, either",
+    "the node that was paused during its removal reports no leader",
     async () => (await statusOf(cluster, sleeps)).leader === 0n,
   );
-  // It hears so when it looks for one, and names who may help.
+  // The resumed node learns of its removal while looking for a leader, and its error lists the
+  // members' addresses.
   const answer = await refused(put("x", sleeps));
   expect(answer).toContain(`node ${sleeps} was removed from the cluster`);
   expect(answer).toContain(leader.address);
-  // Two election timeouts, in which either may try what it likes.
+  // Keep writing for two election timeouts, which gives both removed nodes time to campaign.
   const untilMs = performance.now() + 2 * timing.electionTimeoutMaxMs;
   for (let count = 0; performance.now() < untilMs; count += 1) await put(`k${count}`);
   const after = await statusOf(cluster, leader.id);
@@ -264,16 +270,19 @@ test("nodes that were removed and live on disturb nobody, whether they know it o
   });
 });
 
-/** Deletes a node's directory while it has no process, as somebody with a broom would. */
+/** Deletes the data directory of a stopped node, to simulate an accidental cleanup. */
 function loseDirectory(directory: string, id: string): void {
   rmSync(join(directory, `node-${id}`), { recursive: true });
 }
 
-/** Writes, and waits until all know it, and which data directory each of them has. */
+/**
+ * Writes a key and waits until all nodes have applied it and the directory ids. Returns the status
+ * of node 2.
+ */
 async function keep(playground: Playground): Promise<NodeStatus> {
   await playground.put("kept", "yes");
   return eventually(
-    "all to have the leader's first entry, the directories and the write",
+    "all nodes to apply the leader's first entry, the directory ids and the write",
     async () => {
       const nodes = await playground.nodes();
       return nodes.every(({ appliedIndex }) => Number(appliedIndex) >= 3) ? nodes[1] : undefined;
@@ -281,9 +290,9 @@ async function keep(playground: Playground): Promise<NodeStatus> {
   );
 }
 
-/** Waits until node 2 has made way for a new member that knows all and votes. */
+/** Waits until node 2 has been replaced by a new voter that has the existing data. */
 async function expectReplaced(playground: Playground, { address }: NodeStatus): Promise<void> {
-  await eventually("node 4 to vote in the place of node 2", async () => {
+  await eventually("node 4 to replace node 2 as a voter", async () => {
     const nodes = await playground.nodes();
     const successor = nodes.find(({ id }) => id === "4");
     const votes = successor?.role === "ROLE_FOLLOWER" && Number(successor.leaderId) > 0;
@@ -291,7 +300,7 @@ async function expectReplaced(playground: Playground, { address }: NodeStatus): 
   });
   expect(await ids(playground)).toEqual(["1", "3", "4"]);
   expect(await playground.get("kept", "4")).toBe("yes");
-  await eventually("the playground to have said so", () => {
+  await eventually("the playground to log the replacement", () => {
     const said = playground.running.output();
     const lines = [
       "Node 2 is fenced because its data directory was lost",
@@ -302,11 +311,12 @@ async function expectReplaced(playground: Playground, { address }: NodeStatus): 
   expect(await playground.violations()).toEqual([]);
 }
 
-test("a node whose directory was deleted while it was down is replaced by itself", async () => {
+test("the playground automatically replaces a node whose data directory was deleted while the node was down", async () => {
   const directory = emptyDirectory();
   const playground = await start("--nodes", "3", "--data-dir", directory);
   const before = await keep(playground);
-  // So that it has been started more than once: what is reported of it later must not seem older.
+  // Restart node 2 first, so that its incarnation is above 1: later observations must not be
+  // treated as stale.
   await playground.call("CrashNode", { nodeId: "2" });
   await playground.call("RestartNode", { nodeId: "2" });
   await playground.call("CrashNode", { nodeId: "2" });
@@ -315,7 +325,7 @@ test("a node whose directory was deleted while it was down is replaced by itself
   await expectReplaced(playground, before);
 });
 
-test("so is one whose directory was deleted while the playground was not there", async () => {
+test("the playground automatically replaces a node whose data directory was deleted while the playground was stopped", async () => {
   const directory = emptyDirectory();
   const first = await start("--nodes", "3", "--data-dir", directory);
   const before = await keep(first);

@@ -1,4 +1,4 @@
-/** Tests that the series of etcd's alert rules follow what happens to a cluster of real nodes. */
+/** Tests that the metrics used by etcd's alert rules reflect events in a cluster of real nodes. */
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { beforeAll, expect, test } from "vitest";
@@ -37,7 +37,7 @@ const put = ({ client }: Member, lease = 0n): Promise<unknown> =>
 const runningExcept = (member: Member): Member[] =>
   cluster.members.filter((other) => other !== member && other.process !== null);
 
-test("a forwarded write counts once, and a write that the store rejects is no failed proposal", async () => {
+test("a forwarded write is counted once, and a write that the store rejects is not counted as a failed proposal", async () => {
   const leader = await cluster.leader();
   const follower = runningExcept(leader)[0]!;
   const error = await put(follower, 7n).catch((reason: unknown) => String(reason));
@@ -48,7 +48,7 @@ test("a forwarded write counts once, and a write that the store rejects is no fa
   expect(await read(follower, FAILED_PROPOSALS)).toBe(wasRejected ? 0 : 1);
 });
 
-test("fsyncs of the log and of snapshots, and round trips to each peer, are measured", async () => {
+test("the metrics record WAL fsyncs, snapshot fsyncs and the round-trip time to each peer", async () => {
   const leader = await cluster.leader();
   for (let count = 0; count < 12; count += 1) await eventually("a put", () => put(leader));
   await untilAbove(leader, "etcd_disk_wal_fsync_duration_seconds_count", 11);
@@ -59,7 +59,7 @@ test("fsyncs of the log and of snapshots, and round trips to each peer, are meas
   }
 });
 
-test("the quota is the one that Status reports", async () => {
+test("the quota metric matches the quota in the Status response", async () => {
   const member = cluster.member(1);
   const quota = await read(member, "etcd_server_quota_backend_bytes");
   const status = await callUnary(member.client, Maintenance.method.status, {});
@@ -68,7 +68,7 @@ test("the quota is the one that Status reports", async () => {
   expect(quota / Number(status.dbSizeQuota)).toBeCloseTo(1, 0);
 });
 
-test("losing the leader counts a leader change and send failures to that node", async () => {
+test("a leader crash increments the leader change counter and the send failure counter for that node", async () => {
   const old = await cluster.leader();
   const witness = runningExcept(old)[0]!;
   const before = await read(witness, LEADER_CHANGES);
@@ -82,7 +82,7 @@ test("losing the leader counts a leader change and send failures to that node", 
   );
 });
 
-test("without a quorum a write is a failed proposal, and a read is not", async () => {
+test("without a quorum a write counts as a failed proposal, and a read does not", async () => {
   const leader = await cluster.leader();
   const survivor = runningExcept(leader)[0]!;
   await cluster.kill(leader.id);

@@ -1,11 +1,11 @@
-/** Small file systems for tests whose disks are to be full. */
+/** Mounts small tmpfs file systems for tests that need a full disk. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-/** Where nobody would notice that a test was skipped. */
+/** True in CI, where a skipped test would go unnoticed. */
 const inCI = process.env["CI"] === "true";
 
 function mounted(directory: string, mebibytes: number): string {
@@ -15,7 +15,7 @@ function mounted(directory: string, mebibytes: number): string {
   return status === 0 ? "" : (error?.message ?? stderr.trim());
 }
 
-/** A file system of its own in `directory`, with so much room. `unmount` ends it. */
+/** Mounts a tmpfs of the given size at `directory`. Release it with `unmount`. */
 export function mount(directory: string, mebibytes: number): void {
   const problem = mounted(directory, mebibytes);
   if (problem !== "") throw new Error(`cannot mount ${directory}: ${problem}`);
@@ -26,17 +26,18 @@ export function unmount(directory: string): void {
 }
 
 function whatIsMissing(): string {
-  if (process.platform !== "linux") return "file systems in memory are Linux's";
+  if (process.platform !== "linux") return "tmpfs requires Linux";
   const directory = mkdtempSync(join(tmpdir(), "raftarium-mount-"));
   const problem = mounted(directory, 1);
   if (problem === "") unmount(directory);
-  return problem === "" ? "" : `needs to mount a file system, as root: ${problem}`;
+  return problem === "" ? "" : `requires root to mount a file system: ${problem}`;
 }
 
 const missing = whatIsMissing();
 
 /**
- * As `test`. Where nothing can be mounted the test is skipped, and its name says why; in CI it fails.
+ * Defines a test that needs to mount a file system. If mounting is not possible, the test fails in
+ * CI and is otherwise skipped, with the reason in its title.
  */
 export function mountTest(name: string, run: () => Promise<void>): void {
   const title = missing === "" ? name : `${name} (${missing})`;

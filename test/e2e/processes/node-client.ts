@@ -1,4 +1,7 @@
-/** A node's own port, asked as the playground would be: for what must not go through it. */
+/**
+ * A `KeyValueClient` that connects directly to a node's gRPC port, for requests that must bypass
+ * the playground.
+ */
 import { fromJson, toJson } from "@bufbuild/protobuf";
 import type { DescMethodUnary, JsonValue } from "@bufbuild/protobuf";
 import { Client, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
@@ -12,7 +15,7 @@ const METHODS: readonly DescMethodUnary[] = Object.values(UNARY);
 export class NodeClient implements KeyValueClient {
   readonly #client: Client;
 
-  /** @param address as host:port; one connection, and it stays. */
+  /** @param address the node's host:port. All requests share one persistent connection. */
   constructor(address: string) {
     this.#client = new Client(address, credentials.createInsecure());
   }

@@ -1,4 +1,7 @@
-/** The observations of real nodes reach all that rely on them: the history of clients, the checkers. */
+/**
+ * Tests that observations from real nodes reach the playground's client history and invariant
+ * checkers.
+ */
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +19,7 @@ beforeAll(async () => {
 
 afterAll(() => playground?.close());
 
-test("the page's history knows of what others wrote at a node's own port", async () => {
+test("the playground's history excludes keys that an external client wrote directly to a node", async () => {
   await playground.put("mine", "1");
   await playground.put("theirs", "1");
   const client = new NodeClient((await playground.leader()).address);
@@ -29,7 +32,7 @@ test("the page's history knows of what others wrote at a node's own port", async
   expect(page).toContain("keys excluded because of external writes: theirs<");
 });
 
-test("clients that stay: a watch goes on at another node, a lock outlives no holder who is paused", async () => {
+test("a playground watch client fails over to another node, and a paused lock holder loses its lock", async () => {
   const client = (name: string, does: string, key = "", nodeId = "0") =>
     playground.call("SetClient", { name, does: `CLIENT_DEED_${does}`, key, nodeId });
   const told = (kind: "watcher-notified" | "leases-changed", text: string) =>
@@ -54,24 +57,24 @@ test("clients that stay: a watch goes on at another node, a lock outlives no hol
   await expect(client("reader", "PAUSE")).rejects.toThrow("expected a watch or lock client");
 });
 
-test("a broken promise is reported: a majority forgot what it had acknowledged", async () => {
+test("the playground reports an invariant violation when a majority loses acknowledged entries", async () => {
   await playground.put("kept", "by all");
   const { id: leader } = await playground.leader();
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== leader);
   expect(await playground.violations()).toEqual([]);
   for (const nodeId of [leader, ...others]) await playground.call("StopNode", { nodeId });
   for (const id of others) {
-    // Were only some of its log gone, the node would see that and not start.
+    // Delete the whole log: a node that detects a partially missing log does not start.
     const dataDir = join(directory, `node-${id}`);
     for (const file of readdirSync(dataDir)) {
       if (file !== "incarnation") rmSync(join(dataDir, file));
     }
   }
   await Promise.all(others.map((nodeId) => playground.call("RestartNode", { nodeId })));
-  const line = await eventually("a word of it", async () => {
+  const line = await eventually("an invariant violation", async () => {
     const violations = await playground.violations();
     return violations.length > 0 ? violations : undefined;
   });
-  // Which of them depends on the term in which one of the forgetful is elected.
+  // Which invariant is violated depends on the term in which one of the wiped nodes is elected.
   expect(line.join("\n")).toMatch(/^(election safety|leader completeness): /);
 });

@@ -1,4 +1,4 @@
-/** The playground as its users start it, and its services as `curl` would call them. */
+/** Starts the playground as a child process and calls its services with JSON over HTTP. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterView, Observation } from "@raftarium/observer";
@@ -20,14 +20,17 @@ export interface NodeStatus {
   readonly lastIndex?: string;
 }
 
-/** The nodes' key-value API, as the playground hands it on. */
+/** A client for the nodes' key-value API, in the JSON form that the playground proxies. */
 export interface KeyValueClient {
-  /** One RPC of etcdserverpb.KV, in JSON. Throws a Refusal; another error is a broken connection. */
+  /**
+   * Calls one etcdserverpb.KV RPC with a JSON body. Throws `RpcError` on an error response; any
+   * other error means that the connection failed.
+   */
   kv<Answer = object>(method: string, body: object, options?: AskOptions): Promise<Answer>;
 }
 
 export interface AskOptions {
-  /** Absent: the leader. */
+  /** The node that receives the request. Defaults to the leader. */
   readonly nodeId?: string | undefined;
   readonly timeoutMs?: number;
 }
@@ -35,33 +38,37 @@ export interface AskOptions {
 export interface Playground extends KeyValueClient {
   readonly url: string;
   readonly running: Running;
-  /** One RPC in Connect's JSON. Throws an Error with code and message if it is refused. */
+  /**
+   * Calls one PlaygroundService RPC with a Connect JSON body. Throws `RpcError` on an error
+   * response.
+   */
   call<Answer = object>(method: string, body?: object, timeoutMs?: number): Promise<Answer>;
   nodes(): Promise<readonly NodeStatus[]>;
-  /** Waits for a leader that a majority of the running nodes follow; not one of `except`. */
+  /** Waits for a leader that a majority of the nodes follow and whose id is not in `except`. */
   leader(except?: readonly string[]): Promise<NodeStatus>;
   put(key: string, value: string, nodeId?: string): Promise<void>;
-  /** null: no such key. Linearizable. */
+  /** Reads a key linearizably. Returns null if the key does not exist. */
   get(key: string, nodeId?: string): Promise<string | null>;
-  /** All that the nodes reported so far. */
+  /** Returns all observations that the playground has recorded so far. */
   recorded(): Promise<readonly Observation[]>;
-  /** What a page shows by now. */
+  /** Returns the cluster view that the web UI would currently show. */
   view(): Promise<ClusterView>;
-  /** What the playground itself found to be broken; it should be nothing. */
+  /** Returns the invariant violations that the playground has detected. */
   violations(): Promise<readonly string[]>;
   close(): Promise<void>;
 }
 
-/** A request that was answered by an error. */
+/** An error response to an RPC. */
 export class Refusal extends Error {
-  override readonly name = "Refusal";
-  /** `fail`: it has had no effect and never will. When in doubt: unknown. */
+  override readonly name = "RpcError";
+  /** `fail` if the request definitely had no effect and never will, otherwise `unknown`. */
   readonly outcome: "fail" | "unknown";
 
-  /** @param outcome the header raftarium-outcome, which nodes set; the playground doesn't. */
+  /** @param outcome the raftarium-outcome header, which nodes set and the playground does not. */
   constructor(path: string, code: string, message: string, outcome: string | null) {
     super(`${path}: ${code}: ${message}`);
-    // By these the playground refuses what it never handed on to a node.
+    // The playground uses these codes for requests that it rejects without forwarding them to a
+    // node.
     const unread =
       outcome === null && (code === "invalid_argument" || code === "failed_precondition");
     this.outcome = unread || outcome === "failed" ? "fail" : "unknown";
@@ -71,12 +78,18 @@ export class Refusal extends Error {
 const READY = /^Raftarium is ready at (http:\S+)$/m;
 
 const root = join(import.meta.dirname, "../../..");
-/** It may have to build the page first. */
+/** The startup timeout. It is long because the playground may have to build the web UI first. */
 const READY_MS_MAX = 200_000;
-/** The page's port, up to nine nodes', and a few for those that take the place of others. */
+/**
+ * The number of ports to reserve: one for the web UI, up to nine for nodes, and spares for
+ * replacement nodes.
+ */
 const PORTS = 20;
 
-/** Starts `pnpm start` (or `dev`) with any port, and waits until it says that it is ready. */
+/**
+ * Starts the playground on free ports, as `pnpm start` or `pnpm dev` would, and waits for its ready
+ * line.
+ */
 export async function startPlayground(args: readonly string[] = []): Promise<Playground> {
   const port = String(await freePortsInARow(PORTS));
   const main = join(root, "apps/playground/src/main.ts");
@@ -85,20 +98,23 @@ export async function startPlayground(args: readonly string[] = []): Promise<Pla
     ...playground,
     async close() {
       await playground.close();
-      // Where it keeps its data until the next start with this port.
+      // Delete the data that the playground keeps for its next start on the same port.
       const directory = join(root, ".raftarium", new URL(playground.url).port);
       rmSync(directory, { recursive: true, force: true });
     },
   };
 }
 
-/** Waits until a playground that was just started, however, says that it is ready. */
+/**
+ * Waits for the ready line of a playground process that the caller started, and returns a client
+ * for it.
+ */
 export async function playgroundOf(running: Running): Promise<Playground> {
   let url: string;
   try {
     const ready = () => READY.exec(running.output())?.[1];
     const ended = running.ended.then((how) => {
-      throw new Error(`it ended (${how})`);
+      throw new Error(`the playground exited (${how})`);
     });
     url = await Promise.race([
       eventually("the playground's ready line", ready, READY_MS_MAX),
@@ -111,7 +127,7 @@ export async function playgroundOf(running: Running): Promise<Playground> {
   return playgroundAt(url, running);
 }
 
-/** Bytes in JSON: text as base64, and back. */
+/** Encodes text as base64, the JSON form of protobuf bytes. `textOf` decodes it. */
 export const base64Of = (text: string): string => Buffer.from(text, "utf8").toString("base64");
 export const textOf = (base64: string): string => Buffer.from(base64, "base64").toString("utf8");
 

@@ -1,7 +1,7 @@
 /**
- * Ports for what tests start. A port that the system hands out is free only until it hands it out to
- * somebody else, which may be before a process listens there. These lie below such ports, and test
- * files that run at the same time have blocks of their own.
+ * Allocates ports for processes that tests start. The OS can reassign an ephemeral port before the
+ * process listens on it, so these ports lie below the ephemeral range. Test files that run
+ * concurrently each claim their own block of ports.
  */
 import { createServer, type Server } from "node:net";
 
@@ -9,11 +9,16 @@ const FIRST = 20_000;
 const BLOCKS = 60;
 const BLOCK_PORTS = 200;
 
-/** The first port of this process's block: it listens there for as long as it lives. */
+/**
+ * The first port of this process's block. The process listens on that port until it exits, as a
+ * lock on the block.
+ */
 let claimed: Promise<number> | undefined;
 let used = 1;
 
-/** The first of `count` free ports in a row, other ones each time. */
+/**
+ * Returns the first of `count` consecutive free ports. Successive calls cycle through the block.
+ */
 export async function freePortsInARow(count: number): Promise<number> {
   const block = await (claimed ??= claim());
   for (let tries = 0; tries * count < BLOCK_PORTS; tries += 1) {
@@ -24,10 +29,10 @@ export async function freePortsInARow(count: number): Promise<number> {
     for (const server of servers) server?.close();
     if (!servers.includes(null)) return ports[0] as number;
   }
-  throw new Error(`expected ${count} free ports in a row from ${block} on, found none`);
+  throw new Error(`expected ${count} consecutive free ports in the block at ${block}, found none`);
 }
 
-/** Free ports of the loopback interface, all different. */
+/** Returns `count` distinct free ports on the loopback interface. */
 export async function freePorts(count: number): Promise<number[]> {
   const first = await freePortsInARow(count);
   return Array.from({ length: count }, (_, index) => first + index);
@@ -44,7 +49,7 @@ async function claim(): Promise<number> {
   throw new Error(`expected a free port among every ${BLOCK_PORTS}th from ${FIRST} on, found none`);
 }
 
-/** null: another program listens there. */
+/** Listens on a loopback port. Returns null if the port is in use. */
 function listen(port: number): Promise<Server | null> {
   const server = createServer();
   return new Promise((resolve) => {

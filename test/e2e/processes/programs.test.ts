@@ -1,4 +1,4 @@
-/** What programs build on, by the client of the package, while nodes are killed. */
+/** Tests the client library's watches, locks and leases while nodes are killed. */
 import { bytesOf, textOf } from "@raftarium/kv";
 import { holdLease, lock, watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
@@ -14,7 +14,7 @@ async function started() {
   return { cluster, client };
 }
 
-test("a watch misses nothing, and a lock has one holder, while each node is killed in turn", async () => {
+test("a watch misses no event and a lock keeps a single holder while each node is killed in turn", async () => {
   const { cluster, client } = await started();
   const held = await lock(client, bytesOf("job"), { ttlSeconds: 20 });
   if (held.outcome !== "ok") throw new Error(held.message);
@@ -32,7 +32,8 @@ test("a watch misses nothing, and a lock has one holder, while each node is kill
     if (at % 20 === 15) cluster.start((at - 15) / 20 + 1);
     const key = bytesOf(`n${at}`);
     const value = { key, value: bytesOf(String(at)) };
-    // Its outcome may be unknown: then it comes again. Carried out twice, the watch would see it twice.
+    // A write with an unknown outcome is retried. The comparison makes it idempotent; otherwise the
+    // watch could see it twice.
     await eventually(`${at} is written`, async () => {
       const { outcome } = await client.txn({
         compare: [{ key, target: 1, targetUnion: { case: "createRevision", value: 0n } }],
@@ -51,7 +52,7 @@ test("a watch misses nothing, and a lock has one holder, while each node is kill
   await second.value.release();
 });
 
-test("whoever can't renew a lease knows that it may be over before anybody else gets it", async () => {
+test("a client that cannot renew its lease is notified before the lease expires in the cluster", async () => {
   const { cluster, client } = await started();
   const held = await holdLease(client, { ttlSeconds: 3 });
   if (held.outcome !== "ok") throw new Error(held.message);
@@ -60,7 +61,7 @@ test("whoever can't renew a lease knows that it may be over before anybody else 
   for (const { id: nodeId } of cluster.members) await cluster.kill(nodeId);
   await expect.poll(() => lost.aborted).toBe(true);
   for (const { id: nodeId } of cluster.members) cluster.start(nodeId);
-  // It was there all the time.
+  // The lease and its key still exist, although the client has already given the lease up.
   const found = await client.range({ key: bytesOf("mine") });
   expect(found).toMatchObject({ outcome: "ok", value: { kvs: [{ lease: id }] } });
   await expect

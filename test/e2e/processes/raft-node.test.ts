@@ -1,4 +1,4 @@
-/** raft-node as a person starts it by hand: no playground at all. */
+/** Tests raft-node processes that are started directly, without the playground. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir, setPriority } from "node:os";
 import { join } from "node:path";
@@ -19,11 +19,11 @@ beforeAll(async () => {
   return () => cluster.close();
 });
 
-/** How a process that does not stay ends: its code and what it said. */
-async function failing(args: readonly string[]): Promise<{ code: unknown; said: string }> {
+/** Runs raft-node until it exits, and returns its exit code and output. */
+async function failing(args: readonly string[]): Promise<{ code: unknown; output: string }> {
   const running = run(process.execPath, [await nodeProgram(), ...args]);
   const code = await running.ended;
-  return { code, said: running.output() };
+  return { code, output: running.output() };
 }
 
 function configOf(member: Member, change: (text: string) => string): string {
@@ -32,7 +32,10 @@ function configOf(member: Member, change: (text: string) => string): string {
   return file;
 }
 
-/** Raw bytes to a method, whatever they are. */
+/**
+ * Calls a gRPC method with arbitrary bytes as the request, and returns the error or the raw
+ * response.
+ */
 function callRaw(client: Client, path: string, request: Buffer): Promise<ServiceError | Buffer> {
   return new Promise((resolve) => {
     client.makeUnaryRequest(
@@ -47,7 +50,7 @@ function callRaw(client: Client, path: string, request: Buffer): Promise<Service
   });
 }
 
-/** A field of a message that holds `content`. */
+/** Encodes `content` as a length-delimited protobuf field. */
 function tagged(field: number, content: Buffer): Buffer {
   const head = [(field << 3) | 2];
   let length = content.length;
@@ -55,7 +58,10 @@ function tagged(field: number, content: Buffer): Buffer {
   return Buffer.concat([Buffer.from([...head, length]), content]);
 }
 
-/** Linux, and with CAP_SYS_NICE: elsewhere nothing is lowered that could not be raised again. */
+/**
+ * Returns true on Linux with CAP_SYS_NICE. Elsewhere a node does not lower its CPU priority,
+ * because it could not raise the priority again.
+ */
 function mayRaisePriority(): boolean {
   if (process.platform !== "linux") return false;
   try {
@@ -67,32 +73,35 @@ function mayRaisePriority(): boolean {
   }
 }
 
-/** Of all threads of a member's process: nice values, 0 is normal and 19 the lowest. */
+/**
+ * Returns the nice values of all threads of a member's process. 0 is normal priority and 19 is the
+ * lowest.
+ */
 function niceness({ process: running }: Member): Set<number> {
   const threads = `/proc/${running?.pid}/task`;
   return new Set(
     readdirSync(threads).map((thread) => {
       const stat = readFileSync(join(threads, thread, "stat"), "utf8");
-      // proc_pid_stat(5): the 19th field, of which two stand before the closing bracket.
+      // The nice value is field 19 in proc_pid_stat(5). The closing parenthesis ends field 2.
       return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[16]);
     }),
   );
 }
 
-test("a node's program is ASCII: any other character would double what its text takes in memory", async () => {
+test("the node bundle is pure ASCII, because any other character doubles the memory that its source takes", async () => {
   const text = readFileSync(await nodeProgram(), "utf8");
   // oxlint-disable-next-line no-control-regex
   expect(text.match(/.{0,40}[^\x00-\x7f].{0,40}/)?.[0]).toBeUndefined();
 });
 
-test("a node's program has no import of node:http, which would load Node.js' WebSocket", async () => {
+test("the node bundle does not import node:http as an ES module, which would load Node.js's WebSocket", async () => {
   const text = readFileSync(await nodeProgram(), "utf8");
   expect(text).toContain('require("http")');
   expect(text).not.toMatch(/(from|import) *\(?"(node:)?http"/);
 });
 
-describe("a cluster by hand", () => {
-  test("SIGTERM hands leadership over, leaves cleanly, and loses nothing", async () => {
+describe("a manually started cluster", () => {
+  test("on SIGTERM a leader transfers leadership, exits with code 0 and loses no data", async () => {
     const leader = await cluster.leader();
     await callUnary(leader.client, KV.method.put, { key: bytes("kept"), value: bytes("yes") });
     leader.process?.child.kill("SIGTERM");
@@ -109,40 +118,43 @@ describe("a cluster by hand", () => {
     });
   });
 
-  test.skipIf(!mayRaisePriority())("a node that comes back gives way, then not", async () => {
-    const follower = cluster.member(1);
-    const normal = () => {
-      const found = niceness(follower);
-      return found.size === 1 && found.has(0);
-    };
-    await eventually("nothing to catch up with", normal);
-    await cluster.kill(follower.id);
-    cluster.start(follower.id);
-    await eventually("the lowest priority", () => niceness(follower).has(19));
-    await eventually("every thread's own priority", normal);
-    await cluster.leader();
-  });
+  test.skipIf(!mayRaisePriority())(
+    "a restarted node lowers its CPU priority until it has caught up",
+    async () => {
+      const follower = cluster.member(1);
+      const normal = () => {
+        const found = niceness(follower);
+        return found.size === 1 && found.has(0);
+      };
+      await eventually("normal priority before the restart", normal);
+      await cluster.kill(follower.id);
+      cluster.start(follower.id);
+      await eventually("the lowest priority", () => niceness(follower).has(19));
+      await eventually("normal priority on every thread", normal);
+      await cluster.leader();
+    },
+  );
 
-  test("a second process on one data directory ends at once, and the first goes on", async () => {
+  test("a second raft-node on the same data directory exits, and the first keeps running", async () => {
     const member = cluster.member(1);
     const config = configOf(member, (text) => text.replace(/listen: .*/, "listen: 127.0.0.1:0"));
-    const { code, said } = await failing(["--config", config]);
+    const { code, output } = await failing(["--config", config]);
     expect(code).toBe(1);
-    expect(said).toContain("another process uses it");
+    expect(output).toContain("another process uses it");
     await callUnary(member.client, Maintenance.method.status, {});
   });
 
-  test("a port in use is named with its address", async () => {
+  test("raft-node exits and reports the address if its port is in use", async () => {
     const member = cluster.member(2);
     const config = configOf(member, (text) =>
       text.replace(/dataDir: .*/, `dataDir: ${join(cluster.directory, "elsewhere")}`),
     );
-    const { code, said } = await failing(["--config", config]);
+    const { code, output } = await failing(["--config", config]);
     expect(code).toBe(1);
-    expect(said).toContain(`expected to listen on ${member.address}, but another process listens`);
+    expect(output).toContain(`expected to listen on ${member.address}, but another process listens`);
   });
 
-  test("a port in use for metrics is named, too", async () => {
+  test("raft-node exits and reports the address if its metrics port is in use", async () => {
     const member = cluster.member(2);
     const config = configOf(
       member,
@@ -152,12 +164,12 @@ describe("a cluster by hand", () => {
           .replace(/listen: .*/, "listen: 127.0.0.1:0") +
         `metrics: { listen: ${member.address} }\n`,
     );
-    const { code, said } = await failing(["--config", config]);
+    const { code, output } = await failing(["--config", config]);
     expect(code).toBe(1);
-    expect(said).toContain(`expected to serve metrics on ${member.address}, but another process`);
+    expect(output).toContain(`expected to serve metrics on ${member.address}, but another process`);
   });
 
-  test("the data directory of another node is refused, and left as it is", async () => {
+  test("raft-node rejects another node's data directory and leaves it unchanged", async () => {
     const member = cluster.member(3);
     await cluster.kill(3);
     const starts = (): string =>
@@ -165,29 +177,29 @@ describe("a cluster by hand", () => {
     const text = readFileSync(member.config, "utf8");
     const before = starts();
     const config = configOf(member, (own) => own.replace(/^id: 3$/m, "id: 2"));
-    const { code, said } = await failing(["--config", config]);
+    const { code, output } = await failing(["--config", config]);
     const after = starts();
     cluster.start(3);
     expect(code).toBe(1);
-    expect(said).toContain('expected files of node 2 of cluster "test"');
+    expect(output).toContain('expected files of node 2 of cluster "test"');
     expect(after).toBe(before);
   });
 
-  test("--check says what a configuration means, and starts nothing", async () => {
+  test("raft-node --check prints the resolved configuration and exits", async () => {
     const file = configOf(cluster.members[0]!, (text) =>
       text.replace(/dataDir: .*/, "dataDir: ~/none"),
     );
     expect(await failing(["--check", "--config", file])).toEqual({
       code: 0,
-      said: expect.stringContaining(`${join(homedir(), "none")} (new)`) as string,
+      output: expect.stringContaining(`${join(homedir(), "none")} (new)`) as string,
     });
   });
 
-  test("etcd's flags get an error, and its variables a warning, that names our equivalent", async () => {
+  test("raft-node rejects etcd's flags and warns about etcd's environment variables, naming the equivalent setting", async () => {
     const args = ["--check", "--config", cluster.member(1).config];
     expect(await failing([...args, "--data-dir=x"])).toEqual({
       code: 64,
-      said: expect.stringContaining("--data-dir: set dataDir") as string,
+      output: expect.stringContaining("--data-dir: set dataDir") as string,
     });
     const env = { ...process.env, ETCD_CLIENT_CERT_AUTH: "true" };
     const checking = run(process.execPath, [await nodeProgram(), ...args], undefined, env);
@@ -195,21 +207,21 @@ describe("a cluster by hand", () => {
     expect(checking.output()).toMatch(/ETCD_CLIENT_CERT_AUTH is ignored.*tls\.clientCertAuth/);
   });
 
-  test("mistakes in the configuration are named, and exit with 64", async () => {
+  test("raft-node reports each configuration error and exits with code 64", async () => {
     const member = cluster.member(1);
     const config = configOf(member, (text) =>
       `${text}colour: red\n`.replace(/^id: 1$/m, "id: one"),
     );
-    const { code, said } = await failing(["--config", config]);
+    const { code, output } = await failing(["--config", config]);
     expect(code).toBe(64);
-    expect(said).toContain('id: expected a whole number from 1 to 2^53 - 1, got "one"');
-    expect(said).toContain("colour: unknown key; expected one of cluster,");
-    expect((await failing([])).said).toContain("expected --config FILE");
+    expect(output).toContain('id: expected a whole number from 1 to 2^53 - 1, got "one"');
+    expect(output).toContain("colour: unknown key; expected one of cluster,");
+    expect((await failing([])).output).toContain("expected --config FILE");
   });
 });
 
 describe("bad requests", () => {
-  test("a value over the limit is refused, and nothing is written", async () => {
+  test("a node rejects a value above the size limit and writes nothing", async () => {
     const { client } = await cluster.leader();
     const before = await callUnary(client, KV.method.range, { key: bytes("large") });
     const put = callUnary(client, KV.method.put, {
@@ -225,7 +237,7 @@ describe("bad requests", () => {
     expect(after.kvs).toEqual([]);
   });
 
-  test("an answer may be larger than any request", async () => {
+  test("a node returns a response that is larger than the request size limit", async () => {
     const leader = await cluster.leader();
     const value = new Uint8Array(1024 * 1024);
     for (const digit of "0123456789") {
@@ -240,13 +252,13 @@ describe("bad requests", () => {
     expect(kvs.filter((kv) => kv.value.length === value.length)).toHaveLength(10);
   });
 
-  test("an empty key is refused as etcd does", async () => {
+  test("a node rejects an empty key with etcd's error", async () => {
     const { client } = await cluster.leader();
     const put = callUnary(client, KV.method.put, { key: bytes(""), value: bytes("x") });
     await expect(put).rejects.toMatchObject({ details: "etcdserver: key is not provided" });
   });
 
-  test("bytes that are no message are refused with the reason, and the node goes on", async () => {
+  test("a node rejects malformed protobuf with the reason and keeps serving", async () => {
     const { client } = await cluster.leader();
     for (const request of [Buffer.from([0xff, 0xff, 0xff]), Buffer.from([0x0a, 0x7f, 0x01])]) {
       const answer = await callRaw(client, "/etcdserverpb.KV/Put", request);
@@ -261,7 +273,7 @@ describe("bad requests", () => {
   });
 });
 
-test("a transaction that is nested too deeply is refused with how deep it may be", async () => {
+test("a node rejects a transaction that is nested too deeply and states the limit", async () => {
   const { client } = await cluster.leader();
   const nested = (depth: number): Promise<ServiceError | Buffer> => {
     let txn: Buffer = Buffer.alloc(0);
@@ -280,7 +292,7 @@ test("a transaction that is nested too deeply is refused with how deep it may be
   }
 });
 
-test("metrics are served where the configuration says", async () => {
+test("a node serves metrics and health checks on the configured metrics address", async () => {
   const member = cluster.member(2);
   const [port] = await freePorts(1);
   const metricsAddress = `127.0.0.1:${port}`;
@@ -300,7 +312,7 @@ test("metrics are served where the configuration says", async () => {
       .poll(async () => (await fetch(`http://${metricsAddress}/${path}`)).status)
       .toBe(200);
   }
-  // The same on the node's own port.
+  // The node's main port serves the metrics too.
   const own = await (await fetch(`http://${member.address}/metrics`)).text();
   expect(own).toMatch(/^etcd_server_proposals_applied_total [1-9]/m);
 });

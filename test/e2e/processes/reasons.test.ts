@@ -1,4 +1,7 @@
-/** Why nothing happens, on real processes; the simulator brings about every situation that there is. */
+/**
+ * Tests the web UI's explanations of why a node makes no progress, on real processes. The simulator
+ * tests cover the full set of explanations.
+ */
 import { whyOfNode } from "@raftarium/observer";
 import { whyText } from "@raftarium/words";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -13,7 +16,7 @@ beforeAll(async () => {
 
 afterAll(() => playground.close());
 
-/** Waits until it is what the page would say of a node. */
+/** Waits until the web UI's explanation for a node contains `text`. */
 async function says(nodeId: string, words: string): Promise<void> {
   await eventually(`node ${nodeId}: ${words}`, async () => {
     const view = await playground.view();
@@ -29,7 +32,7 @@ async function members() {
   return { leader: leader.id, first, second };
 }
 
-test("a slow disk, a leader alone, and too few that run", async () => {
+test("the web UI explains a slow disk, an isolated leader and a lost quorum", async () => {
   const { leader, first, second } = await members();
   await playground.call("SetDisk", { nodeId: first, delayMs: 10_000 });
   await playground.put("fruit", "pear");
@@ -44,7 +47,7 @@ test("a slow disk, a leader alone, and too few that run", async () => {
 
   await playground.call("CrashNode", { nodeId: first });
   await playground.call("CrashNode", { nodeId: second });
-  // Once it has noticed that it does not lead any more.
+  // This explanation appears once the node has stepped down.
   await says(leader, "1 of 3 nodes run; 2 must agree");
   expect(await playground.violations()).toEqual([]);
 });

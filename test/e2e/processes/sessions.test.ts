@@ -1,4 +1,6 @@
-/** Exactly-once with real processes: leaders die and freeze under writes that are sent again. */
+/**
+ * Tests exactly-once writes on real processes: clients retry while leaders are killed or paused.
+ */
 import { join } from "node:path";
 import { openSession, type RaftClient, type WriteSession } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
@@ -8,14 +10,14 @@ import { startCluster, type TestCluster } from "./cluster.ts";
 import { run } from "./spawn.ts";
 
 const WRITERS = 8;
-/** Killed, then frozen, turn by turn. */
+/** The number of leader faults. The test alternates between killing and pausing the leader. */
 const TURNS = 4;
 
 let cluster: TestCluster;
 let client: RaftClient;
 
 beforeAll(async () => {
-  // Snapshots often: what they hold of the sessions counts as much as what the log holds.
+  // Take snapshots often, so that session state is restored from snapshots as well as from the log.
   const limits = { snapshotEntries: 100, trailingEntries: 10 };
   cluster = await startCluster(3, { limits });
   await cluster.leader();
@@ -36,7 +38,10 @@ async function opened(): Promise<WriteSession> {
   return outcome.value;
 }
 
-/** How often each key was put. */
+/**
+ * Returns the version of each key under the prefix, which is the number of times that the key was
+ * put.
+ */
 async function versions(prefix: string): Promise<number[]> {
   const key = bytes(`${prefix}/`);
   const answer = await client.range({ key, rangeEnd: bytes(`${prefix}0`) });
@@ -44,7 +49,7 @@ async function versions(prefix: string): Promise<number[]> {
   return answer.value.kvs.map(({ version }) => Number(version));
 }
 
-test("what is sent again is carried out once, whatever happens to the leader", async () => {
+test("a retried write is applied exactly once while leaders are killed and paused", async () => {
   const session = await opened();
   const stopping = new AbortController();
   let repeated = 0;
@@ -81,12 +86,12 @@ test("what is sent again is carried out once, whatever happens to the leader", a
   expect(repeated).toBeGreaterThan(0);
 });
 
-test("an answer outlives all processes, in the log and in the snapshot", async () => {
+test("a session deduplicates a write after log compaction and a restart of all nodes", async () => {
   const session = await opened();
   const other = await opened();
   const first = await session.put({ key: bytes("s/1"), value: bytes("x"), prevKv: true });
   if (first.outcome !== "ok") throw new Error(first.message);
-  // Enough for a snapshot behind which the session's entry is gone.
+  // Write enough to trigger a snapshot that compacts the first write's log entry.
   for (let count = 0; count < 250; count += 1) {
     await other.put({ key: bytes("noise"), value: bytes(`${count}`) });
   }
@@ -107,7 +112,7 @@ test("an answer outlives all processes, in the log and in the snapshot", async (
   expect(await versions("s")).toEqual([1]);
 });
 
-test("raft-client writes once on request", async () => {
+test("raft-client put --once applies the write exactly once", async () => {
   const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
   const endpoints = ["--endpoints", cluster.addresses.join(",")];
   const asked = run(process.execPath, [program, ...endpoints, "put", "--once", "c/1", "x"]);

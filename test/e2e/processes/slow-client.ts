@@ -1,9 +1,10 @@
 /**
- * A client that asks for a key many times at once and reads no answer:
+ * A client that sends many concurrent reads of one key and never reads the response bodies.
  *
- *     node slow-client.ts ADDRESS KEY COUNT
+ * Usage: `node slow-client.ts ADDRESS KEY COUNT`
  *
- * It says how many answers have begun, and how many requests were refused, whenever that changes.
+ * After each response header it prints how many responses have begun and how many requests were
+ * rejected.
  */
 import { connect } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";

@@ -1,4 +1,7 @@
-/** Clients that are slow, rude or gone: the node and its other clients go on. */
+/**
+ * Tests backpressure: slow, aggressive or disconnected clients must not affect a node or its other
+ * clients.
+ */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -27,7 +30,7 @@ function memoryMib(): number {
   return Number(execFileSync("ps", ["-o", "rss=", "-p", pid], { encoding: "utf8" })) / 1024;
 }
 
-/** How long a hundred puts take, one after the other. */
+/** Returns the duration of 100 sequential puts. */
 async function hundredPutsMs(): Promise<number> {
   const started = performance.now();
   for (let count = 0; count < 100; count += 1) {
@@ -41,31 +44,31 @@ function startSlowClient(count: number): Running {
   return run(process.execPath, [program, member.address, "large", String(count)]);
 }
 
-test("a client that reads none of 1,000 large answers costs others neither memory nor time", async () => {
+test("a client that reads none of 1,000 large responses has a bounded effect on memory and on other clients' latency", async () => {
   const ratios: number[] = [];
   let slow: Running | null = null;
   const memoryBefore = memoryMib();
-  // One round is enough, unless the machine has something else to do just then.
+  // Measure up to three times, because other load on the host can distort a measurement.
   while (ratios.length < 3 && !ratios.some((ratio) => ratio < 4)) {
     if (slow !== null) await end(slow);
     const before = await hundredPutsMs();
-    const asking = startSlowClient(1000);
-    slow = asking;
-    await eventually("an answer", () => asking.output() !== "");
+    const slowClient = startSlowClient(1000);
+    slow = slowClient;
+    await eventually("the first response", () => slowClient.output() !== "");
     ratios.push((await hundredPutsMs()) / before);
   }
   expect(Math.min(...ratios)).toBeLessThan(4);
-  await eventually("as many answers as may wait", () => slow?.output().includes("16 begun"));
+  await eventually("the limit of 16 buffered responses", () => slow?.output().includes("16 begun"));
   await hundredPutsMs();
   expect(slow?.output()).not.toContain("17 begun");
   expect(memoryMib() - memoryBefore).toBeLessThan(250);
-  // It leaves while its requests wait.
+  // Disconnect the slow client while its requests are still queued.
   if (slow !== null) await end(slow);
   await hundredPutsMs();
   expect(member.process?.child.exitCode).toBeNull();
 });
 
-test("a client with thousands of open requests is answered, and keeps what is too much to itself", async () => {
+test("a node serves a client with thousands of open streams, and requests above the stream limit wait in the client", async () => {
   const session = connect(`http://${member.address}`);
   await once(session, "remoteSettings");
   expect(session.remoteSettings.maxConcurrentStreams).toBe(10_000);
@@ -77,7 +80,7 @@ test("a client with thousands of open requests is answered, and keeps what is to
   asking.end(new Uint8Array(5));
   expect((await once(asking, "data"))[0].length).toBeGreaterThan(5);
   session.destroy();
-  // More than the limit at once is no mistake.
+  // Concurrent requests above the stream limit must succeed too.
   const client = new Client(member.address, credentials.createInsecure());
   const key = bytes("small");
   await Promise.all(
@@ -86,7 +89,7 @@ test("a client with thousands of open requests is answered, and keeps what is to
   client.close();
 });
 
-test("a client that reads gets all it asks for, however much that is", async () => {
+test("a client that reads its responses receives all of 100 concurrent 1 MiB values", async () => {
   const client = new Client(member.address, credentials.createInsecure());
   const answers = await Promise.all(
     Array.from({ length: 100 }, () => callUnary(client, KV.method.range, { key: bytes("large") })),

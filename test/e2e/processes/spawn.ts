@@ -1,14 +1,17 @@
-/** Processes for tests and benchmarks: started, waited for, and ended by their id. */
+/** Starts, polls and stops child processes for tests and benchmarks. */
 import { spawn, type ChildProcess } from "node:child_process";
 
-/** So long that a busy machine can start processes, elect a leader and give nodes a turn. */
+/**
+ * The default timeout of `eventually`. It is long enough for a loaded host to start nodes and elect
+ * a leader.
+ */
 const DEADLINE_MS = 60_000;
 
 type Nothing = false | null | undefined;
 
 /**
- * Waits until `probe` gives something other than false, null or undefined. It may throw meanwhile: the last
- * error is thrown when the deadline passes.
+ * Polls `probe` until it returns a value other than false, null or undefined, and returns that
+ * value. Errors from `probe` are retried, and the last one is included in the timeout error.
  */
 export async function eventually<T>(
   what: string,
@@ -16,7 +19,7 @@ export async function eventually<T>(
   deadlineMs = DEADLINE_MS,
 ): Promise<T> {
   const started = performance.now();
-  let last: unknown = "nothing yet";
+  let last: unknown = "none";
   for (;;) {
     try {
       const found = await probe();
@@ -25,7 +28,9 @@ export async function eventually<T>(
       last = error;
     }
     if (performance.now() - started > deadlineMs) {
-      throw new Error(`${what}: not within ${deadlineMs} ms (last: ${String(last)})`);
+      throw new Error(
+        `timed out after ${deadlineMs} ms waiting for: ${what} (last error: ${String(last)})`,
+      );
     }
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
@@ -34,13 +39,16 @@ export async function eventually<T>(
 export interface Running {
   readonly child: ChildProcess;
   readonly pid: number;
-  /** What it has written on standard output and standard error, so far. */
+  /** Returns everything that the process has written to stdout and stderr so far. */
   output(): string;
-  /** Resolves with the exit code, or the signal's name. */
+  /**
+   * Resolves with the exit code, the name of the terminating signal, or the message of a spawn
+   * error.
+   */
   readonly ended: Promise<number | string>;
 }
 
-/** Starts a process. Its standard input stays open until it ends. */
+/** Starts a child process and captures its output. The child's stdin stays open until it exits. */
 export function run(
   program: string,
   args: readonly string[],
@@ -59,7 +67,7 @@ export function run(
   return { child, pid: child.pid ?? 0, output: () => chunks.join(""), ended };
 }
 
-/** SIGTERM, then SIGKILL if that is not answered in time. */
+/** Stops a process with SIGTERM, and sends SIGKILL if it has not exited after `graceMs`. */
 export async function end(running: Running, graceMs = 5000): Promise<void> {
   running.child.kill("SIGTERM");
   const timer = setTimeout(() => running.child.kill("SIGKILL"), graceMs);

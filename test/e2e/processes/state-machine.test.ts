@@ -1,4 +1,4 @@
-/** A user's own state machine (examples/counter), on real nodes, reached over gRPC. */
+/** Tests a custom state machine (examples/counter) on real nodes over gRPC. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
@@ -17,7 +17,7 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await startCluster(3, {
     stateMachine: join(import.meta.dirname, "../../../examples/counter/counter.ts"),
-    // So that a restart goes by a snapshot, and a node that was away gets one.
+    // Take snapshots often, so that restarts and lagging nodes recover from a snapshot.
     limits: { snapshotEntries: 5, trailingEntries: 0 },
   });
   await cluster.leader();
@@ -58,7 +58,7 @@ function viewOf(member: Member): Promise<NodeView> {
   });
 }
 
-test("every node takes commands, and every node answers linearizably", async () => {
+test("every node accepts commands for a custom state machine and serves linearizable queries", async () => {
   let sum = 0;
   for (const member of cluster.members) {
     sum += member.id;
@@ -67,14 +67,14 @@ test("every node takes commands, and every node answers linearizably", async () 
   }
 });
 
-test("what the machine refuses is a result, and leaves no trace", async () => {
+test("a command that the state machine rejects returns a normal result and changes no state", async () => {
   const leader = await cluster.leader();
   expect(await propose(leader, "add plums -1")).toBe("cannot take 1 from plums: it has 0");
   expect(await propose(leader, "sing")).toBe("cannot apply 'sing': expected add NAME AMOUNT");
   expect(await ask(leader, "plums")).toBe("0");
 });
 
-test("people see its commands and its state in its own words", async () => {
+test("observers see a custom state machine's own descriptions of its commands and state", async () => {
   const leader = await cluster.leader();
   await propose(leader, "add pears 7");
   const view = await viewOf(leader);
@@ -82,7 +82,7 @@ test("people see its commands and its state in its own words", async () => {
   expect(view.entries.map(({ description }) => description)).toContain("add pears 7");
 });
 
-test("the key-value API says that this is another machine", async () => {
+test("the KV API returns UNIMPLEMENTED on a cluster with a custom state machine", async () => {
   const leader = await cluster.leader();
   const refused = callUnary(leader.client, KV.method.put, { key: encoder.encode("k") });
   const error = await refused.catch((reason: unknown) => reason as ServiceError);
@@ -92,7 +92,7 @@ test("the key-value API says that this is another machine", async () => {
   });
 });
 
-test("it survives the crash of its leader; who was away catches up by a snapshot", async () => {
+test("a custom state machine survives a leader crash, and the restarted node catches up from a snapshot", async () => {
   const crashed = await cluster.leader();
   expect(await propose(crashed, "add nuts 1")).toBe("1");
   await cluster.kill(crashed.id);
@@ -105,19 +105,20 @@ test("it survives the crash of its leader; who was away catches up by a snapshot
     "the restarted node has caught up",
     async () => (await ask(crashed, "nuts", true)) === "20",
   );
-  // It could not have come by the entries: its leader has none of them any more.
+  // The node must have received a snapshot, because the leader has compacted the entries that it
+  // missed.
   expect(Number((await viewOf(next)).firstIndex)).toBeGreaterThan(5);
   expect(await ask(crashed, "nuts")).toBe("20");
   expect(await ask(crashed, "apples")).toBe("6");
 });
 
-test("a backup names the state machine", async () => {
+test("a backup records the name of the state machine", async () => {
   const stream = callServerStream(cluster.member(1).client, Maintenance.method.snapshot, {});
   const [first] = (await stream.toArray()) as { blob: Uint8Array }[];
   expect(JSON.parse(decoder.decode(first?.blob))).toMatchObject({ stateMachineName: "counter" });
 });
 
-test("a node with another state machine is refused by its directory and by its peers", async () => {
+test("a node configured with a different state machine rejects its data directory and fails the peer handshake", async () => {
   const member = cluster.member(3);
   await cluster.kill(3);
   const config = readFileSync(member.config, "utf8");
@@ -128,7 +129,7 @@ test("a node with another state machine is refused by its directory and by its p
 
   rmSync(join(cluster.directory, "node-3"), { recursive: true });
   cluster.start(3);
-  await eventually("a refused handshake in the log", () =>
+  await eventually("a rejected handshake in the log", () =>
     /expected state machine .*custom:counter/.test(member.process?.output() ?? ""),
   );
   await cluster.kill(3);

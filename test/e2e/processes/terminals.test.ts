@@ -1,6 +1,6 @@
 /**
- * In real terminals, started by the real npx as the README says: who ends with whom. Linux, whose
- * script(1) opens them.
+ * Tests which processes exit when their terminal closes, starting the playground through npx as the
+ * README does. These tests need Linux, where script(1) provides the pseudo-terminals.
  */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +11,10 @@ import { eventually, run, type Running } from "./spawn.ts";
 const root = join(import.meta.dirname, "../../..");
 const START = "npx --yes pnpm@12 start --port 0 --nodes 1";
 
-/** Of a playground; it ends when these are told to. */
+/**
+ * The process ids of the playgrounds that the current test started, which are killed during
+ * cleanup.
+ */
 const started: number[] = [];
 
 afterEach(() => {
@@ -19,12 +22,15 @@ afterEach(() => {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It has ended, as it should.
+      // The process has already exited, as expected.
     }
   }
 });
 
-/** For a node's environment: its terminal is closed as soon as it says that it listens. */
+/**
+ * A preload module that simulates a closed terminal by sending the node SIGHUP as soon as it logs
+ * "listening".
+ */
 const CLOSED_AT_ONCE = `
 const { write } = process.stdout;
 process.stdout.write = (text) => {
@@ -33,7 +39,7 @@ process.stdout.write = (text) => {
   return written;
 };`;
 
-/** A terminal with a shell in it, where somebody types this. */
+/** Opens a pseudo-terminal with an interactive shell and types `command` into it. */
 function type(command: string): Running {
   const terminal = run("script", ["-qfc", "bash --norc -i", "/dev/null"], root);
   terminal.child.stdin?.write(`${command}\n`);
@@ -42,7 +48,7 @@ function type(command: string): Running {
 
 interface Served {
   readonly url: string;
-  /** Of the playground itself. */
+  /** The process id of the playground itself, not of npx or the shell. */
   readonly pid: number;
 }
 
@@ -63,7 +69,10 @@ async function ready(terminal: Running): Promise<Served> {
   return { url, pid };
 }
 
-/** proc_pid_stat(5): the 4th field, of which two stand before the closing bracket. */
+/**
+ * Returns the parent's process id, which is field 4 in proc_pid_stat(5). The closing parenthesis
+ * ends field 2.
+ */
 function parentOf(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
@@ -76,10 +85,10 @@ const answers = ({ url }: Served): Promise<boolean> =>
   );
 
 const ended = (served: Served): Promise<true> =>
-  eventually("no answer any more", async () => !(await answers(served)));
+  eventually("the playground stops responding", async () => !(await answers(served)));
 
 describe.runIf(process.platform === "linux")("a playground", () => {
-  test("in the background outlives its shell, and ends with npx", async () => {
+  test("a background playground outlives its shell and exits when npx is terminated", async () => {
     const terminal = type(`${START} &`);
     const served = await ready(terminal);
     const [, npx = ""] = /^\[1\] (\d+)/m.exec(terminal.output()) ?? [];
@@ -90,7 +99,7 @@ describe.runIf(process.platform === "linux")("a playground", () => {
     await ended(served);
   });
 
-  test("ends with its terminal, unless it is to keep running", async () => {
+  test("a playground exits when its terminal closes, unless --keep-running is set", async () => {
     const [terminal, other] = [type(START), type(`${START} --keep-running`)];
     const [served, kept] = await Promise.all([ready(terminal), ready(other)]);
     for (const { child } of [terminal, other]) child.kill("SIGKILL");
@@ -102,7 +111,7 @@ describe.runIf(process.platform === "linux")("a playground", () => {
 });
 
 describe.runIf(process.platform === "linux")("a node", () => {
-  test("leaves in good order with its terminal, unless it is to keep running; with or without a log", async () => {
+  test("a node shuts down gracefully on SIGHUP unless --keep-running is set, even if it cannot write to stderr", async () => {
     const directory = mkdtempSync(join(tmpdir(), "raftarium-terminals-"));
     const start = (name: string, flags: string): Running => {
       const config = join(directory, `${name}.yaml`);
@@ -118,7 +127,7 @@ describe.runIf(process.platform === "linux")("a node", () => {
     };
     const [node, kept] = [start("a", ""), start("b", "--keep-running")];
     expect(await node.ended).toBe(0);
-    await eventually("it listens", () => kept.output().includes("listening"));
+    await eventually("the node is listening", () => kept.output().includes("listening"));
     kept.child.kill("SIGTERM");
     expect(await kept.ended).toBe(0);
   });

@@ -1,4 +1,7 @@
-/** A cluster of real nodes changes to TLS while a client writes; then clients of any kind come by it. */
+/**
+ * Tests a rolling migration of real nodes to TLS under write load, and then several kinds of TLS
+ * clients.
+ */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -20,7 +23,7 @@ import { end, eventually, run } from "./spawn.ts";
 
 let authority: TestAuthority;
 let cluster: TestCluster;
-/** The nodes', and ann's. */
+/** The TLS files of the nodes. `ann` holds those of the client user "ann". */
 let tls: { certFile: string; keyFile: string; trustedCaFile: string };
 let ann: typeof tls;
 
@@ -34,7 +37,7 @@ beforeAll(async () => {
   return () => cluster.close();
 });
 
-/** Starts a node anew with this in its configuration; resolves when it follows or leads. */
+/** Restarts a node with extra configuration, and waits until it knows a leader. */
 async function restart(id: number, more: object): Promise<void> {
   const member = cluster.member(id);
   await end(member.process!);
@@ -53,7 +56,10 @@ async function restart(id: number, more: object): Promise<void> {
 
 const PAUSE_MS = 5;
 
-/** Writes, one after the other, until it is told to stop; then says what was not done. */
+/**
+ * Starts a client that writes sequentially. `stop()` returns the outcomes of the writes that did
+ * not succeed.
+ */
 function startWriter(options: ConnectOptions): { stop(): Promise<Outcome<unknown>[]> } {
   const stopping = new AbortController();
   const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 60_000, ...options });
@@ -76,7 +82,7 @@ function startWriter(options: ConnectOptions): { stop(): Promise<Outcome<unknown
   };
 }
 
-test("node by node from plain to TLS, and no write is lost", async () => {
+test("a rolling migration from plaintext to TLS fails no write", async () => {
   const plain = startWriter({});
   for (const id of [1, 2, 3]) await restart(id, { tls: { ...tls, allowPlain: true } });
   const secure = startWriter({ tls: ann });
@@ -91,7 +97,7 @@ test("node by node from plain to TLS, and no write is lost", async () => {
   close();
 });
 
-test("the page shows nodes that speak TLS", async () => {
+test("the web UI attaches to nodes that require TLS", async () => {
   const program = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
   const files = ["--cacert", ann.trustedCaFile, "--cert", ann.certFile, "--key", ann.keyFile];
   const [one = ""] = cluster.addresses;
@@ -117,7 +123,7 @@ test("a client that offers h2 and http/1.1 can use gRPC and JSON on one connecti
   expect((await once(grpc, "trailers"))[0]).toMatchObject({ "grpc-status": "0" });
 });
 
-test("etcdctl comes in with a certificate, not without, and is the user whom it names", async () => {
+test("etcdctl needs a client certificate and is authenticated as the user that the certificate names", async () => {
   const endpoints = cluster.addresses.map((address) => `https://${address}`);
   const etcdctl = async (...args: readonly string[]): Promise<string> => {
     const all = ["--endpoints", endpoints.join(), "--cacert", ann.trustedCaFile, ...args];
@@ -143,7 +149,7 @@ test("etcdctl comes in with a certificate, not without, and is the user whom it 
   expect(await etcdctl(...asAnn, "--user", "root:secret", "put", "bread", "rye")).toBe("OK\n");
 });
 
-test("a renewed certificate is shown without a restart", async () => {
+test("a node presents a renewed certificate without a restart", async () => {
   const [host = "", port = ""] = cluster.member(1).address.split(":");
   const shownName = (): Promise<unknown> =>
     new Promise((resolve, reject) => {

@@ -1,25 +1,27 @@
-/** Clients that write unique values, and remember what was acknowledged, and when. */
+/**
+ * A workload of clients that write unique keys and record which writes were acknowledged and when.
+ */
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { eventually } from "./spawn.ts";
 
-/** Where they write: a playground's client API, or anything like it. */
+/** The key-value API that the writers use, such as a playground's. */
 export interface Store {
   put(key: string, value: string): Promise<void>;
   get(key: string): Promise<string | null>;
 }
 
 /**
- * How long the machine itself stands still: a busy one makes everybody wait, and no test should
- * blame the cluster for it. Writes a little to a disk again and again, as the nodes do.
+ * Measures stalls of the host, so that tests do not blame the cluster for delays caused by other
+ * load. The monitor repeatedly writes and fsyncs a few bytes, as the nodes do.
  */
 export class Pulse {
   readonly #beats: number[] = [performance.now()];
   readonly #stopping = new AbortController();
   readonly #beating: Promise<void>;
 
-  /** @param directory where a file may be written. */
+  /** @param directory the directory for the monitor's probe file. */
   constructor(directory: string) {
     this.#beating = this.#beat(join(directory, "pulse"));
   }
@@ -35,7 +37,10 @@ export class Pulse {
     await file.close();
   }
 
-  /** The longest time between two beats since a moment (performance.now()), in ms. */
+  /**
+   * Returns the longest gap in ms between two probe writes since `sinceMs`, a `performance.now()`
+   * timestamp.
+   */
   longestPause(sinceMs: number): number {
     return longestGap([sinceMs, ...this.#beats.filter((atMs) => atMs >= sinceMs)]);
   }
@@ -56,15 +61,15 @@ function longestGap(times: readonly number[]): number {
   return longest;
 }
 
-/** Of a writer between two writes. */
+/** The delay between two writes of one writer. */
 const REST_MS = 10;
 
-/** At the end, so that reading all that was written is no long affair. */
+/** The number of concurrent readers that verify the acknowledged writes at the end. */
 const READERS = 8;
 
 export class Writers {
   readonly acknowledged = new Map<string, string>();
-  /** performance.now() of each acknowledgement. */
+  /** The `performance.now()` timestamp of each acknowledgement. */
   readonly #acknowledgedAt: number[] = [];
   readonly #store: Store;
   readonly #stopping = new AbortController();
@@ -83,20 +88,23 @@ export class Writers {
         this.acknowledged.set(key, `value of ${key}`);
         this.#acknowledgedAt.push(performance.now());
       } catch {
-        // Refused, or of unknown outcome: nothing was promised.
+        // The write failed or has an unknown outcome, so it does not have to be durable.
       }
-      // Who starts or elects meanwhile needs the machine, too.
+      // Leave CPU time for nodes that are starting or holding an election.
       await new Promise((resolve) => setTimeout(resolve, REST_MS));
     }
   }
 
-  /** Waits until so many more writes are acknowledged. */
+  /** Waits until `count` more writes have been acknowledged. */
   more(count: number): Promise<true> {
     const goal = this.acknowledged.size + count;
     return eventually(`${count} more acknowledged writes`, () => this.acknowledged.size >= goal);
   }
 
-  /** The longest time without an acknowledgement since a moment (performance.now()), in ms. */
+  /**
+   * Returns the longest gap in ms between acknowledgements since `sinceMs`, a `performance.now()`
+   * timestamp.
+   */
   longestSilence(sinceMs: number): number {
     return longestGap([sinceMs, ...this.#acknowledgedAt.filter((atMs) => atMs >= sinceMs)]);
   }
@@ -108,7 +116,7 @@ export class Writers {
 
   async expectNothingLost(): Promise<void> {
     expect(this.acknowledged.size).toBeGreaterThan(0);
-    // One shared iterator: each reader takes what is next.
+    // The readers share one iterator, so each key is read once.
     const writes = this.acknowledged.entries();
     const read = async (): Promise<void> => {
       for (const [key, value] of writes) expect(await this.#store.get(key), key).toBe(value);

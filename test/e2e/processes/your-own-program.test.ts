@@ -1,4 +1,4 @@
-/** examples/your-own-program: each of them goes on while the cluster's leader is killed. */
+/** Tests that each program in examples/your-own-program keeps working when the leader is killed. */
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -25,7 +25,10 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** The addresses that it has are those of `pnpm dev`. */
+/**
+ * Copies an example to the test directory and replaces its `pnpm dev` addresses with the test
+ * cluster's. Returns the path of the copy.
+ */
 function bring(name: string): string {
   const source = readFileSync(join(example, name), "utf8");
   const usual = '"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"';
@@ -43,7 +46,7 @@ function start(program: string, ...args: readonly string[]): Running {
 }
 
 function says(program: Running, words: string | RegExp): Promise<string> {
-  return eventually(`it says ${words}`, () => {
+  return eventually(`the program prints ${words}`, () => {
     const found = program.output().match(words)?.[0];
     if (found === undefined) throw new Error(program.output());
     return found;
@@ -57,7 +60,10 @@ async function replaceLeader(): Promise<void> {
   cluster.start(id);
 }
 
-/** What it can't be tried for want of, in words. */
+/**
+ * Runs a command that checks a prerequisite. Returns the reason to skip the test, or null if the
+ * command succeeds.
+ */
 function missing(program: string, ...args: readonly string[]): string | null {
   const { status } = spawnSync(program, args, { cwd: example });
   return status === 0 ? null : `'${[program, ...args].join(" ")}' failed`;
@@ -65,48 +71,55 @@ function missing(program: string, ...args: readonly string[]): string | null {
 const noGo = missing("go", "mod", "download");
 const noPython = missing("python3", "-c", "import aetcd");
 
-test.skipIf(noGo !== null)(`election.go${noGo ? ` (not run: ${noGo})` : ""}`, async () => {
-  bring("election.go");
-  for (const file of ["go.mod", "go.sum"]) copyFileSync(join(example, file), join(directory, file));
-  const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
-  expect(built.stderr).toBe("");
-  const first = start("./election");
-  await says(first, " leading");
-  const second = start("./election");
-  await says(second, "campaigning");
-  await replaceLeader();
-  expect(second.output()).not.toContain(" leading");
-  first.child.kill("SIGINT");
-  await says(second, " leading");
-  expect(first.output().match(/campaigning/g)).toHaveLength(1);
-});
+test.skipIf(noGo !== null)(
+  `election.go keeps its elected leader across a Raft leader crash${noGo ? ` (not run: ${noGo})` : ""}`,
+  async () => {
+    bring("election.go");
+    for (const file of ["go.mod", "go.sum"])
+      copyFileSync(join(example, file), join(directory, file));
+    const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
+    expect(built.stderr).toBe("");
+    const first = start("./election");
+    await says(first, " leading");
+    const second = start("./election");
+    await says(second, "campaigning");
+    await replaceLeader();
+    expect(second.output()).not.toContain(" leading");
+    first.child.kill("SIGINT");
+    await says(second, " leading");
+    expect(first.output().match(/campaigning/g)).toHaveLength(1);
+  },
+);
 
-test.skipIf(noPython !== null)(`watch.py${noPython ? ` (not run: ${noPython})` : ""}`, async () => {
-  const { client, close } = connectNodes(cluster.addresses);
-  const put = async (value: string) =>
-    expect(await client.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
-      outcome: "ok",
-    });
-  await put("1");
-  const watching = start("python3", bring("watch.py"));
-  await says(watching, /PUT seen 1/);
-  for (const { id } of cluster.members) {
-    await cluster.kill(id);
-    await put(`without ${id}`);
-    cluster.start(id);
-    await cluster.leader();
-  }
-  await put("last");
-  await says(watching, /PUT seen last/);
-  expect(watching.output().match(/(?<=PUT seen ).*/g)).toEqual([
-    "1",
-    ...cluster.members.map(({ id }) => `without ${id}`),
-    "last",
-  ]);
-  close();
-});
+test.skipIf(noPython !== null)(
+  `watch.py sees every put once while each node is killed in turn${noPython ? ` (not run: ${noPython})` : ""}`,
+  async () => {
+    const { client, close } = connectNodes(cluster.addresses);
+    const put = async (value: string) =>
+      expect(await client.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
+        outcome: "ok",
+      });
+    await put("1");
+    const watching = start("python3", bring("watch.py"));
+    await says(watching, /PUT seen 1/);
+    for (const { id } of cluster.members) {
+      await cluster.kill(id);
+      await put(`without ${id}`);
+      cluster.start(id);
+      await cluster.leader();
+    }
+    await put("last");
+    await says(watching, /PUT seen last/);
+    expect(watching.output().match(/(?<=PUT seen ).*/g)).toEqual([
+      "1",
+      ...cluster.members.map(({ id }) => `without ${id}`),
+      "last",
+    ]);
+    close();
+  },
+);
 
-test("lock.ts", async () => {
+test("lock.ts keeps its lock across a leader crash while a second instance waits", async () => {
   const outfile = join(directory, "lock.mjs");
   await build({
     entryPoints: [bring("lock.ts")],

@@ -1,4 +1,7 @@
-/** What `raftarium see --helper LANGUAGE` prints: it compiles, runs, and is understood, alike in each language. */
+/**
+ * Tests that the helper that `raftarium see --helper LANGUAGE` prints compiles, runs and produces
+ * equivalent events in every language.
+ */
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,9 +14,12 @@ const HELPERS = join(import.meta.dirname, "../../../apps/playground/helpers");
 
 interface Language {
   readonly helper: string;
-  /** Of the program that uses it. */
+  /** The file name of the test program that uses the helper. */
   readonly file: string;
-  /** What a person does: a leader of term 1 with two entries sends one, follows in term 2 and has another in its place. */
+  /**
+   * The source of the test program. A term 1 leader with two entries sends the second one, then
+   * becomes a follower in term 2 and has that entry overwritten.
+   */
   readonly program: string;
   readonly commands: readonly (readonly [string, ...string[]])[];
 }
@@ -172,13 +178,15 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
   const [[compiler] = [""]] = language.commands;
   const isMissing = spawnSync(compiler, ["--help"]).error !== undefined;
 
-  test("its helper is short", () => {
+  test("the helper has fewer than 50 lines", () => {
     const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeLessThan(50);
   });
 
-  test("what it prints is read back", ({ skip }) => {
-    skip(isMissing, `${compiler} is not installed, so the helper for ${name} was not tried`);
+  test("the reader parses the helper's output into the expected node state and messages", ({
+    skip,
+  }) => {
+    skip(isMissing, `${compiler} is not installed, so the helper for ${name} was not tested`);
     const printed = printedBy(language);
     expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(6);
     const fold = createFold();

@@ -1,4 +1,7 @@
-/** `pnpm see` as people type it: what goes on to the terminal, the table, the page's text, and how it ends. */
+/**
+ * Tests the `pnpm see` command: passthrough of its input, the summary table, the output served to
+ * the web UI, and exit codes.
+ */
 import { spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -23,7 +26,7 @@ async function see(input: string, ...args: readonly string[]) {
   return { code: await ended, out, err };
 }
 
-test("--check passes everything on, and its exit code says whether a promise broke", async () => {
+test("see --check copies its input to stdout, and its exit code reports whether an invariant was violated", async () => {
   const good = await see(GOOD, "--check");
   expect(good.out.startsWith(GOOD)).toBe(true);
   expect(good.out).toMatch(/TestGood +passed/);
@@ -36,14 +39,14 @@ test("--check passes everything on, and its exit code says whether a promise bro
   expect(nothing.err).toContain("go test -v");
 });
 
-test("a file that is not text is refused, though it has no end", async () => {
+test("see rejects a binary file, even one of unbounded length", async () => {
   expect(await see("", "--check", "/dev/zero")).toMatchObject({
     code: 64,
     err: "cannot read /dev/zero: expected a text file, got binary data\n",
   });
 });
 
-test("a file that is not there, and a helper that is", async () => {
+test("see rejects a missing file and an unknown helper language, and prints a known helper", async () => {
   expect(await see("", "--check", "nowhere.log")).toMatchObject({
     code: 64,
     err: "cannot read nowhere.log: expected a text file, got no such file\n",
@@ -54,7 +57,7 @@ test("a file that is not there, and a helper that is", async () => {
   expect(await see("", "--helper", "cobol")).toMatchObject({ code: 64 });
 });
 
-test("the page gets the same text, and stays until Ctrl-C", async () => {
+test("see serves the input file to the web UI and keeps running until SIGINT", async () => {
   const file = join(directory, "run.log");
   writeFileSync(file, BAD);
   const running = run(process.execPath, [program, file]);
@@ -70,7 +73,7 @@ test("the page gets the same text, and stays until Ctrl-C", async () => {
   expect(await running.ended).toBe(0);
 });
 
-test("what is still being printed reaches the page at once, and its end, too", async () => {
+test("see streams stdin to the web UI as it arrives and closes the stream at the end of input", async () => {
   const running = run(process.execPath, [program]);
   onTestFinished(() => end(running));
   running.child.stdin?.write(GOOD);

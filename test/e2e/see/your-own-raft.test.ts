@@ -1,4 +1,7 @@
-/** examples/your-own-raft: each of its bugs is found, and nothing where there is none. */
+/**
+ * Tests that the checker finds each injectable bug in examples/your-own-raft and reports no false
+ * positives.
+ */
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +11,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 
 const root = join(import.meta.dirname, "../../..");
 const example = join(root, "examples/your-own-raft");
-/** testing/synctest is as old as that. */
+/** The oldest Go minor version that has testing/synctest. */
 const GO_MINOR_MIN = 25;
 const { stdout: goVersion } = spawnSync("go", ["version"], { encoding: "utf8" });
 const hasGo = Number(/go1\.(\d+)/.exec(goVersion ?? "")?.[1] ?? 0) >= GO_MINOR_MIN;
@@ -19,7 +22,10 @@ interface Program {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Runs until something is wrong, or to the end. */
+/**
+ * Runs the program until the checker reports a finding. Returns null if the program ends without
+ * one.
+ */
 async function firstFinding({ command, args, env }: Program): Promise<Finding | null> {
   const child = spawn(command, args, {
     env: { ...process.env, ...env },
@@ -42,7 +48,7 @@ async function firstFinding({ command, args, env }: Program): Promise<Finding | 
   return find() ?? null;
 }
 
-/** And what its author is asked. */
+/** Each injectable bug, with the diagnostic hint that its finding must contain. */
 const BUGS = Object.entries({
   "votes-blindly": /^Does RequestVote compare the candidate's log/,
   "votes-twice": /^Does RequestVote check votedFor/,
@@ -54,7 +60,7 @@ const BUGS = Object.entries({
   "commits-unmatched": /^How far does a follower advance commitIndex/,
 });
 
-test.each(["go", "ts"])("its helper is the one that people get: %s", (extension) => {
+test.each(["go", "ts"])("the example's see.%s is identical to the shipped helper", (extension) => {
   const folder = extension === "go" ? "go" : "typescript";
   expect(readFileSync(join(example, folder, `see.${extension}`), "utf8")).toBe(
     readFileSync(join(root, `apps/playground/helpers/see.${extension}`), "utf8"),
@@ -68,13 +74,16 @@ describe("in TypeScript", () => {
     args: [program, "--runs", "200", ...options],
   });
 
-  test("no alarm without a bug", async () => {
+  test("the checker reports nothing for the correct TypeScript implementation", async () => {
     expect(await firstFinding(runs())).toBeNull();
   });
 
-  test.each(BUGS)("%s is found, and its author asked for it", async (bug, cause) => {
-    expect((await firstFinding(runs("--bug", bug)))?.cause).toMatch(cause);
-  });
+  test.each(BUGS)(
+    "the checker finds the bug %s in the TypeScript implementation and suggests its cause",
+    async (bug, cause) => {
+      expect((await firstFinding(runs("--bug", bug)))?.cause).toMatch(cause);
+    },
+  );
 });
 
 describe.runIf(hasGo)("in Go", () => {
@@ -93,16 +102,19 @@ describe.runIf(hasGo)("in Go", () => {
     env: { RUNS: "200", BUG: bug },
   });
 
-  test("no alarm without a bug", async () => {
+  test("the checker reports nothing for the correct Go implementation", async () => {
     expect(await firstFinding(runs(""))).toBeNull();
   });
 
-  test.each(BUGS)("%s is found, and its author asked for it", async (bug, cause) => {
-    expect((await firstFinding(runs(bug)))?.cause).toMatch(cause);
-  });
+  test.each(BUGS)(
+    "the checker finds the bug %s in the Go implementation and suggests its cause",
+    async (bug, cause) => {
+      expect((await firstFinding(runs(bug)))?.cause).toMatch(cause);
+    },
+  );
 });
 
 if (!hasGo)
   process.stderr.write(
-    "examples/your-own-raft: expected Go 1.25 or newer, found none; its half is left out\n",
+    "examples/your-own-raft: expected Go 1.25 or newer, found none; skipping the Go tests\n",
   );
