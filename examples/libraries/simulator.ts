@@ -4,11 +4,11 @@
  * the checker decides whether its history is linearizable.
  */
 import { checkLinearizable, type Operation } from "raftarium/checker";
-import { createChance, Timeline } from "raftarium/simulator";
+import { createRng, Timeline } from "raftarium/simulator";
 
 function run(seed: number): readonly Operation[] {
   const time = new Timeline();
-  const rng = createChance(seed);
+  const rng = createRng(seed);
   const history: Operation[] = [];
   const registers: (string | null)[] = [null, null];
   /** Delivers a message after a random delay, so messages can be reordered. */

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { createChunker, createFold, type ClusterView, type Observation } from "@raftarium/observer";
 import {
   createRecording,
-  type PackedChunk,
+  type CompressedChunk,
   type Playback,
   type Recording,
 } from "@raftarium/recording";
@@ -73,7 +73,7 @@ async function viewAt(playback: Playback, timeUs: number): Promise<ClusterView> 
   return playback.at(timeUs) as ClusterView;
 }
 
-async function saved(chunks: readonly PackedChunk[]): Promise<Uint8Array<ArrayBuffer>> {
+async function saved(chunks: readonly CompressedChunk[]): Promise<Uint8Array<ArrayBuffer>> {
   const parts = await recordingFile(chunks, 1);
   return new Uint8Array(await new Blob([...parts]).arrayBuffer());
 }
@@ -212,7 +212,7 @@ test("a run that is too long keeps its beginning: what mattered, in bounds", asy
   for (let at = 0; at < 120; at += 1) scene.put(`key${at % 9}`, String(at)).run(30);
   const { observations } = scene;
   const whole = await recorded(observations, { chunkSize: 200 }).packed();
-  const bytesOf = (chunks: readonly PackedChunk[]) =>
+  const bytesOf = (chunks: readonly CompressedChunk[]) =>
     chunks.reduce((sum, { bytes }) => sum + bytes.length, 0);
   const bytesMax = bytesOf(whole) / 2;
   const recording = recorded(observations, { chunkSize: 200, bytesMax });

@@ -60,7 +60,7 @@ test.each([
   const { tokens, endpoints } = await serve();
   const result = await run([...endpoints, ...commandLine.split(" ")]);
   expect(result).toMatchObject({ exitCode, complaints: expect.stringContaining(cause) as string });
-  expect(result.complaints).not.toContain("secret");
+  expect(result.stderr).not.toContain("secret");
   expect(tokens).toEqual([]);
 });
 

@@ -16,8 +16,12 @@ async function check(
   input: string | Uint8Array,
   ...options: string[]
 ): Promise<Omit<RunResult, "bytes">> {
-  const { exitCode, output, complaints } = await run(["check-history", "-", ...options], { input });
-  return { exitCode, output, complaints };
+  const {
+    exitCode,
+    output,
+    stderr: complaints,
+  } = await run(["check-history", "-", ...options], { input });
+  return { exitCode, output, stderr: complaints };
 }
 
 const lines = (...operations: readonly object[]): string =>
@@ -39,7 +43,7 @@ const stale = lines(
 
 describe("verdicts", () => {
   test("a linearizable history prints Ok and exits with 0", async () => {
-    const { exitCode, output, complaints } = await check(good);
+    const { exitCode, output, stderr: complaints } = await check(good);
     expect({ exitCode, complaints }).toEqual({ exitCode: 0, complaints: "" });
     expect(output).toMatch(/^Ok: some order explains all 2 operations\.\n2 operations /);
   });
@@ -162,7 +166,11 @@ describe("--html", () => {
   });
 
   test("--html exits with 64 if the report cannot be written", async () => {
-    const { exitCode, complaints } = await check(good, "--html", join(directory, "no", "such"));
+    const { exitCode, stderr: complaints } = await check(
+      good,
+      "--html",
+      join(directory, "no", "such"),
+    );
     expect(exitCode).toBe(64);
     expect(complaints).toMatch(/^error: cannot write .*such: ENOENT/);
   });
@@ -178,7 +186,9 @@ describe("invalid input", () => {
   });
 
   test("an invalid fault record is reported with its line number and exits with 64", async () => {
-    const { exitCode, complaints } = await check(`${good}{"fault":"cut","from":2,"until":1}\n`);
+    const { exitCode, stderr: complaints } = await check(
+      `${good}{"fault":"cut","from":2,"until":1}\n`,
+    );
     expect(exitCode).toBe(64);
     expect(complaints).toBe('error: line 3: expected "until" at or after "from", got 1 before 2\n');
   });
@@ -194,7 +204,7 @@ describe("invalid input", () => {
 
   test("a history with invalid UTF-8 exits with 64", async () => {
     const bytes = Buffer.concat([Buffer.from(good), Buffer.from([0xff, 0x0a])]);
-    const { exitCode, complaints } = await check(bytes);
+    const { exitCode, stderr: complaints } = await check(bytes);
     expect(exitCode).toBe(64);
     expect(complaints).toContain("error: line 3: expected UTF-8, got other bytes; save the file");
   });
@@ -234,7 +244,7 @@ describe("invalid input", () => {
       "line 1: cannot decompress the gzip data",
     ],
   ])("check-history rejects %s with exit code 64", async (_what, input, reason) => {
-    const { exitCode, complaints } = await check(input);
+    const { exitCode, stderr: complaints } = await check(input);
     expect({ exitCode, complaints }).toEqual({
       exitCode: 64,
       complaints: expect.stringContaining(`error: ${reason}`) as string,
@@ -242,16 +252,16 @@ describe("invalid input", () => {
   });
 
   test("the error suggests truncation only if the file ends within a line", async () => {
-    expect((await check(good.slice(0, -20))).complaints).toContain(
+    expect((await check(good.slice(0, -20))).stderr).toContain(
       "the file ends within this line, so it may be truncated",
     );
-    expect((await check(`${good}nonsense\n`)).complaints).not.toContain(
+    expect((await check(`${good}nonsense\n`)).stderr).not.toContain(
       "the file ends within this line",
     );
   });
 
   test("a missing file or a missing file argument exits with 64", async () => {
-    const { exitCode, complaints } = await run(["check-history", join(directory, "none")]);
+    const { exitCode, stderr: complaints } = await run(["check-history", join(directory, "none")]);
     expect(exitCode).toBe(64);
     expect(complaints).toMatch(/^error: cannot read .*none: ENOENT/);
     expect((await run(["check-history"])).exitCode).toBe(64);

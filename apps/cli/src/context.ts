@@ -10,7 +10,7 @@ import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
 import { NO_TOKEN } from "@raftarium/client/login";
-import { printed } from "@raftarium/system";
+import { sanitizeOutput } from "@raftarium/system";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Io } from "./io.ts";
 
@@ -54,7 +54,8 @@ export type RunCommand = (act: (context: Context) => Promise<number>) => Promise
 
 export function createContext(io: Io, options: GlobalOptions) {
   const json = (value: unknown): void => io.write(`${escapedJson(value)}\n`);
-  const line = (text: string): void => io.write(`${printed(text, { isTTY: io.terminal })}\n`);
+  const line = (text: string): void =>
+    io.write(`${sanitizeOutput(text, { isTTY: io.terminal })}\n`);
   const asJson = options.output === "json";
   const authenticate = createAuthenticator(options, io);
   // Reading `io.signal` installs a SIGINT handler, so it is read only when a request begins.

@@ -1,10 +1,17 @@
 /** Tests `raft-client recording FILE`. */
-import { health, intentTo, killed, observed, role, type Said } from "@raftarium/observer/testing";
+import {
+  health,
+  intentTo,
+  killed,
+  observed,
+  role,
+  type ObservationSpec,
+} from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { EXIT } from "./exit-code.ts";
 import { run } from "./testing/run.ts";
 
-const recorded = (...events: readonly Said[]): string =>
+const recorded = (...events: readonly ObservationSpec[]): string =>
   observed(events, 1_500_000)
     .map((observation) => `${JSON.stringify(observation)}\n`)
     .join("");
@@ -24,7 +31,7 @@ test("the recording command prints each event with the seconds since the start",
 });
 
 test("the recording command escapes control characters and isolates right-to-left text", async () => {
-  const put = (key: string, value: string): Said => {
+  const put = (key: string, value: string): ObservationSpec => {
     const request = { requestId: key, description: `${key}=${value}`, write: true } as const;
     return [1, { kind: "request-started", ...request, intent: intentTo(key, value) }];
   };
@@ -35,10 +42,10 @@ test("the recording command escapes control characters and isolates right-to-lef
 });
 
 test("the recording command exits with 64 if the file is missing or is not a recording", async () => {
-  const { exitCode, complaints } = await run(["recording", "-"], { input: "Dear diary" });
+  const { exitCode, stderr: complaints } = await run(["recording", "-"], { input: "Dear diary" });
   expect(exitCode).toBe(EXIT.usage);
   expect(complaints).toContain(
     "expected a recording of Raftarium (.jsonl.gz or .jsonl), got other text",
   );
-  expect((await run(["recording", "/no/such/file"])).complaints).toContain("ENOENT");
+  expect((await run(["recording", "/no/such/file"])).stderr).toContain("ENOENT");
 });

@@ -1,7 +1,7 @@
 /** Implements `recording FILE`, which prints the events of a recording, oldest first. */
 import { TooLongError } from "@raftarium/system/bounded-files";
 import { createFold } from "@raftarium/observer";
-import { createFeed, wordsText, type FeedLine } from "@raftarium/words";
+import { createFeed, spansToText, type FeedLine } from "@raftarium/words";
 import { RecordingError, openRecording, type SavedRecording } from "@raftarium/recording/file";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Context } from "./context.ts";
@@ -29,7 +29,7 @@ export async function describeRecording(context: Context, file: string): Promise
     const startUs = saved.begunUs ?? saved.observations[0]?.timeUs ?? 0;
     for (const { atUs, words, count, nodeIds } of lines) {
       const seconds = Math.max(0, atUs - startUs) / 1_000_000;
-      const text = `${wordsText(words)}${count > 1 ? ` × ${count}` : ""}`;
+      const text = `${spansToText(words)}${count > 1 ? ` × ${count}` : ""}`;
       if (context.options.output === "json") context.json({ seconds, nodeIds, text });
       else context.line(`${seconds.toFixed(1).padStart(8)}  ${text}`);
     }

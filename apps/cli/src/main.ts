@@ -1,7 +1,7 @@
 /** The entry point of `raft-client`, the command-line client. */
-import { keepCompiled } from "@raftarium/system";
+import { enableCodeCache } from "@raftarium/system";
 
-keepCompiled();
+enableCodeCache();
 const [{ processIo }, { main, reportUnexpected }] = await Promise.all([
   import("./io.ts"),
   import("./program.ts"),

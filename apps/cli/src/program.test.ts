@@ -27,7 +27,7 @@ describe("exit codes", () => {
     const client = await clientOf({ put: (_call, done) => done(rejection) });
     const result = await client(["put", "", "pear"]);
     expect(result.exitCode).toBe(EXIT.failed);
-    expect(result.complaints).toContain("invalid argument: etcdserver: key is not provided");
+    expect(result.stderr).toContain("invalid argument: etcdserver: key is not provided");
   });
 
   test("a put with an unknown outcome exits with 2 and is not retried", async () => {
@@ -39,7 +39,7 @@ describe("exit codes", () => {
     const client = await clientOf({ put });
     const result = await client(["put", "fruit", "pear"]);
     expect(result.exitCode).toBe(EXIT.unknown);
-    expect(result.complaints).toContain("may have taken effect");
+    expect(result.stderr).toContain("may have taken effect");
     expect(calls).toBe(1);
   });
 
@@ -56,7 +56,7 @@ describe("exit codes", () => {
     const client = await clientOf({ put: interrupt, range: interrupt });
     const put = await client(["put", "fruit", "pear"], { signal: interruption.signal });
     expect(put).toMatchObject({ exitCode: EXIT.unknown });
-    expect(put.complaints).toContain("It may have taken effect");
+    expect(put.stderr).toContain("It may have taken effect");
     interruption = new AbortController();
     const get = await client(["get", "fruit"], { signal: interruption.signal });
     expect(get.exitCode).toBe(EXIT.failed);
@@ -73,7 +73,7 @@ describe("exit codes", () => {
   test.each(["127.0.0.1:99999", "here", "a/b:1", "300.1.1.1:7101"])(
     "the invalid endpoint %s exits with 64",
     async (endpoint) => {
-      const { exitCode, complaints } = await run(["--endpoints", endpoint, "get", "fruit"]);
+      const { exitCode, stderr: complaints } = await run(["--endpoints", endpoint, "get", "fruit"]);
       expect(exitCode).toBe(EXIT.usage);
       expect(complaints).toContain(`expected host:port,host:port…, got '${endpoint}'`);
     },
@@ -82,7 +82,7 @@ describe("exit codes", () => {
   test("a refused connection exits with 1 and names the endpoint", async () => {
     const result = await run(["--endpoints", "127.0.0.1:1", "put", "a", "b"]);
     expect(result.exitCode).toBe(EXIT.failed);
-    expect(result.complaints).toMatch(/ECONNREFUSED.*127\.0\.0\.1:1/);
+    expect(result.stderr).toMatch(/ECONNREFUSED.*127\.0\.0\.1:1/);
   });
 
   test.each([
@@ -107,7 +107,7 @@ describe("exit codes", () => {
   ])("the invalid arguments %j exit with 64", async (argv, text) => {
     const result = await run(argv);
     expect(result.exitCode).toBe(EXIT.usage);
-    expect(result.complaints).toContain(text);
+    expect(result.stderr).toContain(text);
   });
 
   test.each([["--help"], ["put", "--help"], ["member", "--help"]])(

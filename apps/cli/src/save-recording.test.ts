@@ -33,10 +33,10 @@ test("--recording exits with 1 and the cause if the file is unwritable or the pl
   const file = join(directory, "no/such/place");
   const unwritable = await run(["--playground", url, "--recording", file]);
   expect(unwritable.exitCode).toBe(EXIT.failed);
-  expect(unwritable.complaints).toMatch(/cannot save the recording of http.* to .*ENOENT/);
+  expect(unwritable.stderr).toMatch(/cannot save the recording of http.* to .*ENOENT/);
   server.close();
   server.closeAllConnections();
   const unreachable = await run(["--playground", url, "--recording", file]);
   expect(unreachable.exitCode).toBe(EXIT.failed);
-  expect(unreachable.complaints).toContain("fetch failed");
+  expect(unreachable.stderr).toContain("fetch failed");
 });

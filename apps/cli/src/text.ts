@@ -1,6 +1,6 @@
 /** Formats keys, values and tables for output, and parses the values of command-line options. */
 import { isUtf8 } from "node:buffer";
-import { isSteering } from "@raftarium/bytes";
+import { hasControlCharacters } from "@raftarium/bytes";
 import { InvalidArgumentError } from "commander";
 
 const encoder = new TextEncoder();
@@ -20,7 +20,9 @@ function utf8Of(bytes: Uint8Array): string | null {
  */
 export function formatBytes(bytes: Uint8Array): string {
   const text = utf8Of(bytes);
-  return text === null || isSteering(text) ? `0x${Buffer.from(bytes).toString("hex")}` : text;
+  return text === null || hasControlCharacters(text)
+    ? `0x${Buffer.from(bytes).toString("hex")}`
+    : text;
 }
 
 /**

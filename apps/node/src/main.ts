@@ -1,7 +1,7 @@
 /** The `raft-node` command: parses the arguments, and runs one Raft node in this process. */
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
-import { outliveOutput, say } from "@raftarium/system";
+import { ignoreOutputErrors, printLine } from "@raftarium/system";
 import { explainEtcdFlags, warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import { describeConfig } from "@raftarium/server/config/report";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
@@ -44,7 +44,7 @@ const HEAP_GROWING_PERCENT = 75;
 const EXIT_USAGE = 64;
 
 function printError(text: string): void {
-  say(process.stderr, text);
+  printLine(process.stderr, text);
 }
 
 const OPTIONS = {
@@ -104,7 +104,7 @@ async function main(): Promise<number | null> {
     );
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
-      say(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
+      printLine(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
       return 0;
     }
     const { config } = loaded;
@@ -140,7 +140,7 @@ async function main(): Promise<number | null> {
   }
 }
 
-outliveOutput();
+ignoreOutputErrors();
 exitOnSignalsDuringStartup();
 setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
 const exitCode = await main();

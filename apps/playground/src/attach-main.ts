@@ -1,8 +1,8 @@
 /** Entry point of `pnpm attach`, which serves the web UI for nodes that are already running. */
 import { fileURLToPath } from "node:url";
-import { keepCompiled } from "@raftarium/system";
+import { enableCodeCache } from "@raftarium/system";
 
-keepCompiled();
+enableCodeCache();
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const [{ runAttached }, { checkoutAssets }] = await Promise.all([
   import("./run.ts"),

@@ -3,12 +3,12 @@
  * serve the web UI for it.
  */
 import { fileURLToPath } from "node:url";
-import { keepCompiled } from "@raftarium/system";
+import { enableCodeCache } from "@raftarium/system";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 
 // The node processes inherit the compile cache.
-process.env["NODE_COMPILE_CACHE"] = keepCompiled();
+process.env["NODE_COMPILE_CACHE"] = enableCodeCache();
 
 const [{ run }, { checkoutAssets }, { addBugOption }] = await Promise.all([
   import("./run.ts"),

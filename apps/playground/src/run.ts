@@ -1,7 +1,7 @@
 /** Runs a playground from command-line arguments, and shuts it down on a signal. */
 import { ConnectError } from "@connectrpc/connect";
 import { CommanderError } from "commander";
-import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
+import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
 import { parseAttachOptions } from "./attached/options.ts";
 import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
 import { isWildcard } from "./http/url.ts";
@@ -35,17 +35,17 @@ async function runWith(
   parse: () => PlaygroundOptions | Promise<PlaygroundOptions>,
   createAssets: AssetsFactory,
 ): Promise<string> {
-  outliveOutput();
+  ignoreOutputErrors();
   try {
     return await start(await parse(), createAssets);
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode);
-    say(process.stderr, ConnectError.from(error).rawMessage);
+    printLine(process.stderr, ConnectError.from(error).rawMessage);
     process.exit(1);
   }
 }
 
-const report = (text: string): void => say(process.stderr, text);
+const report = (text: string): void => printLine(process.stderr, text);
 
 async function start(options: PlaygroundOptions, createAssets: AssetsFactory): Promise<string> {
   const started = startPlayground({ ...options, report }, createAssets);
@@ -66,13 +66,13 @@ async function start(options: PlaygroundOptions, createAssets: AssetsFactory): P
   process.on("SIGHUP", () => {
     if (!options.keepRunning) void shutDown();
   });
-  if (!options.keepRunning) onLaunchersEnd(() => void shutDown());
+  if (!options.keepRunning) onLauncherExit(() => void shutDown());
 
   const playground = await started;
   await playground.ready;
-  if (!shuttingDown) say(process.stdout, `Raftarium is ready at ${playground.address}`);
+  if (!shuttingDown) printLine(process.stdout, `Raftarium is ready at ${playground.address}`);
   if (!shuttingDown && isWildcard(options.listen)) {
-    say(
+    printLine(
       process.stdout,
       "From other hosts, use the same URL with this host's IP address in place of localhost",
     );

@@ -1,4 +1,4 @@
-/** `raftarium/raft`: the core, which decides and does nothing. */
+/** `raftarium/raft`: the Raft core, a deterministic state machine that performs no I/O. */
 export {
   AssertionError,
   createRaft,

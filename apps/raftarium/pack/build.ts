@@ -4,7 +4,7 @@
  */
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { renderPage } from "@raftarium/app-playground/web-ui/build-page";
+import { buildWebUi } from "@raftarium/app-playground/web-ui/build-page";
 import { buildLibraries } from "./libraries.ts";
 import { noticesOf } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
@@ -15,7 +15,7 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
   const [programs, libraries, page] = await Promise.all([
     buildPrograms(root, outDir),
     buildLibraries(root, join(outDir, "lib")),
-    renderPage(root, join(outDir, "page")),
+    buildWebUi(root, join(outDir, "page")),
   ]);
   const helpers = join(root, "apps/playground/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });

@@ -1,6 +1,6 @@
 /** Runs `raftarium attach` with the prebuilt web UI. */
 import { fileURLToPath } from "node:url";
-import { staticPage } from "@raftarium/app-playground/web-ui/page";
+import { staticWebUi } from "@raftarium/app-playground/web-ui/page";
 import { runAttached } from "@raftarium/app-playground/run";
 import { DATA_DIR } from "./directories.ts";
 
@@ -9,5 +9,5 @@ const built = (name: string): string => fileURLToPath(new URL(name, import.meta.
 await runAttached(process.argv.slice(2), () => ({
   freshDir: DATA_DIR,
   nodeProgram: async () => built("node.js"),
-  page: async () => staticPage(built("page")),
+  page: async () => staticWebUi(built("page")),
 }));

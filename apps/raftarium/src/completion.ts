@@ -2,7 +2,7 @@
  * Implements `raftarium completion SHELL`, which covers all commands, including the client's
  * subcommands and options.
  */
-import { visible } from "@raftarium/bytes";
+import { escapeControlCharacters } from "@raftarium/bytes";
 import { Command } from "commander";
 import { processIo } from "@raftarium/app-cli/io";
 import { createProgram } from "@raftarium/app-cli/program";
@@ -48,6 +48,8 @@ if (SHELLS.includes(shell)) {
 } else if (["--help", "-h"].includes(shell)) {
   process.stdout.write(HELP);
 } else {
-  process.stderr.write(`expected one of ${SHELLS.join(", ")}, got '${visible(shell)}'\n\n${HELP}`);
+  process.stderr.write(
+    `expected one of ${SHELLS.join(", ")}, got '${escapeControlCharacters(shell)}'\n\n${HELP}`,
+  );
   process.exitCode = EXIT_USAGE;
 }

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { visible } from "@raftarium/bytes";
+import { escapeControlCharacters } from "@raftarium/bytes";
 import { isAddress } from "@raftarium/server/base/address";
 import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-templates.ts";
 
@@ -124,8 +124,8 @@ try {
     const token = randomBytes(16).toString("hex");
     return initHosts(directory, { hosts: parseHosts(hosts, port), port, tls, control, token });
   };
-  process.stdout.write(visible(values.help ? HELP : generate(), "\n"));
+  process.stdout.write(escapeControlCharacters(values.help ? HELP : generate(), "\n"));
 } catch (error) {
-  process.stderr.write(`${visible((error as Error).message, "\n")}\n`);
+  process.stderr.write(`${escapeControlCharacters((error as Error).message, "\n")}\n`);
   process.exitCode = EXIT_USAGE;
 }

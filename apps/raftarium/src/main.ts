@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { visible } from "@raftarium/bytes";
+import { escapeControlCharacters } from "@raftarium/bytes";
 import { closestMatch } from "leven";
 import { COMMANDS, helpText } from "./commands.ts";
 import { CACHE_DIR } from "./directories.ts";
@@ -48,7 +48,9 @@ async function run(name: string, args: readonly string[]): Promise<void> {
     const names = COMMANDS.map((each) => each.name);
     const suggestion = closestMatch(name, names, { maxDistance: 3 });
     const hint = suggestion === undefined ? "" : ` Did you mean ${suggestion}?`;
-    process.stderr.write(`expected a command, got '${visible(name)}'.${hint}\n\n${helpText()}`);
+    process.stderr.write(
+      `expected a command, got '${escapeControlCharacters(name)}'.${hint}\n\n${helpText()}`,
+    );
     process.exitCode = EXIT_USAGE;
     return;
   }

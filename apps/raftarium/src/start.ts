@@ -2,7 +2,7 @@
  * Runs `raftarium start`, the playground, with the prebuilt web UI and the bundled node program.
  */
 import { fileURLToPath } from "node:url";
-import { staticPage } from "@raftarium/app-playground/web-ui/page";
+import { staticWebUi } from "@raftarium/app-playground/web-ui/page";
 import { run } from "@raftarium/app-playground/run";
 import { DATA_DIR } from "./directories.ts";
 
@@ -14,7 +14,7 @@ const directory = await run(process.argv.slice(2), ({ dataDir }) => {
   return {
     freshDir: DATA_DIR,
     nodeProgram: async () => built("node.js"),
-    page: async () => staticPage(built("page")),
+    page: async () => staticWebUi(built("page")),
   };
 });
 const end = isKept ? "" : " until the next start; use --data-dir DIR to keep them";

@@ -1,7 +1,7 @@
 /** Entry point of `pnpm simulate`. The flags are defined in `options.ts`. */
-import { keepCompiled } from "@raftarium/system";
+import { enableCodeCache } from "@raftarium/system";
 
-keepCompiled();
+enableCodeCache();
 const { main } = await import("./program.ts");
 
 process.exitCode = await main(process.argv.slice(2));

@@ -1,6 +1,6 @@
 /** Formats the text and JSON output of `pnpm simulate`. */
 import { explain, listFaults, shrink } from "@raftarium/simulator";
-import type { Shrunk, SimulationOptions } from "@raftarium/simulator";
+import type { ShrinkResult, SimulationOptions } from "@raftarium/simulator";
 import { nodeCountOf } from "./options.ts";
 import type { Options } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
@@ -146,7 +146,7 @@ export function formatMissingShards(run: ShardSpec, missing: readonly number[]):
 export interface FailureReport {
   /** Options that reproduce the run, after shrinking if the run was shrunk. */
   readonly run: SimulationOptions;
-  readonly shrunk: Shrunk | null;
+  readonly shrunk: ShrinkResult | null;
   /** The event trace, or null without `--explain`. */
   readonly story: string | null;
 }
@@ -173,7 +173,7 @@ export function reportFailure(options: Options, failure: Failure | null): Failur
 }
 
 /** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
-export function formatShrinkResult(shrunk: Shrunk, hasTrace: boolean): string {
+export function formatShrinkResult(shrunk: ShrinkResult, hasTrace: boolean): string {
   const { options, faultsBefore, needless, isSmallest, runCount } = shrunk;
   const { seed, schedule = [] } = options;
   const left = schedule.length;

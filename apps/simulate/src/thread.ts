@@ -1,9 +1,9 @@
 /** Worker thread that claims and runs seeds until none remain. */
 import { parentPort, workerData } from "node:worker_threads";
-import { keepCompiled } from "@raftarium/system";
+import { enableCodeCache } from "@raftarium/system";
 import type { SharedState } from "./runner.ts";
 
-keepCompiled();
+enableCodeCache();
 const { runSeed } = await import("./run-seed.ts");
 
 const { work, next } = workerData as SharedState;

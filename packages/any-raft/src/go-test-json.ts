@@ -2,7 +2,7 @@
  * Unwraps `go test -json` output, which has a JSON object for each line or chunk of a long line.
  */
 import { isFields } from "./events.ts";
-import { Lines } from "./line-splitter.ts";
+import { LineSplitter } from "./line-splitter.ts";
 
 /** Receives an unwrapped line and the name of the test that printed it, or null. */
 export type LineListener = (line: string, test: string | null) => void;
@@ -11,7 +11,7 @@ const TESTS_MAX = 1000;
 
 export class GoTestJsonDecoder {
   readonly #onLine: LineListener;
-  readonly #byTest = new Map<string, Lines>();
+  readonly #byTest = new Map<string, LineSplitter>();
 
   constructor(onLine: LineListener) {
     this.#onLine = onLine;
@@ -27,7 +27,7 @@ export class GoTestJsonDecoder {
     let lines = this.#byTest.get(key);
     if (lines === undefined) {
       if (this.#byTest.size >= TESTS_MAX) this.#byTest.clear();
-      lines = new Lines((whole) => this.#onLine(whole, test));
+      lines = new LineSplitter((whole) => this.#onLine(whole, test));
       this.#byTest.set(key, lines);
     }
     lines.read(output);

@@ -3,7 +3,7 @@
 /** Bounds the memory used by an unterminated line. Real events are far shorter. */
 export const LINE_LENGTH_MAX = 4_000_000;
 
-export class Lines {
+export class LineSplitter {
   #partial: string[] = [];
   #partialLength = 0;
   readonly #onLine: (line: string) => void;

@@ -1,5 +1,5 @@
 /** Tests the merging of one source per node when the nodes' clocks are skewed. */
-import { wordsText } from "@raftarium/words";
+import { spansToText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { createReader, type Reader } from "./reader.ts";
 import { PrintedCluster } from "./testing/cluster.ts";
@@ -39,7 +39,7 @@ test.each([
   feed(reader, split(cluster, shiftsUs));
   const [run, ...others] = reader.runs();
   expect(others).toEqual([]);
-  expect(run?.findings.map(({ sentence }) => wordsText(sentence))).toEqual([
+  expect(run?.findings.map(({ sentence }) => spansToText(sentence))).toEqual([
     "Node 0 leads term 2 without index 1, which was committed in term 1. " +
       "Node 1 voted for it although its log is more up to date.",
   ]);

@@ -33,7 +33,7 @@ const escapePattern = new RegExp(`${isolated}|${CONTROL}`, "gu");
 const sanitizePattern = new RegExp(`${isolated}|${RTL_RUN}|${CONTROL}`, "gu");
 
 /** Returns true if the text contains a control character or an invisible formatting character. */
-export function isSteering(text: string): boolean {
+export function hasControlCharacters(text: string): boolean {
   return controlPattern.test(text);
 }
 
@@ -44,27 +44,27 @@ export function isSteering(text: string): boolean {
  *
  * @param kept control characters to leave unescaped, such as a newline.
  */
-export function shown(text: string, kept = ""): string {
+export function sanitizeForDisplay(text: string, kept = ""): string {
   return needsSanitizing.test(text)
     ? text.replaceAll(sanitizePattern, (part) => sanitizeMatch(part, kept))
     : text;
 }
 
 /** Removes bidi isolates so that sanitized text can be truncated. Sanitize the result again. */
-export function withoutIsolation(text: string): string {
+export function stripBidiIsolates(text: string): string {
   return text.replaceAll(/[\u2068\u2069]/gu, "");
 }
 
 /** Escapes control characters without adding bidi isolates, for output that programs may parse. */
-export function visible(text: string, kept = ""): string {
-  return isSteering(text)
+export function escapeControlCharacters(text: string, kept = ""): string {
+  return hasControlCharacters(text)
     ? text.replaceAll(escapePattern, (part) => sanitizeMatch(part, kept))
     : text;
 }
 
 function sanitizeMatch(part: string, kept: string): string {
   if (part.startsWith("\u2068") && part.length > 1) return part;
-  if (!isSteering(part)) return `\u2068${part}\u2069`;
+  if (!hasControlCharacters(part)) return `\u2068${part}\u2069`;
   if (kept.includes(part)) return part;
   const point = part.codePointAt(0)!;
   return WHITESPACE_ESCAPES[point] ?? `\\u{${point.toString(16)}}`;

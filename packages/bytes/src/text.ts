@@ -1,5 +1,5 @@
 /** Ordering, map keys and UTF-8 conversion for byte strings. Pure packages have no TextDecoder. */
-import { WHITESPACE_ESCAPES, isSteering } from "./sanitize.ts";
+import { WHITESPACE_ESCAPES, hasControlCharacters } from "./sanitize.ts";
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
@@ -103,7 +103,8 @@ export function textOf(bytes: Uint8Array, charactersMax = CHARACTERS_MAX): strin
   let at = 0;
   let isAscii = true;
   for (let count = 0; at < bytes.length; count += 1) {
-    if (count === charactersMax) return isAscii || !isSteering(text) ? `${text}…` : hexOf(bytes);
+    if (count === charactersMax)
+      return isAscii || !hasControlCharacters(text) ? `${text}…` : hexOf(bytes);
     const point = codePointAt(bytes, at);
     const escape = point < 0x20 ? WHITESPACE_ESCAPES[point] : undefined;
     if (escape === undefined && (point < 0x20 || (point >= 0x7f && point < 0xa0)))
@@ -112,7 +113,7 @@ export function textOf(bytes: Uint8Array, charactersMax = CHARACTERS_MAX): strin
     text += escape ?? String.fromCodePoint(point);
     at += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
   }
-  return isAscii || !isSteering(text) ? text : hexOf(bytes);
+  return isAscii || !hasControlCharacters(text) ? text : hexOf(bytes);
 }
 
 function hexOf(bytes: Uint8Array): string {

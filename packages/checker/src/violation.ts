@@ -1,7 +1,7 @@
 /** The catalogue of invariants, and the types that describe a violation. */
 
 /** A short statement of each invariant, keyed by its name, for display next to a violation. */
-export const PROMISES = {
+export const INVARIANTS = {
   // The first five are the properties in Figure 3 of the Raft paper.
   "election safety":
     "Each term has at most one leader: a node votes once per term, so only one candidate can win.",
@@ -42,7 +42,7 @@ export const PROMISES = {
 } as const;
 
 /** The name of an invariant. The set is fixed so that violations can be counted by name. */
-export type Invariant = keyof typeof PROMISES;
+export type Invariant = keyof typeof INVARIANTS;
 
 /** Structured details of a violation, for callers that write their own explanation. */
 export type ViolationFacts =

@@ -4,27 +4,27 @@
  */
 
 /** A write to one key in a revision. */
-export interface Written {
+export interface KeyWrite {
   readonly key: string;
   /** The new value, or null if the key was deleted. */
   readonly value: string | null;
 }
 
-export interface WatchedEvent extends Written {
+export interface WatchedEvent extends KeyWrite {
   readonly revision: number;
 }
 
-export class WatchJudge {
-  readonly #writtenAt: (revision: number) => readonly Written[];
-  readonly #matches: (written: Written) => boolean;
+export class WatchChecker {
+  readonly #writtenAt: (revision: number) => readonly KeyWrite[];
+  readonly #matches: (written: KeyWrite) => boolean;
   /** The first revision that the watch has not yet received. */
   next: number;
 
   /** @param writtenAt returns a revision's writes in order, or none for a future revision. */
   constructor(
     next: number,
-    writtenAt: (revision: number) => readonly Written[],
-    matches: (written: Written) => boolean,
+    writtenAt: (revision: number) => readonly KeyWrite[],
+    matches: (written: KeyWrite) => boolean,
   ) {
     this.next = next;
     this.#writtenAt = writtenAt;
@@ -32,7 +32,7 @@ export class WatchJudge {
   }
 
   /** Checks the events of one watch response. */
-  heard(events: readonly WatchedEvent[]): string | null {
+  checkEvents(events: readonly WatchedEvent[]): string | null {
     const through = events.at(-1)?.revision ?? 0;
     const expected = this.#expected(through);
     const from = this.next;
@@ -48,7 +48,7 @@ export class WatchJudge {
   }
 
   /** Checks a progress notification: a response without events, after which clients resume. */
-  passed(revision: number): string | null {
+  checkProgress(revision: number): string | null {
     const [missing] = this.#expected(revision);
     const from = this.next;
     this.next = Math.max(from, revision + 1);
@@ -60,7 +60,7 @@ export class WatchJudge {
   }
 
   /** Checks a compaction error, after which the watch may resume from `revision`. */
-  compacted(revision: number): string | null {
+  checkCompaction(revision: number): string | null {
     const from = this.next;
     this.next = Math.max(from, revision);
     if (revision > from) return null;

@@ -1,6 +1,6 @@
 /** A request timeout that does not run while the cluster's time is frozen. */
 
-export interface Patience {
+export interface ClusterTimeout {
   /** Aborted when the timeout expires. */
   readonly signal: AbortSignal;
   /** Cancels the timeout. Call this when the response has arrived. */
@@ -10,7 +10,7 @@ export interface Patience {
 const POLL_INTERVAL_MS = 250;
 
 /** Starts a timeout of `timeoutMs`. Time does not count while `isFrozen` returns true. */
-export function createPatience(timeoutMs: number, isFrozen: () => boolean): Patience {
+export function createClusterTimeout(timeoutMs: number, isFrozen: () => boolean): ClusterTimeout {
   const expired = new AbortController();
   let leftMs = timeoutMs;
   let lastPollMs = performance.now();

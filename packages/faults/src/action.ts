@@ -21,10 +21,10 @@ export type ActionOf<Kind extends ActionKind> = ClusterAction & { readonly kind:
  * An action that maps to a PlaygroundService RPC: any action except a client request, which has its
  * own API.
  */
-export type CalledAction = ActionOf<Exclude<ActionKind, "request">>;
+export type RpcAction = ActionOf<Exclude<ActionKind, "request">>;
 
 export type ClientRequest = ActionOf<"request">["request"];
-export type StayingClient = ActionOf<"client">["client"];
+export type LongLivedClient = ActionOf<"client">["client"];
 export type Step = ActionOf<"step">["step"];
 export type ClockFault = ActionOf<"clock">["clock"];
 export type ProcessFaultKind = "crash" | "restart" | "pause" | "resume" | "stop" | "wipe";

@@ -2,7 +2,7 @@
 import { link } from "@raftarium/observer/testing";
 import { describe, expect, test } from "vitest";
 import type { ClientRequest, ClusterAction } from "./action.ts";
-import { actionWords, validateAction } from "./actions.ts";
+import { formatAction, validateAction } from "./actions.ts";
 import { FaultError } from "./fault-error.ts";
 import { CUT } from "./link.ts";
 import { DEFAULT_TIMING } from "./timing.ts";
@@ -145,5 +145,5 @@ test.each<readonly [ClusterAction, string]>([
     "drop a message of node 4",
   ],
 ])("the action %j is described as: %s", (action, description) => {
-  expect(actionWords(action)).toBe(description);
+  expect(formatAction(action)).toBe(description);
 });

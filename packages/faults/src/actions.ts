@@ -6,10 +6,10 @@ import type { NodeId } from "@raftarium/raft";
 import type {
   ActionKind,
   ActionOf,
-  CalledAction,
+  RpcAction,
   ClientRequest,
   ClusterAction,
-  StayingClient,
+  LongLivedClient,
   Step,
 } from "./action.ts";
 import { throwFaultError } from "./fault-error.ts";
@@ -173,14 +173,14 @@ function definitionOf({ kind }: ClusterAction): ActionDefinition<ClusterAction> 
   return found as ActionDefinition<ClusterAction>;
 }
 
-export function callNameOf(kind: CalledAction["kind"]) {
+export function rpcNameOf(kind: RpcAction["kind"]) {
   return isNodeAction(kind) ? NODE_ACTIONS[kind].call : ACTIONS[kind].call;
 }
 
 /**
  * Returns a short description of an action, such as "crash node 1" or "cut the link from 1 to 2".
  */
-export function actionWords(action: ClusterAction): string {
+export function formatAction(action: ClusterAction): string {
   return definitionOf(action).describe(action);
 }
 
@@ -204,7 +204,7 @@ function validateRequest(request: ClientRequest, nodeIds: readonly NodeId[]): vo
 }
 
 function validateClient(
-  { name, does, key, nodeId }: StayingClient,
+  { name, does, key, nodeId }: LongLivedClient,
   nodeIds: readonly NodeId[],
 ): void {
   const what = `${does} as ${name}`;

@@ -1,7 +1,7 @@
 /** Types and helpers for listing the keys in a node's local store, one page at a time. */
 import { bytesOf, prefixEnd, textOf } from "@raftarium/bytes";
 
-export interface KeysWanted {
+export interface KeyPageRequest {
   /** Only keys with this prefix are listed. */
   readonly prefix: string;
   /** The page starts after this key, or at the first key if null. */
@@ -15,7 +15,7 @@ export interface KeyRow {
   readonly value: string;
 }
 
-export interface KeysFound {
+export interface KeyPage {
   /** At most KEYS_MAX keys, in byte order. */
   readonly rows: readonly KeyRow[];
   /** The number of matching keys, including those on later pages. */
@@ -28,7 +28,7 @@ export interface KeysFound {
 export const KEYS_MAX = 100;
 
 /** Converts a page request to the `key` and `rangeEnd` of an etcd Range request. */
-export function keyRangeOf({ prefix, after }: KeysWanted) {
+export function keyRangeOf({ prefix, after }: KeyPageRequest) {
   const begin = bytesOf(prefix);
   // Appending a zero byte gives the smallest key that sorts after `after`.
   const key = after === null ? begin : Uint8Array.of(...after, 0);
@@ -36,7 +36,7 @@ export function keyRangeOf({ prefix, after }: KeysWanted) {
 }
 
 /** Converts a key-value pair from an etcd Range response to a row for display. */
-export function foundKey(keyValue: {
+export function toKeyRow(keyValue: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }): KeyRow {

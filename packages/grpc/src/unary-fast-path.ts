@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from
 import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
-import { Pieces } from "@raftarium/protocol/chunks";
+import { Chunks } from "@raftarium/protocol/chunks";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
 import { connectionOf, type Connection } from "./connection.ts";
 import { parseDeadline } from "./deadline.ts";
@@ -28,7 +28,7 @@ import { StatusError } from "./status-error.ts";
  *
  * @returns a function that returns the number of calls in flight.
  */
-export function servePlainCalls(
+export function serveUnaryFastPath(
   server: Server,
   methods: ReadonlyMap<string, UnaryMethod>,
   messageBytesMax: number,
@@ -158,12 +158,12 @@ class FastPathCall implements Call, Caller {
   #respond(response: unknown): void {
     if (this.responded || this.cancelled) return;
     this.responded = true;
-    const message = response instanceof Pieces ? response : this.#method.write(response);
+    const message = response instanceof Chunks ? response : this.#method.write(response);
     if (message.length > UNCHUNKED_BYTES_MAX) {
       this.#flushListeners = [];
-      const chunks = message instanceof Pieces ? message : Pieces.of(message);
+      const chunks = message instanceof Chunks ? message : Chunks.of(message);
       sendChunkedResponse(this.stream, chunks, () => this.#onFlushed(), this.#trailers);
-    } else this.#respondUnchunked(message instanceof Pieces ? message.join() : message);
+    } else this.#respondUnchunked(message instanceof Chunks ? message.join() : message);
   }
 
   #respondUnchunked(message: Uint8Array): void {

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeCommand, encodePut } from "./codec/command.ts";
 import { createKv, type KvMachine } from "./state-machine.ts";
-import { WorkBudget, finish, sortIndexes, type Steps } from "./steps.ts";
+import { WorkBudget, runToCompletion, sortIndexes, type Steps } from "./steps.ts";
 import { normalizeResult } from "./testing/reference-model.ts";
 import { DEFAULT_LIMITS, type Command, type KeyValue, type RangeRequest } from "./types.ts";
 
@@ -81,10 +81,10 @@ test("a range whose response would exceed the size limit fails before the respon
   for (const request of [RANGE, { ...RANGE, sortTarget: "value" } as const]) {
     let input = 0;
     const steps = machine.rangeInSteps(request, () => (input += 1));
-    expect(finish(steps)).toEqual({ ok: false, code: "resource-exhausted", message });
+    expect(runToCompletion(steps)).toEqual({ ok: false, code: "resource-exhausted", message });
     expect(input).toBeLessThan(200);
     const few = { ...request, limit: 70 };
-    expect(finish(machine.rangeInSteps(few, () => undefined))).toMatchObject({ ok: true });
+    expect(runToCompletion(machine.rangeInSteps(few, () => undefined))).toMatchObject({ ok: true });
     const thrice = { kind: "txn", compare: [], success: [few, few, few], failure: [] } as const;
     expect(machine.readTxn(thrice)).toMatchObject({ ok: false, code: "resource-exhausted" });
   }
@@ -146,7 +146,9 @@ test("the incremental sort gives the same order as a stable synchronous sort", (
     fc.property(items, (input) => {
       const compare = (left: number, right: number): number => input[left]! - input[right]!;
       const expected = [...input.keys()].toSorted(compare);
-      expect([...finish(sortIndexes(input.length, compare, new WorkBudget()))]).toEqual(expected);
+      expect([...runToCompletion(sortIndexes(input.length, compare, new WorkBudget()))]).toEqual(
+        expected,
+      );
     }),
     { numRuns: 30 },
   );

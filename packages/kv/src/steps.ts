@@ -53,7 +53,7 @@ export class WorkBudget {
 }
 
 /** Runs all steps synchronously and returns the result. */
-export function finish<Result>(steps: Steps<Result>): Result {
+export function runToCompletion<Result>(steps: Steps<Result>): Result {
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   return step.value;

@@ -271,7 +271,7 @@ export interface KvLimits {
   readonly answerBytesMax?: number;
 }
 
-export const ANSWER_BYTES_MAX = 2 ** 31 - 1;
+export const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
 
 export const DEFAULT_LIMITS: KvLimits = {
   requestBytesMax: 1.5 * 1024 * 1024,

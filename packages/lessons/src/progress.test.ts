@@ -5,11 +5,11 @@ import { not } from "./condition.ts";
 import { healed, noLeader } from "./conditions/nodes.ts";
 import type { Lesson } from "./lesson.ts";
 import {
-  back,
+  previousStep,
   beginLesson,
-  forward,
-  hasHappened,
-  look,
+  nextStep,
+  isStepComplete,
+  updateProgress,
   questionFrom,
   stepOf,
   tryQuestion,
@@ -47,23 +47,23 @@ const LESSON: Lesson = {
 
 test("a lesson advances only after the step is complete, and going back undoes nothing", () => {
   const begun = beginLesson(LESSON, HEALTHY_VIEW, {});
-  expect(look(begun, HEALTHY_VIEW)).toBe(begun);
-  expect(forward(begun)).toBe(begun);
-  const seen = look(begun, CUT_VIEW);
-  expect(hasHappened(seen)).toBe(true);
+  expect(updateProgress(begun, HEALTHY_VIEW)).toBe(begun);
+  expect(nextStep(begun)).toBe(begun);
+  const seen = updateProgress(begun, CUT_VIEW);
+  expect(isStepComplete(seen)).toBe(true);
   expect(plainText(seen.seen[0]!.pieces)).toBe("a cut, and no leader");
-  const question = forward(seen);
+  const question = nextStep(seen);
   expect(stepOf(question).title).toBe("why");
-  expect(stepOf(back(question)).title).toBe("first");
-  expect(forward(back(question))).toEqual(question);
+  expect(stepOf(previousStep(question)).title).toBe("first");
+  expect(nextStep(previousStep(question))).toEqual(question);
 });
 
 test("a question starts from the step that it names and can be retried", () => {
-  const atQuestion = forward(look(beginLesson(LESSON, HEALTHY_VIEW, {}), CUT_VIEW));
+  const atQuestion = nextStep(updateProgress(beginLesson(LESSON, HEALTHY_VIEW, {}), CUT_VIEW));
   expect(questionFrom(atQuestion)).toBe(CUT_VIEW);
-  const answered = look(tryQuestion(atQuestion, CUT_VIEW), HEALTHY_VIEW);
-  expect(hasHappened(answered)).toBe(true);
+  const answered = updateProgress(tryQuestion(atQuestion, CUT_VIEW), HEALTHY_VIEW);
+  expect(isStepComplete(answered)).toBe(true);
   const again = tryQuestion(answered, CUT_VIEW);
-  expect(hasHappened(again)).toBe(false);
+  expect(isStepComplete(again)).toBe(false);
   expect(again.seen).toHaveLength(1);
 });

@@ -42,12 +42,12 @@ export function stepOf({ lesson, at }: Progress): Step {
 }
 
 /** Returns true if the current step is complete. */
-export function hasHappened({ at, seen }: Progress): boolean {
+export function isStepComplete({ at, seen }: Progress): boolean {
   return at < seen.length;
 }
 
-export function look(progress: Progress, view: ClusterView): Progress {
-  if (hasHappened(progress)) return progress;
+export function updateProgress(progress: Progress, view: ClusterView): Progress {
+  if (isStepComplete(progress)) return progress;
   const { start, seen } = progress;
   const step = stepOf(progress);
   const transientNames = step.meanwhile?.({ view, start, names: progress.names }) ?? {};
@@ -77,13 +77,13 @@ function outcomeOf(
 }
 
 /** Moves to the next step. Does nothing if the current step is incomplete or is the last one. */
-export function forward(progress: Progress): Progress {
+export function nextStep(progress: Progress): Progress {
   const isLast = progress.at >= progress.lesson.steps.length;
-  return isLast || !hasHappened(progress) ? progress : { ...progress, at: progress.at + 1 };
+  return isLast || !isStepComplete(progress) ? progress : { ...progress, at: progress.at + 1 };
 }
 
 /** Shows the previous step again, without undoing anything in the cluster. */
-export function back(progress: Progress): Progress {
+export function previousStep(progress: Progress): Progress {
   return progress.at === 0 ? progress : { ...progress, at: progress.at - 1 };
 }
 

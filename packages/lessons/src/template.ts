@@ -1,10 +1,10 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
-import { holdersOf, listWords, nodeById, type ClusterView } from "@raftarium/observer";
-import { plainTerm, type Words } from "@raftarium/words";
+import { holdersOf, formatList, nodeById, type ClusterView } from "@raftarium/observer";
+import { plainTerm, type TextSpan } from "@raftarium/words";
 import type { Names, Binding } from "./names.ts";
 
 /** A span of lesson text. `code` is true for text that the user types literally. */
-export interface LessonSpan extends Words {
+export interface LessonSpan extends TextSpan {
   readonly code: boolean;
 }
 
@@ -16,7 +16,7 @@ const TOKEN = /`(?<code>[^`]*)`|\{(?<name>[^}]*)\}/gu;
  */
 export function fillTemplate(text: string, names: Names, view: ClusterView): readonly LessonSpan[] {
   const spans: LessonSpan[] = [];
-  const push = (part: string | Words, code = false): void => {
+  const push = (part: string | TextSpan, code = false): void => {
     const span = typeof part === "string" ? { text: part, term: null } : part;
     if (span.text !== "") spans.push({ ...span, code });
   };
@@ -36,7 +36,7 @@ export function plainText(spans: readonly LessonSpan[]): string {
   return spans.map((part) => part.text).join("");
 }
 
-function valueOf(path: string, names: Names, view: ClusterView): string | Words {
+function valueOf(path: string, names: Names, view: ClusterView): string | TextSpan {
   const voters = view.nodes.length;
   if (path === "nodes") return String(voters);
   if (path === "term") return plainTerm(Math.max(0, ...view.nodes.map(({ term }) => term)));
@@ -54,7 +54,7 @@ function valueOf(path: string, names: Names, view: ClusterView): string | Words 
 function propertiesOf(
   binding: Binding,
   view: ClusterView,
-): Readonly<Record<string, string | Words>> {
+): Readonly<Record<string, string | TextSpan>> {
   switch (binding.kind) {
     case "node": {
       const { nodeId } = binding;
@@ -62,13 +62,13 @@ function propertiesOf(
       const voters = view.nodes
         .filter((other) => other.term === term && other.votedFor === nodeId)
         .map((voter) => voter.nodeId);
-      const votes = { votes: String(voters.length), voters: listWords(voters) };
+      const votes = { votes: String(voters.length), voters: formatList(voters) };
       return { itself: String(nodeId), term: plainTerm(term), last: String(lastIndex), ...votes };
     }
     case "entry": {
       const { index, term } = binding;
       const holders = holdersOf(view, index, term);
-      const copies = { copies: String(holders.length), holders: listWords(holders) };
+      const copies = { copies: String(holders.length), holders: formatList(holders) };
       return { itself: String(index), term: plainTerm(term), ...copies };
     }
     case "request": {

@@ -8,7 +8,7 @@ import type { LinearizabilityResult } from "./check.ts";
  * @param doubts reasons why the history may be incomplete, each a clause that can follow "but". If
  *   there are none, the result is returned unchanged.
  */
-export function withDoubts(
+export function downgradeIfIncomplete(
   result: LinearizabilityResult,
   doubts: readonly string[],
 ): LinearizabilityResult {

@@ -2,10 +2,10 @@
 import { describe, expect, test } from "vitest";
 import { checkLinearizable } from "./check.ts";
 import { createRng } from "./testing/rng.ts";
-import { ORDINARY, generateHistory, type HistoryShape } from "./testing/histories.ts";
+import { DEFAULT_SHAPE, generateHistory, type HistoryShape } from "./testing/histories.ts";
 import { swapReads } from "./testing/corruptions.ts";
 
-const LONG: HistoryShape = { ...ORDINARY, mix: { put: 30, get: 45, delete: 8, cas: 17 } };
+const LONG: HistoryShape = { ...DEFAULT_SHAPE, mix: { put: 30, get: 45, delete: 8, cas: 17 } };
 const CONTENDED: HistoryShape = { ...LONG, operations: 500, clients: 50, keys: 1 };
 
 describe.each([

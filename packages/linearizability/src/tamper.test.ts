@@ -5,7 +5,7 @@ import { isLinearizableByBruteForce } from "./testing/brute-force.ts";
 import { createRng } from "./testing/rng.ts";
 import { generateHistory } from "./testing/histories.ts";
 import { moveReturn, swapReads } from "./testing/corruptions.ts";
-import type { Chance, HistoryShape } from "./testing/histories.ts";
+import type { Rng, HistoryShape } from "./testing/histories.ts";
 import { checkLinearizable } from "./check.ts";
 
 /** Operations are so short that one often returns at the instant another is called. */
@@ -26,7 +26,7 @@ const shapes: readonly [string, HistoryShape][] = [
   ["no unknown outcomes", { ...tiny, unknownOneIn: 1_000_000 }],
 ];
 
-type Tamper = (history: readonly Operation[], rng: Chance) => readonly Operation[];
+type Tamper = (history: readonly Operation[], rng: Rng) => readonly Operation[];
 
 const tampers: readonly [string, Tamper][] = [
   ["two reads exchange their results", swapReads],
@@ -54,7 +54,7 @@ describe.each(shapes)("tiny histories, %s", { timeout: 60_000 }, (_, shape) => {
 });
 
 /** Asserts that every generated history gets the correct verdict, and that some are illegal. */
-function expectSomeIllegal(make: (rng: Chance) => readonly Operation[]): void {
+function expectSomeIllegal(make: (rng: Rng) => readonly Operation[]): void {
   let illegal = 0;
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     if (expectCorrectVerdict(make(createRng(seed)), seed) === "illegal") illegal += 1;

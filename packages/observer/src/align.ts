@@ -10,7 +10,7 @@ import { leaderOf, entryAt, type ClusterNode, type ClusterView } from "./view.ts
  * Returns the view with followers aligned to the leader, or the same object if no follower needs
  * adjusting.
  */
-export function atOneMoment(view: ClusterView): ClusterView {
+export function alignWithLeader(view: ClusterView): ClusterView {
   const leader = leaderOf(view);
   if (leader === undefined) return view;
   const nodes = view.nodes.map((node) => alignFollower(node, leader));

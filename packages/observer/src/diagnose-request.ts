@@ -1,5 +1,5 @@
 /** Diagnoses why a client request has not received a response yet. */
-import { passes } from "./reachability.ts";
+import { canDeliver } from "./reachability.ts";
 import {
   entryAt,
   hasProcess,
@@ -8,21 +8,21 @@ import {
   type ClusterView,
   type RequestView,
 } from "./view.ts";
-import { weightOf, type Why } from "./diagnosis.ts";
-import { whyOfEntry, whyOfNode } from "./diagnose-node.ts";
+import { severityOf, type Diagnosis } from "./diagnosis.ts";
+import { diagnoseEntry, diagnoseNode } from "./diagnose-node.ts";
 
 /**
  * Returns the reason why a request is still waiting, or null if it has finished or was abandoned.
  */
-export function whyOfRequest(view: ClusterView, request: RequestView): Why | null {
+export function diagnoseRequest(view: ClusterView, request: RequestView): Diagnosis | null {
   if (request.outcome !== null || request.abandoned === true) return null;
   const found = diagnosePendingRequest(view, request);
   const isRead = found.kind === "few-reached" && found.purpose === "write" && !request.write;
-  const diagnosis: Why = isRead ? { ...found, purpose: "read" } : found;
-  return view.frozen && weightOf(diagnosis) === "usual" ? { kind: "frozen" } : diagnosis;
+  const diagnosis: Diagnosis = isRead ? { ...found, purpose: "read" } : found;
+  return view.frozen && severityOf(diagnosis) === "usual" ? { kind: "frozen" } : diagnosis;
 }
 
-function diagnosePendingRequest(view: ClusterView, request: RequestView): Why {
+function diagnosePendingRequest(view: ClusterView, request: RequestView): Diagnosis {
   const { nodeId, forwardedTo, index, term } = request;
   const receiver = nodeById(view, nodeId);
   if (receiver === undefined || receiver.health !== "running") return diagnoseWaitAt(view, nodeId);
@@ -34,7 +34,7 @@ function diagnosePendingRequest(view: ClusterView, request: RequestView): Why {
   const isLeaderDead = forwardedTo === null && leader !== undefined && !hasProcess(leader);
   if (leaderId === nodeId || isLeaderDead) return diagnoseWaitAt(view, nodeId);
   const kind = request.write ? "append" : "read-index";
-  if (!passes(view, nodeId, leaderId, kind)) {
+  if (!canDeliver(view, nodeId, leaderId, kind)) {
     return { kind: "unheard", nodeId: leaderId, sourceId: nodeId };
   }
   return diagnoseWaitAt(view, leaderId);
@@ -45,7 +45,7 @@ function diagnoseProposedRequest(
   { nodeId }: RequestView,
   index: number,
   term: number,
-): Why {
+): Diagnosis {
   const committedAt = view.nodes.find(
     (node) => node.commitIndex >= index && entryAt(node, index)?.term === term,
   );
@@ -55,22 +55,22 @@ function diagnoseProposedRequest(
   if (entryAt(leader, index)?.term !== term) {
     return { kind: "overruled", index, leaderId: leader.nodeId };
   }
-  const diagnosis = whyOfNode(view, leader.nodeId);
-  if (diagnosis !== null && weightOf(diagnosis) === "trouble") return diagnosis;
-  return whyOfEntry(view, leader, index);
+  const diagnosis = diagnoseNode(view, leader.nodeId);
+  if (diagnosis !== null && severityOf(diagnosis) === "trouble") return diagnosis;
+  return diagnoseEntry(view, leader, index);
 }
 
 /**
  * Diagnoses a request whose entry is committed but not yet applied on the node that received the
  * request.
  */
-function diagnoseCommittedRequest(view: ClusterView, nodeId: number, index: number): Why {
-  const diagnosis = whyOfNode(view, nodeId);
-  if (diagnosis !== null && weightOf(diagnosis) === "trouble") return diagnosis;
+function diagnoseCommittedRequest(view: ClusterView, nodeId: number, index: number): Diagnosis {
+  const diagnosis = diagnoseNode(view, nodeId);
+  if (diagnosis !== null && severityOf(diagnosis) === "trouble") return diagnosis;
   return { kind: "not-applied", index, nodeId };
 }
 
 /** Diagnoses the node at which a request is currently waiting. */
-function diagnoseWaitAt(view: ClusterView, nodeId: number): Why {
-  return whyOfNode(view, nodeId) ?? { kind: "at-node", nodeId };
+function diagnoseWaitAt(view: ClusterView, nodeId: number): Diagnosis {
+  return diagnoseNode(view, nodeId) ?? { kind: "at-node", nodeId };
 }

@@ -60,7 +60,7 @@ interface TooFewReplicas {
   readonly slow: readonly NodeId[];
 }
 
-export type Why =
+export type Diagnosis =
   | NodeDiagnosis
   // The cluster cannot elect a leader.
   | { readonly kind: "few-running"; readonly count: QuorumCount }
@@ -85,7 +85,7 @@ export type Why =
  */
 export type Severity = "trouble" | "plain" | "usual";
 
-const OBVIOUS_KINDS: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
+const OBVIOUS_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set<Diagnosis["kind"]>([
   "not-running",
   "paused",
   "excluded",
@@ -93,7 +93,7 @@ const OBVIOUS_KINDS: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
   "learns",
   "frozen",
 ]);
-const NORMAL_KINDS: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
+const NORMAL_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set<Diagnosis["kind"]>([
   "votes-awaited",
   "timer-awaited",
   "few-copies",
@@ -102,7 +102,7 @@ const NORMAL_KINDS: ReadonlySet<Why["kind"]> = new Set<Why["kind"]>([
   "at-node",
 ]);
 
-export function weightOf({ kind }: Why): Severity {
+export function severityOf({ kind }: Diagnosis): Severity {
   if (OBVIOUS_KINDS.has(kind)) return "plain";
   return NORMAL_KINDS.has(kind) ? "usual" : "trouble";
 }

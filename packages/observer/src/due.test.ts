@@ -1,17 +1,17 @@
 /** Tests the list of pending events and the stop conditions of a run. */
 import { describe, expect, test } from "vitest";
 import { dueOf, type Due } from "./due.ts";
-import { hasComeTrue } from "./compare.ts";
+import { isRunConditionMet } from "./compare.ts";
 import type { MessageSummary } from "./observation.ts";
 import * as fixtures from "./testing/index.ts";
 
-const leads = (nodeId: number, term: number): fixtures.Said => [
+const leads = (nodeId: number, term: number): fixtures.ObservationSpec => [
   nodeId,
   fixtures.role("leader", term, { leaderId: nodeId }),
 ];
 
 /** Returns the view of a frozen three-node cluster led by node 1, after the given observations. */
-function frozen(...more: readonly fixtures.Said[]) {
+function frozen(...more: readonly fixtures.ObservationSpec[]) {
   const time = { kind: "speed-changed", speed: 1, frozen: true } as const;
   return fixtures.clusterOf(3, [leads(1, 2), [0, time], ...more]);
 }
@@ -21,7 +21,7 @@ function pendingMessage(
   sequence: number,
   leftUs: number | undefined,
   message: Partial<MessageSummary>,
-): fixtures.Said {
+): fixtures.ObservationSpec {
   const left = leftUs === undefined ? {} : { leftUs };
   const flight = { ...fixtures.message(2, 3, sequence, message), sentAtUs: sequence, dueAtUs: 0 };
   return [3, { kind: "message-arriving", ...flight, ...left }];
@@ -73,26 +73,26 @@ describe("dueOf", () => {
 
 describe("run conditions", () => {
   test("the leader condition is met only by a different leader or a different term", () => {
-    expect(hasComeTrue("leader", frozen(), frozen())).toBe(false);
-    expect(hasComeTrue("leader", frozen(), frozen(leads(2, 3)))).toBe(true);
-    expect(hasComeTrue("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
+    expect(isRunConditionMet("leader", frozen(), frozen())).toBe(false);
+    expect(isRunConditionMet("leader", frozen(), frozen(leads(2, 3)))).toBe(true);
+    expect(isRunConditionMet("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
   });
 
   test("the commit condition is met by a new commit, and the log condition by an appended or replaced entry", () => {
     const appended = [2, fixtures.appended(fixtures.entry(1, 1))] as const;
     const start = frozen(appended);
-    expect(hasComeTrue("log", frozen(), start)).toBe(true);
-    expect(hasComeTrue("log", start, start)).toBe(false);
+    expect(isRunConditionMet("log", frozen(), start)).toBe(true);
+    expect(isRunConditionMet("log", start, start)).toBe(false);
     const replaced = [2, fixtures.appended(fixtures.entry(1, 2))] as const;
-    expect(hasComeTrue("log", start, frozen(appended, replaced))).toBe(true);
-    expect(hasComeTrue("commit", frozen(), start)).toBe(false);
+    expect(isRunConditionMet("log", start, frozen(appended, replaced))).toBe(true);
+    expect(isRunConditionMet("commit", frozen(), start)).toBe(false);
     const committed = frozen([2, fixtures.committed(1)]);
-    expect(hasComeTrue("commit", frozen(), committed)).toBe(true);
+    expect(isRunConditionMet("commit", frozen(), committed)).toBe(true);
   });
 
   test("the violation condition is met when an invariant is violated", () => {
     const violation = { kind: "invariant-violated", invariant: "i", explanation: "e" } as const;
-    expect(hasComeTrue("violation", frozen(), frozen([0, violation]))).toBe(true);
-    expect(hasComeTrue("violation", frozen(), frozen())).toBe(false);
+    expect(isRunConditionMet("violation", frozen(), frozen([0, violation]))).toBe(true);
+    expect(isRunConditionMet("violation", frozen(), frozen())).toBe(false);
   });
 });

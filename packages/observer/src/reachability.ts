@@ -31,7 +31,7 @@ export interface ReachableVoters extends VoterSet {
  * Returns the node with the most reliable configuration: the leader, or else the node with the
  * highest commit index.
  */
-export function bestInformed(view: ClusterView): ClusterNode | undefined {
+export function mostUpToDateNode(view: ClusterView): ClusterNode | undefined {
   let best = leaderOf(view);
   if (best !== undefined) return best;
   for (const node of view.nodes) {
@@ -61,7 +61,7 @@ export function voterSetsOf(
 
 /** Returns the voters of the newest observed configuration. */
 export function votersOf(view: ClusterView): readonly NodeId[] {
-  return voterSetsOf(view, bestInformed(view)?.configuration)[0].voters;
+  return voterSetsOf(view, mostUpToDateNode(view)?.configuration)[0].voters;
 }
 
 /** Returns true if the node is running and is not excluded from the cluster. */
@@ -70,7 +70,7 @@ export function isParticipating(node: ClusterNode | undefined): node is ClusterN
 }
 
 /** Returns true if the link from `source` to `target` can deliver messages of this kind. */
-export function passes(
+export function canDeliver(
   view: ClusterView,
   source: NodeId,
   target: NodeId,
@@ -97,7 +97,9 @@ export function canRoundTrip(
   const isConnected =
     other?.health === "silent" && nodeById(view, source)?.connections.get(target) === "ready";
   const isAvailable = isConnected || isParticipating(other);
-  return isAvailable && passes(view, source, target, kind) && passes(view, target, source, kind);
+  return (
+    isAvailable && canDeliver(view, source, target, kind) && canDeliver(view, target, source, kind)
+  );
 }
 
 /**
@@ -123,7 +125,7 @@ export function missingQuorumOf(
  */
 export function reachesMajority(view: ClusterView, node: ClusterNode): boolean {
   const { nodeId } = node;
-  const { configuration } = bestInformed(view) ?? node;
+  const { configuration } = mostUpToDateNode(view) ?? node;
   return (
     isParticipating(node) &&
     missingQuorumOf(view, { nodeId, configuration }, "append") === undefined

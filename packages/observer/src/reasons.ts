@@ -64,11 +64,11 @@ export function reasonText(
 /** Formats a list of voters from the point of view of `nodeId`, such as "itself, 1 and 4". */
 export function votersText(votes: readonly NodeId[], nodeId: NodeId): string {
   const others = votes.filter((voter) => voter !== nodeId).toSorted((a, b) => a - b);
-  return listWords(others.length === votes.length ? others : ["itself", ...others]);
+  return formatList(others.length === votes.length ? others : ["itself", ...others]);
 }
 
 /** Formats a list in English: "1", "1 and 2" or "1, 2 and 3". */
-export function listWords(items: readonly (string | number)[]): string {
+export function formatList(items: readonly (string | number)[]): string {
   if (items.length <= 1) return items.join("");
   return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }

@@ -3,15 +3,15 @@
  * from the configuration that applies to the entry.
  */
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { bestInformed, voterSetsOf } from "./reachability.ts";
+import { mostUpToDateNode, voterSetsOf } from "./reachability.ts";
 import { entryAt, type ClusterNode, type ClusterView } from "./view.ts";
 
 /**
  * Returns the voter sets that decide on the entry at `index`: one set, or two in joint consensus
  * (section 6).
  */
-export function electorates(view: ClusterView, index: LogIndex): readonly (readonly NodeId[])[] {
-  const node = bestInformed(view);
+export function voterSetsAt(view: ClusterView, index: LogIndex): readonly (readonly NodeId[])[] {
+  const node = mostUpToDateNode(view);
   const before = node?.earlierConfigurations?.find(({ throughIndex }) => index <= throughIndex);
   // An uncommitted entry is decided by the current configuration.
   const isUncommitted = node !== undefined && index > node.commitIndex;
@@ -37,6 +37,6 @@ function hasDurableEntry(node: ClusterNode, index: LogIndex, term: Term): boolea
 
 /** Returns the number of voters that have the entry with this index and term on disk. */
 export function durableReplicaCount(view: ClusterView, index: LogIndex, term: Term): number {
-  const [voters = []] = electorates(view, index);
+  const [voters = []] = voterSetsAt(view, index);
   return holdersOf(view, index, term).filter((nodeId) => voters.includes(nodeId)).length;
 }

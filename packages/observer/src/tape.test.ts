@@ -4,33 +4,33 @@ import { createTape, joinTapes, type TapeModel } from "./tape.ts";
 import { createFold, type Observation } from "./index.ts";
 import * as fixtures from "./testing/index.ts";
 
-const killed = (nodeId: number): fixtures.Said => [nodeId, fixtures.killed];
-const leads = (nodeId: number, term: number): fixtures.Said => [
+const killed = (nodeId: number): fixtures.ObservationSpec => [nodeId, fixtures.killed];
+const leads = (nodeId: number, term: number): fixtures.ObservationSpec => [
   nodeId,
   fixtures.role("leader", term, { leaderId: nodeId }),
 ];
-const follows = (nodeId: number, term: number): fixtures.Said => [
+const follows = (nodeId: number, term: number): fixtures.ObservationSpec => [
   nodeId,
   fixtures.role("follower", term),
 ];
-const commits = (nodeId: number, index: number): fixtures.Said => [
+const commits = (nodeId: number, index: number): fixtures.ObservationSpec => [
   nodeId,
   fixtures.committed(index),
 ];
-const health = (nodeId: number, state: "running" | "paused" | "starting"): fixtures.Said => [
-  nodeId,
-  fixtures.health(state),
-];
+const health = (
+  nodeId: number,
+  state: "running" | "paused" | "starting",
+): fixtures.ObservationSpec => [nodeId, fixtures.health(state)];
 
 /**
  * Creates observations that start with three running followers and continue with `more`, one per
  * second.
  */
-function observed(more: readonly fixtures.Said[]): readonly Observation[] {
+function observed(more: readonly fixtures.ObservationSpec[]): readonly Observation[] {
   return fixtures.observed([...fixtures.running(3), ...more], 1_000_000);
 }
 
-function tapeOf(...more: readonly fixtures.Said[]): TapeModel {
+function tapeOf(...more: readonly fixtures.ObservationSpec[]): TapeModel {
   const tape = createTape();
   for (const observation of observed(more)) tape.take(observation);
   return tape.model();

@@ -9,12 +9,12 @@ import * as grpc from "../../grpc/src/index.ts";
 export * from "../../grpc/src/index.ts";
 
 /** @deprecated Use `Chunks` from `@raftarium/grpc`. */
-export const Pieces = grpc.Pieces;
+export const Pieces = grpc.Chunks;
 /** @deprecated Use `Chunks` from `@raftarium/grpc`. */
-export type Pieces = grpc.Pieces;
+export type Pieces = grpc.Chunks;
 /** @deprecated Use `encodeResponse` from `@raftarium/grpc`. */
-export const encodeAnswer = grpc.encodeAnswer;
+export const encodeAnswer = grpc.encodeResponse;
 /** @deprecated Use `callBidiStream` from `@raftarium/grpc`. */
-export const callBothWays = grpc.callBothWays;
+export const callBothWays = grpc.callBidiStream;
 /** @deprecated Use `serveUnaryFastPath` from `@raftarium/grpc`. */
-export const servePlainCalls = grpc.servePlainCalls;
+export const servePlainCalls = grpc.serveUnaryFastPath;

@@ -4,7 +4,7 @@ import { acknowledge, configurationEntry, directories } from "../test/directorie
 import { receive } from "../test/directories.ts";
 import { Driver, command, optionsFor, recovered } from "../test/driver.ts";
 import { voters } from "../test/driver.ts";
-import { newsOf } from "./index.ts";
+import { addressOverridesOf } from "./index.ts";
 import type { Configuration, NodeId, RaftOptions } from "./index.ts";
 import { append, requestVote } from "./testing/messages.ts";
 import { vote } from "./testing/messages.ts";
@@ -219,7 +219,7 @@ describe("address overrides from the operator", () => {
   test("an address in the file stops overriding the log once the log has confirmed it", () => {
     const overridesOf = (file: Configuration["addresses"], settled: NodeId[] = []) => {
       const entries = [configurationEntry(1, 1, known)];
-      return newsOf(file, recovered(1, entries, { commitIndex: 1 }), settled);
+      return addressOverridesOf(file, recovered(1, entries, { commitIndex: 1 }), settled);
     };
     const file = { 1: "one:1", 2: "new:1", 4: "four:1" };
     expect(overridesOf(file)).toEqual({ namedAddresses: { 2: "new:1" }, settled: [1] });

@@ -31,7 +31,7 @@ export function addressOf(core: Core, nodeId: NodeId): string | undefined {
  * Splits an address into its endpoints. An address may list several comma-separated endpoints of
  * the same member.
  */
-export function placesOf(address: string): string[] {
+export function endpointsOf(address: string): string[] {
   return address.split(",");
 }
 
@@ -41,8 +41,8 @@ export function placesOf(address: string): string[] {
  */
 export function isSameAddress(address: string, expected: string): boolean {
   if (address === expected) return true;
-  const endpoints = placesOf(expected);
-  return placesOf(address).some((own) =>
+  const endpoints = endpointsOf(expected);
+  return endpointsOf(address).some((own) =>
     endpoints.some(
       (endpoint) => own === endpoint || (own.startsWith(":") && endpoint.endsWith(own)),
     ),
@@ -53,9 +53,9 @@ export function isSameAddress(address: string, expected: string): boolean {
  * Returns true if `address` keeps every endpoint of `before`, so that the change can only add
  * endpoints.
  */
-export function addsPlaces(before: string, address: string): boolean {
-  const endpoints = placesOf(address);
-  return placesOf(before).every((endpoint) => endpoints.includes(endpoint));
+export function keepsEndpoints(before: string, address: string): boolean {
+  const endpoints = endpointsOf(address);
+  return endpointsOf(before).every((endpoint) => endpoints.includes(endpoint));
 }
 
 /**
@@ -173,7 +173,7 @@ export function configurationAfterMove(
   // No joint configuration is needed if the operator set this address, the member keeps its old
   // endpoints, or it is not a voter.
   const isNamed = core.named.get(nodeId) === address;
-  if (isNamed || addsPlaces(before, address) || !isVoter(configuration, nodeId)) return next;
+  if (isNamed || keepsEndpoints(before, address) || !isVoter(configuration, nodeId)) return next;
   // A leader cannot move itself: it would keep leading from an address at which it is no longer
   // expected.
   if (nodeId === core.id) return null;
@@ -189,7 +189,7 @@ export function configurationAfterMove(
  * @param recovered the state recovered from storage
  * @param settled the members whose address the log has confirmed since the file last changed
  */
-export function newsOf(
+export function addressOverridesOf(
   file: Addresses,
   recovered: RecoveredState,
   settled: NodeIds,

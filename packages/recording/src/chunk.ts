@@ -33,7 +33,7 @@ export interface ChunkSummary {
   readonly thinnedTimes?: number;
 }
 
-export interface PackedChunk {
+export interface CompressedChunk {
   readonly summary: ChunkSummary;
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
@@ -97,10 +97,10 @@ function runSync<Result>(task: CooperativeTask<Result>): Result {
   }
 }
 
-export async function packChunk(
+export async function compressChunk(
   chunk: Chunk,
   pause: () => Promise<void> | null = () => null,
-): Promise<PackedChunk> {
+): Promise<CompressedChunk> {
   return {
     summary: await runWithPauses(summaryOf(chunk), pause),
     bytes: await compressChunkBytes(chunk, pause),
@@ -118,11 +118,11 @@ export async function compressChunkBytes(
 export function compressChunkSync(
   chunk: Chunk,
   compress: (text: string) => Uint8Array<ArrayBuffer>,
-): PackedChunk {
+): CompressedChunk {
   return { summary: runSync(summaryOf(chunk)), bytes: compress(runSync(textOf(chunk))) };
 }
 
-export async function decompressChunk({ bytes }: Pick<PackedChunk, "bytes">): Promise<Chunk> {
+export async function decompressChunk({ bytes }: Pick<CompressedChunk, "bytes">): Promise<Chunk> {
   let view: ViewJson | null = null;
   const observations: Observation[] = [];
   for (const line of linesOf((await decompressText(bytes)).trimEnd())) {

@@ -14,7 +14,7 @@ import {
   compressChunkBytes,
   decompressChunk,
   type ChunkSummary,
-  type PackedChunk,
+  type CompressedChunk,
 } from "./chunk.ts";
 
 /** The high-volume observation kinds, which downsampling drops. */
@@ -88,9 +88,9 @@ function downsampleCountOf({ thinnedTimes = 0 }: ChunkSummary): number {
 
 export interface DownsampleResult {
   /** The chunk that replaces the adjacent chunks `first` and `second`. */
-  readonly merged: PackedChunk;
-  readonly first: PackedChunk;
-  readonly second: PackedChunk;
+  readonly merged: CompressedChunk;
+  readonly first: CompressedChunk;
+  readonly second: CompressedChunk;
 }
 
 /**
@@ -98,7 +98,7 @@ export interface DownsampleResult {
  * no such pair.
  */
 export async function downsampleOnce(
-  chunks: readonly PackedChunk[],
+  chunks: readonly CompressedChunk[],
 ): Promise<DownsampleResult | null> {
   const older = chunks.slice(0, Math.ceil(chunks.length / 2));
   const times = older.map(({ summary }, at) =>

@@ -10,7 +10,7 @@ import {
   compressChunkSync,
   decompressChunk,
   type ChunkSummary,
-  type PackedChunk,
+  type CompressedChunk,
 } from "./chunk.ts";
 import {
   isGzip,
@@ -50,7 +50,7 @@ export interface SavedRecording {
    */
   readonly begunUs: number | null;
   /** The compressed chunks before `start`. */
-  readonly chunks: readonly PackedChunk[];
+  readonly chunks: readonly CompressedChunk[];
   readonly start: ClusterView;
   /** The observations after `start`. */
   readonly observations: readonly Observation[];
@@ -58,7 +58,7 @@ export interface SavedRecording {
 
 /** Returns the parts of a recording file, in order. */
 export async function recordingFile(
-  chunks: readonly PackedChunk[],
+  chunks: readonly CompressedChunk[],
   begunUs: number,
 ): Promise<readonly Uint8Array<ArrayBuffer>[]> {
   return [
@@ -102,7 +102,7 @@ function indexText(chunks: readonly IndexEntry[]): string {
   return `${JSON.stringify(index)}\n`;
 }
 
-function toIndexEntry({ summary, bytes }: PackedChunk): IndexEntry {
+function toIndexEntry({ summary, bytes }: CompressedChunk): IndexEntry {
   return { ...summary, checksum: crc32c(bytes) };
 }
 
@@ -146,7 +146,7 @@ async function decompressPlainGzip(bytes: Uint8Array<ArrayBuffer>): Promise<Uint
 
 async function chunksOf({ members, rest }: Members): Promise<{
   readonly begunUs: number;
-  readonly chunks: readonly PackedChunk[];
+  readonly chunks: readonly CompressedChunk[];
 }> {
   const { version, begunUs } = (await jsonOf(members[0])) as Partial<Header>;
   if (version === undefined) throw new RecordingError(`its first line is damaged; ${RETRY_HINT}`);

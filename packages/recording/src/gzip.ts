@@ -91,7 +91,9 @@ export function isGzip([first, second]: Uint8Array): boolean {
 }
 
 /** Returns a file's contents as a stream, decompressing them if the file is gzipped. */
-export async function unpacked(file: Blob): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
+export async function decompressedStream(
+  file: Blob,
+): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   const isCompressed = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
   return isCompressed ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file.stream();
 }

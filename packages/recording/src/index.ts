@@ -2,7 +2,7 @@
  * In-memory recordings of long runs. File support is a separate entry point,
  * `@raftarium/recording/file`, because few callers need it at startup.
  */
-export { packChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
+export { compressChunk, type ChunkSummary, type CompressedChunk } from "./chunk.ts";
 export type { Playback } from "./playback.ts";
 export { createRecording, type Recording } from "./recording.ts";
 export { createOpener, type StoredChunk } from "./stored-chunk.ts";

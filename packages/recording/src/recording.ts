@@ -10,21 +10,26 @@ import {
   type Chunker,
   type ChunkerOptions,
 } from "@raftarium/observer";
-import { packChunk, decompressChunk, type ChunkSummary, type PackedChunk } from "./chunk.ts";
+import {
+  compressChunk,
+  decompressChunk,
+  type ChunkSummary,
+  type CompressedChunk,
+} from "./chunk.ts";
 import { createOpener, fromChunk, fromCompressed, type StoredChunk } from "./stored-chunk.ts";
 import { createPlayback, type Playback } from "./playback.ts";
 import { downsampleOnce } from "./downsample.ts";
 
 export interface RecordingOptions extends Pick<ChunkerOptions, "start" | "chunkSize"> {
   /** The chunks that precede `start`. */
-  readonly before?: readonly PackedChunk[];
+  readonly before?: readonly CompressedChunk[];
   /**
    * The number of chunks before the current one that also stay uncompressed, for immediate access.
    */
   readonly openMax?: number;
   /** The limit on the total size of compressed chunks, above which the oldest are downsampled. */
   readonly bytesMax?: number;
-  readonly pack?: (chunk: Chunk) => Promise<PackedChunk>;
+  readonly pack?: (chunk: Chunk) => Promise<CompressedChunk>;
 }
 
 export interface Recording extends Chunker {
@@ -42,7 +47,7 @@ export interface Recording extends Chunker {
    * Returns the recording as compressed chunks, optionally limited to the first `untilCount`
    * observations of the run.
    */
-  packed(untilCount?: number): Promise<readonly PackedChunk[]>;
+  packed(untilCount?: number): Promise<readonly CompressedChunk[]>;
   /**
    * Returns the earliest time that can be replayed, in microseconds, or 0 if the recording is
    * empty.
@@ -53,7 +58,7 @@ export interface Recording extends Chunker {
 const BYTES_MAX = 64 * 1024 * 1024;
 
 export function createRecording(options: RecordingOptions = {}): Recording {
-  const { before = [], openMax = 0, bytesMax = BYTES_MAX, pack = packChunk } = options;
+  const { before = [], openMax = 0, bytesMax = BYTES_MAX, pack = compressChunk } = options;
   const chunker = createChunker({ ...options, onChunk: take });
   const { current } = chunker;
   /** All chunks except the current one, oldest first. */
@@ -115,7 +120,7 @@ export function createRecording(options: RecordingOptions = {}): Recording {
     },
     async packed(untilCount = Infinity) {
       const known = [...stored, fromChunk(truncateChunk(current(), untilCount))];
-      const packed: PackedChunk[] = [];
+      const packed: CompressedChunk[] = [];
       for (const one of known.filter(({ fromCount }) => fromCount < untilCount)) {
         packed.push(await compressUntil(one, untilCount));
       }
@@ -129,11 +134,11 @@ function truncateChunk({ keyframe, observations }: Chunk, untilCount: number): C
   return { keyframe, observations: observations.slice(0, untilCount - keyframe.version) };
 }
 
-async function compressUntil(one: StoredChunk, untilCount: number): Promise<PackedChunk> {
+async function compressUntil(one: StoredChunk, untilCount: number): Promise<CompressedChunk> {
   const { chunk, packed, fromCount } = one;
   if (packed !== null && fromCount + packed.summary.count <= untilCount) return packed;
   const whole = chunk ?? (packed === null ? null : await decompressChunk(packed));
   if (whole === null)
     throw new Error("expected a stored chunk to have compressed or uncompressed data, got neither");
-  return packChunk(truncateChunk(whole, untilCount));
+  return compressChunk(truncateChunk(whole, untilCount));
 }

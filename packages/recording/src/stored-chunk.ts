@@ -3,7 +3,7 @@
  * chunks.
  */
 import { startTimeOf, dropOldest, type Chunk } from "@raftarium/observer";
-import { decompressChunk, type PackedChunk } from "./chunk.ts";
+import { decompressChunk, type CompressedChunk } from "./chunk.ts";
 
 export interface StoredChunk {
   /** The number of observations before this chunk. `fromUs` is the chunk's start time. */
@@ -12,14 +12,14 @@ export interface StoredChunk {
   /** The uncompressed chunk, or null if only the compressed form is kept. */
   chunk: Chunk | null;
   /** The compressed chunk, or null if it has not been compressed yet. */
-  packed: PackedChunk | null;
+  packed: CompressedChunk | null;
 }
 
 export function fromChunk(chunk: Chunk): StoredChunk {
   return { fromCount: chunk.keyframe.version, fromUs: startTimeOf(chunk), chunk, packed: null };
 }
 
-export function fromCompressed(packed: PackedChunk): StoredChunk {
+export function fromCompressed(packed: CompressedChunk): StoredChunk {
   const { fromCount, fromUs } = packed.summary;
   return { fromCount, fromUs, chunk: null, packed };
 }

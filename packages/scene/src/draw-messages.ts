@@ -6,7 +6,7 @@ import type { MessageFlight } from "@raftarium/observer";
 import { drawCross } from "./draw-nodes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { angleAt, laneOf } from "./lanes.ts";
-import { latencyWords } from "./motion.ts";
+import { formatLatency } from "./motion.ts";
 import type { Font, Pen, Placement } from "./pen.ts";
 import { termColour, type Palette } from "./palette.ts";
 import type { Scene } from "./scene.ts";
@@ -79,8 +79,8 @@ export function drawStillMessage(
   palette: Palette,
   timeUs: number,
 ): void {
-  const from = layout.places.get(mark.flight.source);
-  const to = layout.places.get(mark.flight.target);
+  const from = layout.positions.get(mark.flight.source);
+  const to = layout.positions.get(mark.flight.target);
   if (from === undefined || to === undefined || mark.opacity < 1) return;
   const { length, along, aside } = vectorBetween(from, to);
   const rim = layout.timerRadius + 8;
@@ -93,7 +93,7 @@ export function drawStillMessage(
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawShape(pen, mark.shape, colour, palette.ground, { ...middle, angle, scale });
   // The label is empty for a message that is younger than AGE_STEP_US.
-  const ageText = latencyWords(
+  const ageText = formatLatency(
     Math.floor((timeUs - mark.flight.sentAtUs) / AGE_STEP_US) * AGE_STEP_US,
   );
   const label = { x: middle.x + aside.x * 22, y: middle.y + aside.y * 16 + 3 };

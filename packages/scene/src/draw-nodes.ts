@@ -1,6 +1,6 @@
 /** Draws nodes. A node's shape and caption show its role, and the number inside it is its term. */
 import { hasProcess, isCampaigning } from "@raftarium/observer";
-import type { Font, Look, Pen } from "./pen.ts";
+import type { Font, Style, Pen } from "./pen.ts";
 import { termColour, type Palette } from "./palette.ts";
 import { raysPath } from "./shapes.ts";
 import type { NodeMark, Point, StripCell, TimerMark, VoteDot } from "./types.ts";
@@ -22,7 +22,7 @@ export function isHollow(mark: NodeMark): boolean {
   return mark.excluded || !hasProcess(mark);
 }
 
-function ringStyle(mark: NodeMark, colour: string, palette: Palette): Look {
+function ringStyle(mark: NodeMark, colour: string, palette: Palette): Style {
   const campaigning = isCampaigning(mark);
   const strokeWidth = campaigning ? 2 : 1.6;
   if (isHollow(mark)) {
@@ -86,7 +86,7 @@ function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): v
   }
 }
 
-export function drawCross(pen: Pen, at: Point, arm: number, style: Look): void {
+export function drawCross(pen: Pen, at: Point, arm: number, style: Style): void {
   pen.path("cross", `M${-arm},${-arm}L${arm},${arm}M${arm},${-arm}L${-arm},${arm}`, style, {
     x: at.x,
     y: at.y,
@@ -102,7 +102,7 @@ function termInk(mark: NodeMark, colour: string, palette: Palette): string {
 /**
  * Draws the term number with the label "term", without which it could be mistaken for the node id.
  */
-function drawTerm(pen: Pen, mark: NodeMark, style: Look): void {
+function drawTerm(pen: Pen, mark: NodeMark, style: Style): void {
   const { x, y, radius, health, term } = mark;
   const slotted = mark.votes.length > 0 || health === "paused" || !hasProcess(mark);
   const [wordAt, numberAt, size] = slotted ? [-0.54, 0.02, 0.55] : [-0.24, 0.4, 0.72];

@@ -3,14 +3,14 @@
  * them to text.
  */
 import { path as createPath } from "d3-path";
-import { FAMILIES, type Look, type Pen, type Placement } from "./pen.ts";
+import { FAMILIES, type Style, type Pen, type Placement } from "./pen.ts";
 
 /** SVG attributes with React's names, such as strokeWidth for stroke-width. */
 export type Attributes = Readonly<Record<string, string | number | undefined>>;
 
 export type AddElement = (name: string, attributes: Attributes, text?: string) => void;
 
-function styleAttributes({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }: Look) {
+function styleAttributes({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }: Style) {
   return {
     fill: fill ?? "none",
     fillOpacity,

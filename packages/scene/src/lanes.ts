@@ -12,8 +12,8 @@ const LANE_OFFSET = 7;
 const RIM = 13;
 
 export function laneOf(layout: Layout, source: NodeId, target: NodeId, bend = 0): Lane | null {
-  const a = layout.places.get(source);
-  const b = layout.places.get(target);
+  const a = layout.positions.get(source);
+  const b = layout.positions.get(target);
   if (a === undefined || b === undefined) return null;
   const { length, along, aside } = vectorBetween(a, b);
   const offset = LANE_OFFSET * Math.max(layout.scale, 0.6);

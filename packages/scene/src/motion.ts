@@ -62,7 +62,7 @@ export function timerRemaining(node: ClusterNode, timeUs: number): number | null
 function timersOf(view: ClusterView, timeUs: number, stage: Stage): readonly TimerMark[] {
   const timers: TimerMark[] = [];
   for (const node of view.nodes) {
-    const position = stage.layout.places.get(node.nodeId);
+    const position = stage.layout.positions.get(node.nodeId);
     const remaining = timerRemaining(node, timeUs);
     if (position === undefined || remaining === null) continue;
     if (!hasProcess(node) || isExcluded(node)) continue;
@@ -160,7 +160,7 @@ function pulseOf(state: LaneState, timeUs: number, expectedFlightUs: number): Pu
     label: {
       x: middle.x + Math.sin(tilt) * (10 + 18 * Math.abs(Math.sin(tilt))),
       y: middle.y - Math.cos(tilt) * 12 + 3,
-      text: isSlow && length >= LABELLED_LANE_LENGTH_MIN ? latencyWords(tookUs) : "",
+      text: isSlow && length >= LABELLED_LANE_LENGTH_MIN ? formatLatency(tookUs) : "",
     },
   };
 }
@@ -169,7 +169,7 @@ function pulseOf(state: LaneState, timeUs: number, expectedFlightUs: number): Pu
  * Formats a latency, such as "1.2 s", "230 ms" or "0.4 ms". Returns an empty string for 0, which
  * means unknown.
  */
-export function latencyWords(latencyUs: number): string {
+export function formatLatency(latencyUs: number): string {
   if (latencyUs <= 0) return "";
   if (latencyUs < 100) return "under 0.1 ms";
   if (latencyUs >= 1_000_000) return `${(latencyUs / 1_000_000).toFixed(1)} s`;

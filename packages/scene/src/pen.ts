@@ -4,7 +4,7 @@
  */
 import type { Point } from "./types.ts";
 
-export interface Look {
+export interface Style {
   /** The fill and stroke colours. If one is omitted, the shape has no fill or no outline. */
   readonly fill?: string;
   readonly stroke?: string;
@@ -45,14 +45,14 @@ export interface Placement extends Point {
  * of an SVG element.
  */
 export interface Pen {
-  line(part: string, from: Point, to: Point, style: Look): void;
+  line(part: string, from: Point, to: Point, style: Style): void;
   /** Draws many lines in one style. `ends` holds x1, y1, x2 and y2 for each line. */
-  lines(part: string, ends: readonly number[], style: Look): void;
-  circle(part: string, centre: Point, radius: number, style: Look): void;
+  lines(part: string, ends: readonly number[], style: Style): void;
+  circle(part: string, centre: Point, radius: number, style: Style): void;
   /** Draws a fraction (0 to 1) of a circle, clockwise from the top. */
-  arc(part: string, centre: Point, radius: number, fraction: number, style: Look): void;
-  rect(part: string, corner: Point, width: number, height: number, style: Look): void;
+  arc(part: string, centre: Point, radius: number, fraction: number, style: Style): void;
+  rect(part: string, corner: Point, width: number, height: number, style: Style): void;
   /** Draws a path that is given as SVG path data. */
-  path(part: string, path: string, style: Look, placement?: Placement): void;
-  text(part: string, at: Point, content: string, font: Font, style: Look): void;
+  path(part: string, path: string, style: Style, placement?: Placement): void;
+  text(part: string, at: Point, content: string, font: Font, style: Style): void;
 }

@@ -2,11 +2,11 @@
 import { describe, expect, test } from "vitest";
 import { BLANK_SUMMARY, linkKey, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, cut, health, killed, links, message } from "@raftarium/observer/testing";
-import type { Layout, Place } from "./types.ts";
+import type { Layout, NodePosition } from "./types.ts";
 import {
   angleAt,
   laneOf,
-  latencyWords,
+  formatLatency,
   layoutOf,
   motionOf,
   pointAt,
@@ -35,9 +35,9 @@ interface Box {
 }
 
 /** Returns the approximate bounding boxes of a node's label and of its disc. */
-function nameBox({ nodeId, x, y, labelSide }: Place, { timerRadius }: Layout) {
+function nameBox({ nodeId, x, y, labelSide }: NodePosition, { timerRadius }: Layout) {
   const disc = { left: x - timerRadius, right: x + timerRadius, top: y - timerRadius };
-  const box: Record<Place["labelSide"], Box> = {
+  const box: Record<NodePosition["labelSide"], Box> = {
     below: { left: x - 40, right: x + 40, top: y + timerRadius + 6, bottom: y + timerRadius + 48 },
     above: { left: x - 40, right: x + 40, top: y - timerRadius - 54, bottom: y - timerRadius - 6 },
     left: { left: x - timerRadius - 110, right: x - timerRadius - 8, top: y - 22, bottom: y + 22 },
@@ -55,7 +55,7 @@ describe("ring layout", () => {
     for (const size of [SIZE, { width: 390, height: 430 }, { width: 1400, height: 760 }]) {
       test(`${count} nodes do not overlap and fit on a stage of ${size.width}x${size.height}`, () => {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
-        const { places, timerRadius } = layoutOf(ids, size);
+        const { positions: places, timerRadius } = layoutOf(ids, size);
         expect(places.size).toBe(count);
         for (const a of places.values()) {
           expect(a.x - timerRadius).toBeGreaterThanOrEqual(0);
@@ -92,7 +92,7 @@ describe("ring layout", () => {
         const height = size === PHONE && count > 5 ? 560 : size.height;
         const tall = { ...size, height: count > 6 ? Math.max(height, 314) : height };
         const layout = layoutOf(ids, tall);
-        const boxes = [...layout.places.values()].map((position) => nameBox(position, layout));
+        const boxes = [...layout.positions.values()].map((position) => nameBox(position, layout));
         for (const { box, nodeId } of boxes) {
           for (const other of boxes) {
             if (other.nodeId === nodeId) continue;
@@ -106,7 +106,7 @@ describe("ring layout", () => {
   }
 
   test("the ring spans more than half the width of a low stage", () => {
-    const { places } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
+    const { positions: places } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
     const along = [...places.values()].map(({ x }) => x);
     expect(Math.max(...along) - Math.min(...along)).toBeGreaterThan(984 / 2);
   });
@@ -115,7 +115,7 @@ describe("ring layout", () => {
     for (const width of [640, 768, 947]) {
       for (const count of [5, 9]) {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
-        const { places, timerRadius } = layoutOf(ids, { width, height: 440 });
+        const { positions: places, timerRadius } = layoutOf(ids, { width, height: 440 });
         for (const { x, labelSide } of places.values()) {
           // At a font size of 12 pixels, the label is 115 pixels wide. Beside a node, it starts 14
           // pixels from the timer arc.
@@ -127,7 +127,7 @@ describe("ring layout", () => {
   });
 
   test("the first node is placed at the top and the others follow clockwise", () => {
-    const { places, centre } = layoutOf([1, 2, 3, 4, 5], SIZE);
+    const { positions: places, centre } = layoutOf([1, 2, 3, 4, 5], SIZE);
     const at = (id: number) => places.get(id) ?? { x: 0, y: 0 };
     expect(at(1).x).toBeCloseTo(centre.x);
     expect(at(2).x).toBeGreaterThan(at(1).x);
@@ -222,7 +222,7 @@ describe("message animation", () => {
   });
 
   test("a latency is never formatted as 0.0 ms", () => {
-    const labels = [0, 40, 400, 50_000, 1_250_000].map(latencyWords);
+    const labels = [0, 40, 400, 50_000, 1_250_000].map(formatLatency);
     expect(labels).toEqual(["", "under 0.1 ms", "0.4 ms", "50 ms", "1.3 s"]);
   });
 
@@ -299,7 +299,7 @@ describe("walls", () => {
       const view = fiveWith(...half.flatMap((a) => others.flatMap((b) => both(a, b))));
       for (const size of [SIZE, { width: 390, height: 440 }]) {
         const { walls, layout } = stageOf(view, size);
-        for (const { x, y, nodeId, labelSide } of layout.places.values()) {
+        for (const { x, y, nodeId, labelSide } of layout.positions.values()) {
           const middle = y + (layout.timerRadius + 24) * (labelSide === "above" ? -1 : 1);
           const under = walls[0]?.dots.filter(
             (dot) => Math.abs(dot.x - x) < 40 && Math.abs(dot.y - middle) < 22,
@@ -313,7 +313,7 @@ describe("walls", () => {
   test("on a low stage, a wall's label does not overlap a node label", () => {
     const view = fiveWith(...[1, 2, 4, 5].flatMap((other) => both(3, other)));
     const { walls, layout } = stageOf(view, { width: 888, height: 322 });
-    const { x, y, labelSide } = layout.places.get(3)!;
+    const { x, y, labelSide } = layout.positions.get(3)!;
     expect(labelSide).toBe("right");
     const { x: wordX, y: wordY } = walls[0]!.label!;
     const isBeside = wordX - 22 < x + layout.timerRadius + 50 && wordX + 22 > x;

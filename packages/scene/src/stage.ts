@@ -11,7 +11,7 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { nodeWord } from "@raftarium/words";
+import { formatNodeStatus } from "@raftarium/words";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";
@@ -21,7 +21,7 @@ import type {
   LinkMark,
   NodeId,
   NodeMark,
-  Place,
+  NodePosition,
   Point,
   Size,
   Stage,
@@ -45,8 +45,8 @@ function bendOf(delayMs: number, scale: number): number {
  * Returns the vote dots inside a candidate, arranged below its term like a miniature of the
  * cluster.
  */
-function votesOf(node: ClusterNode, layout: Layout, position: Place): readonly VoteDot[] {
-  const { places, centre, ringX, ringY, nodeRadius } = layout;
+function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly VoteDot[] {
+  const { positions: places, centre, ringX, ringY, nodeRadius } = layout;
   if (!isCampaigning(node) || ringY === 0) return [];
   const voters = node.configuration.voters;
   const radius = nodeRadius * 0.27;
@@ -66,7 +66,7 @@ function votesOf(node: ClusterNode, layout: Layout, position: Place): readonly V
 const STRIP_LEFT = { start: 0, middle: 0.5, end: 1 };
 
 /** Returns the anchor points of a node's name, status and log strip. */
-function labelsOf(layout: Layout, { x, y, labelSide }: Place) {
+function labelsOf(layout: Layout, { x, y, labelSide }: NodePosition) {
   const edge = layout.timerRadius;
   const side = labelSide === "left" ? -1 : labelSide === "right" ? 1 : 0;
   const at = (down: number): Point => ({ x: x + side * (edge + 14), y: y + down });
@@ -81,7 +81,7 @@ function labelsOf(layout: Layout, { x, y, labelSide }: Place) {
   return { nameAt: at(name), wordAt: at(word), stripAt: at(strip), textAnchor: "middle" } as const;
 }
 
-function stripOf(node: ClusterNode, layout: Layout, position: Place): readonly StripCell[] {
+function stripOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly StripCell[] {
   const { commitIndex, commitAtUs } = node;
   const newest = node.entries.slice(-STRIP_CELLS);
   const scale = Math.max(layout.scale, 0.85);
@@ -100,10 +100,16 @@ function stripOf(node: ClusterNode, layout: Layout, position: Place): readonly S
   }));
 }
 
-function nodeMark(node: ClusterNode, layout: Layout, position: Place): NodeMark {
+function nodeMark(node: ClusterNode, layout: Layout, position: NodePosition): NodeMark {
   const { nodeId, role, health, term } = node;
   const { nameAt, wordAt, textAnchor } = labelsOf(layout, position);
-  const labels = { name: `Node ${nodeId}`, word: nodeWord(node), nameAt, wordAt, textAnchor };
+  const labels = {
+    name: `Node ${nodeId}`,
+    word: formatNodeStatus(node),
+    nameAt,
+    wordAt,
+    textAnchor,
+  };
   return {
     nodeId,
     role,
@@ -144,7 +150,7 @@ function formatLinkFault(view: ClusterView, source: NodeId, target: NodeId): str
 }
 
 /** Returns the fault label that all links share, or an empty string if the links differ. */
-export function faultOfAll(view: ClusterView): string {
+export function commonLinkFault(view: ClusterView): string {
   const nodeIds = view.nodes.map((node) => node.nodeId);
   const count = nodeIds.length * (nodeIds.length - 1);
   if (nodeIds.length < 3 || view.links.size < count) return "";
@@ -191,8 +197,8 @@ function linkMark(
     const { x, y } = translate(at, away, 13 + Math.abs(away.x) * text.length * 2.6);
     labels.push({ x, y: y + 4, text });
   }
-  const from = layout.places.get(a.nodeId) ?? layout.centre;
-  const to = layout.places.get(b.nodeId) ?? layout.centre;
+  const from = layout.positions.get(a.nodeId) ?? layout.centre;
+  const to = layout.positions.get(b.nodeId) ?? layout.centre;
   const { length, along } = vectorBetween(from, to);
   const rim = Math.min(layout.timerRadius + 6, length / 2);
   const cut = (source: NodeId, target: NodeId) =>
@@ -219,7 +225,7 @@ function networkOf(view: ClusterView, size: Size): Network {
   );
   // If all links have the same fault, omit the individual labels. The caller shows the fault once
   // instead.
-  const isLabelled = faultOfAll(view) !== "";
+  const isLabelled = commonLinkFault(view) !== "";
   const links = view.nodes.flatMap((node, at) =>
     view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, isLabelled)),
   );
@@ -251,7 +257,7 @@ export function stageOf(view: ClusterView, size: Size): Stage {
   const nodes: NodeMark[] = [];
   const strips: StripCell[] = [];
   for (const node of view.nodes) {
-    const position = layout.places.get(node.nodeId);
+    const position = layout.positions.get(node.nodeId);
     if (position === undefined) continue;
     nodes.push(nodeMark(node, layout, position));
     strips.push(...stripOf(node, layout, position));

@@ -30,7 +30,7 @@ export interface Size {
 export type LabelSide = "above" | "below" | "left" | "right";
 
 /** A node's position, and the side on which its label is drawn. */
-export interface Place extends Point {
+export interface NodePosition extends Point {
   readonly nodeId: NodeId;
   readonly labelSide: LabelSide;
 }
@@ -53,7 +53,7 @@ export interface Layout {
   readonly clients: Point;
   /** True if the stage is large enough for a column with one row per client. */
   readonly hasColumn: boolean;
-  readonly places: ReadonlyMap<NodeId, Place>;
+  readonly positions: ReadonlyMap<NodeId, NodePosition>;
 }
 
 export type VoteState = "granted" | "rejected" | "pending";

@@ -1,7 +1,7 @@
 /** Positions a wall's label near one of its ends, avoiding dots, nodes, node labels and notes. */
 import { vectorBetween } from "./geometry.ts";
 import { LABEL_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
-import type { Layout, Place, Point } from "./types.ts";
+import type { Layout, NodePosition, Point } from "./types.ts";
 
 interface Box {
   readonly x: number;
@@ -32,7 +32,7 @@ function overlap(a: Box, b: Box): number {
 }
 
 /** Returns the bounding boxes of a node and its label. */
-function boxesOf(layout: Layout, { x, y, labelSide }: Place): readonly Box[] {
+function boxesOf(layout: Layout, { x, y, labelSide }: NodePosition): readonly Box[] {
   const { timerRadius } = layout;
   const node = { x, y, halfWidth: timerRadius, halfHeight: timerRadius };
   const side = labelSide === "left" || labelSide === "above" ? -1 : 1;
@@ -55,7 +55,7 @@ export function noteHalfWidth({ width }: Layout["size"]): number {
 }
 
 /** Returns the area next to a node's label in which the web UI explains why the node is blocked. */
-function noteOf({ timerRadius, size }: Layout, { x, y, labelSide }: Place): Box {
+function noteOf({ timerRadius, size }: Layout, { x, y, labelSide }: NodePosition): Box {
   const side = labelSide === "left" || labelSide === "above" ? -1 : 1;
   if (labelSide === "left" || labelSide === "right") {
     const middle = x + side * (timerRadius + 12 + NOTE_BESIDE.halfWidth);
@@ -70,9 +70,9 @@ export function wallLabelPosition(layout: Layout, dots: readonly Point[]): Point
   const { width, height } = layout.size;
   const taken = [
     ...dots.map((dot) => ({ ...dot, halfWidth: 2, halfHeight: 2 })),
-    ...[...layout.places.values()].flatMap((position) => boxesOf(layout, position)),
+    ...[...layout.positions.values()].flatMap((position) => boxesOf(layout, position)),
   ];
-  const notes = [...layout.places.values()].map((position) => noteOf(layout, position));
+  const notes = [...layout.positions.values()].map((position) => noteOf(layout, position));
   let best: Point = { x: 0, y: 0 };
   let least = Infinity;
   const ends = [

@@ -6,7 +6,7 @@ import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/ob
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { approach, crossing, laneOf, pointAt } from "./lanes.ts";
 import { LABEL_HEIGHT } from "./layout.ts";
-import type { Layout, NodeId, Place, Point, Stage, WallMark } from "./types.ts";
+import type { Layout, NodeId, NodePosition, Point, Stage, WallMark } from "./types.ts";
 import { wallLabelPosition } from "./wall-label.ts";
 
 /** The distance between a wall's dots, in pixels. */
@@ -18,7 +18,7 @@ function dotsAlong(from: Point, to: Point): readonly Point[] {
 }
 
 /** Returns true if a point lies on a node's label. */
-function onLabel(layout: Layout, position: Place, point: Point): boolean {
+function onLabel(layout: Layout, position: NodePosition, point: Point): boolean {
   if (position.labelSide === "left" || position.labelSide === "right") return false;
   const beyond =
     (point.y - position.y) * (position.labelSide === "above" ? -1 : 1) - layout.timerRadius;
@@ -30,11 +30,11 @@ function onLabel(layout: Layout, position: Place, point: Point): boolean {
  * nodes.
  */
 function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark | null {
-  const position = layout.places.get(nodeId);
+  const position = layout.positions.get(nodeId);
   if (position === undefined) return null;
   const middle = Math.atan2(layout.centre.y - position.y, layout.centre.x - position.x);
   let half = 0.5;
-  for (const other of layout.places.values()) {
+  for (const other of layout.positions.values()) {
     if (other.nodeId === nodeId) continue;
     const turn = Math.atan2(other.y - position.y, other.x - position.x) - middle;
     half = Math.max(half, Math.abs(Math.atan2(Math.sin(turn), Math.cos(turn))));
@@ -54,7 +54,7 @@ function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark
  * two such gaps.
  */
 function gapsOf(layout: Layout, groups: readonly (readonly NodeId[])[]): readonly Point[] {
-  const positions = [...layout.places.values()];
+  const positions = [...layout.positions.values()];
   const groupOf = (nodeId: NodeId) => groups.findIndex((group) => group.includes(nodeId));
   const gaps: Point[] = [];
   positions.forEach((position, at) => {
@@ -102,7 +102,7 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
   if (gaps.length === 2 && first !== undefined && second !== undefined) {
     const { along } = vectorBetween(first, second);
     wallEnds = [translate(first, along, -radius), translate(second, along, radius)];
-    const positions = [...layout.places.values()];
+    const positions = [...layout.positions.values()];
     const dots = dotsAlong(...wallEnds).filter(
       (dot) => !positions.some((position) => onLabel(layout, position, dot)),
     );
@@ -113,8 +113,8 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
     });
   }
 
-  for (const source of layout.places.keys()) {
-    for (const target of layout.places.keys()) {
+  for (const source of layout.positions.keys()) {
+    for (const target of layout.positions.keys()) {
       if (source === target || !isSevered(source, target)) continue;
       const lane = laneOf(layout, source, target);
       if (lane === null) continue;
@@ -128,7 +128,7 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       if (isolatedId !== undefined) {
         // An outgoing message stops at the same distance from the isolated node as an incoming one.
         const inwards = isolatedId === target ? lane : laneOf(layout, target, source);
-        const near = inwards && approach(inwards, layout.places.get(isolatedId)!, radius);
+        const near = inwards && approach(inwards, layout.positions.get(isolatedId)!, radius);
         stops.set(key, near === null ? 0.5 : isolatedId === target ? near : 1 - near);
         continue;
       }

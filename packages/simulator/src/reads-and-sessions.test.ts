@@ -1,10 +1,10 @@
 /** Tests that lease reads and sessions pass simulation when correct and are caught when broken. */
 import type { withSessions } from "@raftarium/node";
 import { describe, expect, test } from "vitest";
-import { createChance } from "./base/rng.ts";
+import { createRng } from "./base/rng.ts";
 import type { Sabotage } from "./base/environment.ts";
 import { simulate } from "./fuzz/simulation.ts";
-import { drawSwarm, withOverrides } from "./fuzz/swarm.ts";
+import { sampleSwarm, withOverrides } from "./fuzz/swarm.ts";
 import type { FaultKind, FaultPlan, Swarm } from "./base/swarm-settings.ts";
 
 const SECONDS = 8;
@@ -72,7 +72,7 @@ describe("lease reads", { timeout: 120_000 }, () => {
 
   test("the swarm enables lease reads only in runs without clock faults or pauses", () => {
     const seeds = Array.from({ length: 60 }, (_, at) => at);
-    const swarms = seeds.map((seed) => drawSwarm(createChance(seed), 5));
+    const swarms = seeds.map((seed) => sampleSwarm(createRng(seed), 5));
     const leased = swarms.filter(({ leaseReads }) => leaseReads);
     const kinds = leased.flatMap((swarm) => swarm.faults.map(({ kind }) => kind));
     expect(leased.length).toBeGreaterThan(5);

@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readCertificates, readSmallFile, upTo } from "./bounded-files.ts";
+import { readCertificates, readSmallFile, limitStream } from "./bounded-files.ts";
 
 test("readSmallFile rejects an endless device and reports a missing file", () => {
   expect(() => readSmallFile("/dev/zero")).toThrow("expected at most 256 KiB, got more");
@@ -28,7 +28,7 @@ test("limitStream stops reading an endless stream as soon as it exceeds the limi
     }
   })();
   const read = async (): Promise<void> => {
-    for await (const chunk of upTo(endless, 1024)) expect(chunk).toHaveLength(10);
+    for await (const chunk of limitStream(endless, 1024)) expect(chunk).toHaveLength(10);
   };
   await expect(read()).rejects.toThrow("expected at most 1 KiB, got more");
   expect(chunkCount).toBe(103);

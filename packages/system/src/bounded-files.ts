@@ -66,7 +66,7 @@ export function readCertificates(file: string): Buffer {
  * Yields the chunks of a stream, and throws TooLongError as soon as their total length exceeds
  * `bytesMax`.
  */
-export async function* upTo<Chunk extends string | Uint8Array>(
+export async function* limitStream<Chunk extends string | Uint8Array>(
   stream: AsyncIterable<Chunk>,
   bytesMax: number,
 ): AsyncGenerator<Chunk> {

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
  *
  * @returns the cache directory, which child processes can share through NODE_COMPILE_CACHE.
  */
-export function keepCompiled(): string {
+export function enableCodeCache(): string {
   const directory =
     process.env["NODE_COMPILE_CACHE"] ??
     fileURLToPath(new URL("../../../node_modules/.cache/raftarium", import.meta.url));

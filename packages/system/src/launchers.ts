@@ -27,7 +27,7 @@ export const POLL_INTERVAL_MS = process.platform === "linux" ? 250 : 1_000;
  * @param onReady called once the ancestors have been identified. A launcher that exits before then
  *   may be missed.
  */
-export function onLaunchersEnd(onExit: () => void, onReady: () => void = () => {}): void {
+export function onLauncherExit(onExit: () => void, onReady: () => void = () => {}): void {
   void waitForLauncherExit(onReady).then(onExit);
 }
 

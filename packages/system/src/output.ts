@@ -1,11 +1,11 @@
 /** Writes terminal and log output safely. */
-import { shown, visible } from "@raftarium/bytes";
+import { sanitizeForDisplay, escapeControlCharacters } from "@raftarium/bytes";
 
 /**
  * Ignores write errors on stdout and stderr, so that a closed terminal or a full log disk does not
  * end the process.
  */
-export function outliveOutput(): void {
+export function ignoreOutputErrors(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
 }
 
@@ -15,19 +15,21 @@ const ALLOWED_CONTROL_CHARACTERS = "\n\t";
  * Writes a line of human-readable output. Control characters are neutralized, so that untrusted
  * text, such as a name from a file, cannot inject commands into a terminal or a log viewer.
  */
-export function say(stream: NodeJS.WriteStream, text: string): void {
-  stream.write(`${printed(text, stream)}\n`);
+export function printLine(stream: NodeJS.WriteStream, text: string): void {
+  stream.write(`${sanitizeOutput(text, stream)}\n`);
 }
 
 /** Returns the text sanitized for the stream, exactly as `printLine` would write it. */
-export function printed(text: string, stream: { readonly isTTY?: boolean }): string {
+export function sanitizeOutput(text: string, stream: { readonly isTTY?: boolean }): string {
   return stream.isTTY === true
-    ? shown(text, ALLOWED_CONTROL_CHARACTERS)
-    : visible(text, ALLOWED_CONTROL_CHARACTERS);
+    ? sanitizeForDisplay(text, ALLOWED_CONTROL_CHARACTERS)
+    : escapeControlCharacters(text, ALLOWED_CONTROL_CHARACTERS);
 }
 
 /**
  * Options for commander's `configureOutput` that sanitize its error messages, which echo user
  * input.
  */
-export const saidErrors = { writeErr: (text: string) => say(process.stderr, text.trimEnd()) };
+export const sanitizedErrorOutput = {
+  writeErr: (text: string) => printLine(process.stderr, text.trimEnd()),
+};

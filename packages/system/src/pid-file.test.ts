@@ -5,24 +5,24 @@ import { mkdtempSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ownerOf } from "./pid-file.ts";
+import { readPidFileOwner } from "./pid-file.ts";
 import { fromPs, readProcess, startedMs } from "./process-table.ts";
 
 test("a PID file is owned by the process that wrote it, not by a later process that reuses the PID", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-owner-"));
   const file = join(directory, "lock");
-  expect(await ownerOf(file)).toBeNull();
+  expect(await readPidFileOwner(file)).toBeNull();
   writeFileSync(file, String(process.pid));
-  expect(await ownerOf(file)).toBe(process.pid);
+  expect(await readPidFileOwner(file)).toBe(process.pid);
   const before = new Date(Date.now() - performance.now() - 60_000);
   utimesSync(file, before, before);
-  expect(await ownerOf(file)).toBeNull();
+  expect(await readPidFileOwner(file)).toBeNull();
 
   const child = spawn(process.execPath, ["--version"], { stdio: "ignore" });
   await once(child, "exit");
   for (const text of [String(child.pid), "", "0", "-1", "me"]) {
     writeFileSync(file, text);
-    expect(await ownerOf(file), text).toBeNull();
+    expect(await readPidFileOwner(file), text).toBeNull();
   }
 });
 

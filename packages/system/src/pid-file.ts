@@ -12,7 +12,7 @@ const TOLERANCE_MS = 2_000;
  * Returns the PID in a PID file, or null if the file does not exist or its writer has exited. PIDs
  * are reused, so a process that started after the file was written does not count as its writer.
  */
-export async function ownerOf(file: string): Promise<number | null> {
+export async function readPidFileOwner(file: string): Promise<number | null> {
   let pid: number;
   let writtenMs: number;
   try {

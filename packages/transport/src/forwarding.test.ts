@@ -1,7 +1,7 @@
 /** Tests the forwarding of client requests between transports over real sockets. */
-import type { PassedAnswer, PassedRequest } from "@raftarium/protocol";
+import type { ForwardedResponse, ForwardedRequest } from "@raftarium/protocol";
 import { expect, test, vi } from "vitest";
-import type { Answering, RequestToForward, TransportOptions } from "./index.ts";
+import type { Responder, RequestToForward, TransportOptions } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { greet } from "./testing/raw-client.ts";
@@ -16,7 +16,7 @@ const request = (text: string): RequestToForward => ({
   headers: [{ name: "raftarium-session", value: "7" }],
 });
 /** Returns a response that echoes the request's message. */
-const echo = ({ id, message }: PassedRequest) => ({
+const echo = ({ id, message }: ForwardedRequest) => ({
   id,
   code: 0,
   details: "",
@@ -33,7 +33,7 @@ async function startFollowerAndLeader(options: Partial<TransportOptions>): Promi
 }
 
 test("forwarded requests arrive in order, and each response reaches its own callback", async () => {
-  const arrived: [PassedRequest, Answering][] = [];
+  const arrived: [ForwardedRequest, Responder][] = [];
   const sent: string[] = [];
   const [follower] = await startFollowerAndLeader({
     onRequest: (source, ...forwarded) => {
@@ -41,11 +41,11 @@ test("forwarded requests arrive in order, and each response reaches its own call
       arrived.unshift(forwarded);
     },
   });
-  const responses: (PassedAnswer | null)[] = [];
+  const responses: (ForwardedResponse | null)[] = [];
   for (const text of ["one", "two"]) {
-    expect(follower.transport.ask(2, request(text), (response) => responses.push(response))).toBe(
-      true,
-    );
+    expect(
+      follower.transport.forward(2, request(text), (response) => responses.push(response)),
+    ).toBe(true);
   }
   await expect.poll(() => arrived).toHaveLength(2);
   expect(arrived[1]?.[0]).toMatchObject(request("one"));
@@ -79,21 +79,21 @@ test("requests forwarded in one frame get their responses in one frame", async (
 test("forwarding is declined for an older peer, an unknown peer or an oversized request", async () => {
   const [follower] = await startFollowerAndLeader({});
   const onResponse = vi.fn();
-  expect(follower.transport.ask(2, request("one"), onResponse)).toBe(false);
-  expect(follower.transport.ask(3, request("one"), onResponse)).toBe(false);
+  expect(follower.transport.forward(2, request("one"), onResponse)).toBe(false);
+  expect(follower.transport.forward(3, request("one"), onResponse)).toBe(false);
   const [other] = await startFollowerAndLeader({ onRequest: onResponse });
   const large = { ...request(""), message: new Uint8Array(2 ** 20) };
-  expect(other.transport.ask(2, large, onResponse)).toBe(false);
+  expect(other.transport.forward(2, large, onResponse)).toBe(false);
   expect(onResponse).not.toHaveBeenCalled();
 });
 
 test("a forwarded request has an unknown outcome if its stream breaks", async () => {
-  const arrived: [PassedRequest, Answering][] = [];
+  const arrived: [ForwardedRequest, Responder][] = [];
   const [follower, leader] = await startFollowerAndLeader({
     onRequest: (_source, ...forwarded) => arrived.push(forwarded),
   });
-  const responses: (PassedAnswer | null)[] = [];
-  follower.transport.ask(2, request("one"), (response) => responses.push(response));
+  const responses: (ForwardedResponse | null)[] = [];
+  follower.transport.forward(2, request("one"), (response) => responses.push(response));
   await expect.poll(() => arrived).toHaveLength(1);
   leader.stop();
   await expect.poll(() => responses).toEqual([null]);
@@ -112,21 +112,21 @@ test("a node that shuts down first sends its queued responses", async () => {
       leader.transport.close();
     },
   });
-  const responses: (PassedAnswer | null)[] = [];
-  follower.transport.ask(2, request("one"), (response) => responses.push(response));
+  const responses: (ForwardedResponse | null)[] = [];
+  follower.transport.forward(2, request("one"), (response) => responses.push(response));
   await expect.poll(() => responses).toMatchObject([{ code: 0 }]);
 });
 
 test("a request forwarded to a node that is shutting down fails definitely, so it can be retried", async () => {
-  const responses: (PassedAnswer | null)[] = [];
+  const responses: (ForwardedResponse | null)[] = [];
   const [follower, leader] = await startFollowerAndLeader({
     onRequest: (_source, forwarded, responder) => {
       responder.add(echo(forwarded));
-      follower.transport.ask(2, request("late"), (response) => responses.push(response));
+      follower.transport.forward(2, request("late"), (response) => responses.push(response));
       leader.transport.close();
     },
   });
-  follower.transport.ask(2, request("one"), (response) => responses.push(response));
+  follower.transport.forward(2, request("one"), (response) => responses.push(response));
   const refused = { code: 14, headers: [{ name: "raftarium-outcome", value: "failed" }] };
   await expect.poll(() => responses).toMatchObject([{ code: 0 }, refused]);
 });

@@ -4,7 +4,7 @@ const REPEAT_INTERVAL_MS = 60_000;
 /** Bounds the number of keys, and of messages per key, because remote peers control both. */
 const REMEMBERED_MAX = 100;
 
-export class Seldom<Key> {
+export class LogRateLimiter<Key> {
   readonly #loggedAtMs = new Map<Key, Map<string, number>>();
 
   /** Returns true if the message should be logged now for this key, and records it as logged. */

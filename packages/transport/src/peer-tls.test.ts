@@ -16,6 +16,8 @@ test("a peer without TLS is dialed in plaintext only if plaintext is allowed", a
   const lenient = await startPeer(1, { peers, security: createPeerSecurity(files, true) });
   const strict = await startPeer(3, { peers, security: createPeerSecurity(files, false) });
   await expect.poll(() => lenient.states.at(-1)).toBe("2 ready");
-  await expect.poll(() => strict.transport.troubles().get(2)).toContain("found a port without it");
+  await expect
+    .poll(() => strict.transport.unreachableReasons().get(2))
+    .toContain("found a port without it");
   expect(strict.states).not.toContain("2 ready");
 });

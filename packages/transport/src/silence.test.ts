@@ -26,7 +26,7 @@ async function startPair(
   const one = await startPeer(1, {
     peers: new Map([[2, proxy.address]]),
     timeouts: { silenceMs: 200, connectMs: 200 },
-    losesSilentRequests: failsRequestsOnSilence,
+    failsRequestsOnSilence,
   });
   await expect.poll(() => one.states.at(-1)).toBe("2 ready");
   return { one, two, proxy };
@@ -83,12 +83,12 @@ test("requests forwarded to a silent peer either fail or keep waiting, as config
     const { connectionCount: made } = proxy;
     proxy.pause();
     const onResponse = vi.fn();
-    expect(one.transport.ask(2, request, onResponse)).toBe(true);
+    expect(one.transport.forward(2, request, onResponse)).toBe(true);
     // A second connection shows that the silence limit has been reached.
     await expect.poll(() => proxy.connectionCount).toBeGreaterThan(made);
     if (failsRequestsOnSilence) {
       await expect.poll(() => onResponse).toHaveBeenCalledExactlyOnceWith(null);
-      expect(one.transport.ask(2, request, onResponse)).toBe(false);
+      expect(one.transport.forward(2, request, onResponse)).toBe(false);
     }
     proxy.resume();
     if (failsRequestsOnSilence) continue;

@@ -255,13 +255,15 @@ describe("handshake", () => {
     expect(one.refusals).toHaveLength(1);
     expect(two.refusals).toMatchObject([{ peerId: 1, by: "peer", reason: /expected cluster/ }]);
     expect(two.states).toEqual(["1 connecting", "1 backoff"]);
-    expect(two.transport.troubles().get(1)).toMatch(/expected cluster/);
+    expect(two.transport.unreachableReasons().get(1)).toMatch(/expected cluster/);
   });
 
   test("when two nodes reject each other, each rejection is reported only once", async () => {
     const port = await freePort();
     const one = await startPeer(1, { peers: new Map([[2, `127.0.0.1:${port}`]]) });
-    await expect.poll(() => one.transport.troubles().get(2)).toMatch(/^connection refused/);
+    await expect
+      .poll(() => one.transport.unreachableReasons().get(2))
+      .toMatch(/^connection refused/);
     await startPeer(2, {
       cluster: "other",
       listen: `127.0.0.1:${port}`,

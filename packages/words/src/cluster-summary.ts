@@ -1,6 +1,6 @@
 /** Summarizes the state of the cluster in one or two sentences. */
 import {
-  bestInformed,
+  mostUpToDateNode,
   committedIndex,
   isCampaigning,
   isExcluded,
@@ -14,9 +14,9 @@ import {
   type ClusterView,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { say, strongTerm, type Words } from "./spans.ts";
+import { say, strongTerm, type TextSpan } from "./spans.ts";
 import { formatClusterDiagnosis } from "./format-diagnosis.ts";
-import { capitalised, entriesWords, nodesWords } from "./format.ts";
+import { capitalised, formatEntryCount, formatNodes } from "./format.ts";
 
 /**
  * Returns the outgoing voters during joint consensus (section 6), of whom a majority must also
@@ -40,8 +40,8 @@ function countsSentence(view: ClusterView): string {
     { nodeIds: leaderOf(view)?.configuration.learners ?? [], are: "learning" },
   ]
     .filter(({ nodeIds }) => nodeIds.length > 0)
-    .map(({ nodeIds, are }) => `, ${nodesWords(nodeIds)} ${are}`);
-  return `. ${all} running${others.join("")}, ${entriesWords(committedIndex(view))} committed.`;
+    .map(({ nodeIds, are }) => `, ${formatNodes(nodeIds)} ${are}`);
+  return `. ${all} running${others.join("")}, ${formatEntryCount(committedIndex(view))} committed.`;
 }
 
 /**
@@ -54,7 +54,7 @@ function staleLeader(view: ClusterView, leader: ClusterNode): ClusterNode | unde
   );
 }
 
-function leaderSentence(view: ClusterView, leader: ClusterNode): readonly Words[] {
+function leaderSentence(view: ClusterView, leader: ClusterNode): readonly TextSpan[] {
   const name = `Node ${leader.nodeId}`;
   if (!reachesMajority(view, leader)) {
     return say`${name} still leads ${strongTerm(leader.term)}, but reaches no majority: nothing can be committed.`;
@@ -72,9 +72,9 @@ function leaderSentence(view: ClusterView, leader: ClusterNode): readonly Words[
   return say`${spans}.`;
 }
 
-function electionSentence(view: ClusterView): readonly Words[] {
+function electionSentence(view: ClusterView): readonly TextSpan[] {
   const running = view.nodes.filter(isParticipating);
-  const informed = bestInformed(view) ?? view.nodes[0];
+  const informed = mostUpToDateNode(view) ?? view.nodes[0];
   const blocker = informed === undefined ? null : diagnoseLeaderlessCluster(view, informed);
   if (blocker?.kind === "few-running") {
     const { has, of, needed } = blocker.count;
@@ -90,7 +90,7 @@ function electionSentence(view: ClusterView): readonly Words[] {
   const term = Math.max(0, ...candidates.map((node) => node.term));
   const first = candidates.filter((node) => node.term === term);
   if (first.length === 0) return say`No leader. The first timer to run out starts an election.`;
-  const names = capitalised(nodesWords(first.map((node) => node.nodeId)));
+  const names = capitalised(formatNodes(first.map((node) => node.nodeId)));
   const subject = `${names} ${first.length === 1 ? "asks" : "ask"}`;
   if (first.every((node) => node.role === "pre-candidate")) {
     return say`No leader. ${subject} whether an election would be won.`;
@@ -102,7 +102,7 @@ function electionSentence(view: ClusterView): readonly Words[] {
  * Returns the cluster summary: the headline, followed by node and commit counts if the cluster has
  * a healthy leader.
  */
-export function sentenceOf(view: ClusterView): readonly Words[] {
+export function clusterSummaryOf(view: ClusterView): readonly TextSpan[] {
   const headline = headlineOf(view);
   const leader = leaderOf(view);
   const isHealthy = view.violations.length === 0 && leader !== undefined;
@@ -114,7 +114,7 @@ export function sentenceOf(view: ClusterView): readonly Words[] {
 /**
  * Returns the summary without the counts that change on every write, which suits screen readers.
  */
-export function headlineOf(view: ClusterView): readonly Words[] {
+export function headlineOf(view: ClusterView): readonly TextSpan[] {
   if (view.nodes.length === 0) return say`Nothing is known of the cluster yet.`;
   const violation = view.violations.at(-1);
   if (violation !== undefined) {

@@ -1,5 +1,5 @@
 /** Describes observations about processes, disks, clocks, links and cluster time. */
-import { isKnownViolation, linksByKey, listWords, type BodyOf } from "@raftarium/observer";
+import { isKnownViolation, linksByKey, formatList, type BodyOf } from "@raftarium/observer";
 import { describeLinkChanges } from "./describe-links.ts";
 import { event, shared, type FeedEvent } from "./feed-event.ts";
 import type { Describers, DescribedEvent } from "./feed-event.ts";
@@ -62,7 +62,8 @@ export const clusterDescribers: Describers = {
       ...(fail ? ["will fail the next write"] : []),
       ...(delayMs > 0 ? [`takes ${delayMs} ms longer for each sync`] : []),
     ];
-    const words = faults.length === 0 ? "has a sound disk" : `has a disk that ${listWords(faults)}`;
+    const words =
+      faults.length === 0 ? "has a sound disk" : `has a disk that ${formatList(faults)}`;
     return event(nodeId, say`${words}`);
   },
   "clock-changed"({ nodeId, body: { rate }, node }) {

@@ -7,7 +7,7 @@ import {
 } from "@raftarium/observer";
 import { appended, committed, entry, observer, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { describeObservation, messageText, wordsText } from "./index.ts";
+import { describeObservation, messageText, spansToText } from "./index.ts";
 
 const APPEND: MessageSummary = {
   ...BLANK_SUMMARY,
@@ -48,7 +48,7 @@ test.each<[Partial<MessageSummary>, string]>([
 /** Describes an observation from node 1 of an otherwise unknown cluster. */
 const textOf = (body: ObservationBody): string | undefined => {
   const event = describeObservation(observer()(1, body), EMPTY_VIEW);
-  return event === null ? undefined : wordsText(event.words({ many: false, count: event.count }));
+  return event === null ? undefined : spansToText(event.words({ many: false, count: event.count }));
 };
 
 test.each<[ObservationBody, string]>([

@@ -1,13 +1,13 @@
 /** Describes low-level steps that appear only in traces. The feed reports their results instead. */
-import { listWords } from "@raftarium/observer";
+import { formatList } from "@raftarium/observer";
 import { detail, type Describers } from "./feed-event.ts";
 import { say, strongTerm } from "./spans.ts";
 
 export const detailDescribers: Describers = {
   "votes-changed"({ nodeId, body: { term, preVote, granted, rejected } }) {
     const votes = preVote ? "pre-votes" : "votes";
-    const refused = rejected.length === 0 ? "" : `, refused by ${listWords(rejected)}`;
-    const from = granted.length === 0 ? `no ${votes}` : `the ${votes} of ${listWords(granted)}`;
+    const refused = rejected.length === 0 ? "" : `, refused by ${formatList(rejected)}`;
+    const from = granted.length === 0 ? `no ${votes}` : `the ${votes} of ${formatList(granted)}`;
     return detail(nodeId, say`has ${from} for ${strongTerm(term)}${refused}`);
   },
   /** Lists entries as index:term, so 7:3 is the entry at index 7 of term 3. */

@@ -1,7 +1,7 @@
 /** Describes the difference between two tables of link faults in one sentence. */
-import { isCut, linkKey, listWords, partitionGroups, type LinkView } from "@raftarium/observer";
+import { isCut, linkKey, formatList, partitionGroups, type LinkView } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, nodesWords } from "./format.ts";
+import { capitalised, formatNodes } from "./format.ts";
 
 type Links = ReadonlyMap<string, LinkView>;
 
@@ -18,7 +18,7 @@ function percent(rate: number): string {
  */
 function formatLinkState(link: LinkView | undefined): string {
   if (link === undefined) return "";
-  const kinds = link.messageKinds.length === 0 ? "" : ` (${listWords(link.messageKinds)} only)`;
+  const kinds = link.messageKinds.length === 0 ? "" : ` (${formatList(link.messageKinds)} only)`;
   if (link.cut) return `was cut${kinds}`;
   const states: string[] = [];
   if (link.delayMs > 0 || link.jitterMs > 0) {
@@ -27,7 +27,7 @@ function formatLinkState(link: LinkView | undefined): string {
   }
   if (link.dropRate > 0) states.push(`loses ${percent(link.dropRate)} of its messages`);
   if (link.duplicateRate > 0) states.push(`doubles ${percent(link.duplicateRate)}`);
-  return states.length === 0 ? "" : `${listWords(states)}${kinds}`;
+  return states.length === 0 ? "" : `${formatList(states)}${kinds}`;
 }
 
 /** Describes a partition if all new cuts are between groups. Otherwise returns an empty string. */
@@ -43,9 +43,9 @@ function describePartition(nodeIds: readonly NodeId[], before: Links, after: Lin
   const [few = [], many = []] = apart.toSorted((a, b) => a.length - b.length);
   if (apart.length === 2 && few.length < many.length) {
     const were = few.length === 1 ? "was" : "were";
-    return `${capitalised(nodesWords(few))} ${were} cut off from all others`;
+    return `${capitalised(formatNodes(few))} ${were} cut off from all others`;
   }
-  return `The network was split: ${apart.map((group) => listWords(group)).join(" | ")}`;
+  return `The network was split: ${apart.map((group) => formatList(group)).join(" | ")}`;
 }
 
 /** A description of link changes, as a sentence without a full stop. */

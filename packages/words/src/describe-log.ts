@@ -1,7 +1,7 @@
 /** Describes observations about log entries, snapshots, reads and membership. */
 import {
   committedIndex,
-  electorates,
+  voterSetsAt,
   entryAt,
   isMembershipCommitted,
   leaderOf,
@@ -10,8 +10,8 @@ import {
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-event.ts";
-import { say, strong, strongTerm, type Words } from "./spans.ts";
-import { copiesWords, membersWords, nodesWords } from "./format.ts";
+import { say, strong, strongTerm, type TextSpan } from "./spans.ts";
+import { formatReplicaCount, formatMembers, formatNodes } from "./format.ts";
 
 /**
  * Returns a suffix such as " of term 3" if the indexes alone are ambiguous, because another
@@ -22,7 +22,7 @@ function termSuffix(
   node: ClusterNode,
   from: LogIndex,
   to: LogIndex,
-): readonly Words[] {
+): readonly TextSpan[] {
   const term = entryAt(node, to)?.term;
   const isAmbiguous = view.nodes.some(
     (other) => differs(node, other, from, to) || wasTruncated(other, from, to),
@@ -54,7 +54,7 @@ function formatDurableIndexes(reached: readonly (readonly [NodeId, LogIndex])[])
     .toSorted((a, b) => b - a)
     .map((index) => {
       const ids = reached.filter(([, other]) => other === index).map(([nodeId]) => nodeId);
-      return `${nodesWords(ids)} to index ${index}`;
+      return `${formatNodes(ids)} to index ${index}`;
     })
     .join(", ");
 }
@@ -91,7 +91,7 @@ export const logDescribers: Describers = {
     }
     const term = entryAt(node, commitIndex)?.term;
     const suffix = termSuffix(view, node, from, commitIndex);
-    const copies = copiesWords(view, commitIndex, term ?? node.term);
+    const copies = formatReplicaCount(view, commitIndex, term ?? node.term);
     const words = (count: number) =>
       say`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
     const count = commitIndex - node.commitIndex;
@@ -124,7 +124,7 @@ export const logDescribers: Describers = {
   },
   "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, view }) {
     const by = acknowledgedBy.length;
-    const [voters = []] = electorates(view, Infinity);
+    const [voters = []] = voterSetsAt(view, Infinity);
     const isAlone = voters.length === 1 && voters[0] === nodeId;
     const because = isAlone
       ? ": it votes alone"
@@ -142,7 +142,7 @@ export const logDescribers: Describers = {
   },
   "configuration-changed"({ nodeId, body: { configuration, committed }, node, view }) {
     if (node !== undefined && isMembershipCommitted(node, configuration)) return null;
-    const members = `the members ${membersWords(configuration)}`;
+    const members = `the members ${formatMembers(configuration)}`;
     if (leaderOf(view)?.nodeId === nodeId) {
       return event(nodeId, say`${committed ? "committed" : "proposed"} ${members}`);
     }

@@ -5,7 +5,7 @@
 import { linkKey, type MessageSummary } from "@raftarium/observer";
 import { counted, detail, type Describers } from "./feed-event.ts";
 import { say } from "./spans.ts";
-import { entriesWords } from "./format.ts";
+import { formatEntryCount } from "./format.ts";
 
 const describeHeartbeats = (count: number) =>
   say`sent ${count === 1 ? "a heartbeat" : `${count} heartbeats`}`;
@@ -54,7 +54,7 @@ function requestMessageText(message: MessageSummary): string {
     case "heartbeat":
       return `commit ${leaderCommit}`;
     case "append": {
-      const entries = entriesWords(entryCount);
+      const entries = formatEntryCount(entryCount);
       return `${entries} after ${prevLogIndex}:${prevLogTerm}, commit ${leaderCommit}`;
     }
     case "snapshot":

@@ -1,15 +1,15 @@
 /** Describes observations about clients' watches, leases and lease-based locks. */
 import { locksOf, type LeaseView, type LockContender, type LockView } from "@raftarium/observer";
 import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-event.ts";
-import { say, strong, type Words } from "./spans.ts";
+import { say, strong, type TextSpan } from "./spans.ts";
 import { isLockKey, contenderName, programName } from "./programs.ts";
 
-function formatContender(contender: LockContender): Words {
+function formatContender(contender: LockContender): TextSpan {
   const { name, language, isNamed } = contenderName(contender);
   return strong(isNamed ? name : `${name} (lease ${language})`);
 }
 
-function formatLock({ name, places }: LockView): Words {
+function formatLock({ name, places }: LockView): TextSpan {
   return strong(places[0]?.key.value === "" ? `the lock ${name}` : name);
 }
 
@@ -26,7 +26,7 @@ function describeLockChange(
   before: LockView | undefined,
   now: LockView | undefined,
   expired: readonly string[],
-): readonly Words[] {
+): readonly TextSpan[] {
   const [had, has] = [before?.places[0], now?.places[0]];
   const isSame = had?.lease.leaseId === has?.lease.leaseId;
   if (!isSame) {

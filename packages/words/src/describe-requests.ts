@@ -1,11 +1,11 @@
 /** Describes client requests and their responses. */
-import { shown } from "@raftarium/bytes";
+import { sanitizeForDisplay } from "@raftarium/bytes";
 import { staleReadOf, type RequestView } from "@raftarium/observer";
 import { counted, event, formatDuration } from "./feed-event.ts";
 import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
-import { say, strong, type Words } from "./spans.ts";
+import { say, strong, type TextSpan } from "./spans.ts";
 import { isLeaseMaintenance, programName } from "./programs.ts";
-import { withoutServer } from "./format.ts";
+import { stripEtcdPrefix } from "./format.ts";
 
 type RequestSummary = Pick<RequestView, "description" | "intent">;
 
@@ -14,7 +14,7 @@ type RequestSummary = Pick<RequestView, "description" | "intent">;
  * the server's description.
  */
 export function requestText(request: RequestSummary): string {
-  return shown(textOf(request));
+  return sanitizeForDisplay(textOf(request));
 }
 
 function textOf({ description, intent }: RequestSummary): string {
@@ -32,14 +32,14 @@ function textOf({ description, intent }: RequestSummary): string {
  */
 function formatRequestSuffix(
   request: RequestSummary & { readonly write: boolean },
-): readonly Words[] {
+): readonly TextSpan[] {
   const isVerb = !request.write || request.intent !== undefined;
   return say`${isVerb ? " to" : ":"} ${strong(requestText(request))}`;
 }
 
 /** Explains why a client is retrying a request, based on the previous attempt. */
 function formatRetryReason({ nodeId, outcome, detail }: RequestView): string {
-  const cause = detail === "" ? "" : ` (${withoutServer(detail)})`;
+  const cause = detail === "" ? "" : ` (${stripEtcdPrefix(detail)})`;
   switch (outcome) {
     case null:
       return `node ${nodeId} has not answered`;
@@ -66,7 +66,7 @@ function describeResponse({
   const request = view.requests.get(requestId);
   if (outcome === "ok" && request !== undefined && isDescribedWithLease(request)) return null;
   const requestSpan = strong(request === undefined ? "a request" : requestText(request));
-  const cause = detail === "" ? "" : `: ${withoutServer(detail)}`;
+  const cause = detail === "" ? "" : `: ${stripEtcdPrefix(detail)}`;
   const many = (verb: string): FeedEvent => {
     const words = (count: number) =>
       count === 1

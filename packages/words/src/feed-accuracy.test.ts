@@ -4,7 +4,7 @@
  */
 import { createFold, type ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { copiesWords } from "./index.ts";
+import { formatReplicaCount } from "./index.ts";
 import {
   appended,
   committed,
@@ -181,7 +181,7 @@ test("replicas of an entry are counted among the voters of the configuration at 
   const apply = (nodeId: number, body: ObservationBody) => folding.apply(emit(nodeId, body));
   const change = (index: number, voters: number[], more: Parameters<typeof configured>[1] = {}) =>
     apply(1, configured(voters, more, index));
-  const copies = (index: number) => copiesWords(folding.snapshot(), index, 1);
+  const copies = (index: number) => formatReplicaCount(folding.snapshot(), index, 1);
   for (const nodeId of [1, 2, 3, 4]) {
     apply(nodeId, health("running"));
     apply(nodeId, appended(...entries(1, 4)));

@@ -1,7 +1,7 @@
 /** Defines feed events, from which feed lines are built, and helpers for creating them. */
 import type { BodyOf, ClusterNode, ClusterView, ObservationKind } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { wordsText, type Words } from "./spans.ts";
+import { spansToText, type TextSpan } from "./spans.ts";
 
 /**
  * The display style of a feed line: normal (`plain`), less important (`quiet`), hidden by default
@@ -22,7 +22,7 @@ export interface SentenceContext {
 export interface FeedEvent {
   /** The nodes that form the sentence's subject. If empty, `words` returns the whole sentence. */
   readonly nodeIds: readonly NodeId[];
-  readonly words: (render: SentenceContext) => readonly Words[];
+  readonly words: (render: SentenceContext) => readonly TextSpan[];
   readonly tone: FeedTone;
   /**
    * Events with the same key are merged into one line, unless a relevant event occurred between
@@ -37,7 +37,7 @@ export interface FeedEvent {
    */
   readonly count: number;
   /** Text to append if the event is merged into an existing line. */
-  readonly more?: readonly Words[];
+  readonly more?: readonly TextSpan[];
   /**
    * The event to use instead under heavy load, or null to omit it. If undefined, load makes no
    * difference.
@@ -79,28 +79,28 @@ export function formatIndexRange(from: number, to: number): string {
  */
 export function event(
   nodeId: NodeId | null,
-  words: readonly Words[],
+  words: readonly TextSpan[],
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
   const nodeIds = nodeId === null ? [] : [nodeId];
-  const key = more.key ?? `${nodeId ?? ""} ${wordsText(words)}`;
+  const key = more.key ?? `${nodeId ?? ""} ${spansToText(words)}`;
   return { nodeIds, words: () => words, tone: "plain", key, isBarrier: true, count: 0, ...more };
 }
 
 /** Creates an event whose line is shared by all nodes that do the same thing. */
 export function shared(
   nodeId: NodeId,
-  one: readonly Words[],
+  one: readonly TextSpan[],
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
-  return event(nodeId, one, { key: wordsText(one), isBarrier: false, ...more });
+  return event(nodeId, one, { key: spansToText(one), isBarrier: false, ...more });
 }
 
 /** Creates a recurring event whose occurrences are summed into a number in one line. */
 export function counted(
   nodeId: NodeId | null,
   key: string,
-  words: (count: number) => readonly Words[],
+  words: (count: number) => readonly TextSpan[],
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
   const render = ({ count }: SentenceContext) => words(count);
@@ -108,7 +108,7 @@ export function counted(
 }
 
 /** Creates a low-level event that appears only in traces. */
-export function detail(nodeId: NodeId, words: readonly Words[]): FeedEvent {
+export function detail(nodeId: NodeId, words: readonly TextSpan[]): FeedEvent {
   // Trace-only events are never merged, so they need no key.
   return event(nodeId, words, { key: "", tone: "detail", isBarrier: false });
 }

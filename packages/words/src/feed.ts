@@ -17,8 +17,8 @@ import {
 import type { NodeId } from "@raftarium/raft";
 import { describeObservation, isSilent } from "./describe.ts";
 import type { FeedEvent, FeedTone } from "./feed-event.ts";
-import { say, strong, wordsText, type Words } from "./spans.ts";
-import { capitalised, nodesWords } from "./format.ts";
+import { say, strong, spansToText, type TextSpan } from "./spans.ts";
+import { capitalised, formatNodes } from "./format.ts";
 
 export interface FeedLine {
   /** The line's id, which stays the same when events are merged into the line. */
@@ -27,7 +27,7 @@ export interface FeedLine {
   readonly atUs: number;
   /** The nodes that the line is about, if any. */
   readonly nodeIds: readonly NodeId[];
-  readonly words: readonly Words[];
+  readonly words: readonly TextSpan[];
   readonly tone: FeedTone;
   /** The number of times that the same event occurred. */
   readonly count: number;
@@ -69,10 +69,10 @@ interface Line {
   shown: FeedLine | null;
 }
 
-function subject(nodeIds: readonly NodeId[], nodeCount: number): readonly Words[] {
+function subject(nodeIds: readonly NodeId[], nodeCount: number): readonly TextSpan[] {
   if (nodeIds.length === 0) return [];
   const areAll = nodeIds.length >= ALL_MIN && nodeIds.length === nodeCount;
-  return say`${strong(areAll ? "All nodes" : capitalised(nodesWords(nodeIds)))} `;
+  return say`${strong(areAll ? "All nodes" : capitalised(formatNodes(nodeIds)))} `;
 }
 
 function union(a: readonly NodeId[], b: readonly NodeId[]): readonly NodeId[] {
@@ -81,7 +81,7 @@ function union(a: readonly NodeId[], b: readonly NodeId[]): readonly NodeId[] {
 }
 
 function textOf({ words }: FeedEvent): string {
-  return wordsText(words({ many: false, count: 0 }));
+  return spansToText(words({ many: false, count: 0 }));
 }
 
 /** Merges two events that have the same key. */

@@ -1,8 +1,13 @@
 /** Formats a `Diagnosis` as one English sentence without a full stop. */
-import { listWords, type QuorumCount, type RefusedVote, type Why } from "@raftarium/observer";
+import {
+  formatList,
+  type QuorumCount,
+  type RefusedVote,
+  type Diagnosis,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { formatDuration } from "./feed-event.ts";
-import { capitalised, EXCLUSION_TEXTS, formatMisplaced, nodesWords } from "./format.ts";
+import { capitalised, EXCLUSION_TEXTS, formatMisplaced, formatNodes } from "./format.ts";
 
 /**
  * Formats a diagnosis, such as "Node 1 reaches 1 of 5 nodes; a write needs 3".
@@ -10,7 +15,7 @@ import { capitalised, EXCLUSION_TEXTS, formatMisplaced, nodesWords } from "./for
  * @param timeUs the current time, used to show how long a wait has lasted. Pass null to omit the
  *   duration.
  */
-export function whyText(diagnosis: Why, timeUs: number | null): string {
+export function formatDiagnosis(diagnosis: Diagnosis, timeUs: number | null): string {
   const predicate = formatNodeDiagnosis(diagnosis, timeUs);
   if (predicate === null || !("nodeId" in diagnosis))
     return capitalised(formatClusterDiagnosis(diagnosis));
@@ -18,13 +23,13 @@ export function whyText(diagnosis: Why, timeUs: number | null): string {
 }
 
 /** A short note, and a continuation that is shown if there is space. */
-export type WhyNote = readonly [words: string, more: string];
+export type DiagnosisNote = readonly [words: string, more: string];
 
 /**
  * Formats a diagnosis as a note that fits beside a node, such as "reaches 1 of 5" and "; a write
  * needs 3". The note is empty if the cause is shown elsewhere or concerns the whole cluster.
  */
-export function whyNote(diagnosis: Why, timeUs: number): WhyNote {
+export function formatDiagnosisNote(diagnosis: Diagnosis, timeUs: number): DiagnosisNote {
   switch (diagnosis.kind) {
     case "disk-waits":
       return ["waits for its disk", `, ${formatDuration(Math.max(0, timeUs - diagnosis.sinceUs))}`];
@@ -32,7 +37,7 @@ export function whyNote(diagnosis: Why, timeUs: number): WhyNote {
       return ["its disk is full", ""];
     case "few-reached": {
       const { count, purpose, half } = diagnosis;
-      const of = half === null ? count.of : nodesWords(half);
+      const of = half === null ? count.of : formatNodes(half);
       return [`reaches ${count.has} of ${of}`, `; ${formatPurpose(purpose)} ${count.needed}`];
     }
     case "votes-refused":
@@ -58,7 +63,7 @@ export function whyNote(diagnosis: Why, timeUs: number): WhyNote {
  * Formats the predicate of a sentence about one node. Returns null if the diagnosis needs a
  * different subject.
  */
-function formatNodeDiagnosis(diagnosis: Why, timeUs: number | null): string | null {
+function formatNodeDiagnosis(diagnosis: Diagnosis, timeUs: number | null): string | null {
   switch (diagnosis.kind) {
     case "not-running":
       if (diagnosis.health === "silent") return "gives this page no answer";
@@ -109,7 +114,7 @@ function formatNodeDiagnosis(diagnosis: Why, timeUs: number | null): string | nu
  * Formats a diagnosis about the cluster or a log entry. Returns an empty string for other
  * diagnoses.
  */
-export function formatClusterDiagnosis(diagnosis: Why): string {
+export function formatClusterDiagnosis(diagnosis: Diagnosis): string {
   switch (diagnosis.kind) {
     case "few-running":
       return `${diagnosis.count.has} of ${diagnosis.count.of} nodes run; ${diagnosis.count.needed} must agree`;
@@ -118,7 +123,7 @@ export function formatClusterDiagnosis(diagnosis: Why): string {
     case "votes-split": {
       const { candidates, term, needed } = diagnosis;
       const none = candidates.length === 2 ? "neither" : "none";
-      const share = `${nodesWords(candidates)} share the votes of term ${term}`;
+      const share = `${formatNodes(candidates)} share the votes of term ${term}`;
       return `${share}; ${none} gets the ${needed} that are needed`;
     }
     case "behind": {
@@ -154,7 +159,7 @@ function formatReachability(
 ): string {
   const needs = formatPurpose(purpose);
   if (half === null) return `reaches ${has} of ${of} nodes; ${needs} ${needed}`;
-  return `reaches ${has} of nodes ${listWords(half)}; ${needs} ${needed} of them, too`;
+  return `reaches ${has} of nodes ${formatList(half)}; ${needs} ${needed} of them, too`;
 }
 
 function formatPurpose(purpose: "write" | "read" | "election"): string {
@@ -162,23 +167,29 @@ function formatPurpose(purpose: "write" | "read" | "election"): string {
 }
 
 /** Formats a note about rejected votes, such as "refused by 3 nodes" and ": they hear node 1". */
-function refusedNote({ rejected, refusals }: Extract<Why, { kind: "votes-refused" }>): WhyNote {
+function refusedNote({
+  rejected,
+  refusals,
+}: Extract<Diagnosis, { kind: "votes-refused" }>): DiagnosisNote {
   const count = rejected.length;
   const [first, ...more] = refusals;
   const isOne = more.every(
     (other) => other.why === first?.why && other.heededId === first.heededId,
   );
   const isKnown = first !== undefined && isOne && refusals.length === count;
-  const by = count === 1 ? nodesWords(rejected) : `${count} nodes`;
+  const by = count === 1 ? formatNodes(rejected) : `${count} nodes`;
   return [`refused by ${by}`, isKnown ? `: ${formatRejectionReason(first, count)}` : ""];
 }
 
 function formatSlowDisks(slow: readonly NodeId[]): string {
-  return `${nodesWords(slow)} ${slow.length === 1 ? "waits for its disk" : "wait for theirs"}`;
+  return `${formatNodes(slow)} ${slow.length === 1 ? "waits for its disk" : "wait for theirs"}`;
 }
 
 /** Formats rejected votes grouped by reason, such as "2 refused, because they hear node 1". */
-function formatRejections({ rejected, refusals }: Extract<Why, { kind: "votes-refused" }>): string {
+function formatRejections({
+  rejected,
+  refusals,
+}: Extract<Diagnosis, { kind: "votes-refused" }>): string {
   const byReason = new Map<string, number>();
   for (const nodeId of rejected) {
     const refusal = refusals.find(({ from }) => from === nodeId);

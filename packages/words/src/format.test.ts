@@ -1,15 +1,22 @@
 /** Tests the cluster summary and the node status labels. */
 import {
   EMPTY_VIEW,
-  listWords,
+  formatList,
   type ClusterNode,
   type ClusterView,
   type NodeView,
 } from "@raftarium/observer";
-import { clusterOf, configured, cut, health, links, type Said } from "@raftarium/observer/testing";
+import {
+  clusterOf,
+  configured,
+  cut,
+  health,
+  links,
+  type ObservationSpec,
+} from "@raftarium/observer/testing";
 import type { NodeId } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
-import { headlineOf, nodeLabel, nodeWord, sentenceOf, speedText } from "./index.ts";
+import { headlineOf, nodeLabel, formatNodeStatus, clusterSummaryOf, speedText } from "./index.ts";
 
 type Given = Partial<NodeView & Pick<ClusterNode, "health" | "cause">>;
 
@@ -19,7 +26,7 @@ type Given = Partial<NodeView & Pick<ClusterNode, "health" | "cause">>;
 function cluster(nodes: readonly Given[], cuts: readonly (readonly [NodeId, NodeId])[] = []) {
   const views = nodes.map(({ health: _, cause: __, ...view }) => view);
   return clusterOf(views, [
-    ...nodes.map(({ health: state = "running", cause = "" }, at): Said => {
+    ...nodes.map(({ health: state = "running", cause = "" }, at): ObservationSpec => {
       return [at + 1, health(state, { cause })];
     }),
     [0, links(...cuts.flatMap(([a, b]) => [cut(a, b), cut(b, a)]))],
@@ -27,7 +34,7 @@ function cluster(nodes: readonly Given[], cuts: readonly (readonly [NodeId, Node
 }
 
 function sentence(view: ClusterView): string {
-  return sentenceOf(view)
+  return clusterSummaryOf(view)
     .map((span) => span.text)
     .join("");
 }
@@ -42,7 +49,7 @@ describe("cluster summary", () => {
   test("the summary of a healthy cluster names the leader and has a separate span for the term", () => {
     const view = cluster([F, F, { role: "leader", commitIndex: 15 }, F, F]);
     expect(sentence(view)).toBe("Node 3 leads term 1. All 5 running, 15 entries committed.");
-    expect(sentenceOf(view).map((span) => span.term)).toEqual([null, 1, null]);
+    expect(clusterSummaryOf(view).map((span) => span.term)).toEqual([null, 1, null]);
   });
 
   test("the summary counts running nodes and uses the singular for one entry", () => {
@@ -91,12 +98,12 @@ describe("cluster summary", () => {
       "No leader: 1 of 3 is available, and 2 must agree.",
     );
     const [, node] = cluster([leader, lost, F]).nodes;
-    expect(node && nodeWord(node)).toBe("excluded: data lost");
+    expect(node && formatNodeStatus(node)).toBe("excluded: data lost");
     expect(node && nodeLabel(node)).toBe(
       "Node 2, is excluded: its data directory was lost, term 1, running",
     );
     const [, ended] = cluster([leader, { ...lost, health: "crashed", cause: "SIGKILL" }, F]).nodes;
-    expect(ended && nodeWord(ended)).toBe("killed (9)");
+    expect(ended && formatNodeStatus(ended)).toBe("killed (9)");
   });
 
   test("during joint consensus, the summary names both voter sets and requires a majority of each", () => {
@@ -155,18 +162,18 @@ describe("node labels", () => {
   };
 
   test("a node's status label shows its role or how its process ended", () => {
-    expect(nodeWord(node({ role: "pre-candidate" }))).toBe("asking for pre-votes");
-    expect(nodeWord(node({ health: "crashed", cause: "SIGKILL" }))).toBe("killed (9)");
-    expect(nodeWord(node({ health: "crashed", cause: "exit 1" }))).toBe("crashed (exit 1)");
-    expect(nodeWord(node({ role: "leader", health: "paused" }))).toBe("leader, paused");
+    expect(formatNodeStatus(node({ role: "pre-candidate" }))).toBe("asking for pre-votes");
+    expect(formatNodeStatus(node({ health: "crashed", cause: "SIGKILL" }))).toBe("killed (9)");
+    expect(formatNodeStatus(node({ health: "crashed", cause: "exit 1" }))).toBe("crashed (exit 1)");
+    expect(formatNodeStatus(node({ role: "leader", health: "paused" }))).toBe("leader, paused");
   });
 
   test("a node's labels include its disk and clock faults", () => {
     const leader = { ...node({ role: "leader", term: 3 }), clockRate: 1.2 };
     const disk = { delayMs: 20, fail: false, full: false };
-    expect(nodeWord({ ...leader, disk })).toBe("leader, slow disk, fast clock");
+    expect(formatNodeStatus({ ...leader, disk })).toBe("leader, slow disk, fast clock");
     const full = { ...leader, disk: { ...disk, full: true }, clockRate: 1 };
-    expect(nodeWord(full)).toBe("leader, disk full");
+    expect(formatNodeStatus(full)).toBe("leader, disk full");
     expect(nodeLabel(full)).toBe("Node 1, leader, term 3, running, disk full");
   });
 
@@ -177,7 +184,12 @@ describe("node labels", () => {
   });
 
   test("a list is formatted with commas and a final 'and'", () => {
-    expect([[], [1], [1, 2], [1, 2, 3]].map(listWords)).toEqual(["", "1", "1 and 2", "1, 2 and 3"]);
+    expect([[], [1], [1, 2], [1, 2, 3]].map(formatList)).toEqual([
+      "",
+      "1",
+      "1 and 2",
+      "1, 2 and 3",
+    ]);
   });
 });
 

@@ -1,10 +1,10 @@
 /** Formats node status labels and other phrases that several views share. */
 import {
-  electorates,
+  voterSetsAt,
   hasProcess,
   holdersOf,
   isExcluded,
-  listWords,
+  formatList,
   roleNow,
   type ClusterNode,
   type ClusterView,
@@ -41,7 +41,7 @@ export function formatMisplaced(expectedAt: string): string {
 }
 
 /** Describes why a node is excluded. Returns null if the node is not excluded or has no process. */
-export function exclusionWords(node: ClusterNode): string | null {
+export function formatExclusion(node: ClusterNode): string | null {
   const { exclusion, expectedAt } = node;
   if (!hasProcess(node)) return null;
   if (exclusion !== undefined) return EXCLUSION_TEXTS[exclusion];
@@ -49,7 +49,7 @@ export function exclusionWords(node: ClusterNode): string | null {
 }
 
 /** Returns a node's short status label, such as "follower", "asking for votes" or "killed (9)". */
-export function nodeWord(node: ClusterNode): string {
+export function formatNodeStatus(node: ClusterNode): string {
   return node.bug === undefined ? baseStatusOf(node) : `${baseStatusOf(node)}, has a bug`;
 }
 
@@ -90,7 +90,7 @@ function injectedFaultLabels({ disk, clockRate }: ClusterNode): readonly string[
  */
 export function nodeLabel(node: ClusterNode): string {
   const { nodeId, term, health } = node;
-  const status = exclusionWords(node) ?? roleNow(node);
+  const status = formatExclusion(node) ?? roleNow(node);
   const buggy = node.bug === undefined ? [] : ["started with a bug"];
   const faults = [...buggy, ...injectedFaultLabels(node)];
   return [`Node ${nodeId}`, status, `term ${term}`, health, ...faults].join(", ");
@@ -99,7 +99,7 @@ export function nodeLabel(node: ClusterNode): string {
 /** The prefix that etcd clients expect on error messages. It is removed for display. */
 const ETCD_ERROR_PREFIX = "etcdserver: ";
 
-export function withoutServer(text: string): string {
+export function stripEtcdPrefix(text: string): string {
   return text.startsWith(ETCD_ERROR_PREFIX) ? text.slice(ETCD_ERROR_PREFIX.length) : text;
 }
 
@@ -115,11 +115,11 @@ export function capitalised(text: string): string {
 }
 
 /** Formats a list of nodes, such as "node 3" or "nodes 1, 2 and 3". */
-export function nodesWords(nodeIds: readonly NodeId[]): string {
-  return `${nodeIds.length === 1 ? "node" : "nodes"} ${listWords(nodeIds)}`;
+export function formatNodes(nodeIds: readonly NodeId[]): string {
+  return `${nodeIds.length === 1 ? "node" : "nodes"} ${formatList(nodeIds)}`;
 }
 
-export function entriesWords(count: number): string {
+export function formatEntryCount(count: number): string {
   return count === 1 ? "1 entry" : `${count} entries`;
 }
 
@@ -127,7 +127,7 @@ export function entriesWords(count: number): string {
  * Formats a configuration, such as "1, 2, 3, learning 4" or, in joint consensus, "1, 4, 5, jointly
  * with 1, 2, 3".
  */
-export function membersWords({ voters, votersOutgoing, learners }: Configuration): string {
+export function formatMembers({ voters, votersOutgoing, learners }: Configuration): string {
   const jointly = votersOutgoing.length === 0 ? "" : `, jointly with ${votersOutgoing.join(", ")}`;
   const learning = learners.length === 0 ? "" : `, learning ${learners.join(", ")}`;
   return `${voters.join(", ")}${jointly}${learning}`;
@@ -137,9 +137,9 @@ export function membersWords({ voters, votersOutgoing, learners }: Configuration
  * Formats how many voters have an entry on disk, such as "3 of 5" or, in joint consensus, "2 of 3,
  * and 3 of 5".
  */
-export function copiesWords(view: ClusterView, index: LogIndex, term: Term): string {
+export function formatReplicaCount(view: ClusterView, index: LogIndex, term: Term): string {
   const holders = new Set(holdersOf(view, index, term));
-  return electorates(view, index)
+  return voterSetsAt(view, index)
     .map((voters) => `${voters.filter((id) => holders.has(id)).length} of ${voters.length}`)
     .join(", and ");
 }

@@ -3,10 +3,10 @@
 export { createFeed, type FeedLine } from "./feed.ts";
 export { describeObservation } from "./describe.ts";
 export { requestText } from "./describe-requests.ts";
-export { plainTerm, say, strong, wordsText, type Words } from "./spans.ts";
+export { plainTerm, say, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
 export { dueText } from "./due-text.ts";
-export { whyNote, whyText, type WhyNote } from "./format-diagnosis.ts";
+export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
 export {
   isFromWebUi,
   isLeaseMaintenance,
@@ -16,5 +16,5 @@ export {
   type Program,
   type ProgramName,
 } from "./programs.ts";
-export { headlineOf, sentenceOf } from "./cluster-summary.ts";
+export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
 export * from "./format.ts";

@@ -6,7 +6,7 @@ import { createFold, type ObservationBody } from "@raftarium/observer";
 import { observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { describeObservation } from "./describe.ts";
-import { wordsText } from "./spans.ts";
+import { spansToText } from "./spans.ts";
 import { programName, programsOf } from "./programs.ts";
 
 const GO = { address: "127.0.0.1:40000", agent: "grpc-go/1.79.1" };
@@ -25,7 +25,7 @@ function describeAll(bodies: readonly ObservationBody[]) {
     const observation = emit(1, body);
     const event = describeObservation(observation, folding.snapshot());
     folding.apply(observation);
-    return event === null ? [] : [wordsText(event.words({ many: false, count: 1 }))];
+    return event === null ? [] : [spansToText(event.words({ many: false, count: 1 }))];
   });
   return { lines, view: folding.snapshot() };
 }

@@ -2,43 +2,43 @@
  * Represents sentences as lists of text spans: plain text, emphasized text, and term numbers in
  * their colour.
  */
-import { shown } from "@raftarium/bytes";
+import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { Term } from "@raftarium/raft";
 
-export interface Words {
+export interface TextSpan {
   readonly text: string;
   /** The term whose colour the span has, or null for the default colour. */
   readonly term: Term | null;
   readonly strong?: boolean;
 }
 
-export function strong(text: string): Words {
-  return { text: shown(text), term: null, strong: true };
+export function strong(text: string): TextSpan {
+  return { text: sanitizeForDisplay(text), term: null, strong: true };
 }
 
-export function plainTerm(term: Term): Words {
+export function plainTerm(term: Term): TextSpan {
   return { text: `term ${term}`, term };
 }
 
-export function strongTerm(term: Term): Words {
+export function strongTerm(term: Term): TextSpan {
   return { text: `term ${term}`, term, strong: true };
 }
 
-type Part = string | number | Words | readonly Words[];
+type Part = string | number | TextSpan | readonly TextSpan[];
 
 /**
  * A template tag that builds a sentence from text and spans: say`${strong("Node 2")} leads
  * ${strongTerm(3)}`.
  */
-export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): readonly Words[] {
-  const spans: Words[] = [];
+export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): readonly TextSpan[] {
+  const spans: TextSpan[] = [];
   let plain = "";
   for (const [at, text] of texts.entries()) {
     const part = parts[at] ?? "";
     plain += text;
     if (typeof part !== "object") plain += part;
     if (plain !== "" && (typeof part === "object" || at === parts.length)) {
-      spans.push({ text: shown(plain), term: null });
+      spans.push({ text: sanitizeForDisplay(plain), term: null });
       plain = "";
     }
     if (typeof part === "object") spans.push(...[part].flat());
@@ -46,6 +46,6 @@ export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): rea
   return spans;
 }
 
-export function wordsText(spans: readonly Words[]): string {
+export function spansToText(spans: readonly TextSpan[]): string {
   return spans.map(({ text }) => text).join("");
 }

@@ -4,11 +4,11 @@
 import { createReader, type Run } from "@raftarium/any-raft";
 import { createObservationChecker } from "@raftarium/checker";
 import { createFold, type ClusterView, type Observation } from "@raftarium/observer";
-import { watchLife, type Sabotage } from "@raftarium/simulator";
+import { observeRun, type Sabotage } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
 import { loadMutant } from "../../tools/mutants/load.ts";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import type { World } from "../../tools/mutants/presets.ts";
+import type { Preset } from "../../tools/mutants/presets.ts";
 import { Printer } from "./printer.ts";
 
 const SECONDS = 5;
@@ -21,7 +21,7 @@ interface ReadBack {
   readonly violated: readonly string[];
 }
 
-function readBack(seed: number, overrides: World = {}, sabotage: Sabotage = {}): ReadBack {
+function readBack(seed: number, overrides: Preset = {}, sabotage: Sabotage = {}): ReadBack {
   const [original, read] = [createFold(), createFold()];
   const checker = createObservationChecker({ restarts: true });
   const reader = createReader({ onObservation: (observation) => read.apply(observation) });
@@ -32,7 +32,7 @@ function readBack(seed: number, overrides: World = {}, sabotage: Sabotage = {}):
     checker.observe(observation);
     printer.take(observation);
   };
-  watchLife(
+  observeRun(
     { seed, nodeCount, seconds: SECONDS, overrides, sabotage, toTheEnd: true },
     onObservation,
   );
@@ -90,7 +90,7 @@ describe("mutated implementation", () => {
     using loaded = await loadMutant(mutant);
     const found = new Map<string, number>();
     for (let seed = 1; seed <= 40 && !found.has(expectedInvariant); seed += 1) {
-      const { run, violated } = readBack(seed, mutant.world ?? {}, loaded.sabotage);
+      const { run, violated } = readBack(seed, mutant.preset ?? {}, loaded.sabotage);
       const first = run?.findings.find(({ kind }) => kind === "promise")?.name;
       expect(first, `seed ${seed}`).toBe(violated[0]);
       if (first !== undefined) found.set(first, seed);

@@ -10,10 +10,10 @@ import type { Bounds } from "./bounds.ts";
 import { EMPTY_DISK } from "./disk.ts";
 import { IGNORED_FIELDS } from "./encode.ts";
 import { explore } from "./explore.ts";
-import { hunt } from "./find-violation.ts";
+import { findViolation } from "./find-violation.ts";
 import { optionsOf } from "./node-states.ts";
 import { readOptions } from "./options.ts";
-import { loadWindowedCore } from "./inspectable-core.ts";
+import { loadInspectableCore } from "./inspectable-core.ts";
 import type { InspectableRaft } from "./inspectable-core.ts";
 import { ELECTIONS, EVERYTHING, JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
 import type { Preset } from "./presets.ts";
@@ -21,7 +21,7 @@ import type { Preset } from "./presets.ts";
 const ALL = Number.POSITIVE_INFINITY;
 const TIMEOUT_MS = 300_000;
 
-const create = await loadWindowedCore();
+const create = await loadInspectableCore();
 
 /** The smallest bounds that reach Figure 8: it needs seven dropped messages. */
 const FIGURE_8: Bounds = { ...ELECTIONS.bounds, drops: 7 };
@@ -75,14 +75,14 @@ describe("model checking of a core with an injected bug", () => {
     { timeout: TIMEOUT_MS },
     async (bug, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-      const { found } = hunt(await loadWindowedCore(mutant.patches), 200_000);
+      const { found } = findViolation(await loadInspectableCore(mutant.patches), 200_000);
       expect(found?.found?.violation.invariant).toBe(invariant);
     },
   );
 
   test("the model checker prints the complete trace of the Figure 8 bug", async () => {
     const mutant = MUTANTS.find(({ bug }) => bug.includes("earlier terms by counting replicas"))!;
-    const broken = await loadWindowedCore(mutant.patches);
+    const broken = await loadInspectableCore(mutant.patches);
     const { trace } = explore(broken, FIGURE_8, { statesMax: ALL });
     const text = trace.join("\n");
     expect(trace[0]).toMatch(/^ {3}1 {2}node 1 times out$/);
@@ -134,7 +134,7 @@ describe("model checking of membership changes and leases", () => {
     { timeout: TIMEOUT_MS },
     async (bug, { bounds, start }, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-      const broken = await loadWindowedCore(mutant.patches);
+      const broken = await loadInspectableCore(mutant.patches);
       const { found, trace } = explore(broken, bounds, { statesMax: 400_000, start });
       expect(found?.violation.invariant).toBe(invariant);
       expect(trace[0]).toMatch(/^ {3}· {2}/);
@@ -148,7 +148,7 @@ describe("model checking of membership changes and leases", () => {
     async () => {
       const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
       const to = "core.now - reads.leaseTick < options.electionTicksMin";
-      const broken = await loadWindowedCore([{ file: "reads.ts", from, to }]);
+      const broken = await loadInspectableCore([{ file: "reads.ts", from, to }]);
       const { start } = LEASES;
       const bounds = { ...LEASES.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
       const { found } = explore(broken, bounds, { statesMax: 400_000, start });

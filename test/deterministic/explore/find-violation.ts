@@ -47,7 +47,7 @@ const SEARCHES: readonly Pick<Preset, "bounds" | "start">[] = [
  *
  * @param presetStatesMax the state limit of each search except the last
  */
-export function hunt(
+export function findViolation(
   create: typeof createRaft,
   presetStatesMax = STATES_MAX,
 ): { found: ExploreResult | null; states: number } {

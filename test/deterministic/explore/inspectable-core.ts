@@ -20,7 +20,9 @@ const EXPOSE_CORE: Patch = {
  *
  * @throws Error if a patch no longer applies to the source.
  */
-export async function loadWindowedCore(patches: readonly Patch[] = []): Promise<typeof createRaft> {
+export async function loadInspectableCore(
+  patches: readonly Patch[] = [],
+): Promise<typeof createRaft> {
   using loaded = await loadPatched("raft", [EXPOSE_CORE, ...patches], "inspectable core");
   return (loaded.exports as { createRaft: typeof createRaft }).createRaft;
 }

@@ -7,7 +7,7 @@ import { explore } from "./explore.ts";
 import type { ExploreResult } from "./explore.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
-import { loadWindowedCore } from "./inspectable-core.ts";
+import { loadInspectableCore } from "./inspectable-core.ts";
 import { describePreset, PRESETS } from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
@@ -23,7 +23,7 @@ async function main(options: Options): Promise<number> {
   }
   const { mutant } = options;
   if (mutant !== null && !options.json) print(`injected bug: ${mutant.bug}\n`);
-  const create = await loadWindowedCore(mutant?.patches ?? []);
+  const create = await loadInspectableCore(mutant?.patches ?? []);
   let violations = 0;
   for (const preset of options.presets) {
     const startMs = performance.now();

@@ -3,7 +3,7 @@
  */
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { DARK, LIGHT, svgOf, type Palette } from "@raftarium/scene";
-import { FAMILIES, createStretch, diagramOf, drawDiagram } from "@raftarium/scene/time";
+import { FAMILIES, createSegment, diagramOf, drawDiagram } from "@raftarium/scene/time";
 import { expect, test } from "vitest";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/scenarios.ts";
@@ -11,11 +11,11 @@ import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/s
 const SIZE = { width: 960, height: 240 };
 
 function picture({ observations }: Scene, seconds: number, palette: Palette): string {
-  const segment = createStretch(EMPTY_VIEW);
+  const segment = createSegment(EMPTY_VIEW);
   for (const observation of observations) segment.take(observation);
   const nowUs = segment.toUs;
   const diagram = diagramOf({
-    stretches: [segment],
+    segments: [segment],
     bands: [],
     window: { fromUs: nowUs - seconds * 1_000_000, toUs: nowUs + 200_000 },
     nowUs,

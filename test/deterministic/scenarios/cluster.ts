@@ -5,7 +5,7 @@
  */
 import { bodyFromCore } from "@raftarium/node";
 import { createFold, summarize } from "@raftarium/observer";
-import { describeObservation, messageText, wordsText } from "@raftarium/words";
+import { describeObservation, messageText, spansToText } from "@raftarium/words";
 import { createRaft } from "@raftarium/raft";
 import type {
   ConfigurationChange,
@@ -388,7 +388,7 @@ export class ScenarioCluster {
     if (OMITTED_OBSERVATIONS.has(body.kind)) return;
     const event = describeObservation({ ...stamp, body }, before);
     if (event === null) return;
-    this.#print(`${nodeId} ${wordsText(event.words({ many: false, count: event.count }))}`);
+    this.#print(`${nodeId} ${spansToText(event.words({ many: false, count: event.count }))}`);
   }
 
   #print(line: string): void {

@@ -1,7 +1,7 @@
 /** Tests the output of `pnpm simulate` when a known bug is injected into the Raft core. */
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { PROMISES } from "@raftarium/checker";
+import { INVARIANTS } from "@raftarium/checker";
 import type { Invariant } from "@raftarium/checker";
 import { beforeAll, describe, expect, test } from "vitest";
 
@@ -42,7 +42,7 @@ function expectViolation(trace: string, invariant: string, explanation: string):
   const sentence = `${explanation.charAt(0).toUpperCase()}${explanation.slice(1)}`;
   expect(trace.slice(trace.indexOf("VIOLATION")).trimEnd().split("\n")).toEqual([
     `VIOLATION at ${atSeconds} s: ${invariant}.`,
-    `Invariant:     ${PROMISES[invariant as Invariant]}`,
+    `Invariant:     ${INVARIANTS[invariant as Invariant]}`,
     expect.stringMatching(/^What happened: /),
   ]);
   expect(trace).toContain(`What happened: ${sentence}`);

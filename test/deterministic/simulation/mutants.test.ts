@@ -6,8 +6,8 @@ import { simulate } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
 import { loadMutant } from "../../tools/mutants/load.ts";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import { firstAccusation, NAMED_WORLDS } from "../../tools/mutants/no-bug.ts";
-import { askOracles, oracleOf, ORACLES } from "../../tools/mutants/oracles.ts";
+import { firstViolation, NAMED_PRESETS } from "../../tools/mutants/no-bug.ts";
+import { runOracles, oracleOf, ORACLES } from "../../tools/mutants/oracles.ts";
 import { readOptions } from "../../tools/mutants/options.ts";
 import { nodeCountOf } from "../../tools/mutants/presets.ts";
 
@@ -49,7 +49,7 @@ const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
 
 describe("the simulator detects an injected bug", () => {
   for (const mutant of MUTANTS) {
-    const { bug, world } = mutant;
+    const { bug, preset: world } = mutant;
     if (world === null) continue;
     test(bug, { timeout: 300_000 }, async () => {
       using loaded = await loadMutant(mutant);
@@ -69,18 +69,18 @@ describe("the simulator detects an injected bug", () => {
 });
 
 test("the unmodified code causes no violation in any mutant preset", { timeout: 300_000 }, () => {
-  const used = new Set(MUTANTS.flatMap(({ world }) => (world === null ? [] : [world])));
-  const all = NAMED_WORLDS.map(([, world]) => world);
+  const used = new Set(MUTANTS.flatMap(({ preset: world }) => (world === null ? [] : [world])));
+  const all = NAMED_PRESETS.map(([, world]) => world);
   expect(all).toEqual(expect.arrayContaining([...used]));
-  for (const world of all) expect(firstAccusation(world, CLEAN_SEEDS)).toBeNull();
+  for (const world of all) expect(firstViolation(world, CLEAN_SEEDS)).toBeNull();
 });
 
 test("each checker is evaluated independently of the others", { timeout: 60_000 }, async () => {
   const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a reply sets matchIndex"))!;
-  const world = mutant.world!;
+  const world = mutant.preset!;
   using loaded = await loadMutant(mutant);
   const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: 60_000, anyMsMax: 60_000 };
-  const { first } = askOracles(world, loaded.sabotage, limits);
+  const { first } = runOracles(world, loaded.sabotage, limits);
   expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
   // A run that stops at the first violation ends before the reference model detects the bug.
   const { seed } = first.get("reference model")!;
@@ -101,7 +101,7 @@ test(
 );
 
 test("the patches of mutants without a preset also apply to the source", async () => {
-  const withoutPreset = MUTANTS.filter(({ world }) => world === null);
+  const withoutPreset = MUTANTS.filter(({ preset: world }) => world === null);
   expect(withoutPreset.length).toBeGreaterThan(0);
   for (const mutant of withoutPreset) (await loadMutant(mutant))[Symbol.dispose]();
 });

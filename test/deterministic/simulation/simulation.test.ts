@@ -4,7 +4,7 @@ import { checkLinearizable } from "@raftarium/linearizability";
 import { explain, FAULT_KINDS, simulate } from "@raftarium/simulator";
 import type { SimulationResult } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
-import { LATE_ENDS } from "../../tools/mutants/presets.ts";
+import { SLOW_REVOCATIONS } from "../../tools/mutants/presets.ts";
 
 const SECONDS = 20;
 
@@ -59,7 +59,7 @@ describe("deterministic simulation", () => {
 
 test("lock contention on slow disks extends the liveness bound without causing a violation", () => {
   const overrides = {
-    ...LATE_ENDS,
+    ...SLOW_REVOCATIONS,
     lockUserCount: 8,
     entriesPerAppendMax: 1,
     inflightAppendsMax: 1,

@@ -13,7 +13,7 @@ import {
   type WatchResponse,
 } from "@raftarium/protocol/etcd";
 import { EventSchema } from "@raftarium/protocol/mvcc";
-import { callBothWays, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { commandArbitrary, keyArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
@@ -41,7 +41,7 @@ class Stream {
   #waiting = 0;
 
   constructor(client: Client) {
-    this.#call = callBothWays(client, Watch.method.watch);
+    this.#call = callBidiStream(client, Watch.method.watch);
     this.#call.on("data", (answer: WatchResponse) => this.#take(answer));
     this.#call.on("error", () => undefined);
   }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Metadata } from "@grpc/grpc-js";
 import { Auth, Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { createAuthority, type CertificateOf } from "@raftarium/grpc/testing";
+import { createAuthority, type CertificateKeyPair } from "@raftarium/grpc/testing";
 import { stringify } from "yaml";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, type TestCluster } from "./cluster.ts";
@@ -23,7 +23,7 @@ let cluster: TestCluster;
 let page: Playground;
 let agentRunning: Running | undefined;
 /** The certificate that the nodes and the agent share. */
-let certificate: CertificateOf;
+let certificate: CertificateKeyPair;
 let tls: object;
 const tokenFile = join(directory, "token");
 

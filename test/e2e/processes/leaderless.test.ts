@@ -1,10 +1,14 @@
 /** Tests the computation of leaderless intervals from observations. */
-import { message, observed, role, type Said } from "@raftarium/observer/testing";
+import { message, observed, role, type ObservationSpec } from "@raftarium/observer/testing";
 import type { Role } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { windowsOf } from "./leaderless.ts";
 
-const became = (ms: number, nodeId: number, to: Role): Said => [nodeId, role(to, 1), ms * 1000];
+const became = (ms: number, nodeId: number, to: Role): ObservationSpec => [
+  nodeId,
+  role(to, 1),
+  ms * 1000,
+];
 
 test("a leaderless interval lasts from the leader's step-down, or its last message, to the next election win", () => {
   const reports = observed([

@@ -2,8 +2,8 @@
  * Tests the web UI's explanations of why a node makes no progress, on real processes. The simulator
  * tests cover the full set of explanations.
  */
-import { whyOfNode } from "@raftarium/observer";
-import { whyText } from "@raftarium/words";
+import { diagnoseNode } from "@raftarium/observer";
+import { formatDiagnosis } from "@raftarium/words";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "./playground.ts";
 import { eventually } from "./spawn.ts";
@@ -20,8 +20,8 @@ afterAll(() => playground.close());
 async function says(nodeId: string, words: string): Promise<void> {
   await eventually(`node ${nodeId}: ${words}`, async () => {
     const view = await playground.view();
-    const why = whyOfNode(view, Number(nodeId));
-    return why !== null && whyText(why, view.timeUs).includes(words);
+    const why = diagnoseNode(view, Number(nodeId));
+    return why !== null && formatDiagnosis(why, view.timeUs).includes(words);
   });
 }
 

@@ -9,28 +9,33 @@ import { join } from "node:path";
 import { formatHistory } from "@raftarium/linearizability";
 import type { Operation, Verdict } from "@raftarium/linearizability";
 import {
-  FIFTY_AT_ONCE,
-  MAKES,
-  ORDINARY,
-  REGISTER,
-  WRONGS,
-  playCrowd,
+  FIFTY_CLIENTS_ONE_KEY,
+  HISTORY_GENERATORS,
+  DEFAULT_SHAPE,
+  REGISTER_SHAPE,
+  GENERIC_CORRUPTIONS,
+  generateContendedHistory,
 } from "@raftarium/linearizability/testing";
-import type { Chance, CrowdShape, HistoryShape, Wrong } from "@raftarium/linearizability/testing";
+import type {
+  Rng,
+  ContentionShape,
+  HistoryShape,
+  GenericCorruption,
+} from "@raftarium/linearizability/testing";
 import { createRandom } from "@raftarium/node";
 
-const crowd: HistoryShape = { ...ORDINARY, operations: 500, keys: 1, clients: 50 };
+const crowd: HistoryShape = { ...DEFAULT_SHAPE, operations: 500, keys: 1, clients: 50 };
 const mostlyCas = { put: 1, get: 2, delete: 0, cas: 5 };
 const withDeletes = { put: 3, get: 5, delete: 1, cas: 1 };
 
 /** Each entry has a name, the history's parameters and the target time in seconds. */
 const shapes: readonly [string, HistoryShape, number][] = [
-  ["10,000 operations, 20 keys, 10 clients", ORDINARY, 2],
-  ["the same, with deletes", { ...ORDINARY, mix: withDeletes }, 2],
-  ["the same, five values in all", { ...ORDINARY, values: 5 }, 2],
-  ["the same, mostly cas", { ...ORDINARY, mix: mostlyCas }, 2],
-  ["4,000 operations, one key, five values", { ...REGISTER, values: 5 }, 10],
-  ["4,000 operations, one key, twenty values", { ...REGISTER, values: 20 }, 10],
+  ["10,000 operations, 20 keys, 10 clients", DEFAULT_SHAPE, 2],
+  ["the same, with deletes", { ...DEFAULT_SHAPE, mix: withDeletes }, 2],
+  ["the same, five values in all", { ...DEFAULT_SHAPE, values: 5 }, 2],
+  ["the same, mostly cas", { ...DEFAULT_SHAPE, mix: mostlyCas }, 2],
+  ["4,000 operations, one key, five values", { ...REGISTER_SHAPE, values: 5 }, 10],
+  ["4,000 operations, one key, twenty values", { ...REGISTER_SHAPE, values: 20 }, 10],
   ["500 operations, one key, 50 clients", crowd, 10],
   ["the same, with deletes", { ...crowd, mix: withDeletes }, 10],
   ["the same, five values in all", { ...crowd, values: 5 }, 10],
@@ -47,30 +52,54 @@ const fewPuts = { puts: 5, cas: 70 };
 const tied = { keys: 20, puts: 25, cas: 10, txns: 20 };
 
 /** Histories from a second generator, in which clients never pause between operations. */
-const crowds: readonly [string, CrowdShape, number][] = [
-  ["50 at once, two values", { ...FIFTY_AT_ONCE, values: 2 }, 10],
-  ["50 at once, twenty values", FIFTY_AT_ONCE, 10],
-  ["the same, a quarter unknown", { ...FIFTY_AT_ONCE, unknown: 25 }, 10],
+const crowds: readonly [string, ContentionShape, number][] = [
+  ["50 at once, two values", { ...FIFTY_CLIENTS_ONE_KEY, values: 2 }, 10],
+  ["50 at once, twenty values", FIFTY_CLIENTS_ONE_KEY, 10],
+  ["the same, a quarter unknown", { ...FIFTY_CLIENTS_ONE_KEY, unknown: 25 }, 10],
   [
     "the same, with deletes",
-    { ...FIFTY_AT_ONCE, puts: 30, deletes: 10, cas: 10, pace: "ends" },
+    { ...FIFTY_CLIENTS_ONE_KEY, puts: 30, deletes: 10, cas: 10, pace: "ends" },
     10,
   ],
-  ["the same, some cas", { ...FIFTY_AT_ONCE, ...someCas }, 10],
-  ["the same, mostly cas", { ...FIFTY_AT_ONCE, ...fewPuts }, 10],
-  ["the same, mostly cas, a quarter unknown", { ...FIFTY_AT_ONCE, ...fewPuts, unknown: 25 }, 10],
-  ["the same, mostly cas, few that are long", { ...FIFTY_AT_ONCE, ...fewPuts, pace: "heavy" }, 10],
-  ["50 at once, five values, mostly cas", { ...FIFTY_AT_ONCE, values: 5, ...fewPuts }, 10],
-  ["50 at once, a hundred values, some cas", { ...FIFTY_AT_ONCE, values: 100, ...someCas }, 10],
-  ["50 at once, all values differ, some cas", { ...FIFTY_AT_ONCE, values: null, ...someCas }, 10],
+  ["the same, some cas", { ...FIFTY_CLIENTS_ONE_KEY, ...someCas }, 10],
+  ["the same, mostly cas", { ...FIFTY_CLIENTS_ONE_KEY, ...fewPuts }, 10],
+  [
+    "the same, mostly cas, a quarter unknown",
+    { ...FIFTY_CLIENTS_ONE_KEY, ...fewPuts, unknown: 25 },
+    10,
+  ],
+  [
+    "the same, mostly cas, few that are long",
+    { ...FIFTY_CLIENTS_ONE_KEY, ...fewPuts, pace: "heavy" },
+    10,
+  ],
+  ["50 at once, five values, mostly cas", { ...FIFTY_CLIENTS_ONE_KEY, values: 5, ...fewPuts }, 10],
+  [
+    "50 at once, a hundred values, some cas",
+    { ...FIFTY_CLIENTS_ONE_KEY, values: 100, ...someCas },
+    10,
+  ],
+  [
+    "50 at once, all values differ, some cas",
+    { ...FIFTY_CLIENTS_ONE_KEY, values: null, ...someCas },
+    10,
+  ],
   [
     "10 clients, 5 tied keys",
-    { ...FIFTY_AT_ONCE, ...tied, keys: 5, clients: 10, values: null },
+    { ...FIFTY_CLIENTS_ONE_KEY, ...tied, keys: 5, clients: 10, values: null },
     10,
   ],
-  ["10 clients, 20 tied keys", { ...FIFTY_AT_ONCE, ...tied, clients: 10, values: null }, 10],
-  ["10 clients, 20 tied keys, twenty values", { ...FIFTY_AT_ONCE, ...tied, clients: 10 }, 10],
-  ["50 clients, 20 tied keys", { ...FIFTY_AT_ONCE, ...tied, values: null }, 10],
+  [
+    "10 clients, 20 tied keys",
+    { ...FIFTY_CLIENTS_ONE_KEY, ...tied, clients: 10, values: null },
+    10,
+  ],
+  [
+    "10 clients, 20 tied keys, twenty values",
+    { ...FIFTY_CLIENTS_ONE_KEY, ...tied, clients: 10 },
+    10,
+  ],
+  ["50 clients, 20 tied keys", { ...FIFTY_CLIENTS_ONE_KEY, ...tied, values: null }, 10],
 ];
 
 /** One combination of history parameters and corruption. */
@@ -78,20 +107,21 @@ interface HistoryCase {
   readonly shape: string;
   readonly history: string;
   readonly goalSeconds: number;
-  readonly make: (rng: Chance) => readonly Operation[];
+  readonly make: (rng: Rng) => readonly Operation[];
 }
 
-const good: Wrong = (history) => [...history];
+const good: GenericCorruption = (history) => [...history];
 
 function historyCases(): readonly HistoryCase[] {
   const calm = shapes.flatMap(([shape, options, goalSeconds]) =>
-    Object.entries(MAKES).map(([history, make]): HistoryCase => {
+    Object.entries(HISTORY_GENERATORS).map(([history, make]): HistoryCase => {
       return { shape, history, goalSeconds, make: (rng) => make(options, rng) };
     }),
   );
   const crowded = crowds.flatMap(([shape, options, goalSeconds]) =>
-    Object.entries({ good, ...WRONGS }).map(([history, change]): HistoryCase => {
-      const make = (rng: Chance): readonly Operation[] => change(playCrowd(options, rng), rng);
+    Object.entries({ good, ...GENERIC_CORRUPTIONS }).map(([history, change]): HistoryCase => {
+      const make = (rng: Rng): readonly Operation[] =>
+        change(generateContendedHistory(options, rng), rng);
       return { shape, history, goalSeconds, make };
     }),
   );

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { setMaxListeners } from "node:events";
 import { lock, watch, type RaftClient } from "@raftarium/client";
-import { WatchJudge, type WatchedEvent, type Written } from "@raftarium/checker";
+import { WatchChecker, type WatchedEvent, type KeyWrite } from "@raftarium/checker";
 import { UNIQUE_KEY_PREFIX } from "./unique-write-workload.ts";
 import { bytesOf, textOf } from "./text.ts";
 
@@ -132,7 +132,7 @@ export class WatchAndLockWorkload {
    *
    * @param written the final contents of the watched keys, each of which was written once
    */
-  async check(written: readonly (Written & { readonly revision: number })[]): Promise<string[]> {
+  async check(written: readonly (KeyWrite & { readonly revision: number })[]): Promise<string[]> {
     const byRevision = new Map(written.map((one) => [one.revision, [one]]));
     const last = Math.max(0, ...byRevision.keys());
     const endMs = performance.now() + WATCH_TIMEOUT_MS;
@@ -147,13 +147,13 @@ export class WatchAndLockWorkload {
     this.#stopWatches.abort();
     await Promise.all(this.#watchLoops);
     const problems = this.#watches.flatMap(({ prefix, events }) => {
-      const wants = ({ key }: Written): boolean => key.startsWith(prefix);
-      const checker = new WatchJudge(
+      const wants = ({ key }: KeyWrite): boolean => key.startsWith(prefix);
+      const checker = new WatchChecker(
         this.#firstRevision,
         (revision) => byRevision.get(revision) ?? [],
         wants,
       );
-      return checker.heard(events) ?? checker.passed(last) ?? [];
+      return checker.checkEvents(events) ?? checker.checkProgress(last) ?? [];
     });
     const all = [...this.#violations, ...problems];
     return all.length <= VIOLATIONS_SHOWN_MAX

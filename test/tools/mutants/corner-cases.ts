@@ -8,7 +8,7 @@ import * as presets from "./presets.ts";
 export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node writes its snapshots with a stale configuration",
-    world: presets.CHANGING_SNAPSHOTS,
+    preset: presets.CHANGING_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -20,7 +20,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a configuration that exists only in the log is lost on restart",
-    world: presets.CHANGING_SNAPSHOTS,
+    preset: presets.CHANGING_SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -32,7 +32,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a WAL segment is removed before the start of the next one is durable",
-    world: presets.SEGMENTS,
+    preset: presets.SEGMENTS,
     packageName: "storage",
     patches: [
       {
@@ -44,7 +44,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a WAL frame marks itself as durable before any fsync",
-    world: presets.SEGMENTS,
+    preset: presets.SEGMENTS,
     packageName: "storage",
     patches: [
       {
@@ -56,7 +56,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a restored session table loses its LRU order and evicts the wrong sessions",
-    world: presets.CROWDED_SESSIONS,
+    preset: presets.CROWDED_SESSIONS,
     packageName: "node",
     patches: [
       {
@@ -70,7 +70,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot includes commands that were applied while it was being written",
-    world: presets.LONG_SNAPSHOTS,
+    preset: presets.LONG_SNAPSHOTS,
     packageName: "kv",
     patches: [
       {
@@ -82,7 +82,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a compacted revision can still be read",
-    world: presets.OLD_REVISIONS,
+    preset: presets.OLD_REVISIONS,
     packageName: "kv",
     patches: [
       {
@@ -94,7 +94,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "compaction discards the versions visible at the oldest readable revision",
-    world: presets.OLD_REVISIONS,
+    preset: presets.OLD_REVISIONS,
     packageName: "kv",
     patches: [
       {
@@ -107,7 +107,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a voter that has just restarted votes while a leader lease may still depend on it",
     // The package's unit tests catch this bug. Simulation runs that expose it are too rare.
-    world: null,
+    preset: null,
     packageName: "raft",
     patches: [
       {
@@ -124,13 +124,13 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader serves lease reads after starting a leadership transfer",
-    world: presets.LEASES_WITH_TRANSFERS,
+    preset: presets.LEASES_WITH_TRANSFERS,
     packageName: "raft",
     patches: [{ file: "transfer.ts", from: "core.reads.leaseVoid = true;", to: "" }],
   },
   {
     bug: "a leader regains its lease after aborting a transfer that may still succeed",
-    world: presets.LATE_TRANSFERS,
+    preset: presets.LATE_TRANSFERS,
     packageName: "raft",
     patches: [
       {
@@ -142,7 +142,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a fully compacted store is restored one revision too early",
-    world: presets.OLD_SNAPSHOTS,
+    preset: presets.OLD_SNAPSHOTS,
     packageName: "kv",
     patches: [
       {
@@ -154,7 +154,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the cached responses of closed sessions still count toward the size limit",
-    world: presets.CROWDED_SESSIONS,
+    preset: presets.CROWDED_SESSIONS,
     packageName: "node",
     patches: [
       {

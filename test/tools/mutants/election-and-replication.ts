@@ -5,7 +5,7 @@ import * as presets from "./presets.ts";
 export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
-    world: presets.SHORT_TERMS,
+    preset: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -17,7 +17,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a vote is not on disk before it is granted",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -29,7 +29,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a new term is not written to disk",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -41,7 +41,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "votes and acknowledgements are sent before their state is durable",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -53,7 +53,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "votes are given without looking at the candidate's log",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       { file: "election.ts", from: "if (!isUpToDate(core, message))", to: "if (!mayVote)" },
@@ -61,7 +61,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "logs are compared by length only, not by last term",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -73,7 +73,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node votes for two candidates in one term",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -85,7 +85,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "votes of an earlier election are counted",
-    world: presets.CAMPAIGNS,
+    preset: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {
@@ -97,7 +97,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower truncates on every append, even without a conflict",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -109,7 +109,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower keeps its own entry when it conflicts with the leader's",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -121,7 +121,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "prevLogIndex is checked, prevLogTerm is not",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -133,7 +133,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower commits beyond the last entry that the leader has sent it",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -150,7 +150,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower acknowledges its whole log instead of the appended entries",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -162,7 +162,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "nextIndex backs up one entry too few",
-    world: presets.SHORT_TERMS,
+    preset: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -174,7 +174,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader ignores a later term in a response",
-    world: presets.CAMPAIGNS,
+    preset: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {

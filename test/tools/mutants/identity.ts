@@ -8,7 +8,7 @@ import * as presets from "./presets.ts";
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node that lost its data directory votes and acknowledges under its old id",
-    world: presets.LOST_DIRECTORIES,
+    preset: presets.LOST_DIRECTORIES,
     packageName: "raft",
     patches: [
       {
@@ -25,7 +25,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node that bootstrapped its own cluster is accepted as a member of another",
-    world: presets.SECOND_FOUNDERS,
+    preset: presets.SECOND_FOUNDERS,
     packageName: "raft",
     patches: [
       {
@@ -37,7 +37,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "directory ids are forgotten on a membership change",
-    world: presets.LOST_DIRECTORIES,
+    preset: presets.LOST_DIRECTORIES,
     packageName: "raft",
     patches: [
       {
@@ -49,7 +49,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a copy of a data directory votes for the original from another address",
-    world: presets.COPIES,
+    preset: presets.COPIES,
     packageName: "raft",
     patches: [
       {
@@ -61,7 +61,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node that is catching up rejects its leader because of an outdated address",
-    world: presets.MOVES,
+    preset: presets.MOVES,
     packageName: "raft",
     patches: [
       {

@@ -5,7 +5,7 @@ import * as presets from "./presets.ts";
 export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader serves reads without confirming its leadership",
-    world: presets.LATE_RESPONSES,
+    preset: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -17,7 +17,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader serves reads before it has committed an entry of its own term",
-    world: presets.READS,
+    preset: presets.READS,
     packageName: "raft",
     patches: [
       {
@@ -29,7 +29,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a stale response confirms the current read round",
-    world: presets.LATE_RESPONSES,
+    preset: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -46,7 +46,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "new reads join a read round that is already in flight",
-    world: presets.LATE_RESPONSES,
+    preset: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -60,7 +60,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a read does not wait for the state machine",
-    world: presets.READS,
+    preset: presets.READS,
     packageName: "raft",
     patches: [
       {
@@ -77,7 +77,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot older than the commit index is installed",
-    world: presets.SNAPSHOTS,
+    preset: presets.SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -89,7 +89,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader that cannot reach a majority does not step down",
-    world: presets.SHORT_TERMS,
+    preset: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -101,7 +101,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a membership change is accepted before this term has a committed entry",
-    world: presets.REMOVALS,
+    preset: presets.REMOVALS,
     packageName: "raft",
     patches: [
       {
@@ -113,7 +113,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a membership change is accepted while another is in progress",
-    world: presets.MEMBERS,
+    preset: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -125,7 +125,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a joint configuration decides by a majority of all its voters together",
-    world: presets.MEMBERS,
+    preset: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -137,7 +137,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "learners count toward majorities",
-    world: presets.MEMBERS,
+    preset: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -149,7 +149,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "matchIndex decreases when responses arrive out of order",
-    world: presets.BROKEN_CONNECTIONS,
+    preset: presets.BROKEN_CONNECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -161,7 +161,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a candidate ignores the leader of its term",
-    world: presets.CAMPAIGNS,
+    preset: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {
@@ -173,7 +173,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "any message resets the election timer",
-    world: presets.CRASHED_LEADERS,
+    preset: presets.CRASHED_LEADERS,
     packageName: "raft",
     patches: [
       {
@@ -187,7 +187,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "election timeouts are all the same",
-    world: presets.SIMULTANEOUS_RESTARTS,
+    preset: presets.SIMULTANEOUS_RESTARTS,
     packageName: "raft",
     patches: [
       {
@@ -199,7 +199,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a vote is granted only to a strictly longer log",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {

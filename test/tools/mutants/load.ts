@@ -4,6 +4,10 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type * as Kv from "@raftarium/kv";
+import type * as Node from "@raftarium/node";
+import type * as Raft from "@raftarium/raft";
+import type * as Storage from "@raftarium/storage";
 import type { Sabotage } from "@raftarium/simulator";
 import type { Mutant } from "./mutant.ts";
 
@@ -77,7 +81,7 @@ export async function loadPatched(
 export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   const loaded = await loadPatched(mutant.packageName, mutant.patches, mutant.bug);
   try {
-    const sabotage = selectComponents(mutant, loaded.exports as Sabotage);
+    const sabotage = selectComponents(mutant, loaded.exports as PatchedExports);
     return { sabotage, [Symbol.dispose]: () => loaded[Symbol.dispose]() };
   } catch (error) {
     loaded[Symbol.dispose]();
@@ -85,7 +89,10 @@ export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   }
 }
 
-function selectComponents({ packageName }: Mutant, loaded: Sabotage): Sabotage {
+/** The exports of a patched package, which is one of these four. */
+type PatchedExports = Partial<typeof Raft & typeof Node & typeof Storage & typeof Kv>;
+
+function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabotage {
   switch (packageName) {
     case "raft":
       return { createRaft: required(loaded.createRaft) };
@@ -93,9 +100,9 @@ function selectComponents({ packageName }: Mutant, loaded: Sabotage): Sabotage {
       return {
         startRaftNode: required(loaded.startRaftNode),
         withSessions: required(loaded.withSessions),
-        Attempts: required(loaded.Attempts),
+        Attempts: required(loaded.RequestDispatcher),
         Retries: required(loaded.Retries),
-        Turns: required(loaded.Turns),
+        Turns: required(loaded.CooperativeScheduler),
         BoundedStream: required(loaded.BoundedStream),
       };
     case "storage":
@@ -105,7 +112,7 @@ function selectComponents({ packageName }: Mutant, loaded: Sabotage): Sabotage {
         createKv: required(loaded.createKv),
         Lessor: required(loaded.Lessor),
         WatchStream: required(loaded.WatchStream),
-        waitForTurn: required(loaded.waitForTurn),
+        waitForTurn: required(loaded.waitUntilFirst),
       };
   }
 }

@@ -3,14 +3,14 @@
  * for its flags.
  */
 import { print, runCommand } from "../../support/command.ts";
-import { hunt } from "../../deterministic/explore/find-violation.ts";
-import { loadWindowedCore } from "../../deterministic/explore/inspectable-core.ts";
+import { findViolation } from "../../deterministic/explore/find-violation.ts";
+import { loadInspectableCore } from "../../deterministic/explore/inspectable-core.ts";
 import { loadMutant } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
-import { firstAccusation, NAMED_WORLDS } from "./no-bug.ts";
+import { firstViolation, NAMED_PRESETS } from "./no-bug.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
-import { askOracles, ORACLES } from "./oracles.ts";
+import { runOracles, ORACLES } from "./oracles.ts";
 import type { Limits, Verdicts } from "./oracles.ts";
 import { runUnitTests } from "./unit-tests.ts";
 
@@ -29,8 +29,8 @@ function runWithoutBug({ seedsMax }: Options): number {
   print(row(["Preset", `seeds 1 to ${seedsMax} of the unmodified code`]));
   print(row(["---", "---"]));
   let violationCount = 0;
-  for (const [name, preset] of NAMED_WORLDS) {
-    const found = firstAccusation(preset, seedsMax);
+  for (const [name, preset] of NAMED_PRESETS) {
+    const found = firstViolation(preset, seedsMax);
     if (found !== null) violationCount += 1;
     print(row([name, found === null ? "no violation" : `${found.seed}: ${found.invariant}`]));
   }
@@ -93,11 +93,11 @@ interface Simulated {
 }
 
 async function runSimulation(mutant: Mutant, limits: Limits): Promise<Simulated> {
-  const { world: preset } = mutant;
+  const { preset } = mutant;
   if (preset === null)
     return { isFound: false, cells: [NOT_TRIED, ...ORACLES.map(() => NOT_TRIED)] };
   using loaded = await loadMutant(mutant);
-  const verdicts = askOracles(preset, loaded.sabotage, limits);
+  const verdicts = runOracles(preset, loaded.sabotage, limits);
   const seeds = [...verdicts.first.values()].map(({ seed }) => seed);
   const isFound = seeds.length > 0;
   const killedBy = isFound ? String(Math.min(...seeds)) : `none of ${verdicts.seeds}`;
@@ -117,7 +117,7 @@ function oracleCells({ first, seedsToTheEnd }: Verdicts, { oracleSeeds }: Limits
 
 async function runModelChecker(mutant: Mutant): Promise<string> {
   if (mutant.packageName !== "raft") return NOT_TRIED;
-  const { found, states } = hunt(await loadWindowedCore(mutant.patches));
+  const { found, states } = findViolation(await loadInspectableCore(mutant.patches));
   if (found === null || found.found === null)
     return `${NONE} in ${states.toLocaleString("en-US")} states`;
   const { path, violation } = found.found;

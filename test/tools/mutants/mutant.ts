@@ -1,5 +1,5 @@
 /** The definition of a mutant: a known bug, expressed as patches to the source. */
-import type { World } from "./presets.ts";
+import type { Preset } from "./presets.ts";
 
 export interface Patch {
   /** The path of the file, relative to the package's `src`. */
@@ -16,7 +16,7 @@ export interface Mutant {
    * The simulator preset that exposes the bug quickly, or null if the simulation is not expected to
    * find it.
    */
-  readonly world: World | null;
+  readonly preset: Preset | null;
   readonly packageName: "raft" | "node" | "storage" | "kv";
   readonly patches: readonly Patch[];
 }

@@ -6,9 +6,9 @@ import { simulate } from "@raftarium/simulator";
 import type { Detection } from "./oracles.ts";
 import { SIMULATED_SECONDS } from "./oracles.ts";
 import * as presets from "./presets.ts";
-import type { World } from "./presets.ts";
+import type { Preset } from "./presets.ts";
 
-export const NAMED_WORLDS: readonly (readonly [name: string, preset: World])[] = Object.entries(
+export const NAMED_PRESETS: readonly (readonly [name: string, preset: Preset])[] = Object.entries(
   presets,
 ).flatMap(([name, found]) =>
   typeof found === "object" ? [[name.toLowerCase().replaceAll("_", " "), found] as const] : [],
@@ -18,7 +18,7 @@ export const NAMED_WORLDS: readonly (readonly [name: string, preset: World])[] =
  * Runs the unmodified code with seeds 1 to `seeds`. Returns the first violation, or null if there
  * is none.
  */
-export function firstAccusation(preset: World, seeds: number): Detection | null {
+export function firstViolation(preset: Preset, seeds: number): Detection | null {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const nodeCount = presets.nodeCountOf(seed, preset);
     const run = { seed, nodeCount, seconds: SIMULATED_SECONDS, overrides: preset };

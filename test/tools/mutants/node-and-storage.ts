@@ -5,7 +5,7 @@ import * as presets from "./presets.ts";
 export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a proposal is matched by index only, so another client's command is acknowledged",
-    world: presets.ELECTIONS,
+    preset: presets.ELECTIONS,
     packageName: "node",
     patches: [
       {
@@ -17,7 +17,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a proposal with an unknown outcome is reported as superseded",
-    world: presets.SNAPSHOTS,
+    preset: presets.SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -29,7 +29,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the WAL is reported as durable without an fsync",
-    world: presets.POWER_LOSS,
+    preset: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -43,7 +43,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot replaces the log before its data is fsynced",
-    world: presets.POWER_LOSS,
+    preset: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -55,7 +55,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot's rename is not fsynced before the log is compacted",
-    world: presets.POWER_LOSS,
+    preset: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -70,7 +70,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "data that a killed process left in the page cache is treated as durable",
-    world: presets.DISKS,
+    preset: presets.DISKS,
     packageName: "storage",
     patches: [
       {
@@ -82,7 +82,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the first transactions succeed regardless of their compares",
-    world: presets.BUSY,
+    preset: presets.BUSY,
     packageName: "kv",
     patches: [
       {
@@ -94,7 +94,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a retry is executed again",
-    world: presets.RETRIES,
+    preset: presets.RETRIES,
     packageName: "node",
     patches: [
       {
@@ -106,7 +106,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "sessions are not restored from a snapshot, so a retry is executed again",
-    world: presets.RETRIES_AFTER_SNAPSHOTS,
+    preset: presets.RETRIES_AFTER_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -118,7 +118,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "data whose fsync failed is treated as durable because it is readable",
-    world: presets.FAILED_SYNCS,
+    preset: presets.FAILED_SYNCS,
     packageName: "storage",
     patches: [
       {

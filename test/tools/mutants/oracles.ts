@@ -5,7 +5,7 @@ import type { Violation } from "@raftarium/checker";
 import { simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
 import { nodeCountOf } from "./presets.ts";
-import type { World } from "./presets.ts";
+import type { Preset } from "./presets.ts";
 
 /** The simulated duration of each run. */
 export const SIMULATED_SECONDS = 6;
@@ -56,7 +56,7 @@ export interface Limits {
  * each oracle is evaluated independently. If no oracle detects it, further seeds run until the
  * first violation.
  */
-export function askOracles(preset: World, sabotage: Sabotage, limits: Limits): Verdicts {
+export function runOracles(preset: Preset, sabotage: Sabotage, limits: Limits): Verdicts {
   const first = new Map<Oracle, Detection>();
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;

@@ -10,7 +10,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
     bug: "entries are applied although the snapshot before them was never restored",
     // The package's unit tests catch this bug. It needs three snapshots in a row, which is too rare
     // in simulation because leaders retain the entries that a follower needs after a snapshot.
-    world: null,
+    preset: null,
     packageName: "node",
     patches: [
       {
@@ -22,7 +22,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot abandoned after its last chunk is never reported to the core",
-    world: presets.OVERTAKEN_SNAPSHOTS,
+    preset: presets.OVERTAKEN_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -34,7 +34,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a voter that sees a later term is free to vote during the leader lease",
-    world: presets.LEASES,
+    preset: presets.LEASES,
     packageName: "raft",
     patches: [
       {
@@ -46,7 +46,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node forced to campaign counts its own vote during the leader lease",
-    world: presets.LEASES,
+    preset: presets.LEASES,
     packageName: "raft",
     patches: [
       {
@@ -58,7 +58,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the entries that a follower needs after an in-flight snapshot are compacted",
-    world: presets.SNAPSHOTS,
+    preset: presets.SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -70,7 +70,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "leadership is transferred to a follower that has stopped acknowledging entries",
-    world: presets.PRIORITIES,
+    preset: presets.PRIORITIES,
     packageName: "raft",
     patches: [
       {
@@ -82,7 +82,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader with a full disk keeps leading although other nodes have space",
-    world: presets.BUSY,
+    preset: presets.BUSY,
     packageName: "raft",
     patches: [
       {
@@ -94,7 +94,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a stale member list adds a removed member again",
-    world: presets.MEMBER_LISTS,
+    preset: presets.MEMBER_LISTS,
     packageName: "raft",
     patches: [
       {

@@ -1,7 +1,7 @@
 /** Building blocks for presets: faults, client load, clocks and networks. */
 import type { FaultKind, FaultPlan, Swarm } from "@raftarium/simulator";
 
-export type World = Partial<Swarm>;
+export type Preset = Partial<Swarm>;
 
 export const MS = 1000;
 
@@ -15,9 +15,9 @@ export function faults(
 }
 
 /** Overrides nothing, so every setting is sampled from the seed. */
-export const DEFAULTS: World = {};
+export const DEFAULTS: Preset = {};
 
-export const BUSY: World = {
+export const BUSY: Preset = {
   tickUs: 50 * MS,
   electionTicksMin: 6,
   electionTicksMax: 12,
@@ -39,7 +39,7 @@ export const BUSY: World = {
  * Elections and everything they depend on take a fifth of the usual time, so a bug that needs four
  * consecutive leaders appears within seconds.
  */
-export const QUICK_ELECTIONS: World = {
+export const QUICK_ELECTIONS: Preset = {
   tickUs: 5 * MS,
   electionTicksMin: 12,
   electionTicksMax: 24,
@@ -49,7 +49,7 @@ export const QUICK_ELECTIONS: World = {
 };
 
 /** A light client load, so logs grow by little more than each leader's no-op entry. */
-export const QUIET: World = {
+export const QUIET: Preset = {
   ...QUICK_ELECTIONS,
   clientCount: 1,
   keyCount: 1,

@@ -12,14 +12,14 @@ import {
   SLOW_NETWORK,
   FAST_NETWORK,
 } from "./preset-parts.ts";
-import type { World } from "./preset-parts.ts";
+import type { Preset } from "./preset-parts.ts";
 
 export { BUSY, DEFAULTS } from "./preset-parts.ts";
-export type { World } from "./preset-parts.ts";
+export type { Preset } from "./preset-parts.ts";
 export * from "./storage-presets.ts";
 
 /** Leaders change frequently and leave unreplicated entries behind. */
-export const ELECTIONS: World = {
+export const ELECTIONS: Preset = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
   entriesPerAppendMax: 2,
@@ -30,7 +30,7 @@ export const ELECTIONS: World = {
  * Each leader lasts only one or two round trips and sends one entry per append, as in Figure 8 of
  * the paper.
  */
-export const SHORT_TERMS: World = {
+export const SHORT_TERMS: Preset = {
   ...QUIET,
   entriesPerAppendMax: 1,
   inflightAppendsMax: 1,
@@ -39,14 +39,14 @@ export const SHORT_TERMS: World = {
 };
 
 /** Elections follow each other so quickly that votes arrive after their election has ended. */
-export const CAMPAIGNS: World = {
+export const CAMPAIGNS: Preset = {
   ...QUIET,
   network: { ...LATE_NETWORK, delayUsMin: MS, jitterUs: 12 * MS, duplicateRate: 0 },
   faults: faults(8, 20, "campaign", "isolate leader"),
 };
 
 /** Like `CAMPAIGNS`, but messages may also be duplicated. */
-export const DUPLICATE_VOTES: World = {
+export const DUPLICATE_VOTES: Preset = {
   ...CAMPAIGNS,
   network: { ...LATE_NETWORK, delayUsMin: MS, jitterUs: 12 * MS },
 };
@@ -55,7 +55,7 @@ export const DUPLICATE_VOTES: World = {
  * Nodes start from copies of data directories, with or without the original running, and all nodes
  * campaign often.
  */
-export const COPIES: World = {
+export const COPIES: Preset = {
   ...CAMPAIGNS,
   nodeCount: 3,
   faults: [
@@ -69,7 +69,7 @@ export const COPIES: World = {
  * All nodes restart at once and messages are slow, so only randomized timeouts can break a split
  * vote.
  */
-export const SIMULTANEOUS_RESTARTS: World = {
+export const SIMULTANEOUS_RESTARTS: Preset = {
   ...QUIET,
   network: { ...SLOW_NETWORK, delayUsMin: 6 * MS, jitterUs: 0 },
   tickUs: 2 * MS,
@@ -80,7 +80,7 @@ export const SIMULTANEOUS_RESTARTS: World = {
 };
 
 /** Some clocks run twice as fast as others. */
-export const CLOCKS: World = {
+export const CLOCKS: Preset = {
   ...QUIET,
   faults: [...faults(60, 800, "clock rate"), ...faults(100, 120, "isolate leader", "crash leader")],
 };
@@ -89,7 +89,7 @@ export const CLOCKS: World = {
  * There is usually no leader when a majority recovers, and a reachable node requests votes
  * frequently.
  */
-export const CRASHED_LEADERS: World = {
+export const CRASHED_LEADERS: Preset = {
   ...CLOCKS,
   preVote: true,
   nodeCount: 5,
@@ -97,7 +97,7 @@ export const CRASHED_LEADERS: World = {
 };
 
 /** A deposed leader keeps serving requests, unaware that another leader was elected. */
-export const READS: World = {
+export const READS: Preset = {
   ...BUSY,
   keyCount: 1,
   network: LATE_NETWORK,
@@ -109,7 +109,7 @@ export const READS: World = {
  * The leader receives responses late and transfers leadership in the meantime, while it still
  * serves reads.
  */
-export const LATE_RESPONSES: World = {
+export const LATE_RESPONSES: Preset = {
   ...QUIET,
   clientCount: 12,
   thinkUs: 40 * MS,
@@ -126,7 +126,7 @@ export const LATE_RESPONSES: World = {
  * Message delays are as long as elections, so responses arrive after the leader that sent them was
  * replaced.
  */
-export const LONG_ROUNDS: World = {
+export const LONG_ROUNDS: Preset = {
   ...LATE_RESPONSES,
   ...QUICK_ELECTIONS,
   network: { ...LATE_NETWORK, delayUsMin: 5 * MS, jitterUs: 15 * MS, duplicateRate: 0 },
@@ -136,7 +136,7 @@ export const LONG_ROUNDS: World = {
 /**
  * Leaders serve lease reads while nodes that were just cut off from them are forced to campaign.
  */
-export const LEASES: World = {
+export const LEASES: Preset = {
   ...QUIET,
   clientCount: 12,
   thinkUs: 20 * MS,
@@ -150,7 +150,7 @@ export const LEASES: World = {
 };
 
 /** The preferred leader has a hung disk but still responds to messages. */
-export const PRIORITIES: World = {
+export const PRIORITIES: Preset = {
   ...BUSY,
   ...QUICK_ELECTIONS,
   thinkUs: 20 * MS,
@@ -160,7 +160,7 @@ export const PRIORITIES: World = {
 };
 
 /** Writes often have an unknown outcome and are retried with the same sequence number. */
-export const RETRIES: World = {
+export const RETRIES: Preset = {
   ...BUSY,
   keyCount: 1,
   leaseReads: false,
@@ -171,21 +171,21 @@ export const RETRIES: World = {
 };
 
 /** Like `RETRIES`, but a retry may reach a node that was restored from a snapshot. */
-export const RETRIES_AFTER_SNAPSHOTS: World = {
+export const RETRIES_AFTER_SNAPSHOTS: Preset = {
   ...RETRIES,
   snapshotEntries: 8,
   trailingEntries: 0,
 };
 
 /** Like `RETRIES_AFTER_SNAPSHOTS`, but with more clients than the session limit. */
-export const CROWDED_SESSIONS: World = {
+export const CROWDED_SESSIONS: Preset = {
   ...RETRIES_AFTER_SNAPSHOTS,
   sessionsMax: 4,
   faults: faults(600, 300, "crash", "crash leader"),
 };
 
 /** Responses arrive out of order, and connections break. */
-export const BROKEN_CONNECTIONS: World = {
+export const BROKEN_CONNECTIONS: Preset = {
   ...BUSY,
   network: { ...LATE_NETWORK, delayUsMin: MS },
   faults: faults(200, 100, "crash"),
@@ -195,7 +195,7 @@ export const BROKEN_CONNECTIONS: World = {
  * Voters restart so quickly that a leader lease based on their earlier responses is still valid,
  * and the leader learns of its successor late.
  */
-export const SHORT_RESTARTS: World = {
+export const SHORT_RESTARTS: Preset = {
   ...LEASES,
   nodeCount: 3,
   clientCount: 6,
@@ -209,16 +209,16 @@ export const SHORT_RESTARTS: World = {
 };
 
 /** Leaders use lease reads, transfer leadership frequently, and learn the outcome late. */
-export const LEASES_WITH_TRANSFERS: World = { ...LATE_RESPONSES, leaseReads: true };
+export const LEASES_WITH_TRANSFERS: Preset = { ...LATE_RESPONSES, leaseReads: true };
 
 /** A leader aborts a leadership transfer that then succeeds anyway. */
-export const LATE_TRANSFERS: World = {
+export const LATE_TRANSFERS: Preset = {
   ...LEASES_WITH_TRANSFERS,
   faults: faults(1500, 10, "late handover"),
 };
 
 /** Clients read past revisions while the history is being compacted. */
-export const OLD_REVISIONS: World = {
+export const OLD_REVISIONS: Preset = {
   ...BUSY,
   pastReadUs: 10 * MS,
   historyRevisionsMax: 40,
@@ -227,7 +227,7 @@ export const OLD_REVISIONS: World = {
 };
 
 /** Like `OLD_REVISIONS`, but nodes also restart from snapshots of the compacted store. */
-export const OLD_SNAPSHOTS: World = {
+export const OLD_SNAPSHOTS: Preset = {
   ...OLD_REVISIONS,
   keyCount: 1,
   deleteShare: 0.5,
@@ -239,7 +239,7 @@ export const OLD_SNAPSHOTS: World = {
 /**
  * Members are added and removed continually, while messages are delayed and leaders are isolated.
  */
-export const MEMBERS: World = {
+export const MEMBERS: Preset = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
   faults: faults(
@@ -255,7 +255,7 @@ export const MEMBERS: World = {
 };
 
 /** Several operators change the membership concurrently, using stale member lists. */
-export const MEMBER_LISTS: World = {
+export const MEMBER_LISTS: Preset = {
   ...BUSY,
   thinkUs: 40 * MS,
   operators: 3,
@@ -271,7 +271,7 @@ export const MEMBER_LISTS: World = {
  * voters, majorities of two different three-voter configurations need not overlap (Ongaro,
  * raft-dev, 2015).
  */
-export const REMOVALS: World = {
+export const REMOVALS: Preset = {
   ...QUIET,
   nodeCount: 4,
   operators: 3,
@@ -286,7 +286,7 @@ export const REMOVALS: World = {
 /**
  * Disks are so slow that a new leader's entries arrive before the entries they replace are written.
  */
-export const OVERTAKEN_WRITES: World = {
+export const OVERTAKEN_WRITES: Preset = {
   ...ELECTIONS,
   syncUsMin: 40 * MS,
   syncJitterUs: 60 * MS,
@@ -294,7 +294,7 @@ export const OVERTAKEN_WRITES: World = {
 };
 
 /** Nodes change their addresses while other nodes join. */
-export const MOVES: World = {
+export const MOVES: Preset = {
   ...BUSY,
   faults: [
     ...faults(900, 800, "move"),
@@ -304,15 +304,15 @@ export const MOVES: World = {
 };
 
 /** Settings sampled from the seed, plus clients that watch keys. */
-export const WATCHES: World = { watcherCount: 3 };
+export const WATCHES: Preset = { watcherCount: 3 };
 
 /**
  * Settings sampled from the seed, plus clients that compete for a lock, each with its own lease.
  */
-export const LEASE_HOLDERS: World = { lockUserCount: 3 };
+export const LEASE_HOLDERS: Preset = { lockUserCount: 3 };
 
 /** Clients compete for a lock, and slow fsyncs delay the revocation of their leases. */
-export const LATE_ENDS: World = {
+export const SLOW_REVOCATIONS: Preset = {
   ...BUSY,
   clientCount: 1,
   thinkUs: 200 * MS,
@@ -324,6 +324,6 @@ export const LATE_ENDS: World = {
 };
 
 /** Returns the cluster size for a seed: the preset's size if it has one, and otherwise 3 or 5. */
-export function nodeCountOf(seed: number, preset: World | null): number {
+export function nodeCountOf(seed: number, preset: Preset | null): number {
   return preset?.nodeCount ?? (seed % 2 === 0 ? 3 : 5);
 }

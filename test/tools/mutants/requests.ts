@@ -7,7 +7,7 @@ import * as presets from "./presets.ts";
 export const REQUEST_MUTANTS: readonly Mutant[] = [
   {
     bug: "a forwarded write is sent again although it may be in the leader's log",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -19,7 +19,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write is proposed again although it is in a deposed leader's log",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -31,7 +31,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write that times out while it is in the log is reported as failed",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -43,7 +43,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client reports a write as failed although an earlier attempt may have succeeded",
-    world: presets.RETRIES,
+    preset: presets.RETRIES,
     packageName: "node",
     patches: [
       {
@@ -55,7 +55,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client without a session retries a write whose outcome is unknown",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -67,7 +67,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a stream's backpressure flag stays set after a reconnect",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -79,7 +79,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a slow command is applied in one step and blocks the event loop",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -93,7 +93,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a slow read never yields to the event loop",
-    world: presets.DEFAULTS,
+    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {

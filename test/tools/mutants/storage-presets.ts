@@ -1,9 +1,9 @@
 /** Presets that stress snapshots, disks and data directories. */
 import { MS, faults, BUSY, QUICK_ELECTIONS, LATE_NETWORK, FAST_NETWORK } from "./preset-parts.ts";
-import type { World } from "./preset-parts.ts";
+import type { Preset } from "./preset-parts.ts";
 
 /** The log is compacted quickly, so a node that was unreachable needs a snapshot. */
-export const SNAPSHOTS: World = {
+export const SNAPSHOTS: Preset = {
   ...BUSY,
   network: LATE_NETWORK,
   requestTimeoutUs: 5000 * MS,
@@ -17,7 +17,7 @@ export const SNAPSHOTS: World = {
 /**
  * Snapshots have many chunks, so the leader changes or takes a newer snapshot during a transfer.
  */
-export const CHUNKS: World = {
+export const CHUNKS: Preset = {
   ...SNAPSHOTS,
   ...QUICK_ELECTIONS,
   network: { ...LATE_NETWORK, jitterUs: 10 * MS },
@@ -26,7 +26,7 @@ export const CHUNKS: World = {
 };
 
 /** Restores are so slow that the next snapshot arrives before one finishes. */
-export const SLOW_RESTORES: World = {
+export const SLOW_RESTORES: Preset = {
   ...SNAPSHOTS,
   network: FAST_NETWORK,
   snapshotReadUsMax: 2000 * MS,
@@ -34,7 +34,7 @@ export const SLOW_RESTORES: World = {
 };
 
 /** A leader's snapshot arrives while the node is still writing its own snapshot to a slow disk. */
-export const OVERTAKEN_SNAPSHOTS: World = {
+export const OVERTAKEN_SNAPSHOTS: Preset = {
   ...SNAPSHOTS,
   snapshotChunkBytes: 64,
   network: { ...FAST_NETWORK, dropRate: 0.2 },
@@ -47,7 +47,7 @@ export const OVERTAKEN_SNAPSHOTS: World = {
  * Nodes crash and the leader receives responses late, so snapshots cover entries that a follower
  * has not yet acknowledged.
  */
-export const BROKEN_SNAPSHOTS: World = {
+export const BROKEN_SNAPSHOTS: Preset = {
   ...SNAPSHOTS,
   ...QUICK_ELECTIONS,
   network: FAST_NETWORK,
@@ -55,7 +55,7 @@ export const BROKEN_SNAPSHOTS: World = {
 };
 
 /** Writing a snapshot takes as long as several commands, and nodes soon restart from it. */
-export const LONG_SNAPSHOTS: World = {
+export const LONG_SNAPSHOTS: Preset = {
   ...BUSY,
   keyCount: 4,
   historyRevisionsMax: 40,
@@ -67,7 +67,7 @@ export const LONG_SNAPSHOTS: World = {
 };
 
 /** Nodes crash and lose power frequently, and fsyncs are slow. */
-export const DISKS: World = {
+export const DISKS: Preset = {
   ...BUSY,
   syncUsMin: 5 * MS,
   syncJitterUs: 5 * MS,
@@ -81,7 +81,7 @@ export const DISKS: World = {
 /**
  * One or all nodes occasionally lose power, with enough time in between for disks to make progress.
  */
-export const POWER_LOSS: World = {
+export const POWER_LOSS: Preset = {
   ...BUSY,
   syncUsMin: MS,
   syncJitterUs: MS,
@@ -94,7 +94,7 @@ export const POWER_LOSS: World = {
 /**
  * Members are added and removed, and nodes restart from snapshots that are taken every few entries.
  */
-export const CHANGING_SNAPSHOTS: World = {
+export const CHANGING_SNAPSHOTS: Preset = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
   snapshotEntries: 8,
@@ -103,13 +103,13 @@ export const CHANGING_SNAPSHOTS: World = {
 };
 
 /** A disk failure is followed by a power loss. */
-export const FAILED_SYNCS: World = {
+export const FAILED_SYNCS: Preset = {
   ...POWER_LOSS,
   faults: [...faults(300, 60, "failing disk"), ...faults(500, 60, "crash all")],
 };
 
 /** WAL segments are small, snapshots are frequent, and nodes lose power. */
-export const SEGMENTS: World = {
+export const SEGMENTS: Preset = {
   ...BUSY,
   syncUsMin: MS,
   syncJitterUs: 5 * MS,
@@ -122,7 +122,7 @@ export const SEGMENTS: World = {
 };
 
 /** Nodes lose their data directories while other nodes lag behind. */
-export const LOST_DIRECTORIES: World = {
+export const LOST_DIRECTORIES: Preset = {
   ...BUSY,
   faults: [
     ...faults(300, 100, "lost directory"),
@@ -131,7 +131,7 @@ export const LOST_DIRECTORIES: World = {
 };
 
 /** New members have already bootstrapped a cluster of their own. */
-export const SECOND_FOUNDERS: World = {
+export const SECOND_FOUNDERS: Preset = {
   ...BUSY,
   faults: faults(400, 1000, "second founder", "isolate leader", "crash leader"),
 };

@@ -29,17 +29,17 @@ describe("help and global options", () => {
     ["--cert a.crt get fruit", "expected a certificate and its key"],
     ["--cacert /nowhere/ca.crt get fruit", "expected a readable file"],
   ])("the command line '%s' exits with 64 and prints: %s", async (typed, hint) => {
-    const { exitCode, complaints } = await run(typed.split(" "));
+    const { exitCode, stderr: complaints } = await run(typed.split(" "));
     expect(exitCode).toBe(EXIT.usage);
     expect(complaints).toContain(hint);
   });
 
   test("a --timeout without a unit prints a warning that names both interpretations", async () => {
     const get = ["--endpoints", "127.0.0.1:1", "get", "a", "--timeout"];
-    expect((await run([...get, "50"])).complaints).toContain(
+    expect((await run([...get, "50"])).stderr).toContain(
       "warning: --timeout 50 is 50 ms for a call, but 50 s for check-history; write 50ms or 50s\n",
     );
-    expect((await run([...get, "50ms"])).complaints).not.toContain("warning");
+    expect((await run([...get, "50ms"])).stderr).not.toContain("warning");
   });
 
   test("--endpoints overrides RAFTARIUM_ENDPOINTS, which overrides ETCDCTL_ENDPOINTS", async () => {

@@ -109,6 +109,6 @@ describe("playground commands", () => {
     const { client } = await playground();
     const result = await client("crash", "9");
     expect(result.exitCode).toBe(EXIT.failed);
-    expect(result.complaints).toContain("cannot crash node 9: no such node");
+    expect(result.stderr).toContain("cannot crash node 9: no such node");
   });
 });

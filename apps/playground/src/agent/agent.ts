@@ -1,7 +1,7 @@
 /**
  * Implements `raftarium agent`, which starts nodes from configuration files and supervises them.
  */
-import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
+import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
@@ -20,12 +20,12 @@ const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalW
 
 /** Runs the agent until it receives a signal. `program` is the path of the node program. */
 export async function agent(args: readonly string[], program: string): Promise<void> {
-  outliveOutput();
+  ignoreOutputErrors();
   try {
     await start(parseAgentOptions(args), program);
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE);
-    say(process.stderr, (error as Error).message);
+    printLine(process.stderr, (error as Error).message);
     process.exit(error instanceof ConfigError ? EXIT_USAGE : 1);
   }
 }
@@ -51,17 +51,17 @@ async function start(options: AgentOptions, program: string): Promise<void> {
   };
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.on(signal, () => void shutDown());
-  onLaunchersEnd(() => void shutDown());
+  onLauncherExit(() => void shutDown());
 
   await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
-  say(process.stdout, `The agent is ready at ${host}:${port}`);
+  printLine(process.stdout, `The agent is ready at ${host}:${port}`);
 }
 
 function printHealth({ nodeId, health, pid, cause, lastWords }: ProcessView): void {
   const details = [pid === 0 ? "" : `pid ${pid}`, cause, lastWords].filter(
     (detail) => detail !== "",
   );
-  say(process.stdout, `node ${nodeId}: ${[health, ...details].join(", ")}`);
+  printLine(process.stdout, `node ${nodeId}: ${[health, ...details].join(", ")}`);
 }
 
 function nodeSpecOf(file: string, program: string): NodeSpec {

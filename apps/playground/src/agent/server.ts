@@ -2,7 +2,7 @@
 import { createServer as createPlainServer, type IncomingMessage } from "node:http";
 import { createServer as createTlsServer, type Server } from "node:https";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { say } from "@raftarium/system";
+import { printLine } from "@raftarium/system";
 import { healths } from "@raftarium/protocol";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { CertificateFiles, type TlsFiles } from "@raftarium/grpc/tls";
@@ -38,14 +38,14 @@ export function serve(
   return listenOnAddress(server, port, host);
 }
 
-const report = (text: string): void => say(process.stderr, text);
+const report = (text: string): void => printLine(process.stderr, text);
 
 /** Creates an HTTPS server that reloads its certificate when the files change. */
 function createRenewingServer(files: TlsFiles): Server {
   const certificate = new CertificateFiles(files, report);
   for (const warning of certificate.warnings) report(warning);
   const server = createTlsServer({ ...TCP_KEEP_ALIVE, ...certificate.texts });
-  certificate.renewIn(server);
+  certificate.enableReload(server);
   return server;
 }
 

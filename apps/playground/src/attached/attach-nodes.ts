@@ -3,7 +3,7 @@
  * observes them like the nodes that the playground starts itself.
  */
 import { createClient } from "@connectrpc/connect";
-import { bestInformed, leaderOf, nodeById, type ClusterNode } from "@raftarium/observer";
+import { mostUpToDateNode, leaderOf, nodeById, type ClusterNode } from "@raftarium/observer";
 import { Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
 import { CertificateFiles } from "@raftarium/grpc/tls";
 import { sleep } from "../base/clock.ts";
@@ -71,7 +71,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
   async function followMembers(): Promise<void> {
     while (!shutdown.signal.aborted) {
       const leader = leaderOf(stream.view());
-      const memberIds = membersOf(leader ?? bestInformed(stream.view()));
+      const memberIds = membersOf(leader ?? mostUpToDateNode(stream.view()));
       if (!monitor.isEtcd && memberIds.some((nodeId) => !processes.has(nodeId))) {
         const members = await listPeerAddresses(cluster).catch(() => []);
         for (const { nodeId, address } of members) {
@@ -103,7 +103,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
       await known;
       void followMembers();
       const all = stream.when((view) =>
-        membersOf(bestInformed(view)).every((nodeId) => nodeById(view, nodeId)?.known === true),
+        membersOf(mostUpToDateNode(view)).every((nodeId) => nodeById(view, nodeId)?.known === true),
       );
       await Promise.race([all, sleep(DISCOVERY_MS_MAX)]);
     },

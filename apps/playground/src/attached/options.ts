@@ -2,7 +2,7 @@
 import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
 import { parseToken, readTokenFile } from "@raftarium/grpc/token-file";
 import { Command, InvalidArgumentError } from "commander";
-import { saidErrors } from "@raftarium/system";
+import { sanitizedErrorOutput } from "@raftarium/system";
 import {
   PORT_MAX,
   externalAddress,
@@ -40,7 +40,7 @@ interface ParsedFlags extends Pick<
 /** Defines the arguments and options of `raftarium attach`. */
 export function createAttachCommand(): Command {
   const command = new Command()
-    .configureOutput(saidErrors)
+    .configureOutput(sanitizedErrorOutput)
     .name("raftarium attach")
     .description(
       "Serve the web UI for a cluster that is already running, on this or other hosts. One address is\n" +

@@ -1,7 +1,7 @@
 /** Parses the playground's command line. */
 import { isIP } from "node:net";
 import { Command, InvalidArgumentError } from "commander";
-import { saidErrors } from "@raftarium/system";
+import { sanitizedErrorOutput } from "@raftarium/system";
 import { NODES_MAX, SPEED_MAX, SPEED_MIN } from "@raftarium/faults";
 import { originOf } from "../http/origin-guard.ts";
 
@@ -56,7 +56,7 @@ const LOOPBACK_NAMES: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 /** Defines the options of `raftarium start`. */
 export function createCommand(): Command {
   const command = new Command()
-    .configureOutput(saidErrors)
+    .configureOutput(sanitizedErrorOutput)
     .name("raftarium")
     .description(
       "Start a real Raft cluster as processes on this host, and serve a web UI for observing it and\n" +

@@ -1,7 +1,7 @@
 /** Tests the routes that serve and check the client history. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { create } from "@bufbuild/protobuf";
-import { checkLinearizable, parseHistory, withDoubts } from "@raftarium/checker";
+import { checkLinearizable, parseHistory, downgradeIfIncomplete } from "@raftarium/checker";
 import { intentOf } from "@raftarium/kv";
 import type { CommandIntent, Observation, ObservationBody } from "@raftarium/observer";
 import {
@@ -123,7 +123,7 @@ test("the verdict is unknown instead of illegal if an entry with unknown content
   const parsed = parseHistory(await get("/history.jsonl"));
   const found = checkLinearizable(parsed.history);
   expect(found.verdict).toBe("illegal");
-  const { verdict, sentence } = withDoubts(found, parsed.doubts);
+  const { verdict, sentence } = downgradeIfIncomplete(found, parsed.doubts);
   expect(verdict).toBe("unknown");
   expect(sentence).toContain("one entry of the log may be external writes");
 });

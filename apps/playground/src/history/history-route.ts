@@ -3,7 +3,7 @@ import {
   checkLinearizable,
   formatHistory,
   historyPage,
-  withDoubts,
+  downgradeIfIncomplete,
   type LinearizabilityResult,
   type Operation,
 } from "@raftarium/checker";
@@ -96,7 +96,7 @@ export async function checkHistory(clients: ClientHistory) {
   await sleep(SETTLE_MS);
   const history = withoutKeys(operations, clients.excludedKeys());
   const result = history.length < operations.length ? check(history) : first;
-  return { history, result: withDoubts(result, incompletenessReasons(clients)) };
+  return { history, result: downgradeIfIncomplete(result, incompletenessReasons(clients)) };
 }
 
 function check(history: readonly Operation[]): LinearizabilityResult {

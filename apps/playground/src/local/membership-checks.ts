@@ -3,7 +3,7 @@
  * `operation` argument completes the message "cannot …".
  */
 import { NODES_MAX } from "@raftarium/faults";
-import { isExcluded, leaderOf, listWords, type ClusterNode } from "@raftarium/observer";
+import { isExcluded, leaderOf, formatList, type ClusterNode } from "@raftarium/observer";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { failedPrecondition } from "../base/errors.ts";
@@ -59,7 +59,7 @@ export function createMembershipChecks(cluster: Cluster, stream: ObservationStre
         .filter((each) => !excluded.has(each.nodeId));
       if (alive.length * 2 > remaining.length) return;
       throw failedPrecondition(
-        `cannot ${operation}: expected a majority of the remaining voters (${listWords(remaining)}) to ` +
+        `cannot ${operation}: expected a majority of the remaining voters (${formatList(remaining)}) to ` +
           `be running, found ${alive.length} of ${remaining.length}; restart the others first`,
       );
     },

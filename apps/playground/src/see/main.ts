@@ -1,10 +1,10 @@
 /** Entry point of `pnpm see`. Rebuilds the web UI if it is stale. */
 import { fileURLToPath } from "node:url";
-import { keepCompiled } from "@raftarium/system";
+import { enableCodeCache } from "@raftarium/system";
 
-keepCompiled();
+enableCodeCache();
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
-const [{ see }, { ensureWebUiBuilt }, { staticPage }] = await Promise.all([
+const [{ see }, { ensureWebUiBuilt }, { staticWebUi }] = await Promise.all([
   import("./see.ts"),
   import("../web-ui/build.ts"),
   import("../web-ui/static-server.ts"),
@@ -12,7 +12,7 @@ const [{ see }, { ensureWebUiBuilt }, { staticPage }] = await Promise.all([
 const report = (text: string): void => void process.stderr.write(`${text}\n`);
 process.exit(
   await see(process.argv.slice(2), {
-    page: async () => staticPage(await ensureWebUiBuilt(root, null, report)),
+    page: async () => staticWebUi(await ensureWebUiBuilt(root, null, report)),
     helpers: fileURLToPath(new URL("../../helpers", import.meta.url)),
   }),
 );

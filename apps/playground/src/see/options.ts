@@ -1,6 +1,6 @@
 /** Parses the command line of `raftarium see`. */
 import { Command } from "commander";
-import { saidErrors } from "@raftarium/system";
+import { sanitizedErrorOutput } from "@raftarium/system";
 import { PORT_MAX, integerParser } from "../base/options.ts";
 
 export interface SeeOptions {
@@ -28,7 +28,7 @@ Exit codes with --check:
 /** Defines the arguments and options of `raftarium see`. */
 export function createCommand(): Command {
   return new Command()
-    .configureOutput(saidErrors)
+    .configureOutput(sanitizedErrorOutput)
     .name("raftarium see")
     .description(
       "Check the logs of any Raft implementation for invariant violations, and show each run in the\n" +

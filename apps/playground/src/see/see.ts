@@ -7,14 +7,14 @@ import { readFile, readdir } from "node:fs/promises";
 import { join, parse } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import {
-  Lines,
+  LineSplitter,
   createReader,
   mainFinding,
   withoutEvents,
   type Reader,
   type Run,
 } from "@raftarium/any-raft";
-import { onLaunchersEnd, outliveOutput, say } from "@raftarium/system";
+import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
 import { CommanderError } from "commander";
 import type { WebUi } from "../gateway.ts";
 import { createOutputBuffer } from "./output-buffer.ts";
@@ -42,19 +42,19 @@ const STDIN = "-";
 
 /** Runs the command and returns its exit code. */
 export async function see(args: readonly string[], assets: SeeAssets): Promise<number> {
-  outliveOutput();
+  ignoreOutputErrors();
   try {
     const options = parseOptions(args);
     if (options.helper !== null) return await printHelper(assets.helpers, options.helper);
     if (options.files.includes(STDIN) && process.stdin.isTTY) {
-      say(process.stderr, NO_INPUT_MESSAGE);
+      printLine(process.stderr, NO_INPUT_MESSAGE);
       return EXIT_USAGE;
     }
     return await new SeeCommand(options, assets).run();
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
     if (!(error instanceof UnreadableError)) throw error;
-    say(process.stderr, error.message);
+    printLine(process.stderr, error.message);
     return EXIT_USAGE;
   }
 }
@@ -68,7 +68,10 @@ async function printHelper(directory: string, language: string): Promise<number>
   const files = await readdir(directory);
   const file = files.find((name) => parse(name).ext === `.${extension}`);
   if (file === undefined) {
-    say(process.stderr, `expected one of ${Object.keys(EXTENSIONS).join(", ")}, got '${language}'`);
+    printLine(
+      process.stderr,
+      `expected one of ${Object.keys(EXTENSIONS).join(", ")}, got '${language}'`,
+    );
     return EXIT_USAGE;
   }
   process.stdout.write(await readFile(join(directory, file)));
@@ -94,7 +97,7 @@ class SeeCommand {
   readonly #shutdown = new AbortController();
   readonly #outputs: Output[];
   readonly #buffer = createOutputBuffer(() => {
-    say(
+    printLine(
       process.stderr,
       "The web UI's buffer is full, so it shows no further output. The table covers all of it.",
     );
@@ -111,7 +114,7 @@ class SeeCommand {
   async run(): Promise<number> {
     const end = () => this.#shutdown.abort();
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, end);
-    onLaunchersEnd(end);
+    onLauncherExit(end);
     const serving = this.#options.check ? null : this.#serve();
     if (this.#isPiped) await this.#readStandardInput();
     else await readFilesInto(this.#reader, this.#options.files);
@@ -119,7 +122,7 @@ class SeeCommand {
     this.#buffer.end();
     const runs = this.#reader.runs();
     if (runs.length === 0) {
-      say(process.stderr, NO_EVENTS_MESSAGE);
+      printLine(process.stderr, NO_EVENTS_MESSAGE);
       await (await serving)?.close();
       return EXIT_USAGE;
     }
@@ -143,11 +146,11 @@ class SeeCommand {
       const page = await this.#assets.page();
       const server = await serve(this.#options.port ?? 0, this.#outputs, page);
       if (this.#isPiped) {
-        say(process.stderr, `Raftarium shows this at ${server.address}`);
+        printLine(process.stderr, `Raftarium shows this at ${server.address}`);
       }
       return server;
     } catch (error) {
-      say(process.stderr, `The web UI is unavailable: ${(error as Error).message}`);
+      printLine(process.stderr, `The web UI is unavailable: ${(error as Error).message}`);
       return null;
     }
   }
@@ -155,7 +158,7 @@ class SeeCommand {
   async #readStandardInput(): Promise<void> {
     const { stdout, stdin } = process;
     const decode = createDecoder();
-    const terminalLines = stdout.isTTY ? new Lines(printWithoutEvents) : null;
+    const terminalLines = stdout.isTTY ? new LineSplitter(printWithoutEvents) : null;
     await readInput(stdin, this.#shutdown.signal, async (chunk) => {
       const text = decode(chunk);
       terminalLines?.read(text);
@@ -182,7 +185,7 @@ class SeeCommand {
   async #serveUntilInterrupted(server: SeeServer): Promise<void> {
     const { signal } = this.#shutdown;
     if (signal.aborted) return;
-    say(process.stdout, `\nThe web UI is at ${server.address} until Ctrl-C`);
+    printLine(process.stdout, `\nThe web UI is at ${server.address} until Ctrl-C`);
     const ended = once(signal, "abort");
     if (!process.stdout.isTTY) {
       await Promise.race([ended, setTimeout(FIRST_VISIT_MS_MAX)]);

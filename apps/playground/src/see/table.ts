@@ -2,9 +2,9 @@
  * Formats the runs as a terminal table, with each test's own result and the problems found in it.
  */
 import { styleText } from "node:util";
-import type { Finding, Run, Skipped } from "@raftarium/any-raft";
-import { printed } from "@raftarium/system";
-import { wordsText } from "@raftarium/words";
+import type { Finding, Run, SkippedLines } from "@raftarium/any-raft";
+import { sanitizeOutput } from "@raftarium/system";
+import { spansToText } from "@raftarium/words";
 
 export interface TableOptions {
   readonly isColoured: boolean;
@@ -18,7 +18,7 @@ const NAME_MAX = 60;
 
 /** Escapes terminal control characters in untrusted text. */
 function escapeControls(text: string): string {
-  return printed(text, { isTTY: true });
+  return sanitizeOutput(text, { isTTY: true });
 }
 
 function isClean({ outcome, findings }: Run): boolean {
@@ -54,8 +54,8 @@ function wrapped(text: string): readonly string[] {
 }
 
 /** Sums the skipped lines of all runs by reason. */
-function skippedIn(runs: readonly Run[]): readonly Skipped[] {
-  const byReason = new Map<string, Skipped>();
+function skippedIn(runs: readonly Run[]): readonly SkippedLines[] {
+  const byReason = new Map<string, SkippedLines>();
   for (const skipped of runs.flatMap((run) => run.skipped)) {
     const { reason, firstLine, count } = byReason.get(skipped.reason) ?? { ...skipped, count: 0 };
     byReason.set(reason, { reason, firstLine, count: count + skipped.count });
@@ -85,7 +85,7 @@ export function formatTable(runs: readonly Run[], options: TableOptions): string
       const named = finding.kind === "promise" ? paint("red", title) : paint("yellow", title);
       lines.push(`${at === 0 ? head : " ".repeat(width + 8)}  ${named}`);
       lines.push(
-        ...wrapped(escapeControls(wordsText(finding.sentence))).map((line) => `  ${line}`),
+        ...wrapped(escapeControls(spansToText(finding.sentence))).map((line) => `  ${line}`),
       );
       const { cause } = finding;
       if (cause !== "" && !causes.has(cause)) lines.push(...wrapped(cause).map(dimmed));

@@ -94,7 +94,7 @@ function buildInChildProcess(root: string, outDir: string): Promise<void> {
 }
 
 /** Runs Vite to build the web UI into `outDir`, and returns the paths of all its source files. */
-export async function renderPage(root: string, outDir: string): Promise<readonly string[]> {
+export async function buildWebUi(root: string, outDir: string): Promise<readonly string[]> {
   const { build } = await import("vite");
   const copy = copySourcesIfNeeded(root);
   const source = copy ?? root;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { staticPage } from "./static-server.ts";
+import { staticWebUi } from "./static-server.ts";
 
 let directory = "";
 let server: Server;
@@ -18,7 +18,7 @@ beforeAll(async () => {
   writeFileSync(join(directory, "secret.txt"), "secret");
   writeFileSync(join(directory, "page/index.html"), "<title>Raftarium</title>");
   writeFileSync(join(directory, "page/assets/main-1a2b.js"), "export {};");
-  const page = staticPage(join(directory, "page"));
+  const page = staticWebUi(join(directory, "page"));
   server = createServer((incoming, response) => page.handle(incoming, response));
   port = await listen(server);
 });

@@ -44,7 +44,7 @@ function fontsIn(dist: string): Record<string, readonly string[]> {
 }
 
 /** Serves the files in `dist`, and index.html for every path that has no extension. */
-export function staticPage(dist: string): WebUi {
+export function staticWebUi(dist: string): WebUi {
   const serve = sirv(dist, {
     // Look up files at each request, because a rebuild may replace them.
     dev: true,

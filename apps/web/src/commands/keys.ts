@@ -1,6 +1,6 @@
 /** Reads a key range from the local store of one live node, through the playground. */
 import { createClient, type Transport } from "@connectrpc/connect";
-import { KEYS_MAX, foundKey, keyRangeOf } from "@raftarium/faults";
+import { KEYS_MAX, toKeyRow, keyRangeOf } from "@raftarium/faults";
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Commands } from "./types.ts";
@@ -21,7 +21,7 @@ export function createKeyReader(transport: Transport): Commands["readKeys"] {
         () => kv.range(range, { signal, headers }),
         signal,
       );
-      const rows = response.kvs.map(foundKey);
+      const rows = response.kvs.map(toKeyRow);
       return {
         rows,
         count: Number(response.count),

@@ -3,7 +3,7 @@
  * as a result instead of being thrown.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
-import { actionWords, type ActionKind, type CalledAction } from "@raftarium/faults";
+import { formatAction, type ActionKind, type RpcAction } from "@raftarium/faults";
 import { capitalised } from "@raftarium/words";
 import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
@@ -47,7 +47,7 @@ const ACTIONS_WITHOUT_DEADLINE = new Set<ActionKind>([
 export function createLiveCommands(transport: Transport): Commands {
   const playground = createClient(PlaygroundService, transport);
   const sendRequest = createRequestSender(transport);
-  function send(action: CalledAction): Promise<unknown> {
+  function send(action: RpcAction): Promise<unknown> {
     const { method, request } = callOf(action);
     const call = (timeoutMs?: number) =>
       // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- it is the same type
@@ -63,7 +63,7 @@ export function createLiveCommands(transport: Transport): Commands {
         const response = await sendRequest(action.request, AbortSignal.timeout(REQUEST_MS_MAX));
         return { ok: response.outcome === "ok", message: response.message };
       }
-      return command(actionWords(action), () => send(action));
+      return command(formatAction(action), () => send(action));
     },
     sendRequest,
     readKeys: createKeyReader(transport),

@@ -1,6 +1,6 @@
 /** Formats the error of a failed playground RPC for display. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { withoutServer } from "@raftarium/words";
+import { stripEtcdPrefix } from "@raftarium/words";
 
 /**
  * Returns a readable message for a failed RPC.
@@ -17,6 +17,6 @@ export function formatRpcError(error: unknown, description?: string): string {
   if (message === "") return `${prefix}${Code[code] ?? "it failed"}`;
   // An error without a `grpc-message` header comes from the client library. etcd's errors have
   // their own prefix. Neither kind names the operation, so add it.
-  const reason = withoutServer(message);
+  const reason = stripEtcdPrefix(message);
   return metadata.has("grpc-message") && reason === message ? message : `${prefix}${reason}`;
 }

@@ -1,7 +1,7 @@
 /**
  * The React context of `raftarium see`, and the letters that label the messages in an explanation.
  */
-import type { Step } from "@raftarium/any-raft";
+import type { FindingStep } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { createContext, use } from "react";
 import { useStore } from "../state/hooks.ts";
@@ -19,7 +19,7 @@ export function useOutput(): readonly [OutputState, OutputController] {
  * Assigns the letters a, b, c and so on to the messages in the order in which the steps mention
  * them.
  */
-export function lettersOf(steps: readonly Step[]): ReadonlyMap<string, string> {
+export function lettersOf(steps: readonly FindingStep[]): ReadonlyMap<string, string> {
   const keys = steps.flatMap(({ messageId }) =>
     messageId === undefined ? [] : [messageKey(messageId)],
   );

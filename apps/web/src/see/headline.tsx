@@ -3,7 +3,7 @@
  * text colour.
  */
 import { mainFinding } from "@raftarium/any-raft";
-import { wordsText } from "@raftarium/words";
+import { spansToText } from "@raftarium/words";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";
 import { findingTitle, formatRunTime } from "./format.ts";
@@ -24,7 +24,7 @@ export function OutputHeadline() {
   return (
     <p className={isBroken ? "output-sentence broken" : "output-sentence"} role="status">
       {findingTitle(finding)} at {formatRunTime(atUs - run.firstUs)}:{" "}
-      {isBroken ? wordsText(sentence) : <RichText spans={sentence} />}{" "}
+      {isBroken ? spansToText(sentence) : <RichText spans={sentence} />}{" "}
       {cause === "" ? null : <i>{cause}</i>}
     </p>
   );

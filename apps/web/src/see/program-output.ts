@@ -4,7 +4,7 @@
  */
 import type { Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
-import { unpacked } from "@raftarium/recording/gzip";
+import { decompressedStream } from "@raftarium/recording/gzip";
 
 export interface ProgramOutput {
   /** The display name, such as "run.log". */
@@ -18,7 +18,7 @@ export interface ProgramOutput {
 }
 
 export function outputFromFile(file: Blob, name: string): ProgramOutput {
-  return { name, addresses: [], parts: [() => unpacked(file)] };
+  return { name, addresses: [], parts: [() => decompressedStream(file)] };
 }
 
 async function fetchStream(

@@ -4,7 +4,7 @@
  */
 import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
-import { nodeWord } from "@raftarium/words";
+import { formatNodeStatus } from "@raftarium/words";
 import { useRef, useState } from "react";
 import { annotations } from "../panels/time/annotations.ts";
 import { Drawing } from "../stage/drawing.tsx";
@@ -71,7 +71,7 @@ function NodeButton({
 }) {
   const label = useTimeline(({ view }) => {
     const node = nodeById(view, nodeId);
-    return node === undefined ? "" : `${nodeWord(node)}, term ${node.term}`;
+    return node === undefined ? "" : `${formatNodeStatus(node)}, term ${node.term}`;
   });
   const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId === nodeId);
   return (

@@ -2,7 +2,7 @@
  * The trace panel, which lists a run's events next to the lines printed at the time. Clicking an
  * event seeks to it.
  */
-import { mainFinding, type Finding, type PrintedLine, type Step } from "@raftarium/any-raft";
+import { mainFinding, type Finding, type PrintedLine, type FindingStep } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { useEffect, useState, type ReactNode } from "react";
 import { LessonLink } from "../lessons/lesson-link.tsx";
@@ -161,7 +161,7 @@ type ViewName = keyof typeof VIEWS;
  * Returns a time span that covers the last burst of messages before a finding, such as an election.
  * Earlier steps may be much older.
  */
-function spanOf(steps: readonly Step[], atUs: number): number {
+function spanOf(steps: readonly FindingStep[], atUs: number): number {
   const ago = steps.flatMap((step) => (step.messageId === undefined ? [] : [atUs - step.atUs]));
   const last = Math.min(...ago);
   return Math.max(SPAN_US_MIN, 1.4 * Math.max(...ago.filter((us) => us <= 10 * last + 1000), 0));

@@ -4,7 +4,7 @@
  */
 import type { Finding } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
-import { plainTerm, say, strong, type FeedLine, type Words } from "@raftarium/words";
+import { plainTerm, say, strong, type FeedLine, type TextSpan } from "@raftarium/words";
 import { nodeName } from "../state/node-names.ts";
 
 interface NodeState {
@@ -30,7 +30,7 @@ export class RunTrace {
   hasClients = false;
   readonly #nodes = new Map<number, NodeState>();
 
-  #add(atUs: number, nodeId: number, event: readonly Words[]): void {
+  #add(atUs: number, nodeId: number, event: readonly TextSpan[]): void {
     const words = say`${strong(`Node ${nodeName(nodeId)}`)} ${event}`;
     const id = this.lines.length;
     this.lines.push({ id, atUs, nodeIds: [nodeId], words, tone: "plain", count: 1 });

@@ -1,5 +1,5 @@
 /** Opens a file that the user picked, dropped or pasted. */
-import { unpacked } from "@raftarium/recording/gzip";
+import { decompressedStream } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
 import type { Source } from "../sources/source.ts";
 
@@ -8,7 +8,7 @@ const RECORDING_START = /^\s*\{"(raftarium|view|nodeId|chunks)"/;
 
 async function isRecording(file: File): Promise<boolean> {
   try {
-    const reader = (await unpacked(file)).getReader();
+    const reader = (await decompressedStream(file)).getReader();
     const { value } = await reader.read();
     await reader.cancel();
     return RECORDING_START.test(new TextDecoder().decode(value));

@@ -2,7 +2,7 @@
  * The headline that summarizes the cluster in at most two lines. Truncated text expands on hover,
  * tap or focus.
  */
-import { headlineOf, sentenceOf, wordsText } from "@raftarium/words";
+import { headlineOf, clusterSummaryOf, spansToText } from "@raftarium/words";
 import { useRef, useState } from "react";
 import { useThrottledView, useServices, useTimeline } from "../state/hooks.ts";
 import { RichText } from "../ui/rich-text.tsx";
@@ -17,10 +17,10 @@ export function Headline() {
     state.connection.state === "lost" ? state.connection.detail : "",
   );
   const broken = useTimeline((state) => state.view.violations.length > 0);
-  const headline = useTimeline((state) => wordsText(headlineOf(state.view)));
+  const headline = useTimeline((state) => spansToText(headlineOf(state.view)));
   const { view } = useThrottledView();
-  const spans = sentenceOf(
-    wordsText(headlineOf(view)) === headline ? view : timeline.getState().view,
+  const spans = clusterSummaryOf(
+    spansToText(headlineOf(view)) === headline ? view : timeline.getState().view,
   );
   // The past is marked without a timestamp, which is on the tape and would truncate the headline.
   const isPast = useTimeline(

@@ -1,5 +1,5 @@
 /** The popover that lists the checked invariants, or their violations. */
-import { PROMISES } from "@raftarium/checker";
+import { INVARIANTS } from "@raftarium/checker";
 import type { ViolationView } from "@raftarium/observer";
 import { capitalised } from "@raftarium/words";
 import { formatClock } from "../ui/format.ts";
@@ -24,7 +24,7 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
     <li>
       <b className="broken">{invariant}</b>
       <p>{capitalised(explanation)}</p>
-      <p className="muted">{PROMISES[invariant as keyof typeof PROMISES]}</p>
+      <p className="muted">{INVARIANTS[invariant as keyof typeof INVARIANTS]}</p>
       <Button
         popoverTarget="promises"
         popoverTargetAction="hide"
@@ -58,11 +58,11 @@ export default function InvariantList() {
       <p>It is checked with everything that happens here:</p>
       <ul>
         {RAFT_SAFETY_PROPERTIES.map((invariant) => (
-          <li key={invariant}>{PROMISES[invariant]}</li>
+          <li key={invariant}>{INVARIANTS[invariant]}</li>
         ))}
         {isReal && isLive ? (
           <li>
-            {PROMISES.linearizability} <a href="/history.html">See the history</a>
+            {INVARIANTS.linearizability} <a href="/history.html">See the history</a>
           </li>
         ) : null}
       </ul>

@@ -1,6 +1,6 @@
 /** Formats the delivery status of a Raft message. */
 import type { MessageFlight } from "@raftarium/observer";
-import { latencyWords } from "@raftarium/scene";
+import { formatLatency } from "@raftarium/scene";
 
 const DROPPED: Record<NonNullable<MessageFlight["dropReason"]>, string> = {
   cut: "stopped where the link was cut",
@@ -13,7 +13,7 @@ const DROPPED: Record<NonNullable<MessageFlight["dropReason"]>, string> = {
 /** Describes whether a message was delivered or dropped, or is still in flight. */
 export function formatDeliveryStatus(flight: MessageFlight): string {
   const { end, endedAtUs, sentAtUs, dueAtUs, dropReason, held, leftUs } = flight;
-  const took = latencyWords((endedAtUs ?? dueAtUs ?? sentAtUs) - sentAtUs);
+  const took = formatLatency((endedAtUs ?? dueAtUs ?? sentAtUs) - sentAtUs);
   if (end === "received") return took === "" ? "arrived at once" : `arrived after ${took}`;
   if (end === "lost") return "lost with its receiver's process";
   if (dropReason !== null) return DROPPED[dropReason];

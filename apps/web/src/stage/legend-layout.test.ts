@@ -32,7 +32,7 @@ for (let count = 1; count <= 9; count += 1) {
       for (const { x, y, height } of strips) {
         expect(x < width && y + height > top, `strip at ${x}, ${y} of ${size.width}`).toBe(false);
       }
-      for (const { x, y } of layout.places.values()) {
+      for (const { x, y } of layout.positions.values()) {
         const [left, bottom] = [x - layout.timerRadius, y + layout.timerRadius];
         expect(left < width && bottom > top, `node at ${x}, ${y} of ${size.width}`).toBe(false);
       }

@@ -1,5 +1,5 @@
 /** Determines how much of the legend fits on the stage without covering anything. */
-import { STRIP_CELLS, type Layout, type Place, type Size } from "@raftarium/scene";
+import { STRIP_CELLS, type Layout, type NodePosition, type Size } from "@raftarium/scene";
 
 export type LegendVariant = "all" | "shapes" | "none";
 
@@ -21,7 +21,10 @@ interface Extent {
 }
 
 /** Returns how far a node and its label extend to the left and downwards. */
-function extentsOf({ x, y, labelSide }: Place, { timerRadius, scale }: Layout): readonly Extent[] {
+function extentsOf(
+  { x, y, labelSide }: NodePosition,
+  { timerRadius, scale }: Layout,
+): readonly Extent[] {
   const beside = labelSide === "left" || labelSide === "right";
   const strip = STRIP_CELLS * CELL * Math.max(scale, 0.85);
   const disc = { left: x - timerRadius - 20, bottom: y + timerRadius };
@@ -39,7 +42,7 @@ const CLIENT_CLEARANCE = 34;
  *   none.
  */
 export function legendVariant(layout: Layout, lastClientY: number): LegendVariant {
-  const { size, places, hasColumn } = layout;
+  const { size, positions: places, hasColumn } = layout;
   if (size.width < STAGE_WIDTH_MIN) return "none";
   const below = hasColumn ? size.height - lastClientY - CLIENT_CLEARANCE : Infinity;
   const extents = [...places.values()].flatMap((place) => extentsOf(place, layout));

@@ -1,5 +1,5 @@
 /** The legend of colours and message shapes, shown on the stage when it fits. */
-import { latencyWords, type Layout } from "@raftarium/scene";
+import { formatLatency, type Layout } from "@raftarium/scene";
 import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands, useTimeline } from "../state/hooks.ts";
 import { useClients } from "./clients.tsx";
@@ -33,7 +33,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
       ) : null}
       {flightUs === 0 ? null : (
         <p>
-          A message takes {latencyWords(flightUs)}
+          A message takes {formatLatency(flightUs)}
           {slow ? ", slowed down" : ""}.
         </p>
       )}

@@ -2,8 +2,8 @@
  * The note next to a node that explains why it makes no progress. Only persistent problems are
  * shown.
  */
-import { weightOf, whyOfNode, type Why } from "@raftarium/observer";
-import { whyNote, whyText, type WhyNote } from "@raftarium/words";
+import { severityOf, diagnoseNode, type Diagnosis } from "@raftarium/observer";
+import { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "@raftarium/words";
 import { noteHalfWidth, type Layout, type NodeMark, type Stage } from "@raftarium/scene";
 import { useEffect, useState, type CSSProperties } from "react";
 import { useTimeline } from "../state/hooks.ts";
@@ -17,18 +17,18 @@ const DEBOUNCE_MS = 600;
 interface Reason {
   /** Identifies the kind of problem, and stays the same while that problem persists. */
   readonly key: string;
-  readonly note: WhyNote;
+  readonly note: DiagnosisNote;
   readonly text: string;
 }
 
 const NO_REASON: Reason = { key: "", note: ["", ""], text: "" };
 
-function reasonOf(diagnosis: Why | null, timeUs: number): Reason {
-  if (diagnosis === null || weightOf(diagnosis) !== "trouble") return NO_REASON;
+function reasonOf(diagnosis: Diagnosis | null, timeUs: number): Reason {
+  if (diagnosis === null || severityOf(diagnosis) !== "trouble") return NO_REASON;
   return {
     key: diagnosis.kind,
-    note: whyNote(diagnosis, timeUs),
-    text: whyText(diagnosis, timeUs),
+    note: formatDiagnosisNote(diagnosis, timeUs),
+    text: formatDiagnosis(diagnosis, timeUs),
   };
 }
 
@@ -50,7 +50,7 @@ function useDebouncedReason(reason: Reason): Reason {
 
 function useReason(nodeId: number): Reason {
   const reason = useTimeline(
-    ({ view }) => reasonOf(whyOfNode(view, nodeId), view.timeUs),
+    ({ view }) => reasonOf(diagnoseNode(view, nodeId), view.timeUs),
     (a, b) => a.key === b.key && a.text === b.text,
   );
   return useDebouncedReason(reason);

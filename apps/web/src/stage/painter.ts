@@ -33,7 +33,7 @@ const RING_MARGIN = 90;
  */
 export const MARKS_MAX = 240;
 const HIT_RADIUS = 15;
-const NO_CLIENTS: ClientMotion = { asked: [], news: [] };
+const NO_CLIENTS: ClientMotion = { requests: [], watchEvents: [] };
 
 /** Returns true if any mark has moved or faded since the previous frame. */
 function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean {
@@ -113,7 +113,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       motion = motionOf(view, timeUs, stage, { expectedFlightUs: flightUs, marksMax: MARKS_MAX });
       const clientsBefore = clientMotion;
       clientMotion = clientMotionOf(view, timeUs, stage);
-      const { asked, news } = clientMotion;
+      const { requests: asked, watchEvents: news } = clientMotion;
       const moves =
         before === null || hasMoved(before, motion) || !isSameMotion(clientsBefore, clientMotion);
       const { messages, timers } = motion;

@@ -1,6 +1,6 @@
 /** The worker that compresses recording chunks for `compression.ts`. */
 import { EMPTY_VIEW, createFold, type ClusterView, type Observation } from "@raftarium/observer";
-import { packChunk } from "@raftarium/recording";
+import { compressChunk } from "@raftarium/recording";
 import type { CompressionMessage } from "./compression.ts";
 
 let keyframe: ClusterView = EMPTY_VIEW;
@@ -16,7 +16,7 @@ function viewAfter(): ClusterView {
 addEventListener("message", ({ data }: MessageEvent<CompressionMessage>) => {
   if (data === "all") {
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-    void packChunk({ keyframe, observations }).then((compressed) => postMessage(compressed));
+    void compressChunk({ keyframe, observations }).then((compressed) => postMessage(compressed));
   } else if ("keyframe" in data) {
     keyframe = data.keyframe ?? viewAfter();
     observations = [];

@@ -1,6 +1,6 @@
 /** Tests for chunk compression in a worker. */
 import { createChunker, type Chunk } from "@raftarium/observer";
-import { packChunk } from "@raftarium/recording";
+import { compressChunk } from "@raftarium/recording";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { CompressionMessage } from "./compression.ts";
 
@@ -66,7 +66,7 @@ test("the compression worker receives one keyframe for consecutive chunks and co
   const [a, b, c] = ours as [Chunk, Chunk, Chunk];
   const [x, y] = theirs as [Chunk, Chunk];
   const packed = await Promise.all([one(a), one(b), other(x), other(y), one(c)]);
-  expect(packed).toEqual(await Promise.all([a, b, x, y, c].map((chunk) => packChunk(chunk))));
+  expect(packed).toEqual(await Promise.all([a, b, x, y, c].map((chunk) => compressChunk(chunk))));
   // The keyframe is sent again after a chunk of another recording.
   expect(copied).toEqual([0, undefined, 0, undefined, 1000]);
 });

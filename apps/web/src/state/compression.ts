@@ -3,7 +3,7 @@
  * copying them does not delay a frame.
  */
 import type { Chunk, ClusterView, Observation } from "@raftarium/observer";
-import { packChunk, type PackedChunk } from "@raftarium/recording";
+import { compressChunk, type CompressedChunk } from "@raftarium/recording";
 import { wait } from "./wait.ts";
 
 /**
@@ -47,7 +47,7 @@ let lastChunk: { readonly owner: object; readonly version: number } | null = nul
 let endedMs = -Infinity;
 
 /** Returns a function that compresses the chunks of one recording. */
-export function createCompressor(): (chunk: Chunk) => Promise<PackedChunk> {
+export function createCompressor(): (chunk: Chunk) => Promise<CompressedChunk> {
   const owner = {};
   return (chunk) => {
     const compressed = queue.then(() => compress(chunk, owner));
@@ -56,8 +56,8 @@ export function createCompressor(): (chunk: Chunk) => Promise<PackedChunk> {
   };
 }
 
-async function compress(chunk: Chunk, owner: object): Promise<PackedChunk> {
-  if (typeof Worker === "undefined") return packChunk(chunk);
+async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
+  if (typeof Worker === "undefined") return compressChunk(chunk);
   const compressor = (worker ??= new Worker(new URL("./compression-worker.ts", import.meta.url), {
     type: "module",
     name: "recording compression",
@@ -75,10 +75,14 @@ async function compress(chunk: Chunk, owner: object): Promise<PackedChunk> {
     await pause(hasBacklog);
     post({ observations: observations.slice(from, from + BATCH_SIZE) });
   }
-  const compressed = await new Promise<PackedChunk>((resolve, reject) => {
-    compressor.addEventListener("message", ({ data }: MessageEvent<PackedChunk>) => resolve(data), {
-      once: true,
-    });
+  const compressed = await new Promise<CompressedChunk>((resolve, reject) => {
+    compressor.addEventListener(
+      "message",
+      ({ data }: MessageEvent<CompressedChunk>) => resolve(data),
+      {
+        once: true,
+      },
+    );
     compressor.addEventListener("error", reject, { once: true });
     post("all");
   });

@@ -5,8 +5,8 @@
  * The source delivers observations in order, so each one is applied immediately. Only the animation
  * lags behind, by `BATCH_US`.
  */
-import { keepsLatest } from "@raftarium/bytes";
-import { atOneMoment, type ClusterView, type Observation } from "@raftarium/observer";
+import { memoizeLast } from "@raftarium/bytes";
+import { alignWithLeader, type ClusterView, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
 import { createPlayer, type Player } from "./player.ts";
@@ -99,7 +99,7 @@ class IncomingStream {
 function sampleState(
   { recording, nowUs, since }: IncomingStream,
   player: Player,
-  alignView: typeof atOneMoment,
+  alignView: typeof alignWithLeader,
 ) {
   const shown = player.shown();
   return {
@@ -119,8 +119,8 @@ export function createTimeline() {
   const player = createPlayer(incoming.recording.playback());
   /** True while a past moment from before a reconnect is shown, until the history reloads. */
   let isHeld = false;
-  /** Memoized `atOneMoment`, which aligns all nodes of a view to the same moment. */
-  const alignView = keepsLatest(atOneMoment);
+  /** Memoized `alignWithLeader`, which aligns all nodes of a view to the same moment. */
+  const alignView = memoizeLast(alignWithLeader);
   const notifier = createNotifier(() => sampleState(incoming, player, alignView));
   incoming.onPush = () => {
     if (player.shown() === null) notifier.emitInput();

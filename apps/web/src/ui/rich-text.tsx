@@ -1,6 +1,6 @@
 /** Renders text in which Raft terms are shown in their colours. */
 import { termHue } from "@raftarium/scene";
-import type { Words } from "@raftarium/words";
+import type { TextSpan } from "@raftarium/words";
 
 /** Returns the `data-hue` value that gives an element a term's colour. See tokens.css. */
 export function hueOf(term: number): number | undefined {
@@ -8,7 +8,7 @@ export function hueOf(term: number): number | undefined {
   return hue < 0 ? undefined : hue + 1;
 }
 
-interface StyledSpan extends Words {
+interface StyledSpan extends TextSpan {
   readonly strong?: boolean;
   readonly code?: boolean;
 }

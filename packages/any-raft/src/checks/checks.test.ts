@@ -1,11 +1,11 @@
 /** Tests the checks that need optional events: applied commands and client histories. */
-import { wordsText } from "@raftarium/words";
+import { spansToText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { PrintedCluster } from "../testing/cluster.ts";
 
 function findings({ runs: [run] }: PrintedCluster): readonly string[] {
   expect(run?.skipped).toEqual([]);
-  return run?.findings.map(({ name, sentence }) => `${name}: ${wordsText(sentence)}`) ?? [];
+  return run?.findings.map(({ name, sentence }) => `${name}: ${spansToText(sentence)}`) ?? [];
 }
 
 test("applying different commands at one index, or one index twice, violates state-machine safety", () => {

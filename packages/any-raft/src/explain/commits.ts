@@ -2,7 +2,7 @@
 import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
-import type { Step } from "../run.ts";
+import type { FindingStep } from "../run.ts";
 import {
   isUpToDate,
   type Timeline,
@@ -15,7 +15,7 @@ import { formatLogEnd, type NodeFormatter } from "./format.ts";
 
 type FactsOf<Kind extends ViolationFacts["kind"]> = Extract<ViolationFacts, { kind: Kind }>;
 
-export function commitStep(commit: Commit, naming: NodeFormatter): Step {
+export function commitStep(commit: Commit, naming: NodeFormatter): FindingStep {
   const { atUs, nodeId, index, inTerm, holders, messageId } = commit;
   const have =
     holders.length === 0
@@ -39,7 +39,7 @@ function findInvalidVote(
   });
 }
 
-function grantStep(grant: GrantedVote, isInvalid: boolean, naming: NodeFormatter): Step {
+function grantStep(grant: GrantedVote, isInvalid: boolean, naming: NodeFormatter): FindingStep {
   const { atUs, nodeId, messageId, end, candidateId } = grant;
   const own = isInvalid ? say`, although its own log ${formatLogEnd(end)}` : "";
   const words = say`${naming.Node(nodeId)} votes for ${naming.node(candidateId)}${own}.`;
@@ -54,7 +54,7 @@ export function electionSteps(
   ofTerm: number,
   timeline: Timeline,
   naming: NodeFormatter,
-): { readonly steps: readonly Step[]; readonly invalidVotes: readonly GrantedVote[] } {
+): { readonly steps: readonly FindingStep[]; readonly invalidVotes: readonly GrantedVote[] } {
   const candidacy = timeline.candidacyOf(leaderId, ofTerm);
   const grants = timeline.grants.filter(
     (grant) => grant.candidateId === leaderId && grant.ofTerm === ofTerm,
@@ -86,7 +86,7 @@ function isUnnecessaryTruncation({ fromIndex, by }: Truncation): boolean {
 function truncationStep(
   { atUs, nodeId, fromIndex, throughIndex, by }: Truncation,
   naming: NodeFormatter,
-): Step {
+): FindingStep {
   const range =
     fromIndex === throughIndex ? `index ${fromIndex}` : `indexes ${fromIndex} to ${throughIndex}`;
   const trigger = by === null ? "" : ` after a message from ${naming.node(by.sourceId)}`;
@@ -161,7 +161,7 @@ export function explainCommitted(
 ): Explanation {
   const name = naming.Node(nodeId);
   const last = timeline.appendOf(nodeId);
-  const lastSteps: Step[] = [];
+  const lastSteps: FindingStep[] = [];
   if (last !== null) {
     const { prevLogIndex, entryCount, leaderCommit } = last.message;
     const payload =

@@ -1,5 +1,5 @@
 /** Tests the description and the suggested cause for each kind of invariant violation. */
-import { wordsText } from "@raftarium/words";
+import { spansToText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import type { Finding } from "../run.ts";
 import { PrintedCluster } from "../testing/cluster.ts";
@@ -10,8 +10,8 @@ function summary({ name, section, sentence, steps }: Finding) {
   return [
     name,
     section,
-    wordsText(sentence),
-    ...steps.map(({ words, messageId }) => `${messageId ? "* " : ""}${wordsText(words)}`),
+    spansToText(sentence),
+    ...steps.map(({ words, messageId }) => `${messageId ? "* " : ""}${spansToText(words)}`),
   ];
 }
 

@@ -4,7 +4,7 @@
 import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalised, plainTerm, say } from "@raftarium/words";
-import type { Step } from "../run.ts";
+import type { FindingStep } from "../run.ts";
 import type { Timeline, GrantedVote } from "./timeline.ts";
 import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
 import { CAUSES, type Explanation } from "./causes.ts";
@@ -71,7 +71,11 @@ export function explainViolation(
   }
 }
 
-function lastMessage(nodeId: NodeId, timeline: Timeline, naming: NodeFormatter): readonly Step[] {
+function lastMessage(
+  nodeId: NodeId,
+  timeline: Timeline,
+  naming: NodeFormatter,
+): readonly FindingStep[] {
   const last = timeline.lastAppend.get(nodeId);
   if (last === undefined) return [];
   const { atUs, sourceId, message, messageId } = last;
@@ -80,7 +84,7 @@ function lastMessage(nodeId: NodeId, timeline: Timeline, naming: NodeFormatter):
   return [{ atUs, nodeId, words, messageId }];
 }
 
-function votesFor(grants: readonly GrantedVote[], naming: NodeFormatter): readonly Step[] {
+function votesFor(grants: readonly GrantedVote[], naming: NodeFormatter): readonly FindingStep[] {
   return grants.map(({ atUs, nodeId, candidateId, ofTerm, messageId }) => {
     const [voter, candidate] = [naming.Node(nodeId), naming.node(candidateId)];
     const words = say`${voter} votes for ${candidate} in ${plainTerm(ofTerm)}.`;

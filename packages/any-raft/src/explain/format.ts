@@ -1,7 +1,7 @@
 /** Formats node names and log positions for explanations. */
-import { listWords } from "@raftarium/observer";
+import { formatList } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { plainTerm, say, type Words } from "@raftarium/words";
+import { plainTerm, say, type TextSpan } from "@raftarium/words";
 import type { LogEnd } from "./timeline.ts";
 
 /** Formats nodes with the names that the program gave them. */
@@ -20,13 +20,13 @@ export function createNodeFormatter(nameOf: (nodeId: NodeId) => string): NodeFor
     node,
     Node: (nodeId) => `Node ${nameOf(nodeId)}`,
     nodes(nodeIds) {
-      return `${nodeIds.length < 2 ? "node" : "nodes"} ${listWords(nodeIds.map(nameOf))}`;
+      return `${nodeIds.length < 2 ? "node" : "nodes"} ${formatList(nodeIds.map(nameOf))}`;
     },
   };
 }
 
 /** Describes the end of a log: "ends at index 3, of term 2", or "is empty". */
-export function formatLogEnd({ index, term }: LogEnd): readonly Words[] {
+export function formatLogEnd({ index, term }: LogEnd): readonly TextSpan[] {
   if (index === 0) return say`is empty`;
   return term === 0
     ? say`ends at index ${index}`

@@ -1,5 +1,5 @@
 /** Tests the detection of liveness problems, which fail tests without violating an invariant. */
-import { wordsText } from "@raftarium/words";
+import { spansToText } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import { PrintedCluster } from "../testing/cluster.ts";
@@ -7,7 +7,7 @@ import { PrintedCluster } from "../testing/cluster.ts";
 function problems({ runs }: PrintedCluster): readonly string[] {
   const findings = runs[0]?.findings ?? [];
   expect(findings.filter(({ kind }) => kind === "promise")).toEqual([]);
-  return findings.map(({ name, sentence }) => `${name}: ${wordsText(sentence)}`);
+  return findings.map(({ name, sentence }) => `${name}: ${spansToText(sentence)}`);
 }
 
 function candidate(cluster: PrintedCluster, node: number, term: number): void {

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { join, parse } from "node:path";
 
-export interface CertificateOf {
+export interface CertificateKeyPair {
   readonly certFile: string;
   readonly keyFile: string;
 }
@@ -10,14 +10,14 @@ export interface CertificateOf {
 export interface TestAuthority {
   readonly file: string;
   /** Issues a node certificate. `node` and `client` follow the instructions in docs/security.md. */
-  node(name: string, names?: string): CertificateOf;
-  client(name: string): CertificateOf;
+  node(name: string, names?: string): CertificateKeyPair;
+  client(name: string): CertificateKeyPair;
   /** Issues a certificate with exactly these extensions, in OpenSSL's syntax. */
-  issue(name: string, extensions: readonly string[]): CertificateOf;
+  issue(name: string, extensions: readonly string[]): CertificateKeyPair;
   /** Creates an intermediate CA below this one. Its `file` holds only its own certificate. */
   intermediate(name: string, extensions?: readonly string[]): TestAuthority;
   /** Issues an expired certificate with the same name and key as the given one. */
-  expire(certificate: CertificateOf): CertificateOf;
+  expire(certificate: CertificateKeyPair): CertificateKeyPair;
 }
 
 const KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"];
@@ -36,12 +36,12 @@ export function createAuthority(
   const openssl = (...args: readonly string[]): void => {
     execFileSync("openssl", args, { cwd: directory, stdio: "pipe" });
   };
-  const files = (name: string): CertificateOf => ({
+  const files = (name: string): CertificateKeyPair => ({
     certFile: join(directory, `${name}.crt`),
     keyFile: join(directory, `${name}.key`),
   });
   const own = files(authority);
-  const issue = (name: string, extensions: readonly string[]): CertificateOf => {
+  const issue = (name: string, extensions: readonly string[]): CertificateKeyPair => {
     const { certFile, keyFile } = files(name);
     const all = ["basicConstraints=critical,CA:FALSE", ...extensions];
     const added = all.flatMap((extension) => ["-addext", extension]);

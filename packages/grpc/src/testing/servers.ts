@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
-import { addHandlers, servePlainCalls, unaryMethods } from "../index.ts";
+import { addHandlers, serveUnaryFastPath, unaryMethods } from "../index.ts";
 import type { ServiceHandlers } from "../index.ts";
 
 /** Starts listening on a free loopback port and returns the port. */
@@ -33,7 +33,7 @@ export async function servePuts(
   const server = new Server({ "grpc.enable_channelz": 0, ...options });
   addHandlers(server, KV, handlers);
   const methods = unaryMethods(KV, handlers).map((method) => [method.path, method] as const);
-  servePlainCalls(server, new Map(methods), 1000);
+  serveUnaryFastPath(server, new Map(methods), 1000);
   onTestFinished(() => server.forceShutdown());
   return { server, address: await bind(server) };
 }

@@ -5,15 +5,15 @@ import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import {
   createAuthority,
-  type CertificateOf,
+  type CertificateKeyPair,
   type TestAuthority,
 } from "../testing/certificates.ts";
 import { CertificateFiles } from "./certificate-files.ts";
 
 let directory: string;
 let authority: TestAuthority;
-let first: CertificateOf;
-let second: CertificateOf;
+let first: CertificateKeyPair;
+let second: CertificateKeyPair;
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "raftarium-tls-"));

@@ -17,12 +17,12 @@ export interface AuthenticatedUser {
   readonly since: number;
 }
 
-export type Asker = AuthenticatedUser | "nobody" | "cluster";
+export type Principal = AuthenticatedUser | "nobody" | "cluster";
 
 const USER = 8;
 const CLUSTER = 9;
 
-export function withPrincipal(principal: Asker, command: Uint8Array): Uint8Array {
+export function withPrincipal(principal: Principal, command: Uint8Array): Uint8Array {
   if (principal === "nobody") return command;
   const writer = new ByteWriter(command.length);
   if (principal === "cluster") writer.byte(CLUSTER);
@@ -31,7 +31,7 @@ export function withPrincipal(principal: Asker, command: Uint8Array): Uint8Array
 }
 
 /** Returns the principal of an encoded command, or `fallback` if the command has none. */
-export function principalOf(bytes: Uint8Array, fallback: Asker = "nobody"): Asker {
+export function principalOf(bytes: Uint8Array, fallback: Principal = "nobody"): Principal {
   if (bytes[0] === CLUSTER) return "cluster";
   if (bytes[0] !== USER) return fallback;
   const reader = new ByteReader(bytes, 1);

@@ -3,13 +3,13 @@ import type { ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import {
   Lessor,
-  Standing,
+  ClientStateReporter,
   WatchStream,
   bytesOf,
   createKv,
   encodeCommand,
   encodePut,
-  finish,
+  runToCompletion,
 } from "../index.ts";
 
 const CLIENT = { address: "10.0.0.7:5000", agent: "orders grpc-go/1.79" };
@@ -17,12 +17,12 @@ const CLIENT = { address: "10.0.0.7:5000", agent: "orders grpc-go/1.79" };
 function setUp() {
   const machine = createKv();
   const lessor = new Lessor(() => machine.leases());
-  const watches = machine.watches((steps) => finish(steps));
+  const watches = machine.watches((steps) => runToCompletion(steps));
   const streams = new Set<WatchStream>();
   const sent: ObservationBody[] = [];
   const viewers = { observing: true, viewsSent: 1 };
   let nowMs = 0;
-  const reporter = new Standing({
+  const reporter = new ClientStateReporter({
     machine,
     lessor,
     streams,
@@ -54,7 +54,7 @@ function setUp() {
     after: (ms: number): ObservationBody[] => {
       nowMs += ms;
       lessor.look(nowMs, 1);
-      reporter.look();
+      reporter.poll();
       return sent.splice(0);
     },
   };
@@ -65,15 +65,15 @@ const lock = (lease: bigint, key: string) =>
 
 test("the reporter asks to be polled again while a stream or a lease exists", () => {
   const { reporter, streams, watch, apply } = setUp();
-  expect(reporter.look()).toBe(false);
+  expect(reporter.poll()).toBe(false);
   const stream = watch("order/");
-  expect(reporter.look()).toBe(true);
+  expect(reporter.poll()).toBe(true);
   streams.delete(stream);
-  expect(reporter.look()).toBe(false);
+  expect(reporter.poll()).toBe(false);
   apply(encodeCommand({ kind: "lease-grant", id: 7n, ttl: 5 }));
-  expect(reporter.look()).toBe(true);
+  expect(reporter.poll()).toBe(true);
   apply(encodeCommand({ kind: "lease-revoke", id: 7n }));
-  expect(reporter.look()).toBe(false);
+  expect(reporter.poll()).toBe(false);
 });
 
 test("watches and their events are reported once, grouped by client", () => {

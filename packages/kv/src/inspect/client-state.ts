@@ -39,7 +39,7 @@ export interface ClientStateSources {
   readonly viewsSent: () => number;
 }
 
-export class Standing {
+export class ClientStateReporter {
   readonly #sources: ClientStateSources;
   #isObserved = false;
   #viewsSent = 0;
@@ -58,7 +58,7 @@ export class Standing {
    * Reports changes; call it about ten times a second. Returns false if polling can pause until a
    * stream is opened or the node becomes active.
    */
-  look(): boolean {
+  poll(): boolean {
     const { observing, streams } = this.#sources;
     const isObserved = observing();
     if (!isObserved && !this.#isObserved) return false;

@@ -2,7 +2,13 @@
 import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { encodeCommand } from "../codec/command.ts";
-import { giveUpPlace, takePlace, waitForTurn, type Line, type LineTxn } from "./wait-queue.ts";
+import {
+  abandonEntry,
+  enqueue,
+  waitUntilFirst,
+  type QueueProcedure,
+  type QueueTxn,
+} from "./wait-queue.ts";
 import { createKv } from "../state-machine.ts";
 import type { KvResponse } from "../types.ts";
 
@@ -18,7 +24,7 @@ function cluster() {
     return result.response;
   };
   /** Runs a queue procedure until it returns or has to wait for a change. */
-  const run = <Result>(procedure: Line<Result>): Result | "waits" => {
+  const run = <Result>(procedure: QueueProcedure<Result>): Result | "waits" => {
     let response: KvResponse | undefined;
     for (;;) {
       const step = procedure.next(response);
@@ -34,7 +40,7 @@ function cluster() {
     }
   };
   const join = (lease: bigint) => {
-    const entry = run(takePlace(NAME, lease, new Uint8Array(0)));
+    const entry = run(enqueue(NAME, lease, new Uint8Array(0)));
     if (entry === "waits") throw new Error("expected enqueue to complete without waiting");
     return entry;
   };
@@ -48,16 +54,16 @@ test("cleanup on the node that a client left does not release a lock acquired th
   // The client gets no response from the first node and retries on another.
   const now = join(1n);
   expect(now.createRevision).toBe(before.createRevision);
-  expect(run(waitForTurn(NAME, now))).toBe(true);
+  expect(run(waitUntilFirst(NAME, now))).toBe(true);
   // The first node now notices the disconnect. A delayed request from the client may also arrive.
-  write(giveUpPlace(before, true) as LineTxn);
-  expect(giveUpPlace(join(1n), false)).toBeNull();
-  expect(run(waitForTurn(NAME, join(2n)))).toBe("waits");
+  write(abandonEntry(before, true) as QueueTxn);
+  expect(abandonEntry(join(1n), false)).toBeNull();
+  expect(run(waitUntilFirst(NAME, join(2n)))).toBe("waits");
 });
 
 test("a client that disconnects without retrying is removed from the wait queue", () => {
   const { write, run, join } = cluster();
-  write(giveUpPlace(join(1n), true) as LineTxn);
-  write(giveUpPlace(join(1n), false) as LineTxn);
-  expect(run(waitForTurn(NAME, join(2n)))).toBe(true);
+  write(abandonEntry(join(1n), true) as QueueTxn);
+  write(abandonEntry(join(1n), false) as QueueTxn);
+  expect(run(waitUntilFirst(NAME, join(2n)))).toBe(true);
 });

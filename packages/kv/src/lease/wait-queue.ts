@@ -19,7 +19,7 @@ import type {
 import type { WatchRequest } from "../watch/watches.ts";
 
 /** The subset of txns that the wait queue uses. */
-export interface LineTxn {
+export interface QueueTxn {
   readonly kind: "txn";
   readonly compare: readonly (Compare & { readonly target: "create" | "mod" })[];
   readonly success: readonly (PutRequest | DeleteRangeRequest)[];
@@ -30,33 +30,33 @@ export interface LineTxn {
  * A request to wait until a watched key has changed, or may have changed, at or after
  * `fromRevision`.
  */
-export interface LineChange {
+export interface QueueWait {
   readonly kind: "change";
   readonly watched: readonly WatchRequest[];
   readonly fromRevision: number;
 }
 
 /** A generator that yields requests and receives their responses. A `QueueWait` has no response. */
-export type Line<Result> = Generator<
-  LineTxn | RangeRequest | LineChange,
+export type QueueProcedure<Result> = Generator<
+  QueueTxn | RangeRequest | QueueWait,
   Result,
   KvResponse | undefined
 >;
 
-export interface LinePlace {
+export interface QueueEntry {
   readonly key: Uint8Array;
   readonly createRevision: number;
   readonly lease: bigint;
 }
 
-export interface TakenPlace extends LinePlace {
+export interface WrittenQueueEntry extends QueueEntry {
   /** The key's mod revision, which changes if the client repeats its request on any node. */
   readonly modRevision: number;
 }
 
 const SLASH = 0x2f;
 
-export function lineOf(name: Uint8Array): Required<KeyRange> {
+export function queueRange(name: Uint8Array): Required<KeyRange> {
   const key = new ByteWriter().raw(name).byte(SLASH).take();
   return { key, rangeEnd: prefixEnd(key) };
 }
@@ -66,9 +66,13 @@ export function lineOf(name: Uint8Array): Required<KeyRange> {
  * node. The key is put again in that case, so that the node that served the earlier attempt does
  * not delete it.
  */
-export function* takePlace(name: Uint8Array, lease: bigint, value: Uint8Array): Line<TakenPlace> {
+export function* enqueue(
+  name: Uint8Array,
+  lease: bigint,
+  value: Uint8Array,
+): QueueProcedure<WrittenQueueEntry> {
   const key = new ByteWriter()
-    .raw(lineOf(name).key)
+    .raw(queueRange(name).key)
     .raw(bytesOf(lease.toString(16)))
     .take();
   const put = { kind: "put", key, lease, value } as const;
@@ -89,7 +93,7 @@ export function* takePlace(name: Uint8Array, lease: bigint, value: Uint8Array): 
  *
  * @param wasConnected whether the client was still waiting when its entry was written
  */
-export function giveUpPlace(entry: TakenPlace, wasConnected: boolean): LineTxn | null {
+export function abandonEntry(entry: WrittenQueueEntry, wasConnected: boolean): QueueTxn | null {
   const { key, createRevision, modRevision } = entry;
   if (!wasConnected && createRevision !== modRevision) return null;
   return conditionalTxn(revisionEquals("mod", key, modRevision), { kind: "delete-range", key });
@@ -99,11 +103,14 @@ export function giveUpPlace(entry: TakenPlace, wasConnected: boolean): LineTxn |
  * Waits until the entry is at the head of the queue. Returns false if the entry was deleted, as
  * when its lease ends.
  */
-export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlace): Line<boolean> {
+export function* waitUntilFirst(
+  name: Uint8Array,
+  { key, createRevision }: QueueEntry,
+): QueueProcedure<boolean> {
   for (;;) {
     const { kvs, revision } = (yield {
       kind: "range",
-      ...lineOf(name),
+      ...queueRange(name),
       limit: 2,
       sortOrder: "descend",
       sortTarget: "create",
@@ -121,7 +128,10 @@ export function* waitForTurn(name: Uint8Array, { key, createRevision }: LinePlac
  * Returns a txn that updates the entry's value. It succeeds only if the key has not been deleted or
  * recreated.
  */
-export function putAt({ key, createRevision, lease }: LinePlace, value: Uint8Array): LineTxn {
+export function updateEntry(
+  { key, createRevision, lease }: QueueEntry,
+  value: Uint8Array,
+): QueueTxn {
   return conditionalTxn(revisionEquals("create", key, createRevision), {
     kind: "put",
     key,
@@ -131,19 +141,19 @@ export function putAt({ key, createRevision, lease }: LinePlace, value: Uint8Arr
 }
 
 /** Returns a txn that deletes the entry's key, unless the key has been recreated. */
-export function leaveLine({ key, createRevision }: Omit<LinePlace, "lease">): LineTxn {
+export function dequeue({ key, createRevision }: Omit<QueueEntry, "lease">): QueueTxn {
   return conditionalTxn(revisionEquals("create", key, createRevision), {
     kind: "delete-range",
     key,
   });
 }
 
-type RevisionCompare = LineTxn["compare"][number];
+type RevisionCompare = QueueTxn["compare"][number];
 
 function conditionalTxn(
   condition: RevisionCompare,
   change: PutRequest | DeleteRangeRequest,
-): LineTxn {
+): QueueTxn {
   return { kind: "txn", compare: [condition], success: [change], failure: [] };
 }
 

@@ -2,7 +2,7 @@
 import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { createKv } from "../state-machine.ts";
-import { finish } from "../steps.ts";
+import { runToCompletion } from "../steps.ts";
 import { apply, put } from "../testing/requests.ts";
 import { WatchStream, type WatchNotice } from "./watch-stream.ts";
 
@@ -11,7 +11,7 @@ const key = bytesOf("watched");
 /** Opens a stream on a store at revision 1. `write` advances the store by one revision. */
 function openStream() {
   const machine = createKv();
-  const watches = machine.watches((steps) => finish(steps));
+  const watches = machine.watches((steps) => runToCompletion(steps));
   const notices: WatchNotice[] = [];
   const order: string[] = [];
   const stream = new WatchStream(watches, {

@@ -4,14 +4,14 @@
  */
 import { DEFAULT_TIMING, type ClientRequest, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
-import { Person } from "@raftarium/simulator/testing";
+import { SessionDriver } from "@raftarium/simulator/testing";
 import type { LessonAction } from "../actions.ts";
 import { doItForMe, setUp, type Move } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {
-  forward,
-  hasHappened,
-  look,
+  nextStep,
+  isStepComplete,
+  updateProgress,
   questionFrom,
   stepOf,
   textOf,
@@ -41,7 +41,7 @@ interface ClientResponse {
 }
 
 export class Student {
-  readonly #person = new Person();
+  readonly #person = new SessionDriver();
   /** The progress through the lesson, or null during setup. */
   #currentProgress: Progress | null = null;
   /** The names that the student's own `run` actions bound during this step. */
@@ -53,7 +53,7 @@ export class Student {
   #past: ClusterView | null = null;
 
   constructor(lesson: Lesson, seed = lesson.seed) {
-    this.#person.begins({ seed, nodeCount: lesson.nodes, actions: [] }, "leader", {
+    this.#person.begin({ seed, nodeCount: lesson.nodes, actions: [] }, "leader", {
       speed: SPEED,
       frozen: true,
     });
@@ -71,7 +71,7 @@ export class Student {
   }
 
   get isDone(): boolean {
-    return hasHappened(this.#progress);
+    return isStepComplete(this.#progress);
   }
 
   /** The result text of the current step, or an empty string if the step is incomplete. */
@@ -87,7 +87,7 @@ export class Student {
   }
 
   #responseTo(id: number): ClientResponse | undefined {
-    return (this.#person.answer(id) as { readonly answer: ClientResponse } | undefined)?.answer;
+    return (this.#person.response(id) as { readonly answer: ClientResponse } | undefined)?.answer;
   }
 
   /** The instructions of the current step. */
@@ -101,13 +101,13 @@ export class Student {
 
   #updateProgress(): void {
     if (this.#past === null && this.#currentProgress !== null) {
-      this.#currentProgress = look(this.#currentProgress, this.#person.view);
+      this.#currentProgress = updateProgress(this.#currentProgress, this.#person.view);
     }
   }
 
   #setFrozen(frozen: boolean): void {
     this.#leavePast();
-    this.#person.says({ kind: "speed", speed: { speed: SPEED, frozen } });
+    this.#person.send({ kind: "speed", speed: { speed: SPEED, frozen } });
     this.#updateProgress();
   }
 
@@ -119,7 +119,7 @@ export class Student {
     if (this.#past === null) return;
     const { timeUs, speed, frozen } = this.#past;
     this.#past = null;
-    this.#person.says({ kind: "part", shownUs: timeUs, speed: { speed, frozen } });
+    this.#person.send({ kind: "part", shownUs: timeUs, speed: { speed, frozen } });
   }
 
   #act(action: ClusterAction): void {
@@ -128,13 +128,13 @@ export class Student {
     if (action.kind === "heal") this.#undoTiming();
     this.#leavePast();
     // A real user cannot perform two actions in the same frame.
-    this.#person.waits(FRAME_S);
+    this.#person.wait(FRAME_S);
     this.#calls += 1;
     const id = this.#calls;
-    if (action.kind !== "request") this.#person.says({ kind: "act", id, action });
+    if (action.kind !== "request") this.#person.send({ kind: "act", id, action });
     else {
       const request: ClientRequest = { ...action.request, requestId: `by-hand-${id}` };
-      this.#person.says({ kind: "ask", id, request });
+      this.#person.send({ kind: "ask", id, request });
       if (request.operation === "put") this.#writes.push([id, `${request.key} = ${request.value}`]);
     }
     this.#updateProgress();
@@ -154,7 +154,7 @@ export class Student {
   /** Waits for the given number of wall-clock seconds. */
   wait(seconds: number): void {
     for (let frame = 0; frame < seconds / FRAME_S; frame += 1) {
-      this.#person.waits(FRAME_S);
+      this.#person.wait(FRAME_S);
       this.#updateProgress();
     }
   }
@@ -203,14 +203,14 @@ export class Student {
       this.#updateProgress();
       return;
     }
-    const next = forward(this.#progress);
+    const next = nextStep(this.#progress);
     this.#currentProgress = next;
     this.#boundNames = {};
     this.#writes = [];
     const isQuestion = next.at === next.lesson.steps.length;
-    if (!isQuestion || hasHappened(next)) return this.#updateProgress();
+    if (!isQuestion || isStepComplete(next)) return this.#updateProgress();
     this.#past = questionFrom(next);
-    this.#currentProgress = look(tryQuestion(next, this.view), this.view);
+    this.#currentProgress = updateProgress(tryQuestion(next, this.view), this.view);
   }
 
   #runMoves<Result>(moves: Generator<Move, Result, ClusterView>): Result {
@@ -244,9 +244,9 @@ export class Student {
       requestId: `look-${id}`,
       timeoutMs: 10_000,
     };
-    this.#person.says({ kind: "ask", id, request });
+    this.#person.send({ kind: "ask", id, request });
     for (let count = 0; count < STEPS_MAX && this.#responseTo(id) === undefined; count += 1) {
-      this.#person.waits(FRAME_S);
+      this.#person.wait(FRAME_S);
     }
     const response = this.#responseTo(id);
     if (response?.outcome !== "ok") throw new Error(`expected a response to 'get ${key}'`);

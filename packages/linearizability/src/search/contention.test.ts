@@ -3,10 +3,14 @@ import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { isLinearizableByBruteForce } from "../testing/brute-force.ts";
 import { createRng } from "../testing/rng.ts";
-import { FIFTY_AT_ONCE, WRONGS, playCrowd } from "../testing/contention.ts";
-import type { CrowdShape, Wrong } from "../testing/contention.ts";
-import { ORDINARY, pickRandom, generateHistory } from "../testing/histories.ts";
-import type { Chance, HistoryShape } from "../testing/histories.ts";
+import {
+  FIFTY_CLIENTS_ONE_KEY,
+  GENERIC_CORRUPTIONS,
+  generateContendedHistory,
+} from "../testing/contention.ts";
+import type { ContentionShape, GenericCorruption } from "../testing/contention.ts";
+import { DEFAULT_SHAPE, pickRandom, generateHistory } from "../testing/histories.ts";
+import type { Rng, HistoryShape } from "../testing/histories.ts";
 import { reorderReads } from "../testing/corruptions.ts";
 import { checkLinearizable } from "../check.ts";
 import { toMoves } from "./moves.ts";
@@ -16,12 +20,12 @@ import { boundUnknownWrites } from "./unknown-writes.ts";
 import { groupsOf } from "../steps.ts";
 
 const generous = { budget: 1_000_000, isOutOfTime: () => false };
-const unchanged: Wrong = (history) => [...history];
-const corruptions = [unchanged, ...Object.values(WRONGS)];
+const unchanged: GenericCorruption = (history) => [...history];
+const corruptions = [unchanged, ...Object.values(GENERIC_CORRUPTIONS)];
 
 /** Generates a history of random shape that is small enough for brute force. */
-function tinyContendedHistory(rng: Chance): readonly Operation[] {
-  const shape: CrowdShape = {
+function tinyContendedHistory(rng: Rng): readonly Operation[] {
+  const shape: ContentionShape = {
     operations: rng.integer(3, 7),
     keys: pickRandom([1, 1, 2], rng),
     clients: rng.integer(2, 6),
@@ -33,7 +37,7 @@ function tinyContendedHistory(rng: Chance): readonly Operation[] {
     unknown: pickRandom([0, 10, 40], rng),
     pace: pickRandom(["wide", "ends", "heavy"], rng),
   };
-  return pickRandom(corruptions, rng)(playCrowd(shape, rng), rng);
+  return pickRandom(corruptions, rng)(generateContendedHistory(shape, rng), rng);
 }
 
 test("the verdict on tiny contended histories matches brute force", { timeout: 60_000 }, () => {
@@ -61,7 +65,7 @@ test("the verdict on tiny contended histories matches brute force", { timeout: 6
   expect(illegal).toBeGreaterThan(200);
 });
 
-const oneKey: HistoryShape = { ...ORDINARY, keys: 1 };
+const oneKey: HistoryShape = { ...DEFAULT_SHAPE, keys: 1 };
 
 test("unobservable writes of unknown outcome do not stay pending", () => {
   for (const group of groupsOf(generateHistory(oneKey, createRng(1)))) {
@@ -86,16 +90,20 @@ test("10,000 operations on one key, with cas and unknown outcomes, are decided w
  * Limits on the configurations visited across all seeds. Without `value-feasibility.ts`, the search
  * visits two to five times as many.
  */
-describe.each<readonly [string, CrowdShape, number]>([
-  ["puts and gets", FIFTY_AT_ONCE, 250_000],
-  ["deletes", { ...FIFTY_AT_ONCE, puts: 30, deletes: 10, cas: 10, pace: "ends" }, 1_000_000],
-  ["a quarter unknown", { ...FIFTY_AT_ONCE, unknown: 25, pace: "ends" }, 250_000],
-  ["a hundred values", { ...FIFTY_AT_ONCE, values: 100, puts: 25, cas: 30 }, 320_000],
+describe.each<readonly [string, ContentionShape, number]>([
+  ["puts and gets", FIFTY_CLIENTS_ONE_KEY, 250_000],
+  [
+    "deletes",
+    { ...FIFTY_CLIENTS_ONE_KEY, puts: 30, deletes: 10, cas: 10, pace: "ends" },
+    1_000_000,
+  ],
+  ["a quarter unknown", { ...FIFTY_CLIENTS_ONE_KEY, unknown: 25, pace: "ends" }, 250_000],
+  ["a hundred values", { ...FIFTY_CLIENTS_ONE_KEY, values: 100, puts: 25, cas: 30 }, 320_000],
 ])("500 operations of 50 clients: %s", { timeout: 60_000 }, (_, shape, visitedMax) => {
   test("linearizable contended histories pass within the configuration limit", () => {
     let visited = 0;
     for (let seed = 1; seed <= 3; seed += 1) {
-      const result = checkLinearizable(playCrowd(shape, createRng(seed)));
+      const result = checkLinearizable(generateContendedHistory(shape, createRng(seed)));
       expect(result.verdict, `seed ${seed}`).toBe("ok");
       visited += result.visitedCount;
     }
@@ -104,7 +112,7 @@ describe.each<readonly [string, CrowdShape, number]>([
 });
 
 const mostlySwaps: HistoryShape = {
-  ...ORDINARY,
+  ...DEFAULT_SHAPE,
   operations: 500,
   keys: 1,
   clients: 50,

@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { isLinearizableByBruteForce, isValidSequence } from "../testing/brute-force.ts";
 import { createRng } from "../testing/rng.ts";
-import { ORDINARY, REGISTER, generateHistory } from "../testing/histories.ts";
-import type { Chance, HistoryShape } from "../testing/histories.ts";
+import { DEFAULT_SHAPE, REGISTER_SHAPE, generateHistory } from "../testing/histories.ts";
+import type { Rng, HistoryShape } from "../testing/histories.ts";
 import { get, ok, open, put } from "../testing/operations.ts";
 import { flipSwapped, moveReturn, swapReads } from "../testing/corruptions.ts";
 import { search } from "./search.ts";
@@ -32,7 +32,7 @@ const swaps: HistoryShape = {
   mix: { put: 1, get: 1, delete: 1, cas: 5 },
 };
 
-const corruptions: readonly ((history: readonly Operation[], rng: Chance) => Operation[])[] = [
+const corruptions: readonly ((history: readonly Operation[], rng: Rng) => Operation[])[] = [
   (history) => [...history],
   swapReads,
   moveReturn,
@@ -40,7 +40,7 @@ const corruptions: readonly ((history: readonly Operation[], rng: Chance) => Ope
 ];
 
 /** Turns some gets and puts into two-key transactions, so that both keys are in one group. */
-function withTransactions(history: readonly Operation[], rng: Chance): Operation[] {
+function withTransactions(history: readonly Operation[], rng: Rng): Operation[] {
   return history.map((operation) => {
     const { action } = operation;
     if (action.kind !== "get" && action.kind !== "put") return operation;
@@ -126,7 +126,7 @@ describe.each([
 test.each([5, 20])(
   "the search linearizes 4,000 operations with %i values and unknown outcomes within the budget",
   (values) => {
-    const [group] = groupsOf(generateHistory({ ...REGISTER, values }, createRng(1)));
+    const [group] = groupsOf(generateHistory({ ...REGISTER_SHAPE, values }, createRng(1)));
     const { verdict, order } = search(group!, { ...generous, budget: 400_000 });
     expect(verdict).toBe("ok");
     expectOrder(group!, order, values);
@@ -162,7 +162,7 @@ test("an overdue write of unknown outcome can be ordered before a write that doe
 });
 
 test("dropping configurations yields the verdict unknown, never illegal", () => {
-  const shape = { ...ORDINARY, operations: 500, keys: 1, clients: 50, values: 20 };
+  const shape = { ...DEFAULT_SHAPE, operations: 500, keys: 1, clients: 50, values: 20 };
   let unknown = 0;
   for (let seed = 1; seed <= 4; seed += 1) {
     for (const group of groupsOf(generateHistory(shape, createRng(seed)))) {

@@ -3,9 +3,9 @@
  * constantly busy clients. Also provides corruptions that work on any history.
  */
 import type { Action, KeyValue, Operation, Value } from "../history.ts";
-import type { Chance } from "./histories.ts";
+import type { Rng } from "./histories.ts";
 
-export interface CrowdShape {
+export interface ContentionShape {
   readonly operations: number;
   readonly keys: number;
   readonly clients: number;
@@ -27,7 +27,7 @@ export interface CrowdShape {
 }
 
 /** A workload of 50 concurrent clients on a single key. */
-export const FIFTY_AT_ONCE: CrowdShape = {
+export const FIFTY_CLIENTS_ONE_KEY: ContentionShape = {
   operations: 500,
   keys: 1,
   clients: 50,
@@ -53,7 +53,7 @@ interface ScheduledOperation {
 const LENGTH = 1000;
 
 /** Generates a linearizable history, sorted by call time. */
-export function playCrowd(shape: CrowdShape, rng: Chance): Operation[] {
+export function generateContendedHistory(shape: ContentionShape, rng: Rng): Operation[] {
   const scheduled = schedule(shape, rng);
   const store = new Map<string, Value>();
   const lastSeen = new Map<string, Value>();
@@ -107,7 +107,7 @@ function generateTxn(
   expect: (key: string) => Value,
   newValue: () => string,
   now: (key: string) => Value,
-  rng: Chance,
+  rng: Rng,
 ): Action {
   const keys = [...new Set([keyName(), keyName(), keyName()])];
   const compare: KeyValue[] = [];
@@ -153,7 +153,7 @@ function withoutResult(action: Action): Action {
 }
 
 /** Schedules the operations, sorted by the time at which they take effect. */
-function schedule(shape: CrowdShape, rng: Chance): ScheduledOperation[] {
+function schedule(shape: ContentionShape, rng: Rng): ScheduledOperation[] {
   const { puts, deletes, cas, txns } = shape;
   const scheduled: ScheduledOperation[] = [];
   const freeAt = Array.from({ length: shape.clients }, () => rng.integer(0, LENGTH));
@@ -184,7 +184,7 @@ function schedule(shape: CrowdShape, rng: Chance): ScheduledOperation[] {
 }
 
 /** Returns the time from an operation's call to its effect, and from its effect to its return. */
-function latencies(pace: CrowdShape["pace"], rng: Chance): readonly [number, number] {
+function latencies(pace: ContentionShape["pace"], rng: Rng): readonly [number, number] {
   switch (pace) {
     case "wide": {
       const before = rng.integer(0, LENGTH);
@@ -201,11 +201,11 @@ function latencies(pace: CrowdShape["pace"], rng: Chance): readonly [number, num
   }
 }
 
-export type Wrong = (history: readonly Operation[], rng: Chance) => Operation[];
+export type GenericCorruption = (history: readonly Operation[], rng: Rng) => Operation[];
 
 function mutateOne(
   history: readonly Operation[],
-  rng: Chance,
+  rng: Rng,
   to: (operation: Operation, at: number) => Operation | null,
 ): Operation[] {
   for (let tries = 0; history.length > 0 && tries < 1000; tries += 1) {
@@ -228,7 +228,7 @@ function valuesOf(history: readonly Operation[], key: string): readonly Value[] 
 }
 
 /** Corruptions by name, which need no knowledge of the generator. Some leave a history valid. */
-export const WRONGS: Readonly<Record<string, Wrong>> = {
+export const GENERIC_CORRUPTIONS: Readonly<Record<string, GenericCorruption>> = {
   /** A read returns a different value of its key. */
   "another value read": (history, rng) =>
     mutateOne(history, rng, (operation) => {

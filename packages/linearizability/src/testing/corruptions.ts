@@ -1,15 +1,15 @@
 /** Corruptions that make a history look like the output of a faulty store or client. */
 import type { Action, Operation, Value } from "../history.ts";
 import { pickRandom, generateHistory } from "./histories.ts";
-import type { Chance, HistoryShape } from "./histories.ts";
+import type { Rng, HistoryShape } from "./histories.ts";
 
-export type Corruption = (history: readonly Operation[], rng: Chance) => Operation[];
+export type Corruption = (history: readonly Operation[], rng: Rng) => Operation[];
 
 type Get = Operation & { readonly action: Action & { readonly kind: "get" } };
 type Cas = Operation & { readonly action: Action & { readonly kind: "cas" } };
 
 /** Swaps the results of two reads of one key that returned different values, if there are any. */
-export function swapReads(history: readonly Operation[], rng: Chance): Operation[] {
+export function swapReads(history: readonly Operation[], rng: Rng): Operation[] {
   const reads = history.filter(isRead);
   for (let tries = 0; reads.length > 0 && tries < 100; tries += 1) {
     const [left, right] = [pickRandom(reads, rng), pickRandom(reads, rng)];
@@ -23,7 +23,7 @@ export function swapReads(history: readonly Operation[], rng: Chance): Operation
 }
 
 /** Moves the return of a random operation to the time of its call. */
-export function moveReturn(history: readonly Operation[], rng: Chance): Operation[] {
+export function moveReturn(history: readonly Operation[], rng: Rng): Operation[] {
   const completed = history.filter(({ outcome }) => outcome === "ok");
   if (completed.length === 0) return [...history];
   const victim = pickRandom(completed, rng);
@@ -33,7 +33,7 @@ export function moveReturn(history: readonly Operation[], rng: Chance): Operatio
 }
 
 /** Makes a read return the result of another read that returned before it was called. */
-export function readStale(history: readonly Operation[], rng: Chance): Operation[] {
+export function readStale(history: readonly Operation[], rng: Rng): Operation[] {
   return replaceRead(history, rng, (victim, reads) => {
     const older = reads.filter(
       ({ return: end, action }) =>
@@ -46,12 +46,12 @@ export function readStale(history: readonly Operation[], rng: Chance): Operation
 }
 
 /** Makes a read return a value that was never written. */
-export function readUnwritten(history: readonly Operation[], rng: Chance): Operation[] {
+export function readUnwritten(history: readonly Operation[], rng: Rng): Operation[] {
   return replaceRead(history, rng, () => "never written");
 }
 
 /** Swaps the results of a read and the next read of its key that returned a different value. */
-export function reorderReads(history: readonly Operation[], rng: Chance): Operation[] {
+export function reorderReads(history: readonly Operation[], rng: Rng): Operation[] {
   const reads = history.filter(isRead);
   const early = pickRandom(reads, rng);
   const late = reads.find(
@@ -66,7 +66,7 @@ export function reorderReads(history: readonly Operation[], rng: Chance): Operat
 }
 
 /** Makes the value of a write of unknown outcome reappear after it was read and overwritten. */
-export function reappear(history: readonly Operation[], rng: Chance): Operation[] {
+export function reappear(history: readonly Operation[], rng: Rng): Operation[] {
   const open = new Set<string>();
   for (const { action, outcome } of history) {
     if (outcome === "unknown" && action.kind === "put") open.add(`${action.key} ${action.value}`);
@@ -90,7 +90,7 @@ export function reappear(history: readonly Operation[], rng: Chance): Operation[
 }
 
 /** Inverts the `swapped` result of a random cas. */
-export function flipSwapped(history: readonly Operation[], rng: Chance): Operation[] {
+export function flipSwapped(history: readonly Operation[], rng: Rng): Operation[] {
   const completed = history.filter(
     (operation): operation is Cas => operation.action.kind === "cas" && operation.outcome === "ok",
   );
@@ -103,7 +103,7 @@ export function flipSwapped(history: readonly Operation[], rng: Chance): Operati
   );
 }
 
-export type HistoryGenerator = (shape: HistoryShape, rng: Chance) => Operation[];
+export type HistoryGenerator = (shape: HistoryShape, rng: Rng) => Operation[];
 
 const corruptedBy =
   (corrupt: Corruption): HistoryGenerator =>
@@ -118,7 +118,7 @@ const losing =
  * History generators by name. `good` is linearizable, and the others are corrupted, although a
  * corruption does not always cause a violation.
  */
-export const MAKES: Readonly<Record<string, HistoryGenerator>> = {
+export const HISTORY_GENERATORS: Readonly<Record<string, HistoryGenerator>> = {
   good: generateHistory,
   "a stale read": corruptedBy(readStale),
   "a write lost": losing(1),
@@ -136,7 +136,7 @@ export const MAKES: Readonly<Record<string, HistoryGenerator>> = {
  */
 function replaceRead(
   history: readonly Operation[],
-  rng: Chance,
+  rng: Rng,
   replacement: (victim: Get, reads: readonly Get[]) => Value | undefined,
 ): Operation[] {
   const reads = history.filter(isRead);

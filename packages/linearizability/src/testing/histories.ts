@@ -2,7 +2,7 @@
 import type { Action, Operation } from "../history.ts";
 
 /** A random number generator. `integer` returns a value from `min` to `max`, inclusive. */
-export interface Chance {
+export interface Rng {
   integer(min: number, max: number): number;
 }
 
@@ -28,7 +28,7 @@ export interface HistoryShape {
   readonly mix: Readonly<Record<Action["kind"] & ("put" | "get" | "delete" | "cas"), number>>;
 }
 
-export const ORDINARY: HistoryShape = {
+export const DEFAULT_SHAPE: HistoryShape = {
   operations: 10_000,
   keys: 20,
   clients: 10,
@@ -39,8 +39,8 @@ export const ORDINARY: HistoryShape = {
 };
 
 /** Jepsen's register workload: one key, with equal numbers of reads, writes and cas operations. */
-export const REGISTER: HistoryShape = {
-  ...ORDINARY,
+export const REGISTER_SHAPE: HistoryShape = {
+  ...DEFAULT_SHAPE,
   operations: 4000,
   keys: 1,
   mix: { put: 1, get: 1, delete: 0, cas: 1 },
@@ -58,7 +58,7 @@ interface PlannedOperation {
 }
 
 /** Generates a history, sorted by call time. It is linearizable unless `shape.lost` is set. */
-export function generateHistory(shape: HistoryShape, rng: Chance): Operation[] {
+export function generateHistory(shape: HistoryShape, rng: Rng): Operation[] {
   const planned = plan(shape, rng);
   const store = new Map<string, string>();
   const actions = new Map<PlannedOperation, Action>();
@@ -85,7 +85,7 @@ export function generateHistory(shape: HistoryShape, rng: Chance): Operation[] {
   }));
 }
 
-function plan(shape: HistoryShape, rng: Chance): PlannedOperation[] {
+function plan(shape: HistoryShape, rng: Rng): PlannedOperation[] {
   const planned: PlannedOperation[] = [];
   const bag = Object.entries(shape.mix).flatMap(([kind, count]) =>
     Array.from({ length: count }, () => kind as keyof HistoryShape["mix"]),
@@ -118,7 +118,7 @@ function plan(shape: HistoryShape, rng: Chance): PlannedOperation[] {
 function times(
   free: number,
   { lengthMax, lengths = "any" }: HistoryShape,
-  rng: Chance,
+  rng: Rng,
 ): readonly [number, number] {
   const rest = rng.integer(0, Math.ceil(lengthMax / 50));
   switch (lengths) {
@@ -141,7 +141,7 @@ function execute(
   { key, kind, unknown }: PlannedOperation,
   store: Map<string, string>,
   value: string,
-  rng: Chance,
+  rng: Rng,
 ): Action {
   const before = store.get(key) ?? null;
   switch (kind) {
@@ -163,7 +163,7 @@ function execute(
   }
 }
 
-export function pickRandom<Item>(items: readonly Item[], rng: Chance): Item {
+export function pickRandom<Item>(items: readonly Item[], rng: Rng): Item {
   const item = items[rng.integer(0, items.length - 1)];
   if (item === undefined)
     throw new Error("cannot pick an item: expected a non-empty list, got an empty one");

@@ -1,8 +1,8 @@
 /** Seeded random number generator for the history generators. */
-import type { Chance } from "./histories.ts";
+import type { Rng } from "./histories.ts";
 
 /** Creates a mulberry32 generator, so that a failing seed is reproducible. */
-export function createRng(seed: number): Chance {
+export function createRng(seed: number): Rng {
   let state = seed;
   return {
     integer(min, max) {

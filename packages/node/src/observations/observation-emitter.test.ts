@@ -1,7 +1,7 @@
 /** Tests that observations produce the same view with and without batching. */
 import type { CoreObservation, Entry, Raft } from "@raftarium/raft";
-import { createFold, whyOfNode, type ClusterNode, type Observation } from "@raftarium/observer";
-import { nodeLabel, whyText } from "@raftarium/words";
+import { createFold, diagnoseNode, type ClusterNode, type Observation } from "@raftarium/observer";
+import { nodeLabel, formatDiagnosis } from "@raftarium/words";
 import { expect, test } from "vitest";
 import { ObservationEmitter } from "./observation-emitter.ts";
 import type { Ports, RaftNodeOptions } from "../options.ts";
@@ -204,8 +204,8 @@ test("observers are notified when peers expect a node at another address, and wh
   const running = { health: "running", pid: 1, address: "", cause: "", lastWords: "" } as const;
   emitter.emit({ kind: "health-changed", ...running });
   const labels = () => {
-    const why = whyOfNode(cluster(), 1);
-    return [nodeLabel(cluster().nodes[0]!), why === null ? "" : whyText(why, 0)];
+    const why = diagnoseNode(cluster(), 1);
+    return [nodeLabel(cluster().nodes[0]!), why === null ? "" : formatDiagnosis(why, 0)];
   };
   status.expectedAt = "10.0.0.7:7102";
   emitter.tick();

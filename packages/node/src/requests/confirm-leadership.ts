@@ -5,7 +5,7 @@ import type { NodeApi, ProposalOutcome } from "../api.ts";
  * Confirms through a read round that this node is still the leader, so that its leader-only state
  * is not stale. The outcome has the form of a proposal that changes nothing.
  */
-export function askAsLeader(
+export function confirmLeadership(
   node: Pick<NodeApi<unknown>, "basicStatus" | "read">,
   done: (outcome: ProposalOutcome<null>) => void,
 ): void {

@@ -1,7 +1,7 @@
 /** Tests of the cooperative scheduler's time budget, fairness and cancellation. */
 import { beforeEach, expect, test, vi } from "vitest";
 import type { Steps } from "../steps.ts";
-import { Turns } from "./cooperative-scheduler.ts";
+import { CooperativeScheduler } from "./cooperative-scheduler.ts";
 
 /** Creates a task with `count` steps, each of which advances the fake clock by `stepMs`. */
 function steps(count: number, stepMs: number, onStep: () => void): Steps<number> {
@@ -26,7 +26,7 @@ const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(res
 const never = (): boolean => false;
 
 test("many tasks share one time budget per turn, and all make progress", async () => {
-  const scheduler = new Turns(PORTS);
+  const scheduler = new CooperativeScheduler(PORTS);
   const stepsRun = Array.from({ length: 50 }, () => 0);
   const done = vi.fn();
   stepsRun.forEach((_, task) => {
@@ -52,7 +52,7 @@ test("many tasks share one time budget per turn, and all make progress", async (
 });
 
 test("a one-step task completes synchronously, and a canceled task runs no further steps", async () => {
-  const scheduler = new Turns(PORTS);
+  const scheduler = new CooperativeScheduler(PORTS);
   const short = vi.fn();
   scheduler.run(steps(1, 1, vi.fn()), never, short);
   expect(short).toHaveBeenCalledWith(1);

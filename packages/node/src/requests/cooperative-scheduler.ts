@@ -24,7 +24,7 @@ export interface CooperativeSchedulerPorts {
   soon(task: () => void): void;
 }
 
-export class Turns {
+export class CooperativeScheduler {
   readonly #ports: CooperativeSchedulerPorts;
   /** The round-robin queue. A task moves to the back after each step. */
   #waiting: RunStep[] = [];

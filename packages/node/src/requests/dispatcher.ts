@@ -26,7 +26,7 @@ export interface Write<Failure> {
 }
 
 /** The failure of a write that was forwarded to the leader, or that could not be forwarded. */
-export interface Unanswered<Failure> {
+export interface ForwardFailure<Failure> {
   readonly outcome: Exclude<RequestEnd["outcome"], "ok">;
   readonly failure: Failure;
   /** True if a retry may succeed, on another node or on the same node later. */
@@ -40,7 +40,11 @@ export interface DispatcherPorts<Sent, Failure> {
    * Forwards a write to the leader at most once and relays the response to the client. If there is
    * no response, `onFailure` is called at most once.
    */
-  forward(write: Sent, leaderId: NodeId, onFailure: (result: Unanswered<Failure>) => void): void;
+  forward(
+    write: Sent,
+    leaderId: NodeId,
+    onFailure: (result: ForwardFailure<Failure>) => void,
+  ): void;
   /** Returns the error to send if this node is excluded from the cluster, and null otherwise. */
   exclusion(): Failure | null;
 }
@@ -48,7 +52,7 @@ export interface DispatcherPorts<Sent, Failure> {
 /** Rejections after which a retry may succeed, on another leader or on the same one later. */
 const RETRYABLE: ReadonlySet<ProposalRefusal> = new Set(["not-leader", "transferring"]);
 
-export class Attempts<Sent extends Write<Failure>, Failure> {
+export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "read">;
   readonly #ports: DispatcherPorts<Sent, Failure>;
 
@@ -108,7 +112,11 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
 
   #forward(write: Sent, leaderId: NodeId): void {
     const { request } = write;
-    const onFailure = ({ outcome, failure, isPassing: isRetryable }: Unanswered<Failure>): void => {
+    const onFailure = ({
+      outcome,
+      failure,
+      isPassing: isRetryable,
+    }: ForwardFailure<Failure>): void => {
       // The write may be in the leader's log, so sending it again could apply it twice.
       if (outcome === "unknown") return request.fail(failure);
       request.underWay = false;
@@ -130,11 +138,11 @@ export class Attempts<Sent extends Write<Failure>, Failure> {
   #forwardIdempotent(
     write: Sent,
     leaderId: NodeId,
-    onFailure: (result: Unanswered<Failure>) => void,
+    onFailure: (result: ForwardFailure<Failure>) => void,
   ): void {
     const { request } = write;
     let isPending = true;
-    const end = (result: Unanswered<Failure>): void => {
+    const end = (result: ForwardFailure<Failure>): void => {
       if (!isPending) return;
       isPending = false;
       onFailure(

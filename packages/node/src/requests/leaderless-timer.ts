@@ -3,7 +3,7 @@
  */
 import type { NodeId } from "@raftarium/raft";
 
-export class Leaderless {
+export class LeaderlessTimer {
   #durationMs = 0;
 
   /**
@@ -11,7 +11,7 @@ export class Leaderless {
    *
    * @param elapsedMs the time since the last call
    */
-  look(leaderId: NodeId | null, elapsedMs: number, requestTimeoutMs: number): boolean {
+  update(leaderId: NodeId | null, elapsedMs: number, requestTimeoutMs: number): boolean {
     this.#durationMs = leaderId === null ? this.#durationMs + elapsedMs : 0;
     return leaderId === null && this.#durationMs >= requestTimeoutMs;
   }

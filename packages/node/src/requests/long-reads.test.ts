@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Steps } from "../steps.ts";
 import { LongReads } from "./long-reads.ts";
-import { Turns } from "./cooperative-scheduler.ts";
+import { CooperativeScheduler } from "./cooperative-scheduler.ts";
 
 const request = {
   client: "one",
@@ -34,7 +34,11 @@ function setUp() {
     }
     return { longestMs };
   };
-  return { reads: new LongReads(new Turns({ nowMs: () => nowMs, soon })), steps, run };
+  return {
+    reads: new LongReads(new CooperativeScheduler({ nowMs: () => nowMs, soon })),
+    steps,
+    run,
+  };
 }
 
 test("a turn starts only the waiting reads that have a free slot", () => {

@@ -3,7 +3,7 @@
  * until it is built, so memory is bounded by running one such read per client and a few in total.
  */
 import type { Steps } from "../steps.ts";
-import { isSteps, type Turns } from "./cooperative-scheduler.ts";
+import { isSteps, type CooperativeScheduler } from "./cooperative-scheduler.ts";
 
 const CONCURRENT_READS_MAX = 4;
 
@@ -17,14 +17,14 @@ interface ReadRequest {
 }
 
 export class LongReads {
-  readonly #scheduler: Turns;
+  readonly #scheduler: CooperativeScheduler;
   /** The clients that have a long read in progress. */
   readonly #clients = new Set<string>();
   readonly #waiting: { readonly client: string; readonly resume: () => void }[] = [];
   /** True while the start of the next waiting read is scheduled. */
   #isStartScheduled = false;
 
-  constructor(scheduler: Turns) {
+  constructor(scheduler: CooperativeScheduler) {
     this.#scheduler = scheduler;
   }
 

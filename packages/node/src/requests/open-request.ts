@@ -16,13 +16,13 @@ export type FailureReason =
   | "stopped";
 
 /** The reason why the outcome of a request is indeterminate. */
-export type DoubtReason = "leader-failed" | "connection-lost" | "timed-out" | "stopped";
+export type IndeterminateReason = "leader-failed" | "connection-lost" | "timed-out" | "stopped";
 
 /** The outcome of a request as reported to observers. */
 export type RequestEnd = Pick<BodyOf<"request-finished">, "outcome" | "detail">;
 
 /** The description of a request as reported to observers. */
-export type RequestFacts = Omit<BodyOf<"request-started">, "kind" | "requestId">;
+export type RequestDescription = Omit<BodyOf<"request-started">, "kind" | "requestId">;
 
 /** The node that receives the requests. */
 export interface RequestHost {
@@ -46,7 +46,7 @@ export interface RequestHost {
 }
 
 /** The metadata that arrives with a request. */
-export interface RequestTerms {
+export interface RequestMetadata {
   /** The node that forwarded the request, or null if it came directly from a client. */
   readonly forwardedBy: NodeId | null;
   /** The name that the client or the forwarding node gave the request, or null if it has none. */
@@ -90,7 +90,7 @@ export abstract class OpenRequests<Failure> {
   abstract observe(body: ObservationBody): void;
   /** Converts a failure reason to the subclass's error type. */
   abstract failed(reason: FailureReason): Failure;
-  abstract unknown(reason: DoubtReason): Failure;
+  abstract unknown(reason: IndeterminateReason): Failure;
   abstract endOf(failure: Failure): RequestEnd;
 
   add(request: OpenRequest<Failure>): void {
@@ -169,7 +169,7 @@ export abstract class OpenRequest<Failure> {
   /** The request's index in the list of open requests, maintained by `OpenRequests`. */
   place = -1;
 
-  constructor(requests: OpenRequests<Failure>, metadata: RequestTerms) {
+  constructor(requests: OpenRequests<Failure>, metadata: RequestMetadata) {
     const { patienceMs: clientTimeoutMs } = metadata;
     this.requests = requests;
     this.startedMs = requests.nowMs();
@@ -201,7 +201,7 @@ export abstract class OpenRequest<Failure> {
    * Reports the request if an observer is attached. A forwarded request is not reported again:
    * either the first node reported it, or it has no name.
    */
-  start(describe: () => RequestFacts): void {
+  start(describe: () => RequestDescription): void {
     const { requests } = this;
     if (requests.closed) return this.expire("stopped");
     const isNamed = this.#name !== null;

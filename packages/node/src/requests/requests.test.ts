@@ -2,10 +2,10 @@
 import type { ObservationBody } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import type { ProposalOutcome, ReadOutcome } from "../api.ts";
-import { Attempts, type Unanswered, type Write } from "./dispatcher.ts";
-import { OpenRequest, OpenRequests, type RequestTerms } from "./open-request.ts";
+import { RequestDispatcher, type ForwardFailure, type Write } from "./dispatcher.ts";
+import { OpenRequest, OpenRequests, type RequestMetadata } from "./open-request.ts";
 
-const FROM_CLIENT: RequestTerms = {
+const FROM_CLIENT: RequestMetadata = {
   forwardedBy: null,
   name: null,
   patienceMs: Infinity,
@@ -39,8 +39,8 @@ class Request extends OpenRequest<string> {
 function dispatchWrite(
   leaderId: number | null,
   proposals: ProposalOutcome<unknown>[],
-  forwards: Unanswered<string>[] = [],
-  metadata: Partial<RequestTerms> = {},
+  forwards: ForwardFailure<string>[] = [],
+  metadata: Partial<RequestMetadata> = {},
   exclusion: string | null = null,
 ) {
   const requests = new Requests(
@@ -59,7 +59,7 @@ function dispatchWrite(
     basicStatus: () => ({ id: 1, leaderId }) as never,
     read: (done: (outcome: ReadOutcome) => void) => done({ kind: "ready", index: 1 }),
   };
-  const dispatcher = new Attempts<Write<string>, string>(node, {
+  const dispatcher = new RequestDispatcher<Write<string>, string>(node, {
     later: (task) => task(),
     forward(write, target, onFailure) {
       tried.push(`forward to ${target}`);

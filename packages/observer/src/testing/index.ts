@@ -19,7 +19,11 @@ import {
  * An observation without its stamp. If `atUs` is omitted, it occurs one time step after the
  * previous observation.
  */
-export type Said = readonly [nodeId: NodeId, body: ObservationBody, atUs?: number | undefined];
+export type ObservationSpec = readonly [
+  nodeId: NodeId,
+  body: ObservationBody,
+  atUs?: number | undefined,
+];
 
 /**
  * Returns a function that stamps observations with per-node sequence numbers, advancing time by
@@ -37,7 +41,10 @@ export function observer(stepUs = 1000) {
   };
 }
 
-export function observed(specs: readonly Said[], stepUs?: number): readonly Observation[] {
+export function observed(
+  specs: readonly ObservationSpec[],
+  stepUs?: number,
+): readonly Observation[] {
   const emit = observer(stepUs);
   return specs.map(([nodeId, body, atUs]) => emit(nodeId, body, 1, atUs));
 }
@@ -55,9 +62,9 @@ export type NodeSpecs = readonly Partial<NodeView>[] | number;
  * Returns the initial observations of a cluster, in which every node is running and reports a full
  * view.
  */
-export function running(nodes: NodeSpecs): readonly Said[] {
+export function running(nodes: NodeSpecs): readonly ObservationSpec[] {
   const views = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
-  return views.flatMap((view, at): readonly Said[] => [
+  return views.flatMap((view, at): readonly ObservationSpec[] => [
     [at + 1, health("running"), 0],
     [at + 1, nodeView(at + 1, view), 0],
   ]);
@@ -67,7 +74,7 @@ export function running(nodes: NodeSpecs): readonly Said[] {
  * Returns the view of a running cluster after further observations, which are one second apart by
  * default.
  */
-export function clusterOf(nodes: NodeSpecs, more: readonly Said[] = []): ClusterView {
+export function clusterOf(nodes: NodeSpecs, more: readonly ObservationSpec[] = []): ClusterView {
   return viewOf(observed([...running(nodes), ...more], 1_000_000));
 }
 

@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
 import { expect, test } from "vitest";
-import { finish } from "@raftarium/kv";
+import { runToCompletion } from "@raftarium/kv";
 import type { KeyValue, OperationResponse, RangeResponse } from "@raftarium/kv";
 import {
   DeleteRangeResponseSchema,
@@ -11,7 +11,7 @@ import {
   RangeResponseSchema,
   TxnResponseSchema,
 } from "../gen/etcdserverpb/rpc_pb.ts";
-import { RangeAnswer, answerInSteps } from "./incremental-codec.ts";
+import { RangeResponseEncoder, encodeResponseIncrementally } from "./incremental-codec.ts";
 import { deleteRangeToWire, putToWire, rangeToWire, txnToWire } from "./kv.ts";
 import { integer } from "../testing/arbitraries.ts";
 
@@ -67,7 +67,7 @@ test("an incrementally encoded put, delete or transaction response decodes to th
   fc.assert(
     fc.property(operation, (response) => {
       if (response.kind === "range") return;
-      const written = finish(answerInSteps(response, RESPONDER)).join();
+      const written = runToCompletion(encodeResponseIncrementally(response, RESPONDER)).join();
       if (response.kind === "put") {
         const expected = create(PutResponseSchema, putToWire(response, RESPONDER));
         expect(fromBinary(PutResponseSchema, written)).toEqual(expected);
@@ -85,7 +85,7 @@ test("an incrementally encoded put, delete or transaction response decodes to th
 test("a range response encoded key by key decodes to the expected message", () => {
   fc.assert(
     fc.property(range, (response) => {
-      const encoder = new RangeAnswer();
+      const encoder = new RangeResponseEncoder();
       for (const kv of response.kvs) encoder.take(kv);
       const chunks = encoder.finish(response, RESPONDER);
       expect(chunks.length).toBe(chunks.join().length);
@@ -100,7 +100,7 @@ test("a key with a negative lease id is encoded with the correct length prefix",
   const key = Uint8Array.of(1);
   const kv = { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: -5n };
   const response = { kind: "range", revision: 2, kvs: [kv], more: false, count: 1 } as const;
-  const encoder = new RangeAnswer();
+  const encoder = new RangeResponseEncoder();
   encoder.take(kv);
   const expected = create(RangeResponseSchema, rangeToWire(response, RESPONDER));
   const written = Buffer.from(encoder.finish(response, RESPONDER).join());

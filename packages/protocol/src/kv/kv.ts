@@ -17,9 +17,6 @@ export interface Responder {
   readonly raftTerm: bigint;
 }
 
-/** @deprecated Use `Responder`. */
-export type Answerer = Responder;
-
 export function rangeFromWire(wire: Etcd.RangeRequest): Kv.RangeRequest | Kv.KvFailure {
   const sortOrder = SORT_ORDERS[wire.sortOrder];
   const sortTarget = SORT_TARGETS[wire.sortTarget];

@@ -1,6 +1,6 @@
 /** Converts fault actions to RPCs on a live cluster, for the web UI and the command-line client. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
-import { callNameOf, type CalledAction, type StayingClient } from "@raftarium/faults";
+import { rpcNameOf, type RpcAction, type LongLivedClient } from "@raftarium/faults";
 import type { RunCondition } from "@raftarium/observer";
 import { MembershipService } from "../gen/raftarium/machine/v1/machine_pb.ts";
 import {
@@ -20,8 +20,8 @@ export interface ActionCall {
 const mirror = new Mirror("kind");
 const METHODS = { ...PlaygroundService.method, ...MembershipService.method };
 
-export function callOf(action: CalledAction): ActionCall {
-  const method = METHODS[callNameOf(action.kind)];
+export function callOf(action: RpcAction): ActionCall {
+  const method = METHODS[rpcNameOf(action.kind)];
   const request = mirror.toWire(method.input, fieldsOf(action)) as ActionCall["request"];
   return { method, request };
 }
@@ -30,7 +30,7 @@ export function callOf(action: CalledAction): ActionCall {
  * Returns the request fields for an action: its own fields, merged with those of the nested object
  * named after its kind.
  */
-function fieldsOf(action: CalledAction): object {
+function fieldsOf(action: RpcAction): object {
   switch (action.kind) {
     case "partition":
       return { groups: action.groups.map((nodeIds) => ({ nodeIds })) };
@@ -49,8 +49,8 @@ function fieldsOf(action: CalledAction): object {
  * Converts a SetClientRequest to a plain object. Throws CodecError if the client action is
  * unspecified or unknown.
  */
-export function clientFromWire(wire: SetClientRequest): StayingClient {
-  const client = mirror.toPlain(SetClientRequestSchema, wire) as StayingClient;
+export function clientFromWire(wire: SetClientRequest): LongLivedClient {
+  const client = mirror.toPlain(SetClientRequestSchema, wire) as LongLivedClient;
   return { ...client, nodeId: client.nodeId || null };
 }
 

@@ -150,7 +150,11 @@ function drawWatchEvent(pen: Pen, { route, back }: WatchEventMark, palette: Pale
   drawBack(pen, "news", route, back, palette);
 }
 
-export function drawClientMotion(pen: Pen, { asked, news }: ClientMotion, palette: Palette): void {
+export function drawClientMotion(
+  pen: Pen,
+  { requests: asked, watchEvents: news }: ClientMotion,
+  palette: Palette,
+): void {
   for (const mark of asked) drawRequest(pen, mark, palette);
   for (const mark of news) drawWatchEvent(pen, mark, palette);
 }

@@ -17,7 +17,7 @@ test("a forwarded request stops at a cut link unless the leader has already prop
   const isCut = [0, links(cut(1, 2), cut(2, 1)), 3] as const;
   const proposed = [2, { kind: "request-proposed", requestId, index: 1, term: 1 }, 4] as const;
   const onwardOf = (view: ClusterView) =>
-    sceneOf(view, 5_000_000, SIZE, OPTIONS).clientMotion.asked[0]?.on;
+    sceneOf(view, 5_000_000, SIZE, OPTIONS).clientMotion.requests[0]?.on;
   expect(onwardOf(clusterOf(3, [asked, forwarded]))).toBe(1);
   expect(onwardOf(clusterOf(3, [asked, forwarded, isCut]))).toBeCloseTo(0.5);
   expect(onwardOf(clusterOf(3, [asked, forwarded, isCut, proposed]))).toBe(1);
@@ -43,8 +43,8 @@ test("the route of a client request to any node does not cross another node", ()
       for (let nodeId = 1; nodeId <= count; nodeId += 1) {
         const view = clusterOf(count, [[nodeId, { ...STARTED, description: "put" }]]);
         const { stage, clientMotion } = sceneOf(view, view.timeUs, size, OPTIONS);
-        const [mark] = clientMotion.asked;
-        for (const place of stage.layout.places.values()) {
+        const [mark] = clientMotion.requests;
+        for (const place of stage.layout.positions.values()) {
           if (place.nodeId === nodeId) continue;
           const met = approach(mark!.route, place, stage.layout.timerRadius);
           expect(met, `to ${nodeId} of ${count} by ${place.nodeId}, ${size.width}`).toBeNull();
@@ -92,7 +92,7 @@ test("a client that reads its own lock key sends from its lock row and gets no s
   const { stage, clientMotion } = sceneOf(view, 3, SIZE, OPTIONS);
   const { rows } = clientsOf(view, 3, stage.layout);
   expect(rows.map(({ name }) => name)).toEqual(["This page", "backup has the lock"]);
-  expect(clientMotion.asked[0]?.route.from.y).toBe(rows[1]?.y);
+  expect(clientMotion.requests[0]?.route.from.y).toBe(rows[1]?.y);
 });
 
 test("the row for unidentified clients disappears a few seconds after their last response", () => {

@@ -133,19 +133,21 @@ export function clientMotionOf(
   const { layout } = geometry;
   const clients = clientsOf(view, timeUs, layout);
   return {
-    asked: requestMarksOf(view, timeUs, geometry, clients),
-    news: watchEventMarksOf(view, timeUs, layout, clients.rows),
+    requests: requestMarksOf(view, timeUs, geometry, clients),
+    watchEvents: watchEventMarksOf(view, timeUs, layout, clients.rows),
   };
 }
 
 /** Returns true if two frames have the same positions and opacities. */
 export function isSameMotion(one: ClientMotion, other: ClientMotion): boolean {
-  const isSame = one.asked.length === other.asked.length && one.news.length === other.news.length;
+  const isSame =
+    one.requests.length === other.requests.length &&
+    one.watchEvents.length === other.watchEvents.length;
   return (
     isSame &&
-    one.news.every(({ back }, at) => back === other.news[at]?.back) &&
-    one.asked.every(({ out, on, back, opacity }, at) => {
-      const then = other.asked[at];
+    one.watchEvents.every(({ back }, at) => back === other.watchEvents[at]?.back) &&
+    one.requests.every(({ out, on, back, opacity }, at) => {
+      const then = other.requests[at];
       return out === then?.out && on === then.on && back === then.back && opacity === then.opacity;
     })
   );

@@ -67,6 +67,6 @@ export interface WatchEventMark {
 }
 
 export interface ClientMotion {
-  readonly asked: readonly ClientRequestMark[];
-  readonly news: readonly WatchEventMark[];
+  readonly requests: readonly ClientRequestMark[];
+  readonly watchEvents: readonly WatchEventMark[];
 }

@@ -9,7 +9,7 @@ import {
 import { health, message, observer, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { arrowAt, diagramOf } from "./diagram.ts";
-import { FAMILIES, createStretch, type Stretch } from "./segment.ts";
+import { FAMILIES, createSegment, type Segment } from "./segment.ts";
 import type { DiagramInput } from "./types.ts";
 
 const SIZE = { width: 1000, height: 200 };
@@ -28,18 +28,18 @@ function createEmitter() {
   return { observations, emit, send };
 }
 
-function segmentsOf(chunks: readonly Chunk[]): readonly Stretch[] {
+function segmentsOf(chunks: readonly Chunk[]): readonly Segment[] {
   return chunks.map(({ keyframe, observations }) => {
-    const segment = createStretch(keyframe);
+    const segment = createSegment(keyframe);
     for (const observation of observations) segment.take(observation);
     return segment;
   });
 }
 
-function diagram(stretches: readonly Stretch[], more: Partial<DiagramInput> = {}) {
+function diagram(stretches: readonly Segment[], more: Partial<DiagramInput> = {}) {
   const nowUs = stretches.at(-1)?.toUs ?? 0;
   return diagramOf({
-    stretches,
+    segments: stretches,
     bands: [],
     window: { fromUs: 0, toUs: nowUs },
     nowUs,

@@ -59,7 +59,7 @@ export function lanesOf(
  * Returns a node's spans across all segments, merging a span that continues across a segment
  * boundary.
  */
-function spansOf({ stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
+function spansOf({ segments: stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const joined: NodeSpan[] = [];
   let boundaryUs = -Infinity;
   for (const { spans, fromUs, toUs } of stretches) {
@@ -84,7 +84,10 @@ function spansOf({ stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan
  * Returns a node's leadership spans before the first segment. No other details of that time are
  * loaded.
  */
-function ledBefore({ stretches, bands, nowUs }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
+function ledBefore(
+  { segments: stretches, bands, nowUs }: DiagramInput,
+  nodeId: NodeId,
+): readonly NodeSpan[] {
   const untilUs = stretches[0]?.fromUs ?? nowUs;
   return bands
     .filter(({ leaderId, fromUs }) => leaderId === nodeId && fromUs < untilUs)
@@ -181,7 +184,7 @@ const finishTimeOf = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 
  * Returns the requests that finished in the window or are in flight, or null if there are too many
  * to draw individually.
  */
-function visibleRequests({ stretches, window }: Frame): readonly RequestView[] | null {
+function visibleRequests({ segments: stretches, window }: Frame): readonly RequestView[] | null {
   const found: RequestView[] = [];
   for (const { requests } of stretches) {
     const first = lowerBound(requests, window.fromUs, finishTimeOf);
@@ -190,7 +193,7 @@ function visibleRequests({ stretches, window }: Frame): readonly RequestView[] |
     // Include some later requests, because they may have started within the window.
     found.push(...requests.slice(first, after + REQUESTS_MAX));
   }
-  const flying = stretches.at(-1)?.underWay().requests.values() ?? [];
+  const flying = stretches.at(-1)?.inFlight().requests.values() ?? [];
   return [...found, ...[...flying].filter(({ outcome }) => outcome === null)];
 }
 
@@ -207,7 +210,7 @@ function requestMarks(requests: readonly RequestView[], frame: Frame): readonly 
 }
 
 export function diagramOf(input: DiagramInput): Diagram {
-  const { size, window, nodeIds, families, stretches } = input;
+  const { size, window, nodeIds, families, segments: stretches } = input;
   const lanes = lanesOf(nodeIds, size.height, input.hasClients);
   const ys = new Map(lanes.map(({ nodeId, y }) => [nodeId, y]));
   const frame: Frame = { ...input, lanes, ys, x: (us) => xOf(window, size.width, us) };
@@ -238,7 +241,7 @@ export function diagramOf(input: DiagramInput): Diagram {
     }
   }
   // Add the messages that are in flight at the end of the last visible segment.
-  for (const flight of stretches.at(-1)?.underWay().messages.values() ?? []) {
+  for (const flight of stretches.at(-1)?.inFlight().messages.values() ?? []) {
     const family = familyOf(flight);
     if (flight.end === null && drawn.has(family)) add(family)(flight);
   }

@@ -4,7 +4,7 @@
  */
 import type { Band, MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point, Size } from "../types.ts";
-import type { Family, NodeSpan, Stretch } from "./segment.ts";
+import type { Family, NodeSpan, Segment } from "./segment.ts";
 
 export interface TimeWindow {
   readonly fromUs: number;
@@ -13,7 +13,7 @@ export interface TimeWindow {
 
 export interface DiagramInput {
   /** The visible segments of the run, in order. */
-  readonly stretches: readonly Stretch[];
+  readonly segments: readonly Segment[];
   /** The leader terms, which are all that is drawn for the time before the first segment. */
   readonly bands: readonly Band[];
   readonly window: TimeWindow;

@@ -18,17 +18,17 @@ class FakeNode {
     this.#observer?.({ ...stamp, body });
   }
 
-  gathering = false;
-  gathered = 0;
+  batching = false;
+  batched = 0;
 
-  gather(on: boolean): void {
-    this.gathering = on;
+  setObservationBatching(on: boolean): void {
+    this.batching = on;
   }
 
-  tellGathered(): number {
-    const { gathered } = this;
-    this.gathered = 0;
-    return gathered;
+  flushObservations(): number {
+    const { batched } = this;
+    this.batched = 0;
+    return batched;
   }
 
   // The tests do not inspect the view's content.
@@ -197,15 +197,15 @@ const appended = (index: number): ObservationBody => ({
 test("the hub enables batching on a busy node and disables it when the load drops", () => {
   hub.subscribe(new Reader());
   for (let index = 1; index <= 30; index += 1) node.observe(appended(index));
-  expect(node.gathering).toBe(false);
+  expect(node.batching).toBe(false);
   for (let index = 31; index <= 60; index += 1) node.observe(appended(index));
-  expect(node.gathering).toBe(true);
-  node.gathered = 1000;
+  expect(node.batching).toBe(true);
+  node.batched = 1000;
   vi.advanceTimersByTime(250);
-  expect(node.gathering).toBe(true);
+  expect(node.batching).toBe(true);
   // The first window had 1,000 observations, and the next one has none.
   vi.advanceTimersByTime(250);
-  expect(node.gathering).toBe(false);
+  expect(node.batching).toBe(false);
 });
 
 test("no observation is omitted below the busy threshold", () => {

@@ -60,7 +60,7 @@ interface Subscriber {
 
 type HubNode = Pick<
   NodeApi<unknown>,
-  "setObserver" | "observe" | "view" | "gather" | "tellGathered"
+  "setObserver" | "observe" | "view" | "setObservationBatching" | "flushObservations"
 >;
 
 export class ObservationHub {
@@ -227,11 +227,11 @@ export class ObservationHub {
     for (const sample of [this.#messages, this.#requests, this.#namedRequests]) sample.begin(busy);
     if (this.#windowTimer !== null) clearTimeout(this.#windowTimer);
     this.#windowTimer = busy ? setTimeout(() => this.#nextWindow(), BUSY_WINDOW_MS) : null;
-    this.#node.gather(busy);
+    this.#node.setObservationBatching(busy);
   }
 
   #nextWindow(): void {
-    const count = this.#countInWindow + this.#node.tellGathered();
+    const count = this.#countInWindow + this.#node.flushObservations();
     const lengthInWindows = this.#busy ? BUSY_WINDOW_MS / WINDOW_MS : 1;
     const busy = count > OBSERVATIONS_PER_WINDOW_MAX * lengthInWindows;
     this.#countInWindow = 0;

@@ -7,7 +7,7 @@ import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -94,7 +94,7 @@ function errorOf(method: DescMethod, request: object, user: string): Promise<str
   const call =
     method.methodKind === "server_streaming"
       ? callServerStream(client, method as never, request as never, settings)
-      : callBothWays(client, method as never, settings);
+      : callBidiStream(client, method as never, settings);
   return new Promise((resolve) => {
     call.on("data", (response: { readonly cancelReason?: string }) => {
       resolve(response.cancelReason ?? "");
@@ -102,7 +102,7 @@ function errorOf(method: DescMethod, request: object, user: string): Promise<str
     });
     call.on("error", ({ details }: ServiceError) => resolve(details));
     if (method.methodKind === "bidi_streaming")
-      (call as ReturnType<typeof callBothWays>).write(request as never);
+      (call as ReturnType<typeof callBidiStream>).write(request as never);
   });
 }
 
@@ -222,7 +222,7 @@ test("a user cannot use or close another user's session, and observations contai
 });
 
 test("revoking a role cancels the user's watch before later writes are delivered", async () => {
-  const call = callBothWays(node.client, Watch.method.watch, callOptionsFor("ann"));
+  const call = callBidiStream(node.client, Watch.method.watch, callOptionsFor("ann"));
   const received: object[] = [];
   call.on("data", ({ created, cancelReason, events }: WatchResponse) => {
     received.push({ created, cancelReason, events: events.length });

@@ -3,7 +3,13 @@
  */
 import { timingSafeEqual } from "node:crypto";
 import { status as Status } from "@grpc/grpc-js";
-import { ERRORS, type Asked, type Asker, type KvMachine, type User } from "@raftarium/kv";
+import {
+  ERRORS,
+  type GuardedRequest,
+  type Principal,
+  type KvMachine,
+  type User,
+} from "@raftarium/kv";
 import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { StatusError, type Call, type Caller } from "@raftarium/grpc";
 import { failed, kvFailure } from "../base/errors.ts";
@@ -35,7 +41,7 @@ export class Authenticator {
   readonly #machine: Pick<KvMachine, "users" | "refusal" | "from"> | null;
   readonly #options: AuthenticatorOptions;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
-  readonly #principals = new WeakMap<Caller, Asker>();
+  readonly #principals = new WeakMap<Caller, Principal>();
 
   /** @param machine the store that holds the users, or null to disable auth */
   constructor(
@@ -47,7 +53,7 @@ export class Authenticator {
     this.tokens = new Tokens(() => machine!.users());
   }
 
-  authenticate(call: CallWithCredentials): Asker | StatusError {
+  authenticate(call: CallWithCredentials): Principal | StatusError {
     if (this.#machine?.users().isEnabled !== true) return "nobody";
     const cached = this.#principals.get(call.caller);
     if (cached !== undefined) return cached;
@@ -57,7 +63,7 @@ export class Authenticator {
   }
 
   /** Returns the error to reject the call with, or null if its principal has the permission. */
-  authorize(call: CallWithCredentials, request: Asked): StatusError | null {
+  authorize(call: CallWithCredentials, request: GuardedRequest): StatusError | null {
     const principal = this.authenticate(call);
     return principal instanceof StatusError
       ? principal
@@ -68,7 +74,7 @@ export class Authenticator {
    * Returns the principal whose permissions decide whether the call's open watches continue. They
    * outlive a password change, as in etcd. Returns null if the client has to authenticate again.
    */
-  principalOfOpenWatches(call: CallWithCredentials): Asker | null {
+  principalOfOpenWatches(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
     const principal = this.authenticate(call);
@@ -79,7 +85,7 @@ export class Authenticator {
   }
 
   /** Returns null if the principal has the permission. */
-  authorizePrincipal(principal: Asker, request: Asked): StatusError | null {
+  authorizePrincipal(principal: Principal, request: GuardedRequest): StatusError | null {
     const failure = this.#machine?.refusal(principal, request) ?? null;
     return failure === null ? null : kvFailure(failure);
   }
@@ -87,7 +93,7 @@ export class Authenticator {
   /**
    * Attaches the principal to a command, for the permission check when the log entry is applied.
    */
-  attachPrincipal(principal: Asker, command: Uint8Array): Uint8Array {
+  attachPrincipal(principal: Principal, command: Uint8Array): Uint8Array {
     return this.#machine?.from(principal, command) ?? command;
   }
 
@@ -112,7 +118,7 @@ export class Authenticator {
     return this.tokens.sign(principal);
   }
 
-  #resolve(call: CallWithCredentials): Asker | StatusError {
+  #resolve(call: CallWithCredentials): Principal | StatusError {
     const token = tokenIn(call);
     const { operatorKey, certifiedName, jwt } = this.#options;
     const users = this.#machine!.users();

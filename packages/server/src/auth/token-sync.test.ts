@@ -1,7 +1,7 @@
 /** Tests that nodes share the use of tokens. */
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import type { Answering } from "@raftarium/transport";
+import type { Responder } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { rejectionOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
@@ -25,7 +25,7 @@ test("a node that starts later accepts an old token in use at a peer, until it i
   await using second = await serveScriptedNode(2, {
     sendToPeer(target, request, onResponse) {
       if (target !== 1) return false;
-      const add: Answering["add"] = (response) => {
+      const add: Responder["add"] = (response) => {
         onResponse(response);
         isPolled = true;
       };

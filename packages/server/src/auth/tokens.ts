@@ -4,7 +4,7 @@
  * five minutes (see `token-sync.ts`), and its client then logs in again.
  */
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
-import type { Asker, Users } from "@raftarium/kv";
+import type { Principal, AuthStore } from "@raftarium/kv";
 
 const IDLE_TTL_MS = 300_000;
 /** The resolution at which a token's last use is recorded. */
@@ -21,21 +21,21 @@ export interface TokenUse {
 }
 
 interface VerifiedToken {
-  readonly principal: Asker;
+  readonly principal: Principal;
   readonly secret: string;
   readonly issuedMs: number;
   usedMs: number;
 }
 
 export class Tokens {
-  readonly #users: () => Users;
+  readonly #users: () => AuthStore;
   readonly #nowMs: () => number;
   /** The verified tokens, from least to most recently used. */
   readonly #cache = new Map<string, VerifiedToken>();
   /** The time of the last use at any node, by the token's digest. */
   readonly #sharedUseMs = new Map<string, number>();
 
-  constructor(users: () => Users, nowMs: () => number = Date.now) {
+  constructor(users: () => AuthStore, nowMs: () => number = Date.now) {
     this.#users = users;
     this.#nowMs = nowMs;
   }
@@ -44,7 +44,7 @@ export class Tokens {
    * Issues a token. Tokens for "cluster" are used only between nodes, such as for a playground's
    * requests.
    */
-  sign(principal: Exclude<Asker, "nobody">): string {
+  sign(principal: Exclude<Principal, "nobody">): string {
     const { name, since } = principal === "cluster" ? { name: "", since: 0 } : principal;
     const payload = Buffer.from(JSON.stringify([name, since, this.#nowMs()])).toString("base64url");
     return `${payload}.${signatureOf(payload, this.#users().secret)}`;
@@ -54,7 +54,7 @@ export class Tokens {
    * Returns the token's principal, or null if the token is invalid or expired, or if its user was
    * deleted or has changed the password.
    */
-  read(token: string): Asker | null {
+  read(token: string): Principal | null {
     const nowMs = this.#nowMs();
     const { secret } = this.#users();
     const cached = this.#cache.get(token);

@@ -20,7 +20,7 @@ import {
 import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary, httpPathsOf } from "@raftarium/grpc";
+import { callBidiStream, callServerStream, callUnary, httpPathsOf } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, TokenService } from "@raftarium/protocol/machine";
 import { createAuthority } from "@raftarium/grpc/testing";
@@ -253,13 +253,13 @@ function byGrpc({ tlsAddress }: SecureNode, credential: Credential, isCompressed
       const call =
         method.methodKind === "server_streaming"
           ? callServerStream(client, method as never, request as never, settings)
-          : callBothWays(client, method as never, settings);
+          : callBidiStream(client, method as never, settings);
       call.on("error", fail).on("data", ({ cancelReason }: { readonly cancelReason?: string }) => {
         resolve(cancelReason || OK);
         call.cancel();
       });
       if (method.methodKind === "bidi_streaming") {
-        (call as ReturnType<typeof callBothWays>).write(request as never);
+        (call as ReturnType<typeof callBidiStream>).write(request as never);
       }
     });
 }

@@ -2,7 +2,7 @@
 import { status as Status, type Metadata, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf, encodeCommand, textOf, type UsersRequest } from "@raftarium/kv";
 import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { ROOT_LOGIN, addRoot, serveWithAuth, withToken } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
@@ -13,7 +13,7 @@ const ANN = { name: "ann", password: "ann's" };
 
 /** Opens a watch of `key`. `next` returns the next value, cancel reason or status code. */
 async function openWatch(node: ServedNode, options?: { metadata: Metadata }, startRevision = 0n) {
-  const call = callBothWays(node.client, Watch.method.watch, options);
+  const call = callBidiStream(node.client, Watch.method.watch, options);
   const responses = (call as AsyncIterable<WatchResponse, never>)[Symbol.asyncIterator]();
   const next = (): Promise<string> =>
     responses.next().then(

@@ -8,7 +8,7 @@
  */
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { ADVICE, REFUSALS, type KvErrorCode, type KvFailure } from "@raftarium/kv";
-import type { DoubtReason, FailureReason, NodeApi, RequestEnd } from "@raftarium/node";
+import type { IndeterminateReason, FailureReason, NodeApi, RequestEnd } from "@raftarium/node";
 import { StatusError } from "@raftarium/grpc";
 import { ADVICE_HEADER, OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
 import type { RefusalReason } from "@raftarium/protocol/refusal";
@@ -126,7 +126,7 @@ const FAILURES: Readonly<Record<FailureReason, readonly [Status, string]>> = {
   ],
 };
 
-const INDETERMINATE_MESSAGES: Readonly<Record<DoubtReason, string>> = {
+const INDETERMINATE_MESSAGES: Readonly<Record<IndeterminateReason, string>> = {
   "leader-failed": TEXT.leaderFailed,
   "connection-lost": TEXT.connectionLost,
   "timed-out": TEXT.timedOut,
@@ -139,7 +139,7 @@ export function failureOf(reason: FailureReason): StatusError {
 }
 
 /** Returns the error for a request whose outcome is indeterminate for this reason. */
-export function indeterminateErrorOf(reason: DoubtReason): StatusError {
+export function indeterminateErrorOf(reason: IndeterminateReason): StatusError {
   return unknown(INDETERMINATE_MESSAGES[reason]);
 }
 

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { newsOf, placesOf } from "@raftarium/node";
+import { addressOverridesOf, endpointsOf } from "@raftarium/node";
 import type { Configuration, NodeId, RaftStatus, Storage } from "@raftarium/node";
 import { splitAddress } from "../base/address.ts";
 import type { NodeConfig } from "../config/load.ts";
@@ -30,7 +30,10 @@ const ANY_HOST: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "listen" | "peers">) {
   const own = peers.find((peer) => peer.id === id)?.address;
   const { host, port } = splitAddress(listen);
-  if (own !== undefined && placesOf(own).some((endpoint) => splitAddress(endpoint).port === port)) {
+  if (
+    own !== undefined &&
+    endpointsOf(own).some((endpoint) => splitAddress(endpoint).port === port)
+  ) {
     return own;
   }
   return ANY_HOST.has(host) ? `:${port}` : listen;
@@ -47,7 +50,7 @@ export function loadAddressOverrides(
   const file = addressesIn(config);
   const record = readRecord(pathIn(config));
   const before = JSON.stringify(record?.file) === JSON.stringify(file) ? record : null;
-  const { namedAddresses, settled } = newsOf(file, recovered, before?.settled ?? []);
+  const { namedAddresses, settled } = addressOverridesOf(file, recovered, before?.settled ?? []);
   if (before?.settled.length !== settled.length) writeRecord(config, settled);
   return namedAddresses;
 }

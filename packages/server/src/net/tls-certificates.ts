@@ -1,7 +1,7 @@
 /** Loads and validates the node's TLS certificates: one for clients, and one for its peers. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { placesOf } from "@raftarium/node";
+import { endpointsOf } from "@raftarium/node";
 import {
   CLIENT_AUTH,
   CertificateFiles,
@@ -101,7 +101,7 @@ export function isNodeCertificate(
   const sharesCaWithClients = peerFilesOf(config).trustedCaFile === config.tls?.trustedCaFile;
   if (!sharesCaWithClients || !hasExtendedKeyUsage(certificateOf(own))) return true;
   // This CA marks its nodes' certificates, so an unmarked one must name a configured peer.
-  const addresses = config.peers.flatMap(({ address }) => placesOf(address));
+  const addresses = config.peers.flatMap(({ address }) => endpointsOf(address));
   return addresses.some((address) => coversAddress(certificate, address));
 }
 

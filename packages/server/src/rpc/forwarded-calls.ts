@@ -5,7 +5,7 @@
 import type { DescService } from "@bufbuild/protobuf";
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import type { NodeId } from "@raftarium/node";
-import type { PassedRequest } from "@raftarium/protocol";
+import type { ForwardedRequest } from "@raftarium/protocol";
 import { CloseListeners, unaryMethods, viewAsBuffer } from "@raftarium/grpc";
 import type {
   Call,
@@ -15,9 +15,9 @@ import type {
   StatusError,
   UnaryMethod,
 } from "@raftarium/grpc";
-import type { Answering } from "@raftarium/transport";
+import type { Responder } from "@raftarium/transport";
 import { failed } from "../base/errors.ts";
-import { FORWARDED_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";
+import { FORWARDED_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
 
 const EMPTY_MESSAGE = new Uint8Array(0);
 
@@ -31,7 +31,7 @@ export class ForwardedCalls {
     }
   }
 
-  handle(source: NodeId, request: PassedRequest, responder: Answering): void {
+  handle(source: NodeId, request: ForwardedRequest, responder: Responder): void {
     const method = this.methods.get(request.method);
     if (method === undefined) {
       const text = `cannot serve a request forwarded by node ${source}: there is no method ${request.method}`;
@@ -61,7 +61,7 @@ export class ForwardedCalls {
 
 function respondWithError(
   id: number,
-  responder: Answering,
+  responder: Responder,
   { code, details, metadata }: Pick<StatusError, "code" | "details" | "metadata">,
 ): void {
   const headers = Object.entries(metadata.getMap()).map(([name, value]) => ({
@@ -77,15 +77,15 @@ class ForwardedCall implements Call, Caller {
   readonly caller: Caller = this;
   /** The follower has replaced the client's credentials with a token. */
   readonly certificate = undefined;
-  /** The time limit comes in PATIENCE_HEADER. */
+  /** The time limit comes in TIMEOUT_HEADER. */
   readonly deadlineMs = Infinity;
   logIndex = 0;
   readonly #source: NodeId;
-  readonly #forwarded: PassedRequest;
-  readonly #responder: Answering;
+  readonly #forwarded: ForwardedRequest;
+  readonly #responder: Responder;
   readonly #closeListeners = new CloseListeners();
 
-  constructor(source: NodeId, request: unknown, forwarded: PassedRequest, responder: Answering) {
+  constructor(source: NodeId, request: unknown, forwarded: ForwardedRequest, responder: Responder) {
     this.#source = source;
     this.request = request;
     this.#forwarded = forwarded;
@@ -102,7 +102,7 @@ class ForwardedCall implements Call, Caller {
 
   header(name: string): string | undefined {
     if (name === FORWARDED_HEADER) return String(this.#source);
-    if (name === PATIENCE_HEADER) return String(this.#forwarded.patienceMs);
+    if (name === TIMEOUT_HEADER) return String(this.#forwarded.patienceMs);
     for (const header of this.#forwarded.headers) if (header.name === name) return header.value;
     return undefined;
   }
@@ -122,7 +122,7 @@ class ForwardedCall implements Call, Caller {
 }
 
 /** Converts the headers of a forwarded response to grpc-js metadata. */
-export function metadataOf(headers: PassedRequest["headers"]): Metadata {
+export function metadataOf(headers: ForwardedRequest["headers"]): Metadata {
   const metadata = new Metadata();
   for (const { name, value } of headers) metadata.set(name, value);
   return metadata;

@@ -5,7 +5,7 @@
  */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
-import { placesOf, type LogIndex, type NodeId, type Unanswered } from "@raftarium/node";
+import { endpointsOf, type LogIndex, type NodeId, type ForwardFailure } from "@raftarium/node";
 import type { StatusError } from "@raftarium/grpc";
 import { encodeRequest, viewAsBuffer } from "@raftarium/grpc";
 import {
@@ -19,7 +19,7 @@ import {
 } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 import { metadataOf } from "./forwarded-calls.ts";
-import { FORWARDED_HEADER, LOG_INDEX_HEADER, PATIENCE_HEADER } from "@raftarium/protocol/headers";
+import { FORWARDED_HEADER, LOG_INDEX_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
 import { PeerConnection, type PeerResult } from "./peer-connection.ts";
 import type { Request, ServedWrite } from "./request.ts";
 
@@ -29,7 +29,7 @@ import type { Request, ServedWrite } from "./request.ts";
  */
 const CONNECT_MS_MAX = 1000;
 
-type OnFailure = (failure: Unanswered<StatusError>) => void;
+type OnFailure = (failure: ForwardFailure<StatusError>) => void;
 type RemoteError = Pick<ServiceError, "code" | "details" | "metadata">;
 
 /** Returns the time left until the request's deadline, in milliseconds. */
@@ -78,7 +78,7 @@ export class Forwarder {
     if (!write.ownCall && this.#forwardOnStream(write, leaderId, onFailure)) return;
     const address = this.#addressOf(leaderId);
     if (address === undefined) onFailure(notSent());
-    else this.#forwardAsCall(placesOf(address), write, leaderId, onFailure);
+    else this.#forwardAsCall(endpointsOf(address), write, leaderId, onFailure);
   }
 
   /**
@@ -106,7 +106,7 @@ export class Forwarder {
    * one.
    */
   unreachable(nodeId: NodeId): void {
-    for (const endpoint of placesOf(this.#addressOf(nodeId) ?? "")) {
+    for (const endpoint of endpointsOf(this.#addressOf(nodeId) ?? "")) {
       // Requests that are in flight on the old connection can still complete.
       this.#connections.get(endpoint)?.close();
     }
@@ -158,7 +158,7 @@ export class Forwarder {
     // A gRPC deadline would expire while cluster time is frozen, so send the timeout as a header
     // instead.
     const mayFreeze = this.#host.frozen !== undefined;
-    if (mayFreeze) headers[PATIENCE_HEADER] = String(leftMs);
+    if (mayFreeze) headers[TIMEOUT_HEADER] = String(leftMs);
     request.forwarded(leaderId);
     const call = {
       path: pathOf(method),
@@ -194,7 +194,9 @@ export class Forwarder {
   }
 }
 
-function failureOfCall(result: Exclude<PeerResult, { kind: "response" }>): Unanswered<StatusError> {
+function failureOfCall(
+  result: Exclude<PeerResult, { kind: "response" }>,
+): ForwardFailure<StatusError> {
   if (result.kind === "error") return failureOfError(result);
   return result.kind === "unprocessed"
     ? notSent()
@@ -202,7 +204,7 @@ function failureOfCall(result: Exclude<PeerResult, { kind: "response" }>): Unans
 }
 
 /** Classifies the leader's error as a definite failure or an indeterminate outcome. */
-function failureOfError(error: RemoteError): Unanswered<StatusError> {
+function failureOfError(error: RemoteError): ForwardFailure<StatusError> {
   const { code, details } = error;
   const outcome = outcomeOf(error);
   const reason = reasonOf(error);
@@ -216,10 +218,10 @@ function failureOfError(error: RemoteError): Unanswered<StatusError> {
   );
 }
 
-function indeterminate(failure: StatusError): Unanswered<StatusError> {
+function indeterminate(failure: StatusError): ForwardFailure<StatusError> {
   return { outcome: "unknown", failure, isPassing: false };
 }
 
-function notSent(): Unanswered<StatusError> {
+function notSent(): ForwardFailure<StatusError> {
   return { outcome: "failed", failure: failureOf("no-leader"), isPassing: true };
 }

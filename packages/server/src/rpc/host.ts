@@ -73,7 +73,7 @@ export interface ServiceHost extends RequestHost {
    */
   readonly isCut?: (source: NodeId) => boolean;
   /** Sends a request to another node on the peer stream. Returns false if it could not be sent. */
-  readonly sendToPeer?: PeerTransport["ask"];
+  readonly sendToPeer?: PeerTransport["forward"];
   /**
    * The connect and silence timeouts of forwarding connections. They are omitted under a
    * playground, which pauses nodes and slows their time, so that a connection may stay silent until

@@ -6,7 +6,7 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { CloseListeners, encodeAnswer } from "@raftarium/grpc";
+import { CloseListeners, encodeResponse } from "@raftarium/grpc";
 import type { Call, Caller, UnaryHandler } from "@raftarium/grpc";
 
 /** The parts of the client's call that an inner call inherits. */
@@ -51,7 +51,7 @@ export function callInternally<I extends DescMessage, O extends DescMessage>(
   return new Promise((resolve, reject) => {
     handle(call, (error, response) => {
       if (error === null)
-        resolve(fromBinary(method.output, encodeAnswer(method.output, response!)));
+        resolve(fromBinary(method.output, encodeResponse(method.output, response!)));
       else reject(error);
       call.end();
     });

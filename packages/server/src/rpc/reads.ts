@@ -2,18 +2,18 @@
  * The read path: linearizable reads wait for ReadIndex, and serializable reads use the local state.
  */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
-import type { Asked } from "@raftarium/kv";
+import type { GuardedRequest } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
-import type { Pieces, StatusError, Call, Respond } from "@raftarium/grpc";
+import type { Chunks, StatusError, Call, Respond } from "@raftarium/grpc";
 import { Request, type Requests } from "./request.ts";
 import type { Writes } from "./writes.ts";
 
-type ReadResult<Response> = Response | Pieces | StatusError | Promise<Response>;
+type ReadResult<Response> = Response | Chunks | StatusError | Promise<Response>;
 
 export interface Read<Response> {
   readonly method: DescMethodUnary;
   /** The permission that the caller needs when the read executes, or null if it needs none. */
-  readonly permission: Asked | null;
+  readonly permission: GuardedRequest | null;
   /** True if the read uses local state, and waits only for the writes that this node has acknowledged. */
   readonly serializable: boolean;
   describe(): string;

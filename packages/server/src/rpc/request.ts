@@ -4,23 +4,29 @@
  */
 import type { DescMethodUnary, Message } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { ANSWER_BYTES_MAX, type Asked, type Asker } from "@raftarium/kv";
-import { LongReads, OpenRequest, OpenRequests, Turns, isSteps } from "@raftarium/node";
+import { RESPONSE_BYTES_MAX, type GuardedRequest, type Principal } from "@raftarium/kv";
+import {
+  LongReads,
+  OpenRequest,
+  OpenRequests,
+  CooperativeScheduler,
+  isSteps,
+} from "@raftarium/node";
 import type {
-  Attempts,
+  RequestDispatcher,
   Write,
-  DoubtReason,
+  IndeterminateReason,
   FailureReason,
   NodeId,
   RequestEnd,
-  RequestTerms,
+  RequestMetadata,
 } from "@raftarium/node";
 import type { ClientView, ObservationBody } from "@raftarium/observer";
 import type { Header } from "@raftarium/protocol";
 import {
-  Pieces,
+  Chunks,
   StatusError,
-  encodeAnswer,
+  encodeResponse,
   toStatusError,
   type Call,
   type Respond,
@@ -30,7 +36,7 @@ import {
   CLIENT_HEADER,
   FORWARDED_HEADER,
   MEMBER_ID_HEADER,
-  PATIENCE_HEADER,
+  TIMEOUT_HEADER,
   PLAYGROUND_AGENT,
   REQUEST_ID_HEADER,
   SESSION_HEADERS,
@@ -49,7 +55,7 @@ const SWEEP_INTERVAL_MS = 100;
 export class Requests extends OpenRequests<StatusError> {
   declare readonly host: ServiceHost;
   readonly backpressure: Backpressure;
-  readonly scheduler = new Turns({
+  readonly scheduler = new CooperativeScheduler({
     nowMs: () => performance.now(),
     soon: (task) => void setImmediate(task),
   });
@@ -83,7 +89,7 @@ export class Requests extends OpenRequests<StatusError> {
     return failureOf(reason);
   }
 
-  unknown(reason: DoubtReason): StatusError {
+  unknown(reason: IndeterminateReason): StatusError {
     return indeterminateErrorOf(reason);
   }
 
@@ -112,10 +118,10 @@ export function setHeaderMemberId(response: unknown, nodeId: NodeId): void {
   if (header?.memberId !== undefined) header.memberId = BigInt(nodeId);
 }
 
-function metadataOf(call: Call): RequestTerms {
+function metadataOf(call: Call): RequestMetadata {
   const { caller } = call;
   const source = Number(caller.header(FORWARDED_HEADER) ?? 0);
-  const headerMs = Number(caller.header(PATIENCE_HEADER) ?? Number.NaN);
+  const headerMs = Number(caller.header(TIMEOUT_HEADER) ?? Number.NaN);
   const name = caller.header(REQUEST_ID_HEADER) ?? "";
   const hasTimeoutHeader = headerMs > 0;
   return {
@@ -157,14 +163,14 @@ export class Request extends OpenRequest<StatusError> {
   }
 
   /** The caller's principal, or an error if its credentials are invalid. */
-  get principal(): Asker | StatusError {
+  get principal(): Principal | StatusError {
     return this.requests.authenticator.authenticate(this.#call);
   }
 
   /**
    * Returns the error to fail the request with, or null if the caller currently has the permission.
    */
-  authorize(operation: Asked): StatusError | null {
+  authorize(operation: GuardedRequest): StatusError | null {
     return this.requests.authenticator.authorize(this.#call, operation);
   }
 
@@ -233,23 +239,23 @@ export class Request extends OpenRequest<StatusError> {
 
   succeed(response: unknown): void {
     if (this.finished) return;
-    if (this.forwardedBy !== null && !(response instanceof Pieces)) {
+    if (this.forwardedBy !== null && !(response instanceof Chunks)) {
       setHeaderMemberId(response, this.forwardedBy);
     }
-    let bytes: Buffer | Pieces;
+    let bytes: Buffer | Chunks;
     try {
       bytes =
-        response instanceof Pieces
+        response instanceof Chunks
           ? response
-          : encodeAnswer(this.#method.output, response as Record<string, unknown>);
+          : encodeResponse(this.#method.output, response as Record<string, unknown>);
     } catch (error) {
       const text = `cannot send the response: ${toStatusError(error).details}`;
       this.fail(this.underWay ? unknown(text, Status.INTERNAL) : failed(Status.INTERNAL, text));
       return;
     }
-    if (bytes.length > ANSWER_BYTES_MAX) {
+    if (bytes.length > RESPONSE_BYTES_MAX) {
       const text =
-        `cannot send the response: expected at most ${ANSWER_BYTES_MAX} bytes, got ${bytes.length}; ` +
+        `cannot send the response: expected at most ${RESPONSE_BYTES_MAX} bytes, got ${bytes.length}; ` +
         "request less at a time";
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(this.underWay ? unknown(text, code) : failed(code, text));
@@ -288,4 +294,4 @@ export interface ServedWrite extends Write<StatusError> {
   readonly message: Message;
 }
 
-export type ServedAttempts = Attempts<ServedWrite, StatusError>;
+export type ServedAttempts = RequestDispatcher<ServedWrite, StatusError>;

@@ -2,7 +2,7 @@
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
-import { callBothWays, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
@@ -32,7 +32,7 @@ test("a stream with the hasleader header ends after a request timeout without a 
   const ended: ServiceError[] = [];
   const open = (callOptions: object) =>
     [Watch.method.watch, Lease.method.leaseKeepAlive].map((method) => {
-      const call = callBothWays(node.client, method as typeof Watch.method.watch, callOptions);
+      const call = callBidiStream(node.client, method as typeof Watch.method.watch, callOptions);
       call.on("data", () => undefined);
       call.on("error", (error: ServiceError) => ended.push(error));
       return call;

@@ -4,7 +4,7 @@
  * survives an election.
  */
 import type { DescService } from "@bufbuild/protobuf";
-import { Leaderless } from "@raftarium/node";
+import { LeaderlessTimer } from "@raftarium/node";
 import type { NodeApi } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
 import { withCheck } from "@raftarium/grpc";
@@ -19,7 +19,7 @@ export class RequireLeader {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
   readonly #streams = new Set<ServerStreamCall>();
-  readonly #leaderless = new Leaderless();
+  readonly #leaderless = new LeaderlessTimer();
   readonly #pollTimer: NodeJS.Timeout;
   #isLeaderlessTooLong = false;
   /** True once this node has known a leader since it started. */
@@ -77,7 +77,7 @@ export class RequireLeader {
     if (this.#host.frozen?.() === true) return;
     const { leaderId } = this.#node.basicStatus();
     this.#hadLeader ||= leaderId !== null;
-    this.#isLeaderlessTooLong = this.#leaderless.look(
+    this.#isLeaderlessTooLong = this.#leaderless.update(
       leaderId,
       POLL_INTERVAL_MS,
       this.#host.requestTimeoutMs(),

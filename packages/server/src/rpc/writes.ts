@@ -8,11 +8,17 @@ import type {
   MessageShape,
 } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { ERRORS, type Asked, type Asker } from "@raftarium/kv";
-import { Attempts, RETRY_MS, isSessionNotice, loggedCommand, ownedBy } from "@raftarium/node";
+import { ERRORS, type GuardedRequest, type Principal } from "@raftarium/kv";
+import {
+  RequestDispatcher,
+  RETRY_MS,
+  isSessionNotice,
+  loggedCommand,
+  ownedBy,
+} from "@raftarium/node";
 import type { LogIndex, NodeApi, NodeId, ProposalOutcome, Steps, Term } from "@raftarium/node";
 import type { CommandIntent } from "@raftarium/observer";
-import { StatusError, type Pieces, type Call, type Respond } from "@raftarium/grpc";
+import { StatusError, type Chunks, type Call, type Respond } from "@raftarium/grpc";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
 import { failed, failureOf, kvFailure, exclusionErrorOf } from "../base/errors.ts";
 import { Forwarder } from "./forwarding.ts";
@@ -42,7 +48,7 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
    * Returns the permission to check before responding. By default, only the applied command is
    * checked.
    */
-  permission?(message: MessageShape<I>): Asked;
+  permission?(message: MessageShape<I>): GuardedRequest;
   /** Returns an error if the write must not be proposed at the moment, and null otherwise. */
   precheck?(message: MessageShape<I>): StatusError | null;
   describe(command: Uint8Array): string;
@@ -75,7 +81,7 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
     index: LogIndex,
     term: Term,
     contactedId: NodeId | null,
-  ): MessageInitShape<O> | StatusError | Steps<Pieces>;
+  ): MessageInitShape<O> | StatusError | Steps<Chunks>;
 }
 
 type WriteApi = Pick<
@@ -101,7 +107,7 @@ export class Writes {
       (index) => this.acknowledged.record(index),
     );
     this.#forwarder = forwarder;
-    this.dispatcher = new Attempts(node, {
+    this.dispatcher = new RequestDispatcher(node, {
       later: (task) => void setTimeout(task, RETRY_MS),
       forward: (write, leaderId, ended) => forwarder.forward(write, leaderId, ended),
       exclusion: () => exclusionErrorOf(node),
@@ -164,7 +170,7 @@ export class Writes {
     call: Call<MessageShape<I>>,
     request: Request,
     isLarge: boolean,
-    principal: Asker,
+    principal: Principal,
   ): ServedWrite {
     const message = call.request;
     const isIdempotent = kind.isIdempotent === true;
@@ -203,7 +209,7 @@ export class Writes {
 }
 
 /** Returns true if a deduplicated write's cached result belongs to a different user. */
-function belongsToOtherUser(result: unknown, principal: Asker): boolean {
+function belongsToOtherUser(result: unknown, principal: Principal): boolean {
   const owner = (result as { readonly askedBy?: string } | null)?.askedBy;
   return owner !== undefined && (typeof principal === "string" || principal.name !== owner);
 }

@@ -3,7 +3,7 @@
  * such leaders out, except those of older versions, which do not announce their state machine.
  */
 import type { Envelope, MachineIdentity, NodeId } from "@raftarium/node";
-import { Seldom } from "@raftarium/transport";
+import { LogRateLimiter } from "@raftarium/transport";
 import type { Log } from "../base/logger.ts";
 import { SnapshotClassifier, type FormatCheck } from "../data-dir/state-machine-format.ts";
 
@@ -19,7 +19,7 @@ export function createSnapshotFilter(
   log: Pick<Log, "error">,
 ): (envelope: Envelope) => boolean {
   const transfers = new Map<NodeId, Transfer>();
-  const logLimiter = new Seldom<NodeId>();
+  const logLimiter = new LogRateLimiter<NodeId>();
   return ({ source, message }) => {
     if (message.type !== "install-snapshot") return true;
     const { snapshot, offset, data, done } = message;

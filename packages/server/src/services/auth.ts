@@ -14,7 +14,7 @@ import { status as Status } from "@grpc/grpc-js";
 import {
   ERRORS,
   encodeCommand,
-  type Asked,
+  type GuardedRequest,
   type KvResult,
   ACCESSES,
   type Permission,
@@ -51,7 +51,7 @@ const UNSUPPORTED_HASH = failed(
     "(bcrypt is not supported); send the password in the password field instead",
 );
 
-const ROOT: Asked = { kind: "root" };
+const ROOT: GuardedRequest = { kind: "root" };
 
 const describeRead = (): string => "look up users and roles";
 
@@ -132,7 +132,7 @@ export class AuthService {
 
   #read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
-    permission: Asked | ((request: MessageShape<I>) => Asked),
+    permission: GuardedRequest | ((request: MessageShape<I>) => GuardedRequest),
     query: (request: MessageShape<I>) => object,
   ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
     const { reads } = this.#parts;

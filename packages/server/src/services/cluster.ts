@@ -2,9 +2,9 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
-  addsPlaces,
+  keepsEndpoints,
   isSameAddress,
-  placesOf,
+  endpointsOf,
   type Configuration,
   type NodeId,
 } from "@raftarium/node";
@@ -94,7 +94,7 @@ export function clusterService(
         const { voters, addresses } = configuration;
         const change = { kind: "move", nodeId, address } as const;
         assertAddressFree(configuration, nodeId, address);
-        if (addsPlaces(addresses[nodeId] ?? "", address) || !voters.includes(nodeId))
+        if (keepsEndpoints(addresses[nodeId] ?? "", address) || !voters.includes(nodeId))
           return { change };
         // A moved voter cannot vote until it runs at its new address, so it does not count towards
         // the quorum.
@@ -135,7 +135,9 @@ function membersOf(configuration: Configuration, host: MemberHost): Member[] {
     .map((id) => {
       const address = addresses[id];
       const peerURLs =
-        address === undefined ? [] : placesOf(address).map((endpoint) => `${scheme}://${endpoint}`);
+        address === undefined
+          ? []
+          : endpointsOf(address).map((endpoint) => `${scheme}://${endpoint}`);
       const member = { ID: BigInt(id), peerURLs, isLearner: learners.includes(id) };
       const published = host.clientUrlsOf?.(id);
       const hasStarted = published !== null || identities?.directories[id] !== undefined;

@@ -1,8 +1,8 @@
 /**
  * Explains, from this node's own view, why it is not making progress. Status reports the result.
  */
-import { createFold, whyOfNode, type NodeView, type ObservationBody } from "@raftarium/observer";
-import { whyText } from "@raftarium/words";
+import { createFold, diagnoseNode, type NodeView, type ObservationBody } from "@raftarium/observer";
+import { formatDiagnosis } from "@raftarium/words";
 
 const RUNNING = {
   kind: "health-changed",
@@ -42,7 +42,7 @@ export function diagnoseLocally(
   emit(nodeId, { kind: "node-view", view: { ...view, incarnation: 1 } });
   const links = inactivePeers.map((source) => ({ ...CUT, source, target: nodeId }));
   emit(0, { kind: "links-changed", links });
-  const diagnosis = whyOfNode(fold.snapshot(), nodeId);
+  const diagnosis = diagnoseNode(fold.snapshot(), nodeId);
   if (diagnosis === null || diagnosis.kind === "few-copies") return null;
   // The state of other nodes is unknown here, so a follower reports only its own problems.
   const follows = role !== "leader" && leaderId !== null;
@@ -51,5 +51,5 @@ export function diagnoseLocally(
     (follows && diagnosis.kind !== "disk-waits" && diagnosis.kind !== "excluded")
   )
     return null;
-  return whyText(diagnosis, nowUs);
+  return formatDiagnosis(diagnosis, nowUs);
 }

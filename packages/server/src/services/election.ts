@@ -3,7 +3,7 @@ import { status as Status } from "@grpc/grpc-js";
 import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import type { Election, LeaderKey } from "@raftarium/protocol/election";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { lineOf, putAt } from "@raftarium/kv";
+import { queueRange, updateEntry } from "@raftarium/kv";
 import { failed } from "../base/errors.ts";
 import type { WaitQueues } from "./wait-queues.ts";
 
@@ -18,7 +18,7 @@ export function electionService(queues: WaitQueues): ServiceHandlers<typeof Elec
       if (leader === undefined) throw NO_KEY;
       const { key, rev, lease } = leader;
       const entry = { key, createRevision: Number(rev), lease };
-      const { succeeded, header } = await queues.txn(putAt(entry, value), call);
+      const { succeeded, header } = await queues.txn(updateEntry(entry, value), call);
       if (!succeeded) throw failed(Status.UNKNOWN, "election: not leader");
       return { header };
     }),
@@ -41,7 +41,7 @@ export function electionService(queues: WaitQueues): ServiceHandlers<typeof Elec
             sent = kv;
           }
           const fromRevision = Number(header?.revision ?? 0n) + 1;
-          await queues.waitForChange({ watched: [lineOf(name)], fromRevision }, call);
+          await queues.waitForChange({ watched: [queueRange(name)], fromRevision }, call);
         }
       };
       observe().catch((error: unknown) => {

@@ -3,7 +3,7 @@
  * Auth.
  */
 import type { DescService } from "@bufbuild/protobuf";
-import { Standing } from "@raftarium/kv";
+import { ClientStateReporter } from "@raftarium/kv";
 import { Auth, KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { Election } from "@raftarium/protocol/election";
 import type { ServiceHandlers } from "@raftarium/grpc";
@@ -43,14 +43,14 @@ export function serveKv(
   const retention = new HistoryRetention(parts.hosted.machine, parts.host.historyMsMin);
   const { host, hosted } = parts;
   const stopRetention = host.onTimeAdvance(() => retention.update(host.clusterMs()));
-  const clientState = new Standing({
+  const clientState = new ClientStateReporter({
     ...hosted,
     lessor: leases.lessor,
     streams: watchService.streams,
     observing: host.observing,
     viewsSent: host.viewsSent ?? (() => 0),
   });
-  host.pollWhileObserved?.(() => clientState.look());
+  host.pollWhileObserved?.(() => clientState.poll());
   const queues = new WaitQueues(kv, leases.handlers, watchService.watches);
   const tokenSync = new TokenSync(parts.requests.authenticator.tokens, hosted, host);
   serve(TokenService, tokenSync.handlers);

@@ -6,7 +6,7 @@ import { ScalarType, type DescField, type DescMessage, type DescMethod } from "@
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { FORWARDED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService } from "@raftarium/protocol/machine";
 import * as fc from "fast-check";
@@ -85,14 +85,14 @@ async function send(
   }
   const isBidi = method.methodKind === "bidi_streaming";
   const call = isBidi
-    ? callBothWays(client, method as never, settings)
+    ? callBidiStream(client, method as never, settings)
     : callServerStream(client, method as never, request as never, settings);
   await new Promise((resolve, reject) => {
     call
       .on("data", () => undefined)
       .on("end", resolve)
       .on("error", reject);
-    if (isBidi) (call as ReturnType<typeof callBothWays>).write(request as never);
+    if (isBidi) (call as ReturnType<typeof callBidiStream>).write(request as never);
   });
 }
 

@@ -20,7 +20,7 @@ import type {
   Steps,
   TxnRequest as TxnOfRanges,
 } from "@raftarium/kv";
-import type { Pieces, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/grpc";
+import type { Chunks, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@raftarium/protocol/etcd";
 import type { Responder } from "@raftarium/protocol/kv";
@@ -35,7 +35,7 @@ import {
   txnFromWire,
 } from "@raftarium/protocol/kv";
 import { SEQUENCE_HEADER } from "@raftarium/protocol/headers";
-import { RangeAnswer, answerInSteps } from "@raftarium/protocol/kv-steps";
+import { RangeResponseEncoder, encodeResponseIncrementally } from "@raftarium/protocol/kv-steps";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import { checkLeaseSupport } from "./lease.ts";
@@ -64,11 +64,11 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
       lease === 0n ? null : checkLeaseSupport(hosted, parts.host),
   };
   const deleteRange = {
-    ...writeKind(parts, KV.method.deleteRange, "delete-range", answerInSteps),
+    ...writeKind(parts, KV.method.deleteRange, "delete-range", encodeResponseIncrementally),
     mayHaveLargeResponse: ({ prevKv }: DeleteRangeRequest) => prevKv,
   };
   const txn = {
-    ...writeKind(parts, KV.method.txn, "txn", answerInSteps),
+    ...writeKind(parts, KV.method.txn, "txn", encodeResponseIncrementally),
     mayHaveLargeResponse: () => true,
     precheck(request: TxnRequest) {
       const error = checkLeaseSupport(hosted, parts.host);
@@ -153,8 +153,8 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
 function* rangeInSteps(
   { hosted, headers }: KvServiceParts,
   request: RangeRequest,
-): Steps<Pieces | StatusError> {
-  const encoder = new RangeAnswer();
+): Steps<Chunks | StatusError> {
+  const encoder = new RangeResponseEncoder();
   const found = yield* hosted.machine.rangeInSteps(request, encoder.take);
   return found.ok ? encoder.finish(found.response, headers.now()) : kvFailure(found);
 }
@@ -162,9 +162,11 @@ function* rangeInSteps(
 function* readTxnInSteps(
   { hosted, headers }: KvServiceParts,
   request: TxnOfRanges,
-): Steps<Pieces | StatusError> {
+): Steps<Chunks | StatusError> {
   const result = yield* hosted.machine.readTxnInSteps(request);
-  return result.ok ? yield* answerInSteps(result.response, headers.now()) : kvFailure(result);
+  return result.ok
+    ? yield* encodeResponseIncrementally(result.response, headers.now())
+    : kvFailure(result);
 }
 
 function writeKind<I extends DescMessage, O extends DescMessage, Kind extends KvResponse["kind"]>(
@@ -174,7 +176,7 @@ function writeKind<I extends DescMessage, O extends DescMessage, Kind extends Kv
   toWire: (
     response: Extract<KvResponse, { readonly kind: Kind }>,
     headerFields: Responder,
-  ) => MessageInitShape<O> | Steps<Pieces>,
+  ) => MessageInitShape<O> | Steps<Chunks>,
 ): WriteKind<I, O, KvResult> {
   return {
     method,

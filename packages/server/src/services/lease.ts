@@ -6,8 +6,8 @@ import { randomBytes } from "node:crypto";
 import { create, type DescMessage, type DescMethodUnary } from "@bufbuild/protobuf";
 import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { Lessor, type Asked, encodeCommand, validate, type KvResult } from "@raftarium/kv";
-import { askAsLeader } from "@raftarium/node";
+import { Lessor, type GuardedRequest, encodeCommand, validate, type KvResult } from "@raftarium/kv";
+import { confirmLeadership } from "@raftarium/node";
 import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/grpc";
@@ -152,7 +152,7 @@ export class LeaseService {
   #leaderOnly<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     verb: string,
-    permission: (request: MessageShape<I>) => Asked,
+    permission: (request: MessageShape<I>) => GuardedRequest,
     toResponse: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
   ) {
     const { node } = this.#parts.hosted;
@@ -162,7 +162,7 @@ export class LeaseService {
       describe: () => `${verb} lease ${leaseIdOf(call)}`,
       intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
       isIdempotent: true,
-      propose: (done) => askAsLeader(node, done),
+      propose: (done) => confirmLeadership(node, done),
       toResponse: () => {
         this.#expireLeases();
         return toResponse(call.request, call);

@@ -3,7 +3,7 @@
  */
 import type { DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { askAsLeader, type NodeApi } from "@raftarium/node";
+import { confirmLeadership, type NodeApi } from "@raftarium/node";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
@@ -49,7 +49,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
         method: alarm,
         describe: () => "list the alarms",
         isIdempotent: true,
-        propose: (outcome) => askAsLeader(node, outcome),
+        propose: (outcome) => confirmLeadership(node, outcome),
         // Older versions do not serve this method on the peer stream.
         ownCall: true,
         toResponse,

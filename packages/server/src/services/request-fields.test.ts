@@ -9,7 +9,7 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf, encodeCommand, textOf, type Command } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { Cluster, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callServerStream, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Passwords } from "../auth/passwords.ts";
 import { DECISIONS, type Decision, type Setup } from "../testing/request-fields.ts";
@@ -188,7 +188,7 @@ async function send(node: ServedNode, method: DescMethod, request: object): Prom
   const call =
     method.methodKind === "server_streaming"
       ? callServerStream(client, method as never, request as never)
-      : callBothWays(client, method as never).end(request as never);
+      : callBidiStream(client, method as never).end(request as never);
   const responses: unknown[] = [];
   for await (const response of call) {
     responses.push(response);
@@ -200,7 +200,7 @@ async function send(node: ServedNode, method: DescMethod, request: object): Prom
 /** Sends the request on a stream that has watch 5, and collects everything that it causes. */
 async function watch({ client }: ServedNode, request: object): Promise<WatchResponse[]> {
   const { method } = Watch;
-  const call = callBothWays(client, method.watch);
+  const call = callBidiStream(client, method.watch);
   const write = (json: JsonObject) => call.write(fromJson(method.watch.input, json));
   const markerId = 6;
   write({ createRequest: { key: btoa("unused"), watchId: 5 } });

@@ -6,16 +6,16 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type * as Kv from "@raftarium/kv";
 import {
-  giveUpPlace,
-  leaveLine,
-  lineOf,
-  takePlace,
-  waitForTurn,
+  abandonEntry,
+  dequeue,
+  queueRange,
+  enqueue,
+  waitUntilFirst,
   type KvResponse,
-  type Line,
-  type LineChange,
-  type LineTxn,
-  type LinePlace,
+  type QueueProcedure,
+  type QueueWait,
+  type QueueTxn,
+  type QueueEntry,
   type RangeRequest,
   type Watch,
   type Watches,
@@ -45,7 +45,7 @@ const DEFAULT_LEASE_TTL = 60n;
 /** The delay before a read of the queue is retried. */
 const RETRY_DELAY_MS = 100;
 
-export interface QueueEntryWithHeader extends LinePlace {
+export interface QueueEntryWithHeader extends QueueEntry {
   readonly header: ResponseHeader | undefined;
 }
 
@@ -90,21 +90,24 @@ export class WaitQueues {
     call: Call,
   ): Promise<QueueEntryWithHeader> {
     const lease = givenLease === 0n ? await this.#grant(call) : givenLease;
-    const { result: entry } = await this.#run(takePlace(name, lease, value), call);
+    const { result: entry } = await this.#run(enqueue(name, lease, value), call);
     const wasThere = !call.cancelled;
     try {
-      const { result: isFirst, header } = await this.#run(waitForTurn(name, entry), call);
+      const { result: isFirst, header } = await this.#run(waitUntilFirst(name, entry), call);
       if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
       return { ...entry, header };
     } catch (error) {
-      const cleanup = call.cancelled ? giveUpPlace(entry, wasThere) : null;
+      const cleanup = call.cancelled ? abandonEntry(entry, wasThere) : null;
       if (cleanup !== null)
         await this.#txnIgnoringCancellation(call, cleanup).catch(() => undefined);
       throw error;
     }
   }
 
-  async #run<Result>(procedure: Line<Result>, call: Call): Promise<ProcedureResult<Result>> {
+  async #run<Result>(
+    procedure: QueueProcedure<Result>,
+    call: Call,
+  ): Promise<ProcedureResult<Result>> {
     let response: KvResponse | undefined;
     let header: ResponseHeader | undefined;
     for (;;) {
@@ -127,27 +130,27 @@ export class WaitQueues {
   }
 
   /** Deletes a queue entry, unless its key has been recreated since. */
-  leave(entry: Omit<LinePlace, "lease">, call: Call) {
-    return this.#txnIgnoringCancellation(call, leaveLine(entry));
+  leave(entry: Omit<QueueEntry, "lease">, call: Call) {
+    return this.#txnIgnoringCancellation(call, dequeue(entry));
   }
 
   /** Runs a txn as the caller, even if the call has been cancelled. */
-  #txnIgnoringCancellation({ caller }: Call, txn: LineTxn) {
+  #txnIgnoringCancellation({ caller }: Call, txn: QueueTxn) {
     return this.txn(txn, { caller, cancelled: false });
   }
 
   /** Reads the first entry of a queue. */
   first(name: Uint8Array, call: Call): Promise<RangeResponse> {
     const order = { sortOrder: "ascend", sortTarget: "create", limit: 1 } as const;
-    return this.#read({ kind: "range", ...lineOf(name), ...order }, call);
+    return this.#read({ kind: "range", ...queueRange(name), ...order }, call);
   }
 
-  txn(txn: LineTxn, call: OuterCall) {
+  txn(txn: QueueTxn, call: OuterCall) {
     return callInternally(KV.method.txn, this.#kv.txn, toTxnRequest(txn), call);
   }
 
   async waitForChange(
-    { watched, fromRevision }: Omit<LineChange, "kind">,
+    { watched, fromRevision }: Omit<QueueWait, "kind">,
     call: Call,
   ): Promise<void> {
     this.assertActive(call);
@@ -212,7 +215,7 @@ function toRangeRequest(request: RangeRequest): MessageInitShape<typeof KV.metho
   };
 }
 
-function toTxnRequest(txn: LineTxn): MessageInitShape<typeof KV.method.txn.input> {
+function toTxnRequest(txn: QueueTxn): MessageInitShape<typeof KV.method.txn.input> {
   return {
     compare: txn.compare.map(({ key, result, target, operand }) => ({
       key,

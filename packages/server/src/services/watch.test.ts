@@ -3,14 +3,14 @@ import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, textOf } from "@raftarium/kv";
 import { KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBothWays, callUnary } from "@raftarium/grpc";
+import { callBidiStream, callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
 type Union = NonNullable<MessageInitShape<typeof Watch.method.watch.input>["requestUnion"]>;
 
 function openWatchStream({ client }: ServedNode) {
-  const call = callBothWays(client, Watch.method.watch);
+  const call = callBidiStream(client, Watch.method.watch);
   const responses: WatchResponse[] = [];
   const ended: ServiceError[] = [];
   call.on("data", (response: WatchResponse) => responses.push(response));

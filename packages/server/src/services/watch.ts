@@ -20,7 +20,7 @@ import {
   type WatchResponseSchema,
 } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
-import { WatchAnswers, type WatchAnswer } from "@raftarium/protocol/kv-steps";
+import { WatchResponseEncoder, type WatchEventBatch } from "@raftarium/protocol/kv-steps";
 import type { Authenticator } from "../auth/principals.ts";
 import { failureOf, exclusionErrorOf, failed } from "../base/errors.ts";
 import { clientOf } from "../rpc/client-info.ts";
@@ -62,7 +62,7 @@ export class WatchService {
       requests.scheduler.run(steps, isOver, () => undefined),
     );
     this.watches = watches;
-    const encoder = new WatchAnswers();
+    const encoder = new WatchResponseEncoder();
     this.#unfollow = hosted.node.follow(() => {
       this.#checkPermissions();
       watches.advance();
@@ -139,7 +139,7 @@ const LOGIN_REQUIRED = failed(
 );
 
 /** Adapts one gRPC Watch call to the store's `WatchStream`, which decides what is sent. */
-export class WatchCallStream extends WatchStream<WatchAnswer> {
+export class WatchCallStream extends WatchStream<WatchEventBatch> {
   readonly #call: WatchCall;
   readonly #authenticator: Authenticator;
   #isClosed = false;
@@ -147,7 +147,7 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
   constructor(
     call: WatchCall,
     watches: Watches,
-    encoder: WatchAnswers,
+    encoder: WatchResponseEncoder,
     { headers, writes, requests: { authenticator } }: StreamParts,
   ) {
     const sender = {
@@ -204,8 +204,8 @@ export class WatchCallStream extends WatchStream<WatchAnswer> {
 function senderTo(
   call: WatchCall,
   headers: ResponseHeaders,
-  encoder: WatchAnswers,
-): WatchSender<WatchAnswer> {
+  encoder: WatchResponseEncoder,
+): WatchSender<WatchEventBatch> {
   return {
     begin: (withPrevious) => encoder.begin(withPrevious),
     send({ revision, ...fields }: WatchNotice, taken) {

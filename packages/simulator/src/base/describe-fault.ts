@@ -1,7 +1,7 @@
 /** Formats injected faults for reports. */
 import type { LinkView } from "@raftarium/faults";
-import { normalizeFault } from "../fuzz/deprecated.ts";
-import type { ScheduledFault } from "../fuzz/deprecated.ts";
+import { normalizeFault } from "../fuzz/legacy-faults.ts";
+import type { ScheduledFault } from "../fuzz/legacy-faults.ts";
 import { isTruncation } from "../environment/bit-rot.ts";
 
 /** Returns a one-line description of a fault, such as `isolate leader: cut 1→2 2→1`. */

@@ -1,10 +1,10 @@
 /** Tests the determinism and distributions of the seeded RNG. */
 import { expect, test } from "vitest";
-import { createChance } from "./rng.ts";
+import { createRng } from "./rng.ts";
 
 test("the RNG produces equal sequences for equal seeds and different ones for adjacent seeds", () => {
   const samples = (seed: number): number[] => {
-    const rng = createChance(seed);
+    const rng = createRng(seed);
     return Array.from({ length: 20 }, () => rng.integer(0, 1_000_000));
   };
   for (const seed of [0, 1, -1, 2 ** 32, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER]) {
@@ -15,14 +15,14 @@ test("the RNG produces equal sequences for equal seeds and different ones for ad
 });
 
 test("integer() is uniform over its range, including both bounds", () => {
-  const rng = createChance(3);
+  const rng = createRng(3);
   const counts = [0, 0, 0, 0, 0];
   for (let round = 0; round < 10_000; round += 1) counts[rng.integer(0, 4)]! += 1;
   for (const count of counts) expect(Math.abs(count - 2000)).toBeLessThan(200);
 });
 
 test("tail() is mostly below the mean, averages near the mean, and is capped at 20 times the mean", () => {
-  const rng = createChance(5);
+  const rng = createRng(5);
   const samples = Array.from({ length: 20_000 }, () => rng.tail(1000));
   const mean = samples.reduce((sum, value) => sum + value, 0) / samples.length;
   expect(mean).toBeGreaterThan(800);
@@ -32,10 +32,10 @@ test("tail() is mostly below the mean, averages near the mean, and is capped at 
 });
 
 test("a forked RNG is determined by its parent's seed and its label", () => {
-  const parent = createChance(9);
+  const parent = createRng(9);
   const fork = parent.fork(1);
   const first = fork.integer(0, 1_000_000);
-  const again = createChance(9).fork(1).integer(0, 1_000_000);
+  const again = createRng(9).fork(1).integer(0, 1_000_000);
   expect(first).toBe(again);
-  expect(createChance(9).fork(2).integer(0, 1_000_000)).not.toBe(first);
+  expect(createRng(9).fork(2).integer(0, 1_000_000)).not.toBe(first);
 });

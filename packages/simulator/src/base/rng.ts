@@ -6,7 +6,7 @@ import type { Random } from "@raftarium/raft";
  * A seeded RNG. It uses only integer arithmetic and exactly rounded operations, so a seed produces
  * the same run on every host and JavaScript engine.
  */
-export interface Chance extends Random {
+export interface Rng extends Random {
   /** Returns a multiple of 2^-32 in the range [0, 1). */
   fraction(): number;
   /** Returns true with the given probability (0 to 1). */
@@ -20,11 +20,11 @@ export interface Chance extends Random {
    */
   tail(mean: number): number;
   /** Derives an independent RNG. `label` distinguishes RNGs that derive from the same seed. */
-  fork(label: number): Chance;
+  fork(label: number): Rng;
 }
 
 /** Creates an RNG. The seed may be any safe integer. */
-export function createChance(seed: number, label = 0): Chance {
+export function createRng(seed: number, label = 0): Rng {
   const low = (seed % 0x1_0000_0000) | 0;
   const high = Math.floor(seed / 0x1_0000_0000) | 0;
   const a = mix(low ^ 0x2545f491);
@@ -32,7 +32,7 @@ export function createChance(seed: number, label = 0): Chance {
   const next = sfc32(a, b, mix(label ^ b));
   for (let round = 0; round < 12; round += 1) next();
 
-  const rng: Chance = {
+  const rng: Rng = {
     fraction: () => next() / 0x1_0000_0000,
     integer: (min, max) => min + Math.floor((next() / 0x1_0000_0000) * (max - min + 1)),
     happens: (probability) => probability > 0 && next() / 0x1_0000_0000 < probability,
@@ -55,7 +55,7 @@ export function createChance(seed: number, label = 0): Chance {
       const long = 1 / Math.sqrt(1 - next() / 0x1_0000_0000) - 1;
       return Math.floor(mean * Math.min(long, 20));
     },
-    fork: (forkLabel) => createChance(next() * 0x20_0000 + (next() >>> 11), forkLabel),
+    fork: (forkLabel) => createRng(next() * 0x20_0000 + (next() >>> 11), forkLabel),
   };
   return rng;
 }

@@ -1,6 +1,6 @@
 /** Tests the ordering of tasks on the virtual timeline. */
 import { expect, test } from "vitest";
-import { createChance } from "./rng.ts";
+import { createRng } from "./rng.ts";
 import { Timeline } from "./timeline.ts";
 
 test("the timeline runs tasks by due time and breaks ties by scheduling order", () => {
@@ -32,7 +32,7 @@ test("step() advances the clock to its limit without running tasks that are due 
 });
 
 test("the timeline orders thousands of tasks like a stable sort by due time", () => {
-  const rng = createChance(7);
+  const rng = createRng(7);
   const timeline = new Timeline();
   const expected: { time: number; name: number }[] = [];
   const ran: number[] = [];

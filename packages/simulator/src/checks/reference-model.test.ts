@@ -2,14 +2,14 @@
 import { createKv } from "@raftarium/kv";
 import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
-import { createChance } from "../base/rng.ts";
+import { createRng } from "../base/rng.ts";
 import { toActionResult, encodeAction } from "../base/commands.ts";
 import { ReferenceModel } from "./reference-model.ts";
 import { sampleAction } from "../clients/workload.ts";
 
 test("the reference model and the real state machine return the same results for random commands", () => {
   for (let seed = 1; seed <= 20; seed += 1) {
-    const rng = createChance(seed);
+    const rng = createRng(seed);
     const kv = createKv();
     const model = new ReferenceModel();
     const lastSeen = new Map<string, string | null>();

@@ -1,5 +1,5 @@
 /** Defines the context of a simulation run that workloads and the nemesis use. */
-import type { Chance } from "../base/rng.ts";
+import type { Rng } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { Network } from "../environment/network.ts";
 import type { ResponseChecker } from "../checks/response-checker.ts";
@@ -9,7 +9,7 @@ import type { Environment } from "../base/environment.ts";
 export interface RunContext extends Environment {
   readonly swarm: Swarm;
   /** The component's RNG. Components get separate forks so that they do not affect each other. */
-  readonly rng: Chance;
+  readonly rng: Rng;
   readonly responseChecker: ResponseChecker;
   readonly network: Network;
   readonly fleet: Fleet;

@@ -1,6 +1,6 @@
 /** A simulated client that sends requests to nodes and retries with the real client's logic. */
 import type { CallKind, Retries } from "@raftarium/node";
-import type { Chance } from "../base/rng.ts";
+import type { Rng } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { NodeRequest, Rejection, Reply } from "../environment/requests.ts";
 import type { Timeline } from "../base/timeline.ts";
@@ -14,7 +14,7 @@ export interface ClientPorts {
 }
 
 /** Returns a latency sampler for a client that runs on the same host as the nodes. */
-export function createLinkLatency(rng: Chance): () => number {
+export function createLinkLatency(rng: Rng): () => number {
   return () => 20 + rng.tail(300);
 }
 

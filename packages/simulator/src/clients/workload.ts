@@ -3,7 +3,7 @@
  * identifies the write that it observed.
  */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
-import type { Chance } from "../base/rng.ts";
+import type { Rng } from "../base/rng.ts";
 import { KEY_PREFIX } from "../base/commands.ts";
 
 export interface Workload {
@@ -18,7 +18,7 @@ export type LastSeen = Map<string, Value>;
 
 /** Samples a client's next operation. Its result fields are null or empty. */
 export function sampleAction(
-  rng: Chance,
+  rng: Rng,
   workload: Workload,
   requestId: number,
   lastSeen: LastSeen,
@@ -39,7 +39,7 @@ export function sampleAction(
 }
 
 /** Samples a transaction that reads all keys, or deletes all keys and optionally puts one. */
-function sampleAllKeysTxn(rng: Chance, { keyCount }: Workload, put: KeyValue | null): Action {
+function sampleAllKeysTxn(rng: Rng, { keyCount }: Workload, put: KeyValue | null): Action {
   const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
   const isRead = rng.happens(0.7);
   const written = all.map((each) => (each.key === put?.key ? put : each));
@@ -48,7 +48,7 @@ function sampleAllKeysTxn(rng: Chance, { keyCount }: Workload, put: KeyValue | n
 }
 
 function sampleTxn(
-  rng: Chance,
+  rng: Rng,
   workload: Workload,
   key: string,
   value: string,
@@ -61,11 +61,11 @@ function sampleTxn(
   return { kind: "txn", compare, writes, reads: [{ key: other, value: null }], succeeded: null };
 }
 
-function expectation(rng: Chance, key: string, lastSeen: LastSeen): Value {
+function expectation(rng: Rng, key: string, lastSeen: LastSeen): Value {
   return rng.happens(0.1) ? null : (lastSeen.get(key) ?? null);
 }
 
-function sampleKey(rng: Chance, workload: Workload): string {
+function sampleKey(rng: Rng, workload: Workload): string {
   return keyOf(rng.integer(1, workload.keyCount));
 }
 
@@ -73,7 +73,7 @@ function keyOf(number: number): string {
   return `${KEY_PREFIX}${number}`;
 }
 
-function sampleValue(rng: Chance, workload: Workload, requestId: number): string {
+function sampleValue(rng: Rng, workload: Workload, requestId: number): string {
   const value = `v${requestId}`;
   if (workload.valueBytesMax <= 8) return value;
   return value.padEnd(rng.integer(value.length, workload.valueBytesMax), ".");

@@ -1,5 +1,5 @@
 /** Tracks, across restarts, which addresses in a node's configuration file override its log. */
-import { newsOf } from "@raftarium/raft";
+import { addressOverridesOf } from "@raftarium/raft";
 import type { Addresses, RaftStatus, RecoveredState } from "@raftarium/raft";
 
 export class AddressOverrides {
@@ -11,7 +11,7 @@ export class AddressOverrides {
   read(file: Addresses, recovered: RecoveredState): Addresses {
     if (file !== this.#file) this.#settled = [];
     this.#file = file;
-    const { namedAddresses, settled } = newsOf(file, recovered, this.#settled);
+    const { namedAddresses, settled } = addressOverridesOf(file, recovered, this.#settled);
     this.#settled = settled;
     return namedAddresses;
   }

@@ -1,25 +1,25 @@
 /** Serves watches, leases and locks on a virtual node, using the real logic from packages/kv. */
 import {
   encodeCommand,
-  Standing,
-  giveUpPlace,
-  takePlace,
+  ClientStateReporter,
+  abandonEntry,
+  enqueue,
   type KvResponse,
   type Lessor,
-  type Line,
-  type LineChange,
-  type LineTxn,
-  type LinePlace,
-  type TakenPlace,
+  type QueueProcedure,
+  type QueueWait,
+  type QueueTxn,
+  type QueueEntry,
+  type WrittenQueueEntry,
   type RangeRequest,
   type Watch,
   type Watches,
   type WatchEvents,
   type WatchStream,
   type WatchSender,
-  type waitForTurn,
+  type waitUntilFirst,
 } from "@raftarium/kv";
-import { Leaderless, type Turns } from "@raftarium/node";
+import { LeaderlessTimer, type CooperativeScheduler } from "@raftarium/node";
 import type { ClientView } from "@raftarium/observer";
 import { clientOf } from "./requests.ts";
 import type { NodeRequest, Rejection, Reply, ServedNode } from "./requests.ts";
@@ -38,7 +38,7 @@ export interface TickCount {
 /** Receives the commands that nodes generate themselves, before they are proposed. */
 export interface ServiceObserver {
   /** Called for a transaction on a lock's wait queue. */
-  writes(txn: LineTxn): void;
+  writes(txn: QueueTxn): void;
   /**
    * Called for a lease revocation. `ledTicks` is how long the node has been the leader of `term`.
    */
@@ -48,7 +48,7 @@ export interface ServiceObserver {
 export interface KvServicePorts {
   readonly timeline: Timeline;
   readonly enter: (task: () => void) => void;
-  readonly turns: Turns;
+  readonly turns: CooperativeScheduler;
   readonly ask: (
     nodeRequest: NodeRequest,
     forwardedBy: null,
@@ -62,10 +62,10 @@ export interface KvServicePorts {
   readonly serviceObserver: ServiceObserver | null;
   readonly Lessor: typeof Lessor;
   readonly WatchStream: typeof WatchStream;
-  readonly waitForTurn: typeof waitForTurn;
+  readonly waitForTurn: typeof waitUntilFirst;
 }
 
-export type LockResult = ({ readonly outcome: "ok" } & LinePlace) | Rejection;
+export type LockResult = ({ readonly outcome: "ok" } & QueueEntry) | Rejection;
 
 /** A client that is waiting for a lock. */
 interface LockWaiter {
@@ -93,8 +93,8 @@ export class KvServices {
   #watches: Watches | null = null;
   /** Maps each open watch stream to the function that terminates it. */
   readonly #streams = new Map<WatchStream, () => void>();
-  readonly #activity: Standing;
-  readonly #leaderless = new Leaderless();
+  readonly #activity: ClientStateReporter;
+  readonly #leaderless = new LeaderlessTimer();
   #sinceCheckMs = 0;
   #ticks = 0;
   readonly #led = { term: 0, sinceTicks: 0 };
@@ -105,7 +105,7 @@ export class KvServices {
     this.#ports = ports;
     const { node, kv } = served;
     this.lessor = new ports.Lessor(() => kv.leases());
-    this.#activity = new Standing({
+    this.#activity = new ClientStateReporter({
       machine: kv,
       lessor: this.lessor,
       streams: { [Symbol.iterator]: () => this.#streams.keys() },
@@ -129,7 +129,7 @@ export class KvServices {
   tick(): void {
     this.#ticks += 1;
     this.#ports.ticks.count += 1;
-    if (this.#ports.observing) this.#activity.look();
+    if (this.#ports.observing) this.#activity.poll();
     if (this.#served.kv.leases().wereUsed) this.#keepTime();
     if (this.#streams.size > 0) this.#checkLeader();
   }
@@ -148,7 +148,7 @@ export class KvServices {
     this.#sinceCheckMs += tickUs / 1000;
     if (this.#sinceCheckMs < LEADER_CHECK_MS) return;
     const { leaderId } = this.#served.node.basicStatus();
-    const isTooLong = this.#leaderless.look(leaderId, this.#sinceCheckMs, requestMs);
+    const isTooLong = this.#leaderless.update(leaderId, this.#sinceCheckMs, requestMs);
     this.#sinceCheckMs = 0;
     if (isTooLong) for (const end of this.#streams.values()) end();
   }
@@ -201,12 +201,12 @@ export class KvServices {
     client?: string,
   ): () => void {
     const waiting: LockWaiter = { isOver: false, wake: IGNORE, callback, client };
-    let queueEntry: TakenPlace | null = null;
+    let queueEntry: WrittenQueueEntry | null = null;
     const refused = (response: LockResult): void => {
       if (!waiting.isOver) callback(response);
     };
     const taking: LockWaiter = { isOver: false, wake: IGNORE, callback: refused, client };
-    this.#runLockSteps(takePlace(name, lease, new Uint8Array(0)), taking, (taken) => {
+    this.#runLockSteps(enqueue(name, lease, new Uint8Array(0)), taking, (taken) => {
       if (waiting.isOver) return this.#leaveQueue(taken, false);
       queueEntry = taken;
       this.#runLockSteps(this.#ports.waitForTurn(name, taken), waiting, (isFirst) => {
@@ -222,13 +222,13 @@ export class KvServices {
     };
   }
 
-  #leaveQueue(queueEntry: TakenPlace, wasThere: boolean): void {
-    const leaving = giveUpPlace(queueEntry, wasThere);
+  #leaveQueue(queueEntry: WrittenQueueEntry, wasThere: boolean): void {
+    const leaving = abandonEntry(queueEntry, wasThere);
     if (leaving !== null) this.#send(leaving, undefined, IGNORE);
   }
 
   #runLockSteps<Result>(
-    steps: Line<Result>,
+    steps: QueueProcedure<Result>,
     waiting: LockWaiter,
     done: (result: Result) => void,
   ): void {
@@ -239,7 +239,7 @@ export class KvServices {
       else if (step.value.kind === "change") this.#waitForChange(step.value, waiting, resume);
       else ask(step.value);
     };
-    const ask = (nodeRequest: LineTxn | RangeRequest): void =>
+    const ask = (nodeRequest: QueueTxn | RangeRequest): void =>
       this.#send(nodeRequest, waiting.client, (reply) => {
         if (reply.outcome === "ok") return resume(reply.response as KvResponse);
         const { timeline, enter } = this.#ports;
@@ -255,7 +255,7 @@ export class KvServices {
   }
 
   #send(
-    nodeRequest: LineTxn | RangeRequest,
+    nodeRequest: QueueTxn | RangeRequest,
     client: string | undefined,
     callback: (reply: Reply) => void,
   ): void {
@@ -268,7 +268,7 @@ export class KvServices {
   }
 
   #waitForChange(
-    { watched, fromRevision }: LineChange,
+    { watched, fromRevision }: QueueWait,
     waiting: LockWaiter,
     changed: () => void,
   ): void {

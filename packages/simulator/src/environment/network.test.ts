@@ -2,7 +2,7 @@
 import { CUT } from "@raftarium/faults";
 import type { Envelope } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { createChance } from "../base/rng.ts";
+import { createRng } from "../base/rng.ts";
 import { FaultCounts } from "../base/fault-counts.ts";
 import { Network } from "./network.ts";
 import type { NetworkRules } from "./network.ts";
@@ -29,7 +29,7 @@ function createNetwork(rules: NetworkRules) {
   let reads = true;
   const network = new Network(rules, {
     timeline,
-    rng: createChance(1),
+    rng: createRng(1),
     counts,
     deliver(envelope, taken) {
       arrived.push(envelope.sequence);

@@ -1,12 +1,12 @@
 /** Defines the dependencies and options of a virtual process. */
 import type { Envelope, RaftNodeOptions, SessionLimits } from "@raftarium/node";
-import type { Chance } from "../base/rng.ts";
+import type { Rng } from "../base/rng.ts";
 import type { RequestHandlerPorts } from "./request-handler.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import type { Environment } from "../base/environment.ts";
 
 export interface ProcessPorts extends Environment {
-  readonly rng: Chance;
+  readonly rng: Rng;
   readonly makeDisk: () => VirtualDisk;
   readonly send: (envelope: Envelope) => void;
   readonly forward: RequestHandlerPorts["forward"];

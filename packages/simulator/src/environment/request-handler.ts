@@ -5,7 +5,7 @@
 import { describeRequest, REFUSALS as TEXT, ADVICE } from "@raftarium/kv";
 import type { KvResult, RangeRequest } from "@raftarium/kv";
 import {
-  askAsLeader,
+  confirmLeadership,
   isSessionNotice,
   LongReads,
   OpenRequest,
@@ -13,18 +13,18 @@ import {
   textOf,
 } from "@raftarium/node";
 import type {
-  Attempts,
-  DoubtReason,
+  RequestDispatcher,
+  IndeterminateReason,
   FailureReason,
   ProposalOutcome,
   RequestEnd,
-  RequestFacts,
+  RequestDescription,
   RequestHost,
-  RequestTerms,
+  RequestMetadata,
   SessionNotice,
   Steps,
-  Turns,
-  Unanswered,
+  CooperativeScheduler,
+  ForwardFailure,
   Write,
 } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
@@ -47,7 +47,7 @@ const FAILURE_MESSAGES: Readonly<Record<FailureReason, string>> = {
   "configuration-pending": TEXT.changing,
   invalid: TEXT.changing,
 };
-const INDETERMINATE_MESSAGES: Readonly<Record<DoubtReason, string>> = {
+const INDETERMINATE_MESSAGES: Readonly<Record<IndeterminateReason, string>> = {
   "leader-failed": TEXT.leaderFailed,
   "connection-lost": TEXT.connectionLost,
   "timed-out": TEXT.timedOut,
@@ -82,8 +82,8 @@ export interface RequestHandlerPorts extends Pick<
   readonly wideSteps: number;
   readonly occupy: (us: number) => void;
   readonly clockUs: () => number;
-  readonly Turns: typeof Turns;
-  readonly Attempts: typeof Attempts;
+  readonly Turns: typeof CooperativeScheduler;
+  readonly Attempts: typeof RequestDispatcher;
 }
 
 interface ReadResult {
@@ -99,7 +99,7 @@ interface SentWrite extends Write<Rejection> {
 export class RequestHandler extends OpenRequests<Rejection> {
   readonly #served: ServedNode;
   readonly #ports: RequestHandlerPorts;
-  readonly #attempts: Attempts<SentWrite, Rejection>;
+  readonly #attempts: RequestDispatcher<SentWrite, Rejection>;
   readonly #longReads: LongReads;
   readonly services: KvServices;
   /** Time of the next sweep for expired requests. */
@@ -153,7 +153,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
     return { outcome: "failed", message, isPassing };
   }
 
-  unknown(reason: DoubtReason): Rejection {
+  unknown(reason: IndeterminateReason): Rejection {
     return { outcome: "unknown", message: INDETERMINATE_MESSAGES[reason], isPassing: true };
   }
 
@@ -181,7 +181,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
       return this.#attempts.write({
         ...write,
         isIdempotent: true,
-        propose: (done) => askAsLeader(node, done),
+        propose: (done) => confirmLeadership(node, done),
         answer: ({ index }) => {
           const ttl = this.services.renew(renews, nodeRequest.client);
           request.succeed(index, { kind: "renewed", revision: kv.stats().revision, ttl });
@@ -253,7 +253,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
   #forward(
     { nodeRequest, request }: SentWrite,
     leaderId: number,
-    ended: (how: Unanswered<Rejection>) => void,
+    ended: (how: ForwardFailure<Rejection>) => void,
   ): void {
     const timeoutMs = request.deadlineMs - this.nowMs();
     const forwarded = { ...nodeRequest, requestId: request.name, timeoutMs };
@@ -269,13 +269,13 @@ export class RequestHandler extends OpenRequests<Rejection> {
     else ended({ outcome: "failed", failure: this.failed("no-leader"), isPassing: true });
   }
 
-  #factsOf(nodeRequest: NodeRequest): RequestFacts {
+  #factsOf(nodeRequest: NodeRequest): RequestDescription {
     const { client } = nodeRequest;
     const facts = this.#describe(nodeRequest);
     return client === undefined ? facts : { ...facts, client: clientOf(client) };
   }
 
-  #describe({ command, range, serializable, renews }: NodeRequest): RequestFacts {
+  #describe({ command, range, serializable, renews }: NodeRequest): RequestDescription {
     if (renews !== undefined) {
       const leaseId = renews.toString(16);
       const intent = { writes: [], conditional: false, leaseId };
@@ -295,7 +295,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
 class Request extends OpenRequest<Rejection> {
   readonly #callback: (reply: Reply) => void;
 
-  constructor(handler: RequestHandler, terms: RequestTerms, callback: (reply: Reply) => void) {
+  constructor(handler: RequestHandler, terms: RequestMetadata, callback: (reply: Reply) => void) {
     super(handler, terms);
     this.#callback = callback;
   }

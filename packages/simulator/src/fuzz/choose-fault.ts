@@ -1,7 +1,7 @@
 /** Chooses the concrete action and targets for a fault, based on the cluster's current state. */
 import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { FaultTargets } from "../clients/operator.ts";
-import type { Chance } from "../base/rng.ts";
+import type { Rng } from "../base/rng.ts";
 import type { FaultAction, VirtualDiskFault } from "../base/faults.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import type { FaultKind } from "../base/swarm-settings.ts";
@@ -11,11 +11,7 @@ const RESTART_US_MAX = 20_000;
 type Pair = readonly [source: number, target: number];
 
 /** Returns an action for the given kind of fault, or null if there is no suitable target. */
-export function chooseAction(
-  kind: FaultKind,
-  targets: FaultTargets,
-  rng: Chance,
-): FaultAction | null {
+export function chooseAction(kind: FaultKind, targets: FaultTargets, rng: Rng): FaultAction | null {
   const processes = targets.fleet.all.filter(({ retired }) => !retired);
   const nodeIds = processes.map(({ nodeId }) => nodeId);
   const leader = processes.find((process) => process.isLeader());
@@ -125,7 +121,7 @@ function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAct
 function handOverLate(
   leaderId: number | null,
   nodeIds: readonly number[],
-  rng: Chance,
+  rng: Rng,
 ): FaultAction | null {
   const others = nodeIds.filter((nodeId) => nodeId !== leaderId);
   if (leaderId === null || others.length === 0) return null;
@@ -141,7 +137,7 @@ function handOverLate(
   return { kind: "late handover", nodeId, handover: [handover], afterwards };
 }
 
-function crash(victims: readonly VirtualProcess[], rng: Chance): FaultAction | null {
+function crash(victims: readonly VirtualProcess[], rng: Rng): FaultAction | null {
   const alive = victims.filter(({ health }) => health !== "crashed");
   if (alive.length === 0) return null;
   const restartUs = (): number => rng.integer(0, RESTART_US_MAX);
@@ -161,7 +157,7 @@ function ends([source, target]: Pair) {
 }
 
 /** Splits the nodes into two sides. A quarter of the partitions block only one direction. */
-function partition(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+function partition(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
   if (nodeIds.length < 2) return [];
   const shuffled = rng.shuffled(nodeIds);
   const size = rng.integer(1, nodeIds.length - 1);
@@ -187,7 +183,7 @@ function linksTo(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
  * Connects each node only to its two neighbors. With five nodes, each reaches a different majority;
  * with three, no link is cut.
  */
-function ring(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+function ring(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
   const order = rng.shuffled(nodeIds);
   const count = order.length;
   return order.flatMap((source, at) =>
@@ -201,7 +197,7 @@ function ring(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
 /**
  * Splits the nodes into two halves that only the middle node connects, if the node count is odd.
  */
-function bridge(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+function bridge(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
   const order = rng.shuffled(nodeIds);
   const half = Math.floor(order.length / 2);
   const left = order.slice(0, half);
@@ -209,12 +205,12 @@ function bridge(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
   return [...pairs(left, right), ...pairs(right, left)];
 }
 
-function oneWay(nodeIds: readonly number[], rng: Chance): readonly Pair[] {
+function oneWay(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
   const [source, target] = rng.shuffled(nodeIds);
   return source === undefined || target === undefined ? [] : [[source, target]];
 }
 
-function slow(pairs: readonly Pair[], rng: Chance): FaultAction | null {
+function slow(pairs: readonly Pair[], rng: Rng): FaultAction | null {
   if (pairs.length === 0) return null;
   const delayMs = rng.integer(1, rng.pick([50, 400, 2000]));
   return {
@@ -242,7 +238,7 @@ const VOTERS_MAX = 9;
  * Chooses a membership or data loss fault that the cluster can survive. Returns null while a change
  * is in progress or a voter is unusable, because a lost disk already counts as a failure.
  */
-function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Chance): FaultAction | null {
+function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Rng): FaultAction | null {
   const { fleet, operator } = targets;
   const { nextId } = fleet;
   if (operator.busy) return null;
@@ -295,11 +291,7 @@ function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Chance): F
  * Chooses a copy or move fault. Returns null until the voters know each other's directory IDs,
  * because a copy would otherwise look like a new member.
  */
-function chooseMove(
-  kind: "copy" | "move",
-  { fleet }: FaultTargets,
-  rng: Chance,
-): FaultAction | null {
+function chooseMove(kind: "copy" | "move", { fleet }: FaultTargets, rng: Rng): FaultAction | null {
   const { voters } = fleet.all[0]!.configuration.configuration;
   const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
   if (voters.length === 0 || !isGuarded) return null;

@@ -5,7 +5,7 @@
  */
 import type { FaultKind, FaultPlan, NetworkSettings, Swarm } from "../base/swarm-settings.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
-import type { Chance } from "../base/rng.ts";
+import type { Rng } from "../base/rng.ts";
 
 const STORM_KINDS: readonly FaultKind[] = [
   "crash leader",
@@ -47,7 +47,7 @@ const OPERATIONS_PER_SECOND_MAX = 6;
 /** Cap on the average crash rate, because each restart rereads and reapplies the node's log. */
 const CRASHES_PER_SECOND_MAX = 2;
 
-export function drawSwarm(rng: Chance, nodeCount: number): Swarm {
+export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
   const swarm = sampleBase(rng, nodeCount);
   const moves = sampleMoves(rng);
   const faults = swarm.faults.length === 0 ? [] : [...swarm.faults, ...moves];
@@ -55,7 +55,7 @@ export function drawSwarm(rng: Chance, nodeCount: number): Swarm {
 }
 
 /** Samples the number of watch clients and lock clients. */
-function sampleServiceClients(rng: Chance): Pick<Swarm, "watcherCount" | "lockUserCount"> {
+function sampleServiceClients(rng: Rng): Pick<Swarm, "watcherCount" | "lockUserCount"> {
   const areEnabled = rng.happens(0.2);
   return {
     watcherCount: areEnabled ? rng.integer(0, 3) : 0,
@@ -64,7 +64,7 @@ function sampleServiceClients(rng: Chance): Pick<Swarm, "watcherCount" | "lockUs
 }
 
 /** Samples plans for faults that change node addresses or start copies of nodes. */
-function sampleMoves(rng: Chance): readonly FaultPlan[] {
+function sampleMoves(rng: Rng): readonly FaultPlan[] {
   if (!rng.happens(0.15)) return [];
   const durationUs = rng.integer(200, 2000) * MS;
   return MOVE_KINDS.map((kind) => ({
@@ -74,7 +74,7 @@ function sampleMoves(rng: Chance): readonly FaultPlan[] {
   }));
 }
 
-function sampleBase(rng: Chance, nodeCount: number): Swarm {
+function sampleBase(rng: Rng, nodeCount: number): Swarm {
   const isFaultFree = rng.happens(0.05);
   const tickUs = rng.pick([20, 50, 50, 50, 100, 100]) * MS;
   const electionTicksMin = Math.ceil((300 * MS) / tickUs);
@@ -204,7 +204,7 @@ function withEtcdTiming(swarm: Swarm): Swarm {
  * Preset in which a deposed leader learns of its successor late and receives stale responses. Those
  * responses must not confirm newer reads (thesis, section 6.4).
  */
-function withLateResponses(swarm: Swarm, rng: Chance): Swarm {
+function withLateResponses(swarm: Swarm, rng: Rng): Swarm {
   const lateUs = rng.integer(400, 1000) * MS;
   return {
     ...swarm,
@@ -227,7 +227,7 @@ function withLateResponses(swarm: Swarm, rng: Chance): Swarm {
  * Successive leaders leave entries partially replicated, as in Figure 8 of the paper, which needs
  * four of them.
  */
-function withShortTerms(swarm: Swarm, rng: Chance): Swarm {
+function withShortTerms(swarm: Swarm, rng: Rng): Swarm {
   const kinds = ["isolate leader", "campaign"] as const;
   return {
     ...swarm,
@@ -273,7 +273,7 @@ function keepsLeases({ kind }: FaultPlan): boolean {
   return !LEASE_BREAKERS.has(kind);
 }
 
-function sampleNetwork(rng: Chance, isFaultFree: boolean): NetworkSettings {
+function sampleNetwork(rng: Rng, isFaultFree: boolean): NetworkSettings {
   return {
     delayUsMin: rng.integer(50, rng.pick([500, 5 * MS])),
     // With the largest jitter, some messages are delayed for longer than an election.
@@ -289,7 +289,7 @@ function sampleNetwork(rng: Chance, isFaultFree: boolean): NetworkSettings {
  * Samples the fault plans. One run in five is a storm of leader faults, with overlapping elections
  * and late messages.
  */
-function sampleFaults(rng: Chance): readonly FaultPlan[] {
+function sampleFaults(rng: Rng): readonly FaultPlan[] {
   if (!rng.happens(0.2)) {
     const kinds = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
     return kinds.flatMap((kind) => sampleFault(rng, kind));
@@ -301,7 +301,7 @@ function sampleFaults(rng: Chance): readonly FaultPlan[] {
   }));
 }
 
-function sampleFault(rng: Chance, kind: FaultKind): FaultPlan[] {
+function sampleFault(rng: Rng, kind: FaultKind): FaultPlan[] {
   if (!rng.happens(0.4)) return [];
   const intervalUs = rng.integer(200, rng.pick([600, 4000])) * MS;
   const durationUs = rng.integer(50, rng.pick([400, 1500, 3000])) * MS;
@@ -312,7 +312,7 @@ function sampleFault(rng: Chance, kind: FaultKind): FaultPlan[] {
  * Samples limits that a short run would never reach with production values. Small limits force
  * constant eviction.
  */
-function sampleLimits(rng: Chance) {
+function sampleLimits(rng: Rng) {
   const isSlow = rng.happens(0.3);
   return {
     sessionsMax: rng.pick([2, 3, 5, 1024]),
@@ -336,7 +336,7 @@ const UNORDERED = { dropRate: 0, duplicateRate: 0, reorder: true };
 const RARE_COMBINATION_SHARE = 0.06;
 
 /** Applies a random preset for a combination of faults that sampling rarely produces. */
-function withRareCombinations(swarm: Swarm, rng: Chance): Swarm {
+function withRareCombinations(swarm: Swarm, rng: Rng): Swarm {
   const kind = rng.pick([withLeases, withRestarts, withLateHandovers]);
   return kind(swarm, rng);
 }
@@ -373,7 +373,7 @@ function withLateHandovers(swarm: Swarm): Swarm {
  * Preset in which leaders serve lease reads, transfer leadership and learn of their successors
  * late. Voters restart within a heartbeat and campaign early, mostly without pre-vote.
  */
-function withLeases(swarm: Swarm, rng: Chance): Swarm {
+function withLeases(swarm: Swarm, rng: Rng): Swarm {
   return {
     ...swarm,
     leaseReads: true,
@@ -403,7 +403,7 @@ function withLeases(swarm: Swarm, rng: Chance): Swarm {
 }
 
 /** Preset with frequent snapshots, restarts from them, and session evictions. */
-function withRestarts(swarm: Swarm, rng: Chance): Swarm {
+function withRestarts(swarm: Swarm, rng: Rng): Swarm {
   return {
     ...swarm,
     snapshotEntries: 8,
@@ -433,7 +433,7 @@ function withRestarts(swarm: Swarm, rng: Chance): Swarm {
 
 /** Samples a fault plan for each kind, including each with a probability of 0.8. */
 function samplePlans(
-  rng: Chance,
+  rng: Rng,
   intervalMs: number,
   durationMs: number,
   ...kinds: readonly FaultKind[]

@@ -1,8 +1,8 @@
 /** Tests that a copied cluster has the same state as the original and continues from it. */
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
-import { createChance } from "../base/rng.ts";
-import { Person } from "../testing/session-driver.ts";
+import { createRng } from "../base/rng.ts";
+import { SessionDriver } from "../testing/session-driver.ts";
 import { SimulatedCluster } from "./cluster.ts";
 import { COPY_BEGINS_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
@@ -43,7 +43,7 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
 
 describe("a copied cluster", () => {
   test("a copy equals its original under load, crashes and elections", { timeout: 60_000 }, () => {
-    const rng = createChance(1);
+    const rng = createRng(1);
     const { cluster, violations } = createCluster();
     cluster.act({ kind: "load", requestsPerSecond: 60 });
     for (let round = 0; round < 6; round += 1) {
@@ -67,11 +67,11 @@ describe("a copied cluster", () => {
     cluster.run(2_000_000);
     const leaderId = cluster.leaderId!;
     const run = { seed: 1, nodeCount: 5, actions: [], copy: copyOf(cluster) };
-    const driver = new Person().begins(run, 0, { speed: 1, frozen: false });
+    const driver = new SessionDriver().begin(run, 0, { speed: 1, frozen: false });
     expect(leaderOf(driver.view)?.nodeId).toBe(leaderId);
-    driver.waits(1);
-    driver.says({ kind: "part", shownUs: 0, speed: { speed: 1, frozen: false } });
-    driver.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leaderId } }).waits(3);
+    driver.wait(1);
+    driver.send({ kind: "part", shownUs: 0, speed: { speed: 1, frozen: false } });
+    driver.send({ kind: "act", id: 1, action: { kind: "crash", nodeId: leaderId } }).wait(3);
     expect(nodeById(driver.view, leaderId)?.health).toBe("crashed");
     expect(leaderOf(driver.view)?.nodeId).not.toBe(leaderId);
     expect(leaderOf(driver.view)).toBeDefined();

@@ -4,8 +4,8 @@
  */
 import { CUT, DEFAULT_TIMING, NO_DISK_FAULT } from "@raftarium/faults";
 import type { ClusterAction } from "@raftarium/faults";
-import { weightOf, whyOfNode, whyOfRequest, type MessageKind } from "@raftarium/observer";
-import { headlineOf, whyText } from "@raftarium/words";
+import { severityOf, diagnoseNode, diagnoseRequest, type MessageKind } from "@raftarium/observer";
+import { headlineOf, formatDiagnosis } from "@raftarium/words";
 import { describe, expect, test } from "vitest";
 import { GET, PUT, ObservedCluster } from "../testing/observed-cluster.ts";
 
@@ -56,14 +56,14 @@ class DiagnosedCluster extends ObservedCluster {
   }
 
   diagnoseNode(nodeId: number): string | null {
-    const diagnosis = whyOfNode(this.view, nodeId);
-    return diagnosis === null ? null : whyText(diagnosis, this.view.timeUs);
+    const diagnosis = diagnoseNode(this.view, nodeId);
+    return diagnosis === null ? null : formatDiagnosis(diagnosis, this.view.timeUs);
   }
 
   diagnoseRequest(requestId = "put"): string | null {
     const request = this.view.requests.get(requestId);
-    const diagnosis = request === undefined ? null : whyOfRequest(this.view, request);
-    return diagnosis === null ? null : whyText(diagnosis, this.view.timeUs);
+    const diagnosis = request === undefined ? null : diagnoseRequest(this.view, request);
+    return diagnosis === null ? null : formatDiagnosis(diagnosis, this.view.timeUs);
   }
 }
 
@@ -357,7 +357,7 @@ test("a healthy cluster has no problem diagnosis, with or without load", () => {
   expect(sim.ids.map((nodeId) => sim.diagnoseNode(nodeId))).toEqual([null, null, null, null, null]);
   for (let ms = 0; ms < 1000; ms += 10) {
     sim.put(null, `put-${ms}`).run(0.01);
-    const diagnoses = sim.ids.flatMap((nodeId) => whyOfNode(sim.view, nodeId) ?? []);
-    expect(diagnoses.filter((diagnosis) => weightOf(diagnosis) === "trouble")).toEqual([]);
+    const diagnoses = sim.ids.flatMap((nodeId) => diagnoseNode(sim.view, nodeId) ?? []);
+    expect(diagnoses.filter((diagnosis) => severityOf(diagnosis) === "trouble")).toEqual([]);
   }
 });

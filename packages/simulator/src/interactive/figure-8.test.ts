@@ -7,22 +7,22 @@ import type { ClusterAction } from "@raftarium/faults";
 import {
   leaderOf,
   nodeById,
-  whyOfEntry,
+  diagnoseEntry,
   type ClusterNode,
   type MessageFlight,
 } from "@raftarium/observer";
-import { whyText } from "@raftarium/words";
+import { formatDiagnosis } from "@raftarium/words";
 import { expect, test } from "vitest";
-import { Person } from "../testing/session-driver.ts";
+import { SessionDriver } from "../testing/session-driver.ts";
 
 const FROZEN = { speed: 1 / 20, frozen: true };
 
-class ManualDriver extends Person {
+class ManualDriver extends SessionDriver {
   #actionCount = 0;
 
   act(action: ClusterAction): this {
     this.#actionCount += 1;
-    return this.says({ kind: "act", id: this.#actionCount, action });
+    return this.send({ kind: "act", id: this.#actionCount, action });
   }
 
   node(nodeId: number): ClusterNode {
@@ -74,9 +74,9 @@ class ManualDriver extends Person {
 
 test("an entry from an earlier term on a majority stays uncommitted and is overwritten (Figure 8)", () => {
   const driver = new ManualDriver()
-    .begins({ seed: 5, nodeCount: 5, actions: [] }, "leader")
-    .waits(10);
-  driver.says({ kind: "speed", speed: FROZEN }).dropAll();
+    .begin({ seed: 5, nodeCount: 5, actions: [] }, "leader")
+    .wait(10);
+  driver.send({ kind: "speed", speed: FROZEN }).dropAll();
   const s1 = leaderOf(driver.view)!.nodeId;
   const [s2, s3, s4, s5] = [1, 2, 3, 4, 5].filter((nodeId) => nodeId !== s1) as [
     number,
@@ -120,8 +120,8 @@ test("an entry from an earlier term on a majority stays uncommitted and is overw
     firstTerm,
   ]);
   expect(driver.node(s1).commitIndex).toBeLessThan(index);
-  const diagnosis = whyOfEntry(driver.view, driver.node(s1), index);
-  expect(whyText(diagnosis, 0)).toBe(
+  const diagnosis = diagnoseEntry(driver.view, driver.node(s1), index);
+  expect(formatDiagnosis(diagnosis, 0)).toBe(
     `Index ${index}, an entry of an older term, waits for one of the leader's own term (5.4.2)`,
   );
 

@@ -1,5 +1,5 @@
 /** Tests the long-lived watch and lock clients of an interactive cluster. */
-import type { StayingClient } from "@raftarium/faults";
+import type { LongLivedClient } from "@raftarium/faults";
 import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { SimulatedCluster } from "./cluster.ts";
@@ -23,7 +23,7 @@ function createCluster() {
   const run = (seconds: number): void => cluster.run(cluster.nowUs + seconds * SECOND);
   const client = (
     name: string,
-    does: StayingClient["does"],
+    does: LongLivedClient["does"],
     key = "",
     nodeId: number | null = null,
   ) => cluster.act({ kind: "client", client: { name, does, key, nodeId } });

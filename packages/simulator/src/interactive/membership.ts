@@ -7,20 +7,20 @@ import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
 import type { ClusterParts } from "./options.ts";
 
-export interface ActionAnswer {
+export interface ActionResult {
   readonly ok: boolean;
   /** The reason for a rejection. It is empty on success. */
   readonly message: string;
 }
 
-export const DONE: ActionAnswer = { ok: true, message: "" };
+export const DONE: ActionResult = { ok: true, message: "" };
 
 export interface MemberPorts extends Pick<ClusterParts, "timeline" | "fleet"> {
   /** Stops the process of a removed node and drops it from the cluster. */
   readonly forget: (nodeId: number) => void;
 }
 
-export type OnResult = (result: ActionAnswer) => void;
+export type OnResult = (result: ActionResult) => void;
 
 const POLL_US = 50_000;
 /** Minimum interval between retries of a membership change. */

@@ -1,5 +1,5 @@
 /** Tests that reports which loaded nodes send at different times are aligned to one moment. */
-import { atOneMoment, leaderOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
+import { alignWithLeader, leaderOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { ObservedCluster } from "../testing/observed-cluster.ts";
 
@@ -15,7 +15,7 @@ function impossible(view: ClusterView): readonly ClusterNode[] {
   );
 }
 
-test("atOneMoment gives a consistent view of nine loaded nodes that report at different times", () => {
+test("alignWithLeader gives a consistent view of nine loaded nodes that report at different times", () => {
   const sim = new ObservedCluster(3, 9).run(2);
   const { cluster } = sim;
   cluster.act({ kind: "load", requestsPerSecond: 2000 });
@@ -28,12 +28,12 @@ test("atOneMoment gives a consistent view of nine loaded nodes that report at di
     if (round < 9) continue;
     const { view } = sim;
     seen += impossible(view).length;
-    expect(impossible(atOneMoment(view))).toEqual([]);
+    expect(impossible(alignWithLeader(view))).toEqual([]);
   }
   expect(seen).toBeGreaterThan(50);
   cluster.act({ kind: "load", requestsPerSecond: 0 });
   cluster.flushBatched();
   cluster.setBatching(false);
   const { view } = sim.run(1);
-  expect(atOneMoment(view)).toBe(view);
+  expect(alignWithLeader(view)).toBe(view);
 });

@@ -2,19 +2,19 @@
 import { readActions } from "@raftarium/faults/read-actions";
 import { leaderOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { Person } from "../testing/session-driver.ts";
+import { SessionDriver } from "../testing/session-driver.ts";
 import { PUT } from "../testing/observed-cluster.ts";
-import type { KeptSession, SimulatedRun } from "./messages.ts";
+import type { SavedSession, SimulatedRun } from "./messages.ts";
 
 const RUN: SimulatedRun = { seed: 5, nodeCount: 5, actions: [] };
 const SLOW = { speed: 1 / 20, frozen: false };
 const FROZEN = { speed: 1 / 20, frozen: true };
 
 test("a session fast-forwards to the first leader and then plays at the requested speed", () => {
-  const driver = new Person().begins(RUN, "leader");
+  const driver = new SessionDriver().begin(RUN, "leader");
   expect(leaderOf(driver.view)).toBeDefined();
   const { shownUs } = driver.ready;
-  driver.waits(2);
+  driver.wait(2);
   // At 1/20 speed, a message with a latency of 12 to 16 ms is displayed for about 280 ms.
   const flights = [...driver.view.messages.values()].filter(({ sentAtUs }) => sentAtUs > shownUs);
   expect(flights.length).toBeGreaterThan(0);
@@ -28,30 +28,30 @@ test("a session fast-forwards to the first leader and then plays at the requeste
 });
 
 test("replaying a session's recorded actions reproduces its trace hash", () => {
-  const driver = new Person().begins(RUN, "leader").waits(1);
-  driver.says({ kind: "ask", id: 1, request: PUT }).waits(3);
-  driver.says({ kind: "act", id: 2, action: { kind: "crash", nodeId: 2 } }).waits(3);
-  expect(driver.answer(1)).toMatchObject({ answer: { outcome: "ok" } });
+  const driver = new SessionDriver().begin(RUN, "leader").wait(1);
+  driver.send({ kind: "ask", id: 1, request: PUT }).wait(3);
+  driver.send({ kind: "act", id: 2, action: { kind: "crash", nodeId: 2 } }).wait(3);
+  expect(driver.response(1)).toMatchObject({ answer: { outcome: "ok" } });
   const { run: done, atUs, traceHash } = driver.moment();
   expect(done.actions.map(({ action }) => action.kind)).toEqual(["request", "crash"]);
   // Parse the actions as a shared link does, which changes the order of their fields.
   const run = { ...done, actions: readActions(JSON.parse(JSON.stringify(done.actions))) };
-  const again = new Person().begins(run, atUs);
+  const again = new SessionDriver().begin(run, atUs);
   expect(again.ready.traceHash).toBe(traceHash);
   expect(again.view.requests.get("put")?.outcome).toBe("ok");
-  expect(new Person().begins(RUN, atUs).ready.traceHash).not.toBe(traceHash);
+  expect(new SessionDriver().begin(RUN, atUs).ready.traceHash).not.toBe(traceHash);
 });
 
 test("an action in the past forks a new branch, and both branches can be continued", () => {
-  const driver = new Person().begins(RUN, "leader").waits(2);
+  const driver = new SessionDriver().begin(RUN, "leader").wait(2);
   const backUs = driver.view.timeUs;
   driver
-    .waits(2)
-    .says({ kind: "act", id: 1, action: { kind: "crash", nodeId: 1 } })
-    .waits(2);
+    .wait(2)
+    .send({ kind: "act", id: 1, action: { kind: "crash", nodeId: 1 } })
+    .wait(2);
   const first = driver.moment();
-  driver.says({ kind: "part", shownUs: backUs, speed: SLOW });
-  driver.says({ kind: "act", id: 2, action: { kind: "pause", nodeId: 2 } }).waits(1);
+  driver.send({ kind: "part", shownUs: backUs, speed: SLOW });
+  driver.send({ kind: "act", id: 2, action: { kind: "pause", nodeId: 2 } }).wait(1);
   expect(driver.view.nodes.map(({ health }) => health).slice(0, 2)).toEqual(["running", "paused"]);
   const futures = driver.received.findLast((message) => message.kind === "futures");
   expect(futures).toMatchObject({
@@ -63,13 +63,13 @@ test("an action in the past forks a new branch, and both branches can be continu
   });
   const partedUs = futures?.kind === "futures" ? futures.futures[1]!.partedUs : 0;
   expect(Math.abs(partedUs - backUs)).toBeLessThan(1000);
-  driver.says({ kind: "go", futureId: 1 }).waits(0.1);
+  driver.send({ kind: "go", futureId: 1 }).wait(0.1);
   expect(driver.view.nodes.map(({ health }) => health).slice(0, 2)).toEqual(["crashed", "running"]);
   expect(driver.ready.traceHash).toBe(first.traceHash);
 });
 
 test("a frozen session delivers no messages until it is stepped, one event at a time", () => {
-  const driver = new Person().begins(RUN, "leader", FROZEN);
+  const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   const inFlightCount = (): number =>
     [...driver.view.messages.values()].filter(({ end }) => end === null).length;
   const before = inFlightCount();
@@ -78,39 +78,39 @@ test("a frozen session delivers no messages until it is stepped, one event at a 
     true,
   );
   const received = driver.view.receivedCount;
-  expect(driver.waits(5).view.receivedCount).toBe(received);
-  driver.says({ kind: "act", id: 1, action: { kind: "step", step: { what: "next" } } });
+  expect(driver.wait(5).view.receivedCount).toBe(received);
+  driver.send({ kind: "act", id: 1, action: { kind: "step", step: { what: "next" } } });
   expect(driver.view.receivedCount).toBe(received + 1);
   // Advancing time is not recorded as an action.
   expect(driver.moment().run.actions).toEqual([]);
-  driver.says({ kind: "speed", speed: SLOW });
-  expect(driver.waits(1).view.receivedCount).toBeGreaterThan(received + 1);
+  driver.send({ kind: "speed", speed: SLOW });
+  expect(driver.wait(1).view.receivedCount).toBeGreaterThan(received + 1);
 });
 
 test("in a frozen session, a write is durable on the leader immediately", () => {
-  const driver = new Person().begins(RUN, "leader", FROZEN);
+  const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   for (let id = 1; id <= 40; id += 1) {
-    driver.says({ kind: "ask", id, request: { ...PUT, requestId: `put-${id}` } });
+    driver.send({ kind: "ask", id, request: { ...PUT, requestId: `put-${id}` } });
     const { lastIndex, durableIndex, lastSyncUs } = leaderOf(driver.view)!;
     expect(lastIndex).toBe(id + 2);
     expect(durableIndex).toBe(lastIndex);
     expect(lastSyncUs).toBeGreaterThan(100);
-    driver.says({ kind: "act", id: 100 + id, action: { kind: "step", step: { what: "next" } } });
+    driver.send({ kind: "act", id: 100 + id, action: { kind: "step", step: { what: "next" } } });
   }
   const { run, atUs, traceHash } = driver.moment();
-  expect(new Person().begins(run, atUs).ready.traceHash).toBe(traceHash);
+  expect(new SessionDriver().begin(run, atUs).ready.traceHash).toBe(traceHash);
 });
 
 test("in a frozen session, an earlier display time excludes actions performed after it", () => {
-  const driver = new Person().begins(RUN, "leader", FROZEN).waits(1);
+  const driver = new SessionDriver().begin(RUN, "leader", FROZEN).wait(1);
   const leader = leaderOf(driver.view)!;
   const beforeUs = driver.view.timeUs;
-  driver.waits(1).says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leader.nodeId } });
-  expect(leaderOf(driver.waits(1).view)).toBeUndefined();
+  driver.wait(1).send({ kind: "act", id: 1, action: { kind: "crash", nodeId: leader.nodeId } });
+  expect(leaderOf(driver.wait(1).view)).toBeUndefined();
   expect(driver.moment(beforeUs + 1).run.actions).toEqual([]);
   expect(driver.moment().run.actions).toHaveLength(1);
-  driver.says({ kind: "part", shownUs: beforeUs + 1, speed: FROZEN });
-  driver.says({ kind: "act", id: 2, action: { kind: "step", step: { what: "next" } } });
+  driver.send({ kind: "part", shownUs: beforeUs + 1, speed: FROZEN });
+  driver.send({ kind: "act", id: 2, action: { kind: "step", step: { what: "next" } } });
   expect(leaderOf(driver.view)?.nodeId).toBe(leader.nodeId);
 });
 
@@ -118,15 +118,15 @@ const BUSY = { timeout: 30_000 };
 
 test("a session under load samples messages without reporting observations as lost", BUSY, () => {
   const fast = { speed: 1, frozen: false };
-  const driver = new Person().begins(RUN, "leader", fast).waits(1);
+  const driver = new SessionDriver().begin(RUN, "leader", fast).wait(1);
   const count = (): number =>
     driver.received.flatMap((message) =>
       message.kind === "observations" ? message.observations : [],
     ).length;
   const load = { kind: "load", requestsPerSecond: 2000 } as const;
-  driver.says({ kind: "act", id: 1, action: load }).waits(1);
+  driver.send({ kind: "act", id: 1, action: load }).wait(1);
   const before = count();
-  driver.waits(1.1);
+  driver.wait(1.1);
   expect(count() - before).toBeLessThan(2750);
   const { view } = driver;
   expect(view.omittedCount).toBeGreaterThan(300);
@@ -136,16 +136,16 @@ test("a session under load samples messages without reporting observations as lo
 });
 
 test("run-until advances a session until its condition holds", () => {
-  const driver = new Person().begins(RUN, "leader", FROZEN);
+  const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   const leader = leaderOf(driver.view);
-  driver.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: leader!.nodeId } });
-  driver.says({ kind: "run-until", id: 2, condition: "leader" }).waits(0.1);
-  expect(driver.answer(2)).toMatchObject({ answer: { ok: true } });
+  driver.send({ kind: "act", id: 1, action: { kind: "crash", nodeId: leader!.nodeId } });
+  driver.send({ kind: "run-until", id: 2, condition: "leader" }).wait(0.1);
+  expect(driver.response(2)).toMatchObject({ answer: { ok: true } });
   expect(leaderOf(driver.view)?.term).toBeGreaterThan(leader!.term);
 });
 
 test("follow() steps through events and passes the cluster view to the guide after each", () => {
-  const driver = new Person().begins(RUN, "leader", FROZEN);
+  const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   const index = leaderOf(driver.view)!.commitIndex + 1;
   const steps = driver.session.follow(function* (first) {
     let view = yield { kind: "request", request: PUT };
@@ -161,7 +161,7 @@ test("follow() steps through events and passes the cluster view to the guide aft
 });
 
 /** Returns the ID, parent, fork time and first action of each branch. */
-function branchesOf({ received }: Person) {
+function branchesOf({ received }: SessionDriver) {
   const latest = received.findLast((message) => message.kind === "futures");
   if (latest?.kind !== "futures") return [];
   return latest.futures.map(({ id, parentId, partedUs, begunBy }) => [
@@ -173,23 +173,23 @@ function branchesOf({ received }: Person) {
 }
 
 test("restoring a saved session recovers its branches, speed and current time", () => {
-  const driver = new Person().begins(RUN, "leader").waits(2);
+  const driver = new SessionDriver().begin(RUN, "leader").wait(2);
   const backUs = driver.view.timeUs;
-  driver.says({ kind: "act", id: 1, action: { kind: "crash", nodeId: 1 } }).waits(2);
-  driver.says({ kind: "part", shownUs: backUs, speed: SLOW });
-  driver.says({ kind: "act", id: 2, action: { kind: "pause", nodeId: 2 } }).waits(2);
-  driver.says({ kind: "speed", speed: FROZEN }).says({ kind: "keep", id: 3 });
+  driver.send({ kind: "act", id: 1, action: { kind: "crash", nodeId: 1 } }).wait(2);
+  driver.send({ kind: "part", shownUs: backUs, speed: SLOW });
+  driver.send({ kind: "act", id: 2, action: { kind: "pause", nodeId: 2 } }).wait(2);
+  driver.send({ kind: "speed", speed: FROZEN }).send({ kind: "keep", id: 3 });
   const { traceHash } = driver.moment();
-  const { answer } = driver.answer(3) as { answer: KeptSession };
-  const kept = JSON.parse(JSON.stringify(answer)) as KeptSession;
-  const again = new Person().says({ kind: "restore", kept });
-  again.waits(0.1);
+  const { answer } = driver.response(3) as { answer: SavedSession };
+  const kept = JSON.parse(JSON.stringify(answer)) as SavedSession;
+  const again = new SessionDriver().send({ kind: "restore", kept });
+  again.wait(0.1);
   expect(again.ready.traceHash).toBe(traceHash);
   expect(branchesOf(again)).toEqual(branchesOf(driver));
   expect(branchesOf(again)).toHaveLength(2);
   // Display time passed while the session was frozen, but the cluster's state is unchanged.
   expect(again.view.frozen).toBe(true);
-  const nodesOf = ({ view }: Person) =>
+  const nodesOf = ({ view }: SessionDriver) =>
     view.nodes.map(({ health, role, term, entries }) => ({ health, role, term, entries }));
   expect(nodesOf(again)).toEqual(nodesOf(driver));
 });

@@ -16,7 +16,7 @@ export interface TimeSegment {
   readonly stretch: number;
 }
 
-export class Pace {
+export class TimeScale {
   readonly #segments: TimeSegment[];
   /** True while time is frozen and pending events are held. */
   frozen = false;
@@ -31,8 +31,8 @@ export class Pace {
   }
 
   /** Returns a copy with only the segments that start before `virtualUs`. */
-  upTo(virtualUs: number): Pace {
-    return new Pace(this.#segments.filter(({ fromUs }) => fromUs === 0 || fromUs < virtualUs));
+  upTo(virtualUs: number): TimeScale {
+    return new TimeScale(this.#segments.filter(({ fromUs }) => fromUs === 0 || fromUs < virtualUs));
   }
 
   get #last(): TimeSegment {

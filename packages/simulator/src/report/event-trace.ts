@@ -1,6 +1,6 @@
 /** Collects a run's faults and node events as the lines of a human-readable trace. */
 import { createFold, type Observation } from "@raftarium/observer";
-import { describeObservation, messageText, wordsText } from "@raftarium/words";
+import { describeObservation, messageText, spansToText } from "@raftarium/words";
 
 const SIMULATOR = "SIM";
 
@@ -52,7 +52,7 @@ export class EventTrace {
     }
     const event = describeObservation(observation, before);
     if (event === null) return;
-    this.#add(timeUs, source, wordsText(event.words({ many: false, count: event.count })));
+    this.#add(timeUs, source, spansToText(event.words({ many: false, count: event.count })));
   }
 
   #add(timeUs: number, source: string, text: string, nodeIds: readonly number[] = []): void {

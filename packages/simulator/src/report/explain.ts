@@ -1,10 +1,10 @@
 /** Formats a run's settings and event trace, up to the first invariant violation. */
-import { PROMISES } from "@raftarium/checker";
+import { INVARIANTS } from "@raftarium/checker";
 import { capitalised } from "@raftarium/words";
 import type { SimulationOptions, SimulationResult } from "../fuzz/simulation.ts";
 import { EventTrace, formatSeconds } from "./event-trace.ts";
 import { describeSettings } from "./describe-settings.ts";
-import { watchLife } from "./observed-run.ts";
+import { observeRun } from "./observed-run.ts";
 
 export interface ExplainOptions extends SimulationOptions {
   /** Maximum number of trace lines to show, counted from the end. Defaults to 200. */
@@ -19,7 +19,7 @@ export function explain(options: ExplainOptions): string {
   const onEvent: SimulationOptions["onEvent"] = (timeUs, text, about) => {
     if (about === undefined) trace.addSimulatorEvent(timeUs, text);
   };
-  const result = watchLife({ ...options, onEvent }, (observation) => trace.observe(observation));
+  const result = observeRun({ ...options, onEvent }, (observation) => trace.observe(observation));
   return [
     `Seed ${options.seed}, ${options.seconds} s` +
       (options.schedule === undefined ? "" : ", with a fixed fault schedule"),
@@ -45,7 +45,7 @@ function formatOutcome({ violation, simulatedUs }: SimulationResult): string {
   const { invariant, explanation } = violation;
   return [
     `VIOLATION at ${formatSeconds(simulatedUs)} s: ${invariant}.`,
-    `Invariant:     ${PROMISES[invariant]}`,
+    `Invariant:     ${INVARIANTS[invariant]}`,
     `What happened: ${capitalised(explanation)}.`,
   ].join("\n");
 }

@@ -3,7 +3,7 @@ import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { simulate } from "../fuzz/simulation.ts";
 import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
-import { watchLife } from "./observed-run.ts";
+import { observeRun } from "./observed-run.ts";
 
 test("an observed run has the same trace hash as an unobserved one, and emits its violation", () => {
   const options = {
@@ -14,7 +14,7 @@ test("an observed run has the same trace hash as an unobserved one, and emits it
   };
   const fold = createFold();
   let cuts = 0;
-  const observed = watchLife(options, (observation) => {
+  const observed = observeRun(options, (observation) => {
     fold.apply(observation);
     if (observation.body.kind === "links-changed") cuts += 1;
   });

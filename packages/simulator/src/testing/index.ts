@@ -1,2 +1,2 @@
 /** Test helpers that let other packages drive a simulation session. */
-export { Person } from "./session-driver.ts";
+export { SessionDriver } from "./session-driver.ts";

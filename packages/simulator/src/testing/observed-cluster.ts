@@ -2,9 +2,9 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { createFold, leaderOf, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
-import type { RequestAnswer } from "../interactive/client.ts";
+import type { RequestResult } from "../interactive/client.ts";
 import { SimulatedCluster } from "../interactive/cluster.ts";
-import type { ActionAnswer } from "../interactive/membership.ts";
+import type { ActionResult } from "../interactive/membership.ts";
 import type { Sabotage } from "../base/environment.ts";
 
 const SECOND = 1_000_000;
@@ -54,15 +54,15 @@ export class ObservedCluster {
   }
 
   /** Performs an action and returns its result, or undefined if it takes longer than 30 s. */
-  act(action: ClusterAction): ActionAnswer | undefined {
-    const results: ActionAnswer[] = [];
+  act(action: ClusterAction): ActionResult | undefined {
+    const results: ActionResult[] = [];
     this.cluster.act(action, (result) => void results.push(result));
     for (let tenth = 0; tenth < 300 && results.length === 0; tenth += 1) this.run(0.1);
     return results[0];
   }
 
-  ask(request: ClientRequest): RequestAnswer | undefined {
-    const results: RequestAnswer[] = [];
+  ask(request: ClientRequest): RequestResult | undefined {
+    const results: RequestResult[] = [];
     this.cluster.ask(request, (result) => void results.push(result));
     for (let tenth = 0; tenth < 300 && results.length === 0; tenth += 1) this.run(0.1);
     return results[0];

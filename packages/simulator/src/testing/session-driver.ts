@@ -7,7 +7,7 @@ import { Session } from "../interactive/session.ts";
 const SLOW = { speed: 1 / 20, frozen: false };
 
 /** A session with a fake clock and a view built from its observations. */
-export class Person {
+export class SessionDriver {
   readonly received: FromSession[] = [];
   nowMs = 1000;
   #fold = createFold();
@@ -33,25 +33,25 @@ export class Person {
 
   /** Returns the shareable moment for a display time, or for the present by default. */
   moment(shownUs: number | null = null): Moment {
-    this.says({ kind: "moment", id: -1, shownUs });
+    this.send({ kind: "moment", id: -1, shownUs });
     const response = this.received.findLast(
       (message) => message.kind === "answer" && message.id === -1,
     );
     return (response as Extract<FromSession, { kind: "answer" }>).answer as Moment;
   }
 
-  says(message: ToSession): this {
+  send(message: ToSession): this {
     this.session.receive(message);
     return this;
   }
 
-  begins(run: SimulatedRun, until: number | "leader", speed = SLOW): this {
-    this.says({ kind: "begin", run, until, speed });
+  begin(run: SimulatedRun, until: number | "leader", speed = SLOW): this {
+    this.send({ kind: "begin", run, until, speed });
     while (this.session.advance());
     return this;
   }
 
-  waits(seconds: number): this {
+  wait(seconds: number): this {
     for (let frame = 0; frame < seconds * 50; frame += 1) {
       this.nowMs += 20;
       while (this.session.advance());
@@ -59,7 +59,7 @@ export class Person {
     return this;
   }
 
-  answer(id: number): unknown {
+  response(id: number): unknown {
     return this.received.find((message) => message.kind === "answer" && message.id === id);
   }
 }

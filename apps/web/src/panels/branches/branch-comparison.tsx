@@ -1,6 +1,6 @@
 /** A popover that compares another simulation branch with the displayed one. */
 import { differencesBetween, type ClusterView } from "@raftarium/observer";
-import type { Future } from "@raftarium/simulator/cluster";
+import type { Branch } from "@raftarium/simulator/cluster";
 import { useState } from "react";
 import { useServices, useTimeline } from "../../state/hooks.ts";
 import { formatClock } from "../../ui/format.ts";
@@ -10,9 +10,9 @@ import { divergedAtUs, formatDifference } from "./branches-model.ts";
 const ROWS_MAX = 12;
 
 export interface BranchComparisonProps {
-  readonly futures: readonly Future[];
+  readonly futures: readonly Branch[];
   readonly hereId: number;
-  readonly other: Future;
+  readonly other: Branch;
   /** The display names of the two branches. */
   readonly names: readonly [here: string, other: string];
   /** The last cluster view of the other branch. */

@@ -1,5 +1,5 @@
 /** Tests for the comparison of simulation branches. */
-import type { Future } from "@raftarium/simulator/cluster";
+import type { Branch } from "@raftarium/simulator/cluster";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { divergedAtUs, formatDifference } from "./branches-model.ts";
@@ -9,7 +9,7 @@ const tree = fc
   .array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 1000 })), { minLength: 1, maxLength: 7 })
   .map((forks) => [
     { id: 1, parentId: null, partedUs: 0, begunBy: null, endUs: 0 },
-    ...forks.map(([from, partedUs], at): Future => {
+    ...forks.map(([from, partedUs], at): Branch => {
       const parentId = 1 + (from % (at + 1));
       return { id: at + 2, parentId, partedUs, begunBy: null, endUs: 0 };
     }),
@@ -19,7 +19,7 @@ const tree = fc
  * Returns a branch's history as segments of start time and the id of the branch that produced them.
  */
 function segmentsOf(
-  branches: readonly Future[],
+  branches: readonly Branch[],
   id: number,
   untilUs = Infinity,
 ): [number, number][] {

@@ -1,11 +1,11 @@
 /** Computes where two simulation branches diverge, and formats their differences. */
-import { shown } from "@raftarium/bytes";
+import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { Difference } from "@raftarium/observer";
-import { nodesWords } from "@raftarium/words";
-import type { Future } from "@raftarium/simulator/cluster";
+import { formatNodes } from "@raftarium/words";
+import type { Branch } from "@raftarium/simulator/cluster";
 
 /** Returns the timeline time up to which two branches are identical. */
-export function divergedAtUs(branches: readonly Future[], hereId: number, otherId: number): number {
+export function divergedAtUs(branches: readonly Branch[], hereId: number, otherId: number): number {
   const here = ancestryOf(branches, hereId);
   const other = ancestryOf(branches, otherId);
   // A branch may fork earlier than its parent did, so take the earliest fork among all unshared
@@ -15,7 +15,7 @@ export function divergedAtUs(branches: readonly Future[], hereId: number, otherI
 }
 
 /** Returns a branch followed by its ancestors. */
-function ancestryOf(branches: readonly Future[], id: number | null): Future[] {
+function ancestryOf(branches: readonly Branch[], id: number | null): Branch[] {
   const found = branches.find((branch) => branch.id === id);
   return found === undefined ? [] : [found, ...ancestryOf(branches, found.parentId)];
 }
@@ -35,13 +35,17 @@ export function formatDifference(difference: Difference): Row {
     }
     case "log": {
       const { nodeIds, index } = difference;
-      const logs = `${nodeIds.length === 1 ? "Log" : "Logs"} of ${nodesWords(nodeIds)}`;
+      const logs = `${nodeIds.length === 1 ? "Log" : "Logs"} of ${formatNodes(nodeIds)}`;
       const label = `${logs}, from index ${index}`;
       return [label, formatEntry(difference.here), formatEntry(difference.there)];
     }
     case "key": {
       const { key, here, there } = difference;
-      return [shown(key), shown(here ?? "–"), shown(there ?? "–")];
+      return [
+        sanitizeForDisplay(key),
+        sanitizeForDisplay(here ?? "–"),
+        sanitizeForDisplay(there ?? "–"),
+      ];
     }
   }
 }
@@ -52,5 +56,5 @@ function formatLeader(nodeId: number | null): string {
 
 function formatEntry(entry: Extract<Difference, { kind: "log" }>["here"]): string {
   if (entry === null) return "it ends before";
-  return `${entry.description === "·" ? "no-op" : shown(entry.description)} (term ${entry.term})`;
+  return `${entry.description === "·" ? "no-op" : sanitizeForDisplay(entry.description)} (term ${entry.term})`;
 }

@@ -2,9 +2,9 @@
  * Shows the branches ("futures" in the UI) of a simulation below the tape. Each is a line from its
  * fork point, labelled with the action that started it and its last state.
  */
-import { actionWords } from "@raftarium/faults";
-import { sentenceOf } from "@raftarium/words";
-import type { Future } from "@raftarium/simulator/cluster";
+import { formatAction } from "@raftarium/faults";
+import { clusterSummaryOf } from "@raftarium/words";
+import type { Branch } from "@raftarium/simulator/cluster";
 import type { CSSProperties } from "react";
 import { RichText } from "../../ui/rich-text.tsx";
 import type { Simulation, SimulationState } from "../../sources/simulation.ts";
@@ -18,8 +18,8 @@ interface TimeScale {
   readonly nowUs: number;
 }
 
-function nameOf({ parentId, begunBy }: Future): string {
-  if (begunBy !== null) return actionWords(begunBy);
+function nameOf({ parentId, begunBy }: Branch): string {
+  if (begunBy !== null) return formatAction(begunBy);
   return parentId === null ? "left alone" : "left alone from here";
 }
 
@@ -31,7 +31,7 @@ function labelPosition(at: number, width: number): CSSProperties {
 }
 
 interface BranchLineProps extends TimeScale {
-  readonly branch: Future;
+  readonly branch: Branch;
   readonly state: SimulationState;
   readonly onSwitch: (branchId: number) => void;
 }
@@ -56,7 +56,7 @@ function BranchLine({ branch, state, onSwitch, x, width, nowUs }: BranchLineProp
           {isHere || left === undefined ? null : (
             <span>
               {" "}
-              <RichText spans={sentenceOf(left)} />
+              <RichText spans={clusterSummaryOf(left)} />
             </span>
           )}
         </button>

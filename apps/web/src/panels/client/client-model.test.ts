@@ -17,7 +17,7 @@ import {
   requestTimeoutMs,
   type TrackedRequest,
 } from "./client-model.ts";
-import { clusterOf, entries, type Said } from "@raftarium/observer/testing";
+import { clusterOf, entries, type ObservationSpec } from "@raftarium/observer/testing";
 
 const tracked: TrackedRequest = {
   requestId: "r1",
@@ -74,7 +74,7 @@ test("a stale serializable read is reported with the value that was committed at
   };
   const read = { description: "get fruit", write: false, serializable: true, key: "fruit" };
   const finished = { outcome: "ok", detail: "", durationUs: 1 } as const;
-  const viewAfter = (...applied: readonly Said[]) => {
+  const viewAfter = (...applied: readonly ObservationSpec[]) => {
     const view = clusterOf(2, [
       ...applied,
       [2, { kind: "request-started", requestId: "r1", ...read }],

@@ -1,5 +1,5 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
-import { createPatience } from "@raftarium/client/timeout";
+import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
 import { useRef, useState } from "react";
 import { REQUEST_DEFAULTS } from "../../commands/types.ts";
@@ -47,7 +47,7 @@ export function useRequests() {
     setRequests((before) =>
       [tracked, ...before].filter((other, at) => at < REMEMBERED_MAX || other.response === null),
     );
-    const timeout = createPatience(requestTimeoutMs(view().speed), () => view().frozen);
+    const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
     const signal = AbortSignal.any([stop.signal, timeout.signal]);
     const response = await commands.sendRequest({ ...REQUEST_DEFAULTS, ...fields, once }, signal);
     timeout.end();

@@ -1,5 +1,5 @@
 /** The event feed ('What happened'), newest first. Clicking a line seeks to its time. */
-import { wordsText, type FeedLine } from "@raftarium/words";
+import { spansToText, type FeedLine } from "@raftarium/words";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -42,7 +42,7 @@ export function FeedPanel() {
     const line = nextEvent(timeline, ofKind, event.key === "ArrowUp");
     if (line === null) return;
     seekTo(timeline, line.atUs);
-    setAnnouncement(wordsText(line.words));
+    setAnnouncement(spansToText(line.words));
   };
   const controls = (
     <p>

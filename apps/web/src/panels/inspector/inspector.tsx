@@ -4,12 +4,17 @@ import {
   isExcluded,
   leaderOf,
   nodeById,
-  weightOf,
-  whyOfNode,
+  severityOf,
+  diagnoseNode,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { exclusionWords, membersWords, nodeWord, whyText } from "@raftarium/words";
+import {
+  formatExclusion,
+  formatMembers,
+  formatNodeStatus,
+  formatDiagnosis,
+} from "@raftarium/words";
 import { useState, type ComponentProps } from "react";
 import { Button } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
@@ -100,7 +105,7 @@ function Facts({ node }: { readonly node: ClusterNode }) {
         wide
         title="Who votes, and who learns; in joint consensus also who voted before"
       >
-        {membersWords(node.configuration)}
+        {formatMembers(node.configuration)}
       </Fact>
       <Fact name="log">{internalFact(formatIndexRange(node.firstIndex, node.lastIndex))}</Fact>
       <Fact name="on disk to">{internalFact(node.durableIndex)}</Fact>
@@ -215,12 +220,12 @@ export function Inspector() {
   // Omit the stderr tail after SIGKILL, because it is unrelated to the exit.
   const stderrTail = node.health === "crashed" && node.cause !== "SIGKILL" ? node.lastWords : "";
   // Only liveness problems are shown. A kill or pause is already visible elsewhere in the UI.
-  const diagnosis = whyOfNode(view, node.nodeId);
-  const excluded = exclusionWords(node);
+  const diagnosis = diagnoseNode(view, node.nodeId);
+  const excluded = formatExclusion(node);
   const title = (
     <>
       Node {node.nodeId}
-      <span className="visually-hidden">: {nodeWord(node)}</span>
+      <span className="visually-hidden">: {formatNodeStatus(node)}</span>
     </>
   );
   return (
@@ -230,8 +235,8 @@ export function Inspector() {
       {node.bug === undefined ? null : (
         <p className="excluded">It was started with a bug, to see it caught: {node.bug}.</p>
       )}
-      {diagnosis === null || weightOf(diagnosis) !== "trouble" ? null : (
-        <p className="why">{whyText(diagnosis, view.timeUs)}.</p>
+      {diagnosis === null || severityOf(diagnosis) !== "trouble" ? null : (
+        <p className="why">{formatDiagnosis(diagnosis, view.timeUs)}.</p>
       )}
       <ul className="sentences">
         {nodeSentences(view, node).map((spans) => (

@@ -8,7 +8,7 @@ import {
   health,
   killed,
   links,
-  type Said,
+  type ObservationSpec,
 } from "@raftarium/observer/testing";
 import { nodeSentences } from "./node-sentences.ts";
 
@@ -21,7 +21,7 @@ const LEADER: Partial<NodeView> = {
 };
 const FOLLOWER: Partial<NodeView> = { term: 4, leaderId: 1, votedFor: 1, entries: entries(1, 3) };
 
-function summaryOf(nodeId: number, ...more: readonly Said[]) {
+function summaryOf(nodeId: number, ...more: readonly ObservationSpec[]) {
   const view = clusterOf([LEADER, FOLLOWER, { term: 3 }], more);
   const node = view.nodes[nodeId - 1]!;
   return nodeSentences(view, node).map((spans) => spans.map(({ text }) => text).join(""));

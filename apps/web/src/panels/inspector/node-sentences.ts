@@ -2,17 +2,17 @@
 import {
   hasProcess,
   leaderOf,
-  passes,
+  canDeliver,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { entriesWords, nodesWords, plainTerm, say, type Words } from "@raftarium/words";
+import { formatEntryCount, formatNodes, plainTerm, say, type TextSpan } from "@raftarium/words";
 
-export type Sentence = readonly Words[];
+export type Sentence = readonly TextSpan[];
 
 /** Formats a set of peers, such as "node 1", "nodes 1 and 4" or "all 4 others". */
 function formatPeers(nodeIds: readonly number[], others: number): string {
-  return nodeIds.length === others && others > 2 ? `all ${others} others` : nodesWords(nodeIds);
+  return nodeIds.length === others && others > 2 ? `all ${others} others` : formatNodes(nodeIds);
 }
 
 function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
@@ -27,7 +27,7 @@ function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
         return say`Still believes that it leads ${term}; ${other}.`;
       }
       const voters = votesGranted.filter((id) => id !== nodeId).toSorted((a, b) => a - b);
-      const votes = voters.length === 0 ? "" : `: ${nodesWords(voters)} voted for it`;
+      const votes = voters.length === 0 ? "" : `: ${formatNodes(voters)} voted for it`;
       return say`Leads ${term}${votes}.`;
     }
     case "pre-candidate":
@@ -46,7 +46,7 @@ function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
 function logSentence({ lastIndex, commitIndex }: ClusterNode): Sentence {
   if (lastIndex === 0) return say`Its log is empty.`;
   const some = commitIndex === 0 ? "not committed yet" : `${commitIndex} of them committed`;
-  return say`Has ${entriesWords(lastIndex)}, ${commitIndex >= lastIndex ? "committed" : some}.`;
+  return say`Has ${formatEntryCount(lastIndex)}, ${commitIndex >= lastIndex ? "committed" : some}.`;
 }
 
 /** Describes which nodes receive a leader's heartbeats, or how any other node voted. */
@@ -62,7 +62,7 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
       // each node reports.
       .filter(({ clockErrorUs, leaderId }) => clockErrorUs === undefined || leaderId === nodeId)
       .map((other) => other.nodeId)
-      .filter((other) => passes(view, nodeId, other, "heartbeat"));
+      .filter((other) => canDeliver(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
     const peers = reachable.length === 0 ? "no other node" : formatPeers(reachable, others.length);
     return say`Is heard by ${peers}.`;

@@ -1,5 +1,5 @@
 /** The button that opens 'Network and time' and indicates whether any setting there is changed. */
-import { faultOfAll } from "@raftarium/scene";
+import { commonLinkFault } from "@raftarium/scene";
 import { useStore, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
 import { resetAllActions } from "../../commands/reset-faults.ts";
@@ -7,7 +7,7 @@ import { resetAllActions } from "../../commands/reset-faults.ts";
 export function NetworkButton() {
   const { networkOpen } = useStore(sheets);
   const state = useTimeline(({ view }) => {
-    const everywhere = faultOfAll(view);
+    const everywhere = commonLinkFault(view);
     if (everywhere !== "") return `each link ${everywhere}`;
     return resetAllActions(view).length > 0 ? "changed" : "";
   });

@@ -2,12 +2,12 @@
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView, LinkView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
-import { clusterOf, cut, link, links, type Said } from "@raftarium/observer/testing";
+import { clusterOf, cut, link, links, type ObservationSpec } from "@raftarium/observer/testing";
 import { resetActions, resetAllActions } from "../../commands/reset-faults.ts";
 import { uniformSetting, partitionInto, setOnAllLinks } from "./shapes.ts";
 import { describeStability } from "./stability.ts";
 
-const five = (...more: readonly Said[]): ClusterView =>
+const five = (...more: readonly ObservationSpec[]): ClusterView =>
   clusterOf([{}, {}, { role: "leader", leaderId: 3, term: 1 }, {}, {}], more);
 
 function linksOf(action: ClusterAction): readonly LinkView[] {

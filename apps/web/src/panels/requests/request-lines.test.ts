@@ -6,22 +6,23 @@ import {
   killed,
   observed,
   viewOf,
-  type Said,
+  type ObservationSpec,
 } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { requestLines } from "./request-lines.ts";
 
 const START = { requestId: "r", description: "fruit=pear", write: true } as const;
 
-const linesAfter = (...events: readonly Said[]) => requestLines(viewOf(observed(events)));
+const linesAfter = (...events: readonly ObservationSpec[]) =>
+  requestLines(viewOf(observed(events)));
 
-const committed = (nodeId: number, term: number): readonly Said[] => [
+const committed = (nodeId: number, term: number): readonly ObservationSpec[] => [
   [nodeId, appended(entry(7, term))],
   [nodeId, commits(7)],
 ];
 
 const LATE = { outcome: "unknown", detail: "request timed out", durationUs: 5_000_000 } as const;
-const UNANSWERED: readonly Said[] = [
+const UNANSWERED: readonly ObservationSpec[] = [
   [2, { kind: "request-started", ...START }],
   [2, { kind: "request-forwarded", requestId: "r", leaderId: 3 }],
   [3, { kind: "request-proposed", requestId: "r", index: 7, term: 1 }],
@@ -49,7 +50,7 @@ test("a retried request is one line that lists the nodes of all attempts", () =>
 });
 
 test("a request whose node was killed is reported as unanswered until the log resolves it", () => {
-  const before: readonly Said[] = [...UNANSWERED.slice(0, 3), [2, killed]];
+  const before: readonly ObservationSpec[] = [...UNANSWERED.slice(0, 3), [2, killed]];
   expect(linesAfter(...before)[0]?.state).toBe("node 2 ended before it answered");
   expect(linesAfter(...before, ...committed(3, 1))[0]?.state).toBe(
     "node 2 ended before it answered. It did happen, at index 7",

@@ -1,5 +1,5 @@
 /** Tests for the paginated key search of the store table. */
-import type { KeysFound } from "@raftarium/faults";
+import type { KeyPage } from "@raftarium/faults";
 import { createFold } from "@raftarium/observer";
 import { SimulatedCluster } from "@raftarium/simulator/cluster";
 import { expect, test } from "vitest";
@@ -43,7 +43,7 @@ test("key search returns all keys page by page, or only those with a prefix", as
 
 test("a page ends at the shortest truncated response and lists the unresponsive nodes", () => {
   const view = clusterOf([{ role: "leader" }, {}, {}]);
-  const found = (keys: string, count: number, revision: number): KeysFound => ({
+  const found = (keys: string, count: number, revision: number): KeyPage => ({
     rows: keys
       .split("")
       .map((key) => ({ bytes: Uint8Array.of(key.charCodeAt(0)), key, value: "v" })),

@@ -1,6 +1,6 @@
 /** Fetches pages of keys from the nodes, for stores that hold more keys than are observed. */
 import { compareBytes } from "@raftarium/bytes";
-import type { KeysFound } from "@raftarium/faults";
+import type { KeyPage } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import type { Commands } from "../../commands/types.ts";
 import { storeTableOf, type StoreTable } from "./store-model.ts";
@@ -26,7 +26,7 @@ export interface StorePage {
   readonly unresponsive: readonly number[];
 }
 
-type Responses = ReadonlyMap<number, KeysFound>;
+type Responses = ReadonlyMap<number, KeyPage>;
 
 /** Returns the last key that every response covers, or null if all responses are complete. */
 function endOf(responses: Responses): Uint8Array | null {

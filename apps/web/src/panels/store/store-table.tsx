@@ -1,5 +1,5 @@
 /** A table that shows the key-value stores of all nodes side by side. */
-import { shown } from "@raftarium/bytes";
+import { sanitizeForDisplay } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, hasProcess } from "@raftarium/observer";
 import { memo } from "react";
 import { isSame, useThrottledView } from "../../state/hooks.ts";
@@ -10,7 +10,7 @@ import { NoClusterData } from "../no-cluster-data.tsx";
 import { useStoreSearch } from "./use-store-search.ts";
 
 function PendingValue({ value }: { readonly value: string | null }) {
-  return <em>{value === null ? "to be deleted" : `→ ${shown(value)}`}</em>;
+  return <em>{value === null ? "to be deleted" : `→ ${sanitizeForDisplay(value)}`}</em>;
 }
 
 /** Renders a key's value on the node with the highest applied index. */
@@ -20,7 +20,7 @@ function Value({ value, pending }: Pick<StoreRow, "value" | "pending">) {
       {value === null ? (
         <span className="absent">–</span>
       ) : (
-        <span className={pending === null ? "going" : ""}>{shown(value)}</span>
+        <span className={pending === null ? "going" : ""}>{sanitizeForDisplay(value)}</span>
       )}
       {pending === undefined ? null : <PendingValue value={pending} />}
     </td>
@@ -44,7 +44,7 @@ function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps
         )
       ) : (
         <>
-          {value === null ? null : <span>{shown(value)}</span>} <small>{state}</small>
+          {value === null ? null : <span>{sanitizeForDisplay(value)}</span>} <small>{state}</small>
         </>
       )}
       {showsPending ? <PendingValue value={pending} /> : null}
@@ -61,7 +61,7 @@ interface RowProps {
 const Row = memo(function Row({ row, faint }: RowProps) {
   return (
     <tr>
-      <th scope="row">{shown(row.key)}</th>
+      <th scope="row">{sanitizeForDisplay(row.key)}</th>
       <Value value={row.value} pending={row.pending} />
       {row.cells.map((cell, at) => (
         <NodeCell key={cell.nodeId} cell={cell} row={row} faint={faint[at] === true} />

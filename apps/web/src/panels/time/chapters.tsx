@@ -1,7 +1,7 @@
 /**
  * Markers for notable events ("chapters") above the time diagram. `time-view.ts` positions them.
  */
-import { wordsText, type FeedLine } from "@raftarium/words";
+import { spansToText, type FeedLine } from "@raftarium/words";
 import { useEffect, useEffectEvent, useState } from "react";
 import { seekTo } from "../../state/seek.ts";
 import { useServices } from "../../state/hooks.ts";
@@ -64,13 +64,13 @@ export function Chapters({ getExtent }: { readonly getExtent: () => Extent | nul
       data-us={line.atUs}
       className={line.tone === "broken" ? "broken" : undefined}
       style={{ maxWidth: Math.max(MARKER_SPACING_MIN, widthMax) }}
-      title={wordsText(line.words)}
+      title={spansToText(line.words)}
       onClick={(event) => {
         event.stopPropagation();
         seekTo(timeline, line.atUs);
       }}
     >
-      {widthMax >= LABEL_WIDTH_MIN ? wordsText(line.words) : ""}
+      {widthMax >= LABEL_WIDTH_MIN ? spansToText(line.words) : ""}
     </button>
   ));
 }

@@ -3,17 +3,17 @@
  * frames, so that no frame is delayed.
  */
 import { createOpener } from "@raftarium/recording";
-import { createStretch, type Stretch, type StretchBuilder } from "@raftarium/scene/time";
+import { createSegment, type Segment, type SegmentBuilder } from "@raftarium/scene/time";
 import type { UiRecording } from "../../state/recording.ts";
 
 interface CacheEntry {
-  readonly builder: StretchBuilder;
+  readonly builder: SegmentBuilder;
   /** The number of the chunk's observations processed so far. */
   processed: number;
 }
 
 export interface VisibleData {
-  readonly stretches: readonly Stretch[];
+  readonly stretches: readonly Segment[];
   /** True while more data for the range is being decompressed or processed. */
   readonly isLoading: boolean;
   /** A counter that increases whenever data is added. */
@@ -44,7 +44,7 @@ export function createDiagramCache() {
     if (found !== undefined && found.processed >= count) return true;
     const chunk = performance.now() < untilMs ? open(stored) : null;
     if (chunk === null) return false;
-    const entry = found ?? { builder: createStretch(chunk.keyframe), processed: 0 };
+    const entry = found ?? { builder: createSegment(chunk.keyframe), processed: 0 };
     cache.set(stored.fromCount, entry);
     while (entry.processed < chunk.observations.length) {
       if (entry.processed % DEADLINE_CHECK_INTERVAL === 0 && performance.now() > untilMs)

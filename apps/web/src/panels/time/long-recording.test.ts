@@ -1,6 +1,6 @@
 /** Tests for viewing and searching long recordings whose chunks are compressed. */
 import { BLANK_SUMMARY, createChunker, type Chunk } from "@raftarium/observer";
-import { packChunk } from "@raftarium/recording";
+import { compressChunk } from "@raftarium/recording";
 import { expect, test, vi } from "vitest";
 import { createUiRecording, type UiRecording } from "../../state/recording.ts";
 import { viewAt } from "../../state/seek.ts";
@@ -33,7 +33,7 @@ async function recordingOf(messages: readonly Message[], sampledCount = 0): Prom
         : { ...stamp, nodeId: 2, body: { kind: "message-received", ...message, sentAtUs } },
     );
   }
-  const packed = await Promise.all(chunks.map((chunk) => packChunk(chunk)));
+  const packed = await Promise.all(chunks.map((chunk) => compressChunk(chunk)));
   const kept = packed.map(({ summary, bytes }, at) => {
     return { summary: at < sampledCount ? { ...summary, thinnedTimes: 1 } : summary, bytes };
   });

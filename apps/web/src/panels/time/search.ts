@@ -4,7 +4,7 @@
  */
 import type { MessageFlight } from "@raftarium/observer";
 import { createOpener, type StoredChunk } from "@raftarium/recording";
-import { FAMILIES, createStretch } from "@raftarium/scene/time";
+import { FAMILIES, createSegment } from "@raftarium/scene/time";
 import type { UiRecording } from "../../state/recording.ts";
 import type { Timeline } from "../../state/timeline.ts";
 
@@ -68,12 +68,12 @@ export function* searchFor(
     // Prefetch the next chunk, so that it is decompressed while this one is searched.
     const next = inOrder[at + 1];
     if (next !== undefined) open(next);
-    const stretch = createStretch(chunk.keyframe);
+    const stretch = createSegment(chunk.keyframe);
     for (const [taken, observation] of chunk.observations.entries()) {
       if (isLate(taken)) yield* pause(progress);
       stretch.take(observation);
     }
-    const inFlight = [...stretch.underWay().messages.values()].filter(({ end }) => end === null);
+    const inFlight = [...stretch.inFlight().messages.values()].filter(({ end }) => end === null);
     const ended = FAMILIES.flatMap((family) => stretch.flown[family].flights);
     // Include in-flight messages only for the last chunk. For other chunks, they end in a later
     // one.

@@ -5,7 +5,7 @@
 import type { Palette, Size } from "@raftarium/scene";
 import {
   diagramOf,
-  drawChosen,
+  drawHighlightedArrow,
   drawDiagram,
   drawLettered,
   xOf,
@@ -131,7 +131,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     context.clearRect(0, 0, size.width, size.height);
     drawDiagram(pen, diagram, palette);
     const chosen = diagram.arrows.find(({ flight }) => flight.key === options.chosenKey);
-    if (chosen !== undefined) drawChosen(pen, chosen, palette);
+    if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
     for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
       const letter = options.annotations?.letters.get(arrow.flight.key);
       if (letter !== undefined) drawLettered(pen, arrow, letter, palette);
@@ -178,7 +178,16 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const { bands } = recording.tape();
       const hasClients = options.annotations?.hasClients !== false;
       paint(
-        { stretches, bands, window, nowUs: untilUs, size, nodeIds, ...options, hasClients },
+        {
+          segments: stretches,
+          bands,
+          window,
+          nowUs: untilUs,
+          size,
+          nodeIds,
+          ...options,
+          hasClients,
+        },
         options,
         palette,
       );

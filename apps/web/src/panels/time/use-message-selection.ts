@@ -1,6 +1,6 @@
 /** Selects messages in the time diagram by pointer, keyboard or search. */
 import type { MessageFlight } from "@raftarium/observer";
-import { wordsText } from "@raftarium/words";
+import { spansToText } from "@raftarium/words";
 import { arrowAt, type ArrowMark } from "@raftarium/scene/time";
 import { useEffect, useState, type KeyboardEvent, type MouseEvent, type RefObject } from "react";
 import { pointIn } from "../../stage/measure.ts";
@@ -52,7 +52,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
     const effect = handleKey(event, view.current, timeline, hovered?.flight ?? null);
     if (effect === null) return;
     event.preventDefault();
-    if (effect.line !== undefined) setAnnouncement(wordsText(effect.line.words));
+    if (effect.line !== undefined) setAnnouncement(spansToText(effect.line.words));
     if (effect.flight === undefined) return;
     const { left, top } = view.current.canvas.getBoundingClientRect();
     const { flight, at } = effect;

@@ -1,10 +1,7 @@
-/** Keeps the type names and fault formats of earlier releases working. */
+/** Converts the fault formats of earlier releases to the current one. */
 import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { LinkFault, LinkView } from "@raftarium/observer";
 import type { FaultAction, InjectedFault, VirtualDiskFault } from "../base/faults.ts";
-
-/** @deprecated Use `FaultAction` instead. */
-export type Deed = FaultAction;
 
 type Pairs = readonly (readonly [source: number, target: number])[];
 

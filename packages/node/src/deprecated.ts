@@ -1,0 +1,46 @@
+/** Aliases that keep the names of earlier releases working. */
+import { keepsEndpoints, addressOverridesOf, endpointsOf } from "@raftarium/raft";
+import { confirmLeadership } from "./requests/confirm-leadership.ts";
+import type { CooperativeSchedulerPorts } from "./requests/cooperative-scheduler.ts";
+import type {
+  IndeterminateReason,
+  RequestDescription,
+  RequestMetadata,
+} from "./requests/open-request.ts";
+
+/** @deprecated Use `keepsEndpoints`. */
+export const addsPlaces = keepsEndpoints;
+/** @deprecated Use `addressOverridesOf`. */
+export const newsOf = addressOverridesOf;
+/** @deprecated Use `endpointsOf`. */
+export const placesOf = endpointsOf;
+/** @deprecated Use `confirmLeadership`. */
+export const askAsLeader = confirmLeadership;
+export {
+  /** @deprecated Use `RequestDispatcher`. */
+  RequestDispatcher as Attempts,
+} from "./requests/dispatcher.ts";
+export type {
+  /** @deprecated Use `DispatcherPorts`. */
+  DispatcherPorts as AttemptPorts,
+} from "./requests/dispatcher.ts";
+export type {
+  /** @deprecated Use `ForwardFailure`. */
+  ForwardFailure as Unanswered,
+} from "./requests/dispatcher.ts";
+export {
+  /** @deprecated Use `LeaderlessTimer`. */
+  LeaderlessTimer as Leaderless,
+} from "./requests/leaderless-timer.ts";
+export {
+  /** @deprecated Use `CooperativeScheduler`. */
+  CooperativeScheduler as Turns,
+} from "./requests/cooperative-scheduler.ts";
+/** @deprecated Use `CooperativeSchedulerPorts`. */
+export type TurnPorts = CooperativeSchedulerPorts;
+/** @deprecated Use `IndeterminateReason`. */
+export type DoubtReason = IndeterminateReason;
+/** @deprecated Use `RequestDescription`. */
+export type RequestFacts = RequestDescription;
+/** @deprecated Use `RequestMetadata`. */
+export type RequestTerms = RequestMetadata;
