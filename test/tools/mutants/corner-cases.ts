@@ -50,7 +50,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
       {
         file: "wal/records.ts",
         from: "      watermark,\n      recordCount:",
-        to: "      watermark: offset + end,\n      recordCount:",
+        to: "      watermark: offset + length,\n      recordCount:",
       },
     ],
   },
