@@ -1,7 +1,7 @@
 /** Implements `recording FILE`, which prints the events of a recording, oldest first. */
 import { TooLongError } from "@raftarium/system/bounded-files";
 import { createFold } from "@raftarium/observer";
-import { createFeed, spansToText, type FeedLine } from "@raftarium/words";
+import { createFeed, spansToText, type FeedLine } from "@raftarium/narration";
 import { RecordingError, openRecording, type SavedRecording } from "@raftarium/recording/file";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Context } from "./context.ts";

@@ -1,5 +1,5 @@
 /** Tests the merging of one source per node when the nodes' clocks are skewed. */
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { createReader, type Reader } from "./reader.ts";
 import { PrintedCluster } from "./testing/cluster.ts";

@@ -1,6 +1,6 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
 import { holdersOf, formatList, nodeById, type ClusterView } from "@raftarium/observer";
-import { plainTerm, type TextSpan } from "@raftarium/words";
+import { plainTerm, type TextSpan } from "@raftarium/narration";
 import type { Names, Binding } from "./names.ts";
 
 /** A span of lesson text. `code` is true for text that the user types literally. */

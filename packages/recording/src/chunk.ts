@@ -11,7 +11,7 @@ import {
   type Observation,
   type TapeModel,
 } from "@raftarium/observer";
-import { createFeed, type FeedLine } from "@raftarium/words";
+import { createFeed, type FeedLine } from "@raftarium/narration";
 import { compressText, decompressText } from "./gzip.ts";
 import { parseRecordedJson } from "./recorded-json.ts";
 import { viewFromJson, viewToJson, type ViewJson } from "./view-json.ts";

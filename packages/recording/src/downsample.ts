@@ -9,7 +9,7 @@ import {
   type Observation,
   type ObservationKind,
 } from "@raftarium/observer";
-import type { FeedLine } from "@raftarium/words";
+import type { FeedLine } from "@raftarium/narration";
 import {
   compressChunkBytes,
   decompressChunk,

@@ -11,7 +11,7 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { formatNodeStatus } from "@raftarium/words";
+import { formatNodeStatus } from "@raftarium/narration";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";

@@ -5,7 +5,7 @@
  */
 import { bodyFromCore } from "@raftarium/node";
 import { createFold, summarize } from "@raftarium/observer";
-import { describeObservation, messageText, spansToText } from "@raftarium/words";
+import { describeObservation, messageText, spansToText } from "@raftarium/narration";
 import { createRaft } from "@raftarium/raft";
 import type {
   ConfigurationChange,

@@ -1,6 +1,6 @@
 /** Tests that each line of the web UI's event feed is true at its timestamp and never changes. */
 import { createFold, type ClusterView } from "@raftarium/observer";
-import { createFeed, type FeedLine } from "@raftarium/words";
+import { createFeed, type FeedLine } from "@raftarium/narration";
 import { simulate } from "@raftarium/simulator";
 import { expect, test } from "vitest";
 

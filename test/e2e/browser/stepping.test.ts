@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { dueOf } from "@raftarium/observer";
-import { dueText } from "@raftarium/words";
+import { dueText } from "@raftarium/narration";
 import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";

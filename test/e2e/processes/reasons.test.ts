@@ -3,7 +3,7 @@
  * tests cover the full set of explanations.
  */
 import { diagnoseNode } from "@raftarium/observer";
-import { formatDiagnosis } from "@raftarium/words";
+import { formatDiagnosis } from "@raftarium/narration";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "./playground.ts";
 import { eventually } from "./spawn.ts";

@@ -1,7 +1,7 @@
 /** Tests the conversion of a cluster view to observations. */
 import type { ObservationBody } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
-import { createFeed } from "@raftarium/words";
+import { createFeed } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { stateAsObservations } from "./current-state.ts";
 

@@ -4,7 +4,7 @@
 import { styleText } from "node:util";
 import type { Finding, Run, SkippedLines } from "@raftarium/any-raft";
 import { sanitizeOutput } from "@raftarium/system";
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 
 export interface TableOptions {
   readonly isColoured: boolean;

@@ -4,7 +4,7 @@
  */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { formatAction, type ActionKind, type RpcAction } from "@raftarium/faults";
-import { capitalised } from "@raftarium/words";
+import { capitalised } from "@raftarium/narration";
 import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { createRequestSender } from "./client.ts";

@@ -1,6 +1,6 @@
 /** Formats the error of a failed playground RPC for display. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { stripEtcdPrefix } from "@raftarium/words";
+import { stripEtcdPrefix } from "@raftarium/narration";
 
 /**
  * Returns a readable message for a failed RPC.

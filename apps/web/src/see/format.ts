@@ -1,6 +1,6 @@
 /** Formats times, counts, findings and messages for `raftarium see`. */
 import type { Finding, Run } from "@raftarium/any-raft";
-import { capitalised } from "@raftarium/words";
+import { capitalised } from "@raftarium/narration";
 import type { ReferencedMessage } from "./run-collector.ts";
 import { hasViolation } from "./output-controller.ts";
 

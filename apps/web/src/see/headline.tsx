@@ -3,7 +3,7 @@
  * text colour.
  */
 import { mainFinding } from "@raftarium/any-raft";
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";
 import { findingTitle, formatRunTime } from "./format.ts";

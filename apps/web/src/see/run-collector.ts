@@ -6,7 +6,7 @@ import {
   type MessageSummary,
   type Observation,
 } from "@raftarium/observer";
-import type { FeedLine } from "@raftarium/words";
+import type { FeedLine } from "@raftarium/narration";
 import { RunTrace } from "./trace.ts";
 
 export interface ReferencedMessage {

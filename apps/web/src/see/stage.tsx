@@ -4,7 +4,7 @@
  */
 import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
-import { formatNodeStatus } from "@raftarium/words";
+import { formatNodeStatus } from "@raftarium/narration";
 import { useRef, useState } from "react";
 import { annotations } from "../panels/time/annotations.ts";
 import { Drawing } from "../stage/drawing.tsx";

@@ -4,7 +4,7 @@
  */
 import type { Finding } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
-import { plainTerm, say, strong, type FeedLine, type TextSpan } from "@raftarium/words";
+import { plainTerm, say, strong, type FeedLine, type TextSpan } from "@raftarium/narration";
 import { nodeName } from "../state/node-names.ts";
 
 interface NodeState {

@@ -2,7 +2,7 @@
  * The headline that summarizes the cluster in at most two lines. Truncated text expands on hover,
  * tap or focus.
  */
-import { headlineOf, clusterSummaryOf, spansToText } from "@raftarium/words";
+import { headlineOf, clusterSummaryOf, spansToText } from "@raftarium/narration";
 import { useRef, useState } from "react";
 import { useThrottledView, useServices, useTimeline } from "../state/hooks.ts";
 import { RichText } from "../ui/rich-text.tsx";

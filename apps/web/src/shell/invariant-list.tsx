@@ -1,7 +1,7 @@
 /** The popover that lists the checked invariants, or their violations. */
 import { INVARIANTS } from "@raftarium/checker";
 import type { ViolationView } from "@raftarium/observer";
-import { capitalised } from "@raftarium/words";
+import { capitalised } from "@raftarium/narration";
 import { formatClock } from "../ui/format.ts";
 import { Button } from "../ui/button.tsx";
 import { seekTo } from "../state/seek.ts";

@@ -1,5 +1,5 @@
 /** The dropdown for the cluster's speed, from 1/1000 to real time. */
-import { speedText } from "@raftarium/words";
+import { speedText } from "@raftarium/narration";
 import { useState } from "react";
 import { useCommands, useTimeline } from "../state/hooks.ts";
 import { reportResult } from "../ui/notices.tsx";

@@ -3,7 +3,7 @@
  * shown.
  */
 import { severityOf, diagnoseNode, type Diagnosis } from "@raftarium/observer";
-import { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "@raftarium/words";
+import { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "@raftarium/narration";
 import { noteHalfWidth, type Layout, type NodeMark, type Stage } from "@raftarium/scene";
 import { useEffect, useState, type CSSProperties } from "react";
 import { useTimeline } from "../state/hooks.ts";

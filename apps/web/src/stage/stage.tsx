@@ -3,7 +3,7 @@
  * painter draws the animation on a canvas between the SVG and the buttons.
  */
 import { nodeById } from "@raftarium/observer";
-import { nodeLabel } from "@raftarium/words";
+import { nodeLabel } from "@raftarium/narration";
 import type { Layout, LinkMark, NodeMark, Palette, Size } from "@raftarium/scene";
 import {
   useLayoutEffect,

@@ -1,6 +1,6 @@
 /** Helpers for seeking the timeline to a given moment or event. */
 import type { ClusterView } from "@raftarium/observer";
-import type { FeedLine } from "@raftarium/words";
+import type { FeedLine } from "@raftarium/narration";
 import type { Timeline } from "./timeline.ts";
 import { wait } from "./wait.ts";
 

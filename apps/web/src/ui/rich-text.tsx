@@ -1,6 +1,6 @@
 /** Renders text in which Raft terms are shown in their colours. */
 import { termHue } from "@raftarium/scene";
-import type { TextSpan } from "@raftarium/words";
+import type { TextSpan } from "@raftarium/narration";
 
 /** Returns the `data-hue` value that gives an element a term's colour. See tokens.css. */
 export function hueOf(term: number): number | undefined {

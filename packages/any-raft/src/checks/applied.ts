@@ -1,7 +1,7 @@
 /** Checks that all nodes apply the same commands in order (State Machine Safety, section 5.4.3). */
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { say } from "@raftarium/words";
+import { say } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
 

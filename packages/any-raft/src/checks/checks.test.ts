@@ -1,5 +1,5 @@
 /** Tests the checks that need optional events: applied commands and client histories. */
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { PrintedCluster } from "../testing/cluster.ts";
 

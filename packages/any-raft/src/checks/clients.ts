@@ -1,6 +1,6 @@
 /** Collects the client history of a run, and checks it for linearizability when the run ends. */
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
-import { say } from "@raftarium/words";
+import { say } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { Fields } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";

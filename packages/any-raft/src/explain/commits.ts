@@ -1,7 +1,7 @@
 /** Explains violations in which a committed entry is missing from a log or differs in it. */
 import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, plainTerm, say } from "@raftarium/words";
+import { capitalised, plainTerm, say } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import {
   isUpToDate,

@@ -1,5 +1,5 @@
 /** Tests the description and the suggested cause for each kind of invariant violation. */
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import type { Finding } from "../run.ts";
 import { PrintedCluster } from "../testing/cluster.ts";

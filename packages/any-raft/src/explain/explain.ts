@@ -3,7 +3,7 @@
  */
 import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, plainTerm, say } from "@raftarium/words";
+import { capitalised, plainTerm, say } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import type { Timeline, GrantedVote } from "./timeline.ts";
 import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";

@@ -1,7 +1,7 @@
 /** Formats node names and log positions for explanations. */
 import { formatList } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { plainTerm, say, type TextSpan } from "@raftarium/words";
+import { plainTerm, say, type TextSpan } from "@raftarium/narration";
 import type { LogEnd } from "./timeline.ts";
 
 /** Formats nodes with the names that the program gave them. */

@@ -1,7 +1,7 @@
 /** Detects repeated failed elections while a majority of the nodes is responding. */
 import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
-import { say } from "@raftarium/words";
+import { say } from "@raftarium/narration";
 import { isUpToDate } from "../explain/timeline.ts";
 import { LEADER_LIVENESS, formatDuration, formatTerms } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";

@@ -1,7 +1,7 @@
 /** Detects a leader that sends no heartbeats, and a follower that a leader never catches up. */
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { plainTerm, say } from "@raftarium/words";
+import { plainTerm, say } from "@raftarium/narration";
 import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 

@@ -1,5 +1,5 @@
 /** Tests the detection of liveness problems, which fail tests without violating an invariant. */
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import { PrintedCluster } from "../testing/cluster.ts";

@@ -1,7 +1,7 @@
 /** Detects a node whose term increases too fast, and a node that stops printing. */
 import type { Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
-import { say } from "@raftarium/words";
+import { say } from "@raftarium/narration";
 import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 

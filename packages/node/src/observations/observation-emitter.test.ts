@@ -1,7 +1,7 @@
 /** Tests that observations produce the same view with and without batching. */
 import type { CoreObservation, Entry, Raft } from "@raftarium/raft";
 import { createFold, diagnoseNode, type ClusterNode, type Observation } from "@raftarium/observer";
-import { nodeLabel, formatDiagnosis } from "@raftarium/words";
+import { nodeLabel, formatDiagnosis } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { ObservationEmitter } from "./observation-emitter.ts";
 import type { Ports, RaftNodeOptions } from "../options.ts";

@@ -4,7 +4,7 @@
  * where it is waiting.
  */
 import { linkKey, type ClusterView, type RequestView } from "@raftarium/observer";
-import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/words";
+import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/narration";
 import { laneOf } from "../lanes.ts";
 import type { Layout, Point, Stage } from "../types.ts";
 import { routeOriginOf, clientsOf } from "./column.ts";

@@ -2,7 +2,7 @@
  * Explains, from this node's own view, why it is not making progress. Status reports the result.
  */
 import { createFold, diagnoseNode, type NodeView, type ObservationBody } from "@raftarium/observer";
-import { formatDiagnosis } from "@raftarium/words";
+import { formatDiagnosis } from "@raftarium/narration";
 
 const RUNNING = {
   kind: "health-changed",

@@ -5,7 +5,7 @@
 import { CUT, DEFAULT_TIMING, NO_DISK_FAULT } from "@raftarium/faults";
 import type { ClusterAction } from "@raftarium/faults";
 import { severityOf, diagnoseNode, diagnoseRequest, type MessageKind } from "@raftarium/observer";
-import { headlineOf, formatDiagnosis } from "@raftarium/words";
+import { headlineOf, formatDiagnosis } from "@raftarium/narration";
 import { describe, expect, test } from "vitest";
 import { GET, PUT, ObservedCluster } from "../testing/observed-cluster.ts";
 

@@ -11,7 +11,7 @@ import {
   type ClusterNode,
   type MessageFlight,
 } from "@raftarium/observer";
-import { formatDiagnosis } from "@raftarium/words";
+import { formatDiagnosis } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { SessionDriver } from "../testing/session-driver.ts";
 

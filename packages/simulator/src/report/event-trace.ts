@@ -1,6 +1,6 @@
 /** Collects a run's faults and node events as the lines of a human-readable trace. */
 import { createFold, type Observation } from "@raftarium/observer";
-import { describeObservation, messageText, spansToText } from "@raftarium/words";
+import { describeObservation, messageText, spansToText } from "@raftarium/narration";
 
 const SIMULATOR = "SIM";
 

@@ -1,6 +1,6 @@
 /** Formats a run's settings and event trace, up to the first invariant violation. */
 import { INVARIANTS } from "@raftarium/checker";
-import { capitalised } from "@raftarium/words";
+import { capitalised } from "@raftarium/narration";
 import type { SimulationOptions, SimulationResult } from "../fuzz/simulation.ts";
 import { EventTrace, formatSeconds } from "./event-trace.ts";
 import { describeSettings } from "./describe-settings.ts";

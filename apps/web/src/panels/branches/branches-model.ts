@@ -1,7 +1,7 @@
 /** Computes where two simulation branches diverge, and formats their differences. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { Difference } from "@raftarium/observer";
-import { formatNodes } from "@raftarium/words";
+import { formatNodes } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
 
 /** Returns the timeline time up to which two branches are identical. */

@@ -3,7 +3,7 @@
  * fork point, labelled with the action that started it and its last state.
  */
 import { formatAction } from "@raftarium/faults";
-import { clusterSummaryOf } from "@raftarium/words";
+import { clusterSummaryOf } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
 import type { CSSProperties } from "react";
 import { RichText } from "../../ui/rich-text.tsx";

@@ -1,5 +1,5 @@
 /** The 'Connect your program' panel, which shows code snippets with this cluster's addresses. */
-import { speedText } from "@raftarium/words";
+import { speedText } from "@raftarium/narration";
 import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
 import { CrashLeader } from "../../shell/crash-leader.tsx";

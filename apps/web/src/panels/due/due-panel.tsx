@@ -4,7 +4,7 @@
  */
 import type { Step } from "@raftarium/faults";
 import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
-import { dueText } from "@raftarium/words";
+import { dueText } from "@raftarium/narration";
 import { useEffect, useRef, useState } from "react";
 import { actionRecorder } from "../../commands/action-recorder.ts";
 import { Button, TextButton } from "../../ui/button.tsx";

@@ -1,5 +1,5 @@
 /** The event feed ('What happened'), newest first. Clicking a line seeks to its time. */
-import { spansToText, type FeedLine } from "@raftarium/words";
+import { spansToText, type FeedLine } from "@raftarium/narration";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";

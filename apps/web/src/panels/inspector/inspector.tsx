@@ -14,7 +14,7 @@ import {
   formatMembers,
   formatNodeStatus,
   formatDiagnosis,
-} from "@raftarium/words";
+} from "@raftarium/narration";
 import { useState, type ComponentProps } from "react";
 import { Button } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";

@@ -6,7 +6,7 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { formatEntryCount, formatNodes, plainTerm, say, type TextSpan } from "@raftarium/words";
+import { formatEntryCount, formatNodes, plainTerm, say, type TextSpan } from "@raftarium/narration";
 
 export type Sentence = readonly TextSpan[];
 

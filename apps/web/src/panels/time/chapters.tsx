@@ -1,7 +1,7 @@
 /**
  * Markers for notable events ("chapters") above the time diagram. `time-view.ts` positions them.
  */
-import { spansToText, type FeedLine } from "@raftarium/words";
+import { spansToText, type FeedLine } from "@raftarium/narration";
 import { useEffect, useEffectEvent, useState } from "react";
 import { seekTo } from "../../state/seek.ts";
 import { useServices } from "../../state/hooks.ts";

@@ -2,7 +2,7 @@
  * Keyboard navigation in the time diagram: between events, between messages, panning and zooming.
  */
 import type { MessageFlight } from "@raftarium/observer";
-import type { FeedLine } from "@raftarium/words";
+import type { FeedLine } from "@raftarium/narration";
 import type { Point } from "@raftarium/scene";
 import { nextEvent, seekTo } from "../../state/seek.ts";
 import type { Timeline } from "../../state/timeline.ts";

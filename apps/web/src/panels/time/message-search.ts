@@ -1,6 +1,6 @@
 /** Describes messages in the time diagram, and matches them against search queries. */
 import type { MessageFlight } from "@raftarium/observer";
-import { capitalised, messageText } from "@raftarium/words";
+import { capitalised, messageText } from "@raftarium/narration";
 import { formatDeliveryStatus } from "../../stage/delivery-status.ts";
 import { nodeName } from "../../state/node-names.ts";
 import type { EntryRef } from "../../state/ui.ts";

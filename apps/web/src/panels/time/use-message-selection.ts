@@ -1,6 +1,6 @@
 /** Selects messages in the time diagram by pointer, keyboard or search. */
 import type { MessageFlight } from "@raftarium/observer";
-import { spansToText } from "@raftarium/words";
+import { spansToText } from "@raftarium/narration";
 import { arrowAt, type ArrowMark } from "@raftarium/scene/time";
 import { useEffect, useState, type KeyboardEvent, type MouseEvent, type RefObject } from "react";
 import { pointIn } from "../../stage/measure.ts";
