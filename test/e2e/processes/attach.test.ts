@@ -20,7 +20,7 @@ const TOKEN = "shown-by-who-may-watch";
 const directory = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
 const logs = new Map<number, () => string>();
 let cluster: TestCluster;
-let page: Playground;
+let webUi: Playground;
 let agentRunning: Running | undefined;
 /** The certificate that the nodes and the agent share. */
 let certificate: CertificateKeyPair;
@@ -35,18 +35,18 @@ beforeAll(async () => {
   writeFileSync(tokenFile, attached.token);
   // Allow plaintext, because this test's own gRPC clients do not use TLS.
   cluster = await startCluster(3, { tls: { ...tls, allowPlain: true }, attach: attached });
-  for (const { id } of cluster.members) keepLog(id);
+  for (const { id } of cluster.members) collectLog(id);
   await cluster.leader();
   const { certFile, keyFile } = authority.client("page");
-  const shown = ["--cacert", authority.file, "--cert", certFile, "--key", keyFile];
+  const tlsFlags = ["--cacert", authority.file, "--cert", certFile, "--key", keyFile];
   const tokens = ["--token-file", tokenFile, "--agent-token-file", tokenFile];
-  const args = [attach, cluster.member(2).address, "--port", "0", ...shown, ...tokens];
-  page = await playgroundOf(run(process.execPath, args));
+  const args = [attach, cluster.member(2).address, "--port", "0", ...tlsFlags, ...tokens];
+  webUi = await playgroundOf(run(process.execPath, args));
 }, 240_000);
 
 afterAll(async () => {
   if (agentRunning !== undefined) await end(agentRunning);
-  await page?.close();
+  await webUi?.close();
   await cluster?.close();
 });
 
@@ -54,13 +54,13 @@ afterAll(async () => {
  * Appends the output of the node's current process to the log collected from its earlier
  * incarnations.
  */
-function keepLog(id: number): void {
+function collectLog(id: number): void {
   const before = logs.get(id)?.() ?? "";
   const { process: running } = cluster.member(id);
   logs.set(id, () => before + (running?.output() ?? ""));
 }
 
-interface Line {
+interface LogLine {
   readonly msg?: string;
   readonly term?: number;
 }
@@ -71,27 +71,27 @@ function leadersByLogs(sinceTerm: number): string[] {
     log()
       .split("\n")
       .filter((line) => line.startsWith('{"level"'))
-      .map((line) => JSON.parse(line) as Line)
+      .map((line) => JSON.parse(line) as LogLine)
       .filter(({ msg, term = 0 }) => msg === "became leader" && term >= sinceTerm)
       .map(({ term }) => `node ${id} leads term ${term}`),
   );
 }
 
 const healthOf = async (id: number) =>
-  (await page.nodes()).find((node) => node.id === String(id))?.health;
+  (await webUi.nodes()).find((node) => node.id === String(id))?.health;
 
 test("an attached web UI discovers all nodes from one address and reports the same leaders as their logs while two nodes restart", async () => {
-  expect((await page.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
+  expect((await webUi.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
   const first = await cluster.leader();
-  const { term } = await page.leader();
+  const { term } = await webUi.leader();
   const other = cluster.members.find(({ id }) => id !== first.id)!;
   const pid = first.process?.pid;
-  await expect(page.call("CrashNode", { nodeId: first.id })).rejects.toThrow(`kill -KILL ${pid}`);
+  await expect(webUi.call("CrashNode", { nodeId: first.id })).rejects.toThrow(`kill -KILL ${pid}`);
 
   const rest = cluster.members.filter(({ id }) => id !== first.id).map(({ id }) => id);
-  await page.call("Partition", { groups: [{ nodeIds: [first.id] }, { nodeIds: rest }] });
-  await page.leader([String(first.id)]);
-  await page.call("Heal");
+  await webUi.call("Partition", { groups: [{ nodeIds: [first.id] }, { nodeIds: rest }] });
+  await webUi.leader([String(first.id)]);
+  await webUi.call("Heal");
 
   await cluster.kill(first.id);
   await end(other.process!);
@@ -102,16 +102,16 @@ test("an attached web UI discovers all nodes from one address and reports the sa
   });
   for (const { id } of [first, other]) {
     cluster.start(id);
-    keepLog(id);
+    collectLog(id);
   }
   await cluster.leader();
-  await page.put("fruit", "pear");
+  await webUi.put("fruit", "pear");
 
-  const told = await eventually("the web UI has recorded every leader", async () => {
+  const observations = await eventually("the web UI has recorded every leader", async () => {
     // Read the logs on every attempt, because a loaded host can cause another election.
     const expected = leadersByLogs(Number(term));
     expect(expected.length).toBeGreaterThan(1);
-    const all = await page.recorded();
+    const all = await webUi.recorded();
     const led = all.flatMap(({ nodeId, body }) => {
       const state = body.kind === "node-view" ? body.view : body;
       const leads = "role" in state && state.role === "leader";
@@ -123,8 +123,10 @@ test("an attached web UI discovers all nodes from one address and reports the sa
       `the web UI recorded: ${seen.join(", ")}; the logs contain: ${expected.join(", ")}`,
     );
   });
-  const early = told.filter(({ body, timeUs }) => "sentAtUs" in body && body.sentAtUs > timeUs);
-  expect(early).toEqual([]);
+  const receivedBeforeSent = observations.filter(
+    ({ body, timeUs }) => "sentAtUs" in body && body.sentAtUs > timeUs,
+  );
+  expect(receivedBeforeSent).toEqual([]);
 });
 
 test("an attached web UI with the token discovers a new member and crashes, restarts and pauses it through its agent", async () => {
@@ -138,19 +140,19 @@ test("an attached web UI with the token discovers a new member and crashes, rest
   const listen = ["--listen", `127.0.0.1:${agentPort}`, "--token-file", tokenFile];
   const args = [agent, file, ...listen, "--cert", certFile, "--key", keyFile];
   agentRunning = run(process.execPath, args);
-  const asked = { peerURLs: [`https://${address}`], isLearner: true };
-  await callUnary(cluster.member(1).client, Cluster.method.memberAdd, asked);
+  const request = { peerURLs: [`https://${address}`], isLearner: true };
+  await callUnary(cluster.member(1).client, Cluster.method.memberAdd, request);
 
   const isRunning = async () => (await healthOf(4)) === "HEALTH_RUNNING";
   await eventually("node 4 is discovered", isRunning);
-  await expect(page.call("Freeze")).rejects.toThrow(`attach.control: true in ${file}`);
-  await page.call("CrashNode", { nodeId: 4 });
+  await expect(webUi.call("Freeze")).rejects.toThrow(`attach.control: true in ${file}`);
+  await webUi.call("CrashNode", { nodeId: 4 });
   await eventually("node 4 is down", async () => !(await isRunning()));
-  await page.call("RestartNode", { nodeId: 4 });
+  await webUi.call("RestartNode", { nodeId: 4 });
   await eventually("node 4 has restarted", isRunning);
-  await page.call("PauseNode", { nodeId: 4 });
+  await webUi.call("PauseNode", { nodeId: 4 });
   expect(await healthOf(4)).toBe("HEALTH_PAUSED");
-  await page.call("ResumeNode", { nodeId: 4 });
+  await webUi.call("ResumeNode", { nodeId: 4 });
   await eventually("node 4 has resumed", isRunning);
 });
 

@@ -62,7 +62,7 @@ test("a leader without a quorum rejects writes above uncommittedBytesMax, and wr
   const value = new Uint8Array(1000);
   // The first few writes enter the log and have an unknown outcome; the rest are rejected with no
   // effect. Retry if the leader noticed the loss of its quorum first.
-  const refused = await eventually("at least 15 of 20 writes are rejected", async () => {
+  const rejections = await eventually("at least 15 of 20 writes are rejected", async () => {
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);
     for (const { process } of others) process?.child.kill("SIGSTOP");
@@ -77,7 +77,7 @@ test("a leader without a quorum rejects writes above uncommittedBytesMax, and wr
     const found = errors.filter((error) => error?.details === "etcdserver: too many requests");
     return found.length >= 15 ? found : undefined;
   });
-  for (const error of refused) {
+  for (const error of rejections) {
     expect(error?.metadata.get("raftarium-outcome")).toEqual(["failed"]);
   }
   const next = await eventually("a leader", () => cluster.leader());

@@ -21,12 +21,12 @@ beforeAll(async () => {
   return () => cluster.close();
 });
 
-interface Ended {
+interface ProcessResult {
   readonly exitCode: number | string;
   readonly output: string;
 }
 
-async function finish(running: Running): Promise<Ended> {
+async function finish(running: Running): Promise<ProcessResult> {
   running.child.stdin?.end();
   const exitCode = await running.ended;
   return { exitCode, output: running.output() };
@@ -34,7 +34,7 @@ async function finish(running: Running): Promise<Ended> {
 
 const endpoints = (): string => cluster.addresses.join(",");
 
-function raftClient(...argv: string[]): Promise<Ended> {
+function raftClient(...argv: string[]): Promise<ProcessResult> {
   return finish(run(process.execPath, [program, "--endpoints", endpoints(), ...argv]));
 }
 
@@ -112,9 +112,9 @@ describe("raft-client", () => {
     expect(added.output).toMatch(/^4 +http:\S+ +learner$/m);
     const joining = run(process.execPath, [await nodeProgram(), "--config", config]);
     try {
-      const alone = ["--endpoints", address, "get", "--serializable", "joined"];
+      const localReadArgs = ["--endpoints", address, "get", "--serializable", "joined"];
       await eventually("the learner has replicated the earlier write", async () => {
-        const { output } = await finish(run(process.execPath, [program, ...alone]));
+        const { output } = await finish(run(process.execPath, [program, ...localReadArgs]));
         return output === "yes\n";
       });
       const promoted = await eventually("the learner is promoted", async () => {
@@ -133,7 +133,7 @@ describe("raft-client", () => {
   });
 
   test("raft-client member changes voters by joint consensus and rejects invalid or unsafe changes", async () => {
-    const refused = async (...argv: string[]): Promise<string> => {
+    const expectRejected = async (...argv: string[]): Promise<string> => {
       const { exitCode, output } = await raftClient("member", ...argv);
       expect(exitCode, argv.join(" ")).toBe(1);
       return output;
@@ -144,22 +144,22 @@ describe("raft-client", () => {
     const [dead = 0, alive = 0] = cluster.members
       .map(({ id }) => id)
       .filter((id) => id !== leader.id);
-    expect(await refused("remove", "99")).toContain("member not found");
-    expect(await refused("promote", `${alive}`)).toContain("can only promote a learner");
-    expect(await refused("add", leader.address)).toContain("Peer URLs already exists");
-    expect(await refused("add", "nonsense")).toContain("member URLs are invalid");
+    expect(await expectRejected("remove", "99")).toContain("member not found");
+    expect(await expectRejected("promote", `${alive}`)).toContain("can only promote a learner");
+    expect(await expectRejected("add", leader.address)).toContain("Peer URLs already exists");
+    expect(await expectRejected("add", "nonsense")).toContain("member URLs are invalid");
     // A learner that was never started has not caught up, so it cannot be promoted.
     const learner = await raftClient("member", "add", address, "--learner");
     const id = /^(\d+) .* learner$/m.exec(learner.output)?.[1] ?? "";
-    expect(await refused("promote", id)).toContain("in sync with leader");
+    expect(await expectRejected("promote", id)).toContain("in sync with leader");
     expect((await raftClient("move-leader", id)).output).toContain("bad leader transferee");
     expect((await raftClient("member", "remove", id)).exitCode).toBe(0);
 
     await cluster.kill(dead);
     // The killed node must count as down, although the leader received a message from it a moment
     // ago.
-    expect(await refused("add", address)).toContain("2 of the 4 voters would run");
-    expect(await refused("remove", `${alive}`)).toContain("1 of the 2 voters would run");
+    expect(await expectRejected("add", address)).toContain("2 of the 4 voters would run");
+    expect(await expectRejected("remove", `${alive}`)).toContain("1 of the 2 voters would run");
     cluster.start(dead);
     await cluster.leader();
     // Three of four voters form a quorum, so the new voter does not need to be running.
@@ -178,11 +178,11 @@ describe("raft-client", () => {
 
     // Shrink to a single voter that is not the current leader in one change, then restore all three
     // voters.
-    const lonely = await raftClient("member", "voters", `${alive}`);
-    expect(lonely.output.match(/ learner$/gm)).toHaveLength(2);
+    const singleVoter = await raftClient("member", "voters", `${alive}`);
+    expect(singleVoter.output.match(/ learner$/gm)).toHaveLength(2);
     expect((await cluster.leader()).id).toBe(alive);
     expect((await raftClient("put", "lonely", "yes")).exitCode).toBe(0);
-    expect(await refused("voters", "99")).toContain("member not found");
+    expect(await expectRejected("voters", "99")).toContain("member not found");
     await eventually("all three nodes are voters again", async () => {
       const { exitCode } = await raftClient("member", "voters", "1,2,3");
       return exitCode === 0;

@@ -40,7 +40,7 @@ export interface TestCluster {
  * Caps gRPC's exponential reconnect backoff, so that a client reconnects quickly to a restarted
  * node.
  */
-const QUICK_TO_RETURN = {
+const FAST_RECONNECT_OPTIONS = {
   "grpc.initial_reconnect_backoff_ms": 50,
   "grpc.max_reconnect_backoff_ms": 500,
 };
@@ -64,7 +64,7 @@ export interface NodeHost {
   inside(program: string, args: readonly string[]): readonly [string, ...string[]];
 }
 
-async function loopback(count: number): Promise<NodeHost[]> {
+async function loopbackHosts(count: number): Promise<NodeHost[]> {
   return (await freePorts(count)).map((port) => ({
     address: `127.0.0.1:${port}`,
     target: `127.0.0.1:${port}`,
@@ -91,23 +91,23 @@ export async function startCluster(
   count: number,
   settings: object | ((id: number) => object) = {},
   directory = mkdtempSync(join(tmpdir(), "raftarium-cluster-")),
-  places?: readonly NodeHost[],
+  nodeHosts?: readonly NodeHost[],
 ): Promise<TestCluster> {
   mkdirSync(directory, { recursive: true });
   const program = await nodeProgram();
-  const hosts = places ?? (await loopback(count));
+  const hosts = nodeHosts ?? (await loopbackHosts(count));
   const peers = hosts.map(({ address }, index) => ({ id: index + 1, address }));
   const members = hosts.map(({ address, target }, index): Member => {
     const id = index + 1;
     const config = join(directory, `node${id}.yaml`);
     const dataDir = join(directory, `node-${id}`);
-    const more =
+    const extraSettings =
       typeof settings === "function" ? (settings as (id: number) => object)(id) : settings;
     writeFileSync(
       config,
-      stringify({ cluster: "test", id, listen: address, dataDir, peers, ...more }),
+      stringify({ cluster: "test", id, listen: address, dataDir, peers, ...extraSettings }),
     );
-    const client = new Client(target, credentials.createInsecure(), QUICK_TO_RETURN);
+    const client = new Client(target, credentials.createInsecure(), FAST_RECONNECT_OPTIONS);
     return { id, address, config, client, process: null };
   });
 

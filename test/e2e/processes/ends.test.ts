@@ -35,7 +35,7 @@ async function pids(playground: Playground): Promise<number[]> {
   return (await playground.nodes()).map(({ pid = 0 }) => pid);
 }
 
-function gone(nodes: readonly number[]): Promise<true> {
+function waitForExit(nodes: readonly number[]): Promise<true> {
   return eventually("all node processes have exited", () => !nodes.some(isAlive));
 }
 
@@ -48,7 +48,7 @@ test.each(["SIGTERM", "SIGINT"] as const)(
     expect(nodes.map(isAlive)).toEqual([true, true, true]);
     playground.running.child.kill(signal);
     expect(await playground.running.ended).toBe(0);
-    await gone(nodes);
+    await waitForExit(nodes);
   },
 );
 
@@ -58,7 +58,7 @@ test("after SIGKILL of the playground all nodes exit, including a paused one", a
   await playground.call("PauseNode", { nodeId: "2" });
   playground.running.child.kill("SIGKILL");
   expect(await playground.running.ended).toBe("SIGKILL");
-  await gone(nodes);
+  await waitForExit(nodes);
 });
 
 test("after SIGTERM to npx, which does not forward signals, the nodes exit and the playground's port is released", async () => {
@@ -72,7 +72,7 @@ test("after SIGTERM to npx, which does not forward signals, the nodes exit and t
   onTestFinished(() => playground.close());
   const nodes = await pids(playground);
   playground.running.child.kill("SIGTERM");
-  await gone(nodes);
+  await waitForExit(nodes);
   await eventually("the web UI's port is free", () =>
     fetch(playground.url).then(
       () => undefined,
@@ -88,7 +88,7 @@ test("a playground with --data-dir keeps its data across a SIGKILL and a restart
   const nodes = await before.nodes();
   before.running.child.kill("SIGKILL");
   await before.running.ended;
-  await gone(nodes.map(({ pid = 0 }) => pid));
+  await waitForExit(nodes.map(({ pid = 0 }) => pid));
 
   const after = await start("--data-dir", directory);
   expect(await after.get("fruit")).toBe("pear");

@@ -4,7 +4,7 @@
  * systematic coverage.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { SharingClients } from "./history.ts";
+import { SharedKeyClients } from "./history.ts";
 import { NodeClient } from "./node-client.ts";
 import { startPlayground, type Playground } from "./playground.ts";
 import { eventually } from "./spawn.ts";
@@ -21,7 +21,7 @@ afterAll(() => playground.close());
 afterEach(async () => expect(await playground.violations()).toEqual([]));
 
 /** Waits until all nodes are running and have the same applied index. */
-function converged(): Promise<true> {
+function waitForConvergence(): Promise<true> {
   return eventually("all nodes at the same applied index", async () => {
     const nodes = await playground.nodes();
     const [first] = nodes;
@@ -32,9 +32,9 @@ function converged(): Promise<true> {
   });
 }
 
-async function sharingClients(name: string): Promise<SharingClients> {
+async function startSharedKeyClients(name: string): Promise<SharedKeyClients> {
   const nodes = await playground.nodes();
-  return new SharingClients(
+  return new SharedKeyClients(
     playground,
     name,
     nodes.map(({ id }) => id),
@@ -44,63 +44,63 @@ async function sharingClients(name: string): Promise<SharingClients> {
 describe("durability and linearizability under load", () => {
   test("no acknowledged write is lost and the history is linearizable when the leader is killed repeatedly", async () => {
     const writers = new Writers(playground, "kill", 8);
-    const clients = await sharingClients("kill");
-    await writers.more(50);
-    await clients.more(30);
+    const clients = await startSharedKeyClients("kill");
+    await writers.waitForWrites(50);
+    await clients.waitForOperations(30);
     for (let time = 0; time < 3; time += 1) {
       const leader = await playground.leader();
-      const restarted = clients.fault(`node ${leader.id} killed`);
+      const restarted = clients.markFault(`node ${leader.id} killed`);
       await playground.call("CrashNode", { nodeId: leader.id });
       await playground.leader([leader.id]);
-      await writers.more(50);
-      await clients.more(20);
+      await writers.waitForWrites(50);
+      await clients.waitForOperations(20);
       await playground.call("RestartNode", { nodeId: leader.id });
       restarted();
     }
     await Promise.all([writers.stop(), clients.stop()]);
-    await converged();
+    await waitForConvergence();
     await clients.expectLinearizable();
     await writers.expectNothingLost();
   });
 
   test("no acknowledged write is lost and the history is linearizable when a deposed leader resumes with reads queued", async () => {
     const writers = new Writers(playground, "pause", 8);
-    const clients = await sharingClients("pause");
-    await writers.more(50);
-    await clients.more(30);
+    const clients = await startSharedKeyClients("pause");
+    await writers.waitForWrites(50);
+    await clients.waitForOperations(30);
     const leader = await playground.leader();
-    const sleeper = new NodeClient(leader.address);
-    onTestFinished(() => sleeper.close());
-    expect(await clients.askAtOnce(sleeper, 1)).toBeGreaterThan(0);
-    const resumed = clients.fault(`node ${leader.id} paused`);
+    const oldLeaderClient = new NodeClient(leader.address);
+    onTestFinished(() => oldLeaderClient.close());
+    expect(await clients.readConcurrently(oldLeaderClient, 1)).toBeGreaterThan(0);
+    const resumed = clients.markFault(`node ${leader.id} paused`);
     await playground.call("PauseNode", { nodeId: leader.id });
     const next = await playground.leader([leader.id]);
-    await writers.more(50);
-    await clients.more(30);
+    await writers.waitForWrites(50);
+    await clients.waitForOperations(30);
     // The paused node has stale data and still believes that it is the leader. These reads wait in
     // its socket until it resumes, and it must not serve them without contacting a quorum.
     await clients.overwriteAll(next.id);
-    const answered = clients.askAtOnce(sleeper, 8);
+    const successfulReads = clients.readConcurrently(oldLeaderClient, 8);
     await playground.call("ResumeNode", { nodeId: leader.id });
     resumed();
-    expect(await answered).toBeGreaterThan(0);
-    await writers.more(50);
-    await clients.more(30);
+    expect(await successfulReads).toBeGreaterThan(0);
+    await writers.waitForWrites(50);
+    await clients.waitForOperations(30);
     await Promise.all([writers.stop(), clients.stop()]);
-    await converged();
+    await waitForConvergence();
     await clients.expectLinearizable();
     await writers.expectNothingLost();
   });
 
   test("no acknowledged write is lost and the history is linearizable when the leader is partitioned into a minority", async () => {
     const writers = new Writers(playground, "cut", 8);
-    const clients = await sharingClients("cut");
-    await writers.more(50);
-    await clients.more(30);
+    const clients = await startSharedKeyClients("cut");
+    await writers.waitForWrites(50);
+    await clients.waitForOperations(30);
     const leader = await playground.leader();
     const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== leader.id);
     const [companion = "", ...majority] = others;
-    const healed = clients.fault(`nodes ${leader.id} and ${companion} cut off`);
+    const healed = clients.markFault(`nodes ${leader.id} and ${companion} cut off`);
     await playground.call("Partition", {
       groups: [{ nodeIds: [leader.id, companion] }, { nodeIds: majority }],
     });
@@ -108,14 +108,14 @@ describe("durability and linearizability under load", () => {
     expect(majority).toContain(next.id);
     const before = writers.acknowledged.size;
     await playground.put("through-the-majority", "yes", next.id);
-    await clients.more(100);
+    await clients.waitForOperations(100);
     await playground.call("Heal");
     healed();
-    await writers.more(50);
-    await clients.more(30);
+    await writers.waitForWrites(50);
+    await clients.waitForOperations(30);
     expect(writers.acknowledged.size).toBeGreaterThan(before);
     await Promise.all([writers.stop(), clients.stop()]);
-    await converged();
+    await waitForConvergence();
     await clients.expectLinearizable();
     await writers.expectNothingLost();
     expect(await playground.get("through-the-majority")).toBe("yes");

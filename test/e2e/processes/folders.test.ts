@@ -45,10 +45,12 @@ mountTest(
       const [, dev] = playgrounds;
       // Fetch a module that imports a workspace package, and resolve its imports as a browser would.
       const module = await (await fetch(`${dev.url}/src/ui/rich-text.tsx`)).text();
-      const named = [...module.matchAll(/from "(\/@fs\/[^"]+)"/g)].map(([, path = ""]) => path);
-      expect(named).not.toEqual([]);
-      const answers = await Promise.all(named.map((path) => fetch(new URL(path, dev.url))));
-      expect(answers.map(({ status }) => status)).toEqual(named.map(() => 200));
+      const importPaths = [...module.matchAll(/from "(\/@fs\/[^"]+)"/g)].map(
+        ([, path = ""]) => path,
+      );
+      expect(importPaths).not.toEqual([]);
+      const responses = await Promise.all(importPaths.map((path) => fetch(new URL(path, dev.url))));
+      expect(responses.map(({ status }) => status)).toEqual(importPaths.map(() => 200));
     } finally {
       await Promise.all(playgrounds.map((playground) => playground.close()));
     }

@@ -92,7 +92,7 @@ function fillUntilAlarm(member: Member): ReturnType<typeof fill> {
 }
 
 /** Fills the rest of the node's disk with an unrelated file, and returns the file's path. */
-function takeAllSpace(id: number): string {
+function exhaustDisk(id: number): string {
   const file = join(diskOf(id), "somebody-elses");
   for (const size of [MIB, 4096]) {
     for (let full = false; !full;) {
@@ -145,7 +145,7 @@ mountTest(
     const first = await cluster!.leader();
     const others = cluster!.members.filter(({ id }) => id !== first.id);
     await put(first, 0);
-    const file = takeAllSpace(first.id);
+    const file = exhaustDisk(first.id);
     let written = 0;
     const next = await eventually("a node with free disk space is the leader", async () => {
       written += 1;
@@ -166,11 +166,11 @@ mountTest(
       const { kvs } = await callUnary(first.client, KV.method.range, request);
       return kvs.length === 1;
     });
-    const said = (): string => first.process?.output() ?? "";
+    const output = (): string => first.process?.output() ?? "";
     await eventually("the node logs that it has free space", () =>
-      said().includes("the disk has free space again"),
+      output().includes("the disk has free space again"),
     );
-    expect(said().match(/the disk is full/g)).toHaveLength(1);
+    expect(output().match(/the disk is full/g)).toHaveLength(1);
   },
 );
 
@@ -195,7 +195,7 @@ mountTest("a node starts on a full disk and recovers through deletes and compact
   const only = members[0] as Member;
   await cluster!.leader();
   const { count } = await fill(only);
-  takeAllSpace(only.id);
+  exhaustDisk(only.id);
   await cluster!.kill(only.id);
   cluster!.start(only.id);
   await cluster!.leader();

@@ -9,7 +9,7 @@ import type { Operation } from "@raftarium/linearizability";
 import { parseHistory } from "@raftarium/linearizability";
 import { beforeEach, expect, test } from "vitest";
 import { expectLinearizable } from "./history.ts";
-import { Refusal } from "./playground.ts";
+import { RpcError } from "./playground.ts";
 
 let directory: string;
 beforeEach(async () => {
@@ -33,18 +33,18 @@ const staleRead: Operation = {
 const faults = [{ label: "node 2 paused", from: 5, to: 25 }];
 
 test("expectLinearizable rejects a stale read and writes the history and its visualization to files", async () => {
-  const judged = expectLinearizable({
+  const check = expectLinearizable({
     name: "stale",
     operations: [staleRead, write],
     faults,
     directory,
   });
-  await expect(judged).rejects.toThrow(/illegal[^]+check-history .*history-stale\.jsonl/);
+  await expect(check).rejects.toThrow(/illegal[^]+check-history .*history-stale\.jsonl/);
   const { history } = parseHistory(await readFile(join(directory, "history-stale.jsonl"), "utf8"));
   expect(history).toEqual([write, staleRead]);
-  const picture = await readFile(join(directory, "history-stale.html"), "utf8");
-  expect(picture).toContain("Not linearizable");
-  expect(picture).toContain("node 2 paused");
+  const html = await readFile(join(directory, "history-stale.html"), "utf8");
+  expect(html).toContain("Not linearizable");
+  expect(html).toContain("node 2 paused");
 });
 
 test("expectLinearizable accepts a write of unknown outcome that was not applied, and writes no files", async () => {
@@ -64,6 +64,6 @@ test.each([
 ])(
   "an error with code %s and outcome header %s is recorded as %s",
   (code, outcomeHeader, outcome) => {
-    expect(new Refusal("KV/Put", code, "no", outcomeHeader).outcome).toBe(outcome);
+    expect(new RpcError("KV/Put", code, "no", outcomeHeader).outcome).toBe(outcome);
   },
 );

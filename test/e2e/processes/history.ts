@@ -11,25 +11,31 @@ import type { Random } from "@raftarium/raft";
 import { expect } from "vitest";
 import { REPORTS } from "../../support/reports.ts";
 import { ACTIONS, actionOf, remember } from "./actions.ts";
-import { Refusal, base64Of, textOf, type AskOptions, type KeyValueClient } from "./playground.ts";
+import {
+  RpcError,
+  base64Of,
+  textOf,
+  type RequestOptions,
+  type KeyValueClient,
+} from "./playground.ts";
 import { eventually } from "./spawn.ts";
 
-const KEYS = 4;
+const KEY_COUNT = 4;
 /**
  * The delay between a client's operations. It keeps the history short enough to check in about a
  * second.
  */
-const REST_MS = 40;
-const REST_AFTER_REFUSAL_MS = 200;
+const DELAY_MS = 40;
+const DELAY_AFTER_ERROR_MS = 200;
 /**
  * The request timeout. After a timeout the outcome is unknown, so the client continues under a new
  * client id.
  */
-const PATIENCE_MS = 1000;
-const PATIENCE_AT_THE_END_MS = 10_000;
+const TIMEOUT_MS = 1000;
+const LONG_TIMEOUT_MS = 10_000;
 const CHECK_MS_MAX = 30_000;
 
-interface Answered {
+interface ActionResult {
   readonly action: Action;
   readonly outcome: Outcome;
 }
@@ -42,7 +48,7 @@ interface OpenBand extends FaultBand {
  * A workload on shared keys with one client per node. Each client keeps using its node even while
  * that node is down.
  */
-export class SharingClients {
+export class SharedKeyClients {
   readonly #client: KeyValueClient;
   readonly #name: string;
   readonly #nodeIds: readonly string[];
@@ -62,8 +68,8 @@ export class SharingClients {
     this.#client = client;
     this.#name = name;
     this.#nodeIds = nodeIds;
-    this.#keys = Array.from({ length: KEYS }, (_, index) => `${name}-shared-${index}`);
-    this.#loops = nodeIds.map((nodeId, index) => this.#work(nodeId, createRandom(index)));
+    this.#keys = Array.from({ length: KEY_COUNT }, (_, index) => `${name}-shared-${index}`);
+    this.#loops = nodeIds.map((nodeId, index) => this.#runClient(nodeId, createRandom(index)));
   }
 
   /** Returns the nanoseconds since construction, on a monotonic clock. */
@@ -76,52 +82,52 @@ export class SharingClients {
     return this.#clientCount;
   }
 
-  async #work(nodeId: string, random: Random): Promise<void> {
+  async #runClient(nodeId: string, random: Random): Promise<void> {
     const seen = new Map<string, Value>();
     let client = this.#newClient();
-    let unanswered: string | null = null;
+    let keyToRecheck: string | null = null;
     for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
       // After an unsuccessful operation, read the same key: this is when a node is most likely to
       // be stale.
-      const key: string = unanswered ?? this.#keys[random.integer(0, KEYS - 1)]!;
-      const kind = unanswered === null ? ACTIONS[random.integer(0, ACTIONS.length - 1)]! : "get";
-      const asked = actionOf(kind, key, `${nodeId}.${round}`, seen.get(key) ?? null);
-      const { action, outcome } = await this.#ask(client, asked, nodeId, PATIENCE_MS);
-      unanswered = outcome === "ok" ? null : key;
+      const key: string = keyToRecheck ?? this.#keys[random.integer(0, KEY_COUNT - 1)]!;
+      const kind = keyToRecheck === null ? ACTIONS[random.integer(0, ACTIONS.length - 1)]! : "get";
+      const request = actionOf(kind, key, `${nodeId}.${round}`, seen.get(key) ?? null);
+      const { action, outcome } = await this.#send(client, request, nodeId, TIMEOUT_MS);
+      keyToRecheck = outcome === "ok" ? null : key;
       if (outcome === "ok") remember(seen, action);
       if (outcome === "unknown") client = this.#newClient();
-      const restMs = outcome === "ok" ? REST_MS : REST_AFTER_REFUSAL_MS;
-      await new Promise((resolve) => setTimeout(resolve, restMs));
+      const delayMs = outcome === "ok" ? DELAY_MS : DELAY_AFTER_ERROR_MS;
+      await new Promise((resolve) => setTimeout(resolve, delayMs));
     }
   }
 
-  #ask(client: number, asked: Action, nodeId: string, timeoutMs: number): Promise<Answered> {
-    return this.#record(client, () => carryOut(this.#client, asked, { nodeId, timeoutMs }));
+  #send(client: number, request: Action, nodeId: string, timeoutMs: number): Promise<ActionResult> {
+    return this.#record(client, () => tryAction(this.#client, request, { nodeId, timeoutMs }));
   }
 
-  async #record(client: number, ask: () => Promise<Answered>): Promise<Answered> {
+  async #record(client: number, send: () => Promise<ActionResult>): Promise<ActionResult> {
     const call = this.#now();
-    const answer = await ask();
-    this.#operations.push({ client, ...answer, call, return: this.#now() });
-    return answer;
+    const result = await send();
+    this.#operations.push({ client, ...result, call, return: this.#now() });
+    return result;
   }
 
-  get #answered(): number {
+  get #successCount(): number {
     return this.#operations.filter(({ outcome }) => outcome === "ok").length;
   }
 
   /** Waits until `count` more operations have succeeded. */
-  more(count: number): Promise<true> {
-    const goal = this.#answered + count;
-    return eventually(`${count} more successful operations`, () => this.#answered >= goal);
+  waitForOperations(count: number): Promise<true> {
+    const goal = this.#successCount + count;
+    return eventually(`${count} more successful operations`, () => this.#successCount >= goal);
   }
 
   /** Overwrites every shared key through the given node, and expects each write to succeed. */
   async overwriteAll(nodeId: string): Promise<void> {
     const client = this.#newClient();
     for (const key of this.#keys) {
-      const asked = actionOf("put", key, `over.${nodeId}.${client}.${key}`, null);
-      const { outcome } = await this.#ask(client, asked, nodeId, PATIENCE_AT_THE_END_MS);
+      const request = actionOf("put", key, `over.${nodeId}.${client}.${key}`, null);
+      const { outcome } = await this.#send(client, request, nodeId, LONG_TIMEOUT_MS);
       expect(outcome, `a write of ${key} at node ${nodeId}`).toBe("ok");
     }
   }
@@ -130,24 +136,24 @@ export class SharingClients {
    * Reads every shared key `times` times concurrently through `client`, each read under a new
    * client id. Returns the number of successful reads.
    */
-  async askAtOnce(client: KeyValueClient, times: number): Promise<number> {
+  async readConcurrently(client: KeyValueClient, times: number): Promise<number> {
     const keys = Array.from({ length: times }, () => this.#keys).flat();
-    const answer = await Promise.all(
+    const result = await Promise.all(
       keys.map((key) => {
-        const asked = actionOf("get", key, "", null);
+        const request = actionOf("get", key, "", null);
         return this.#record(this.#newClient(), () =>
-          carryOut(client, asked, { timeoutMs: PATIENCE_AT_THE_END_MS }),
+          tryAction(client, request, { timeoutMs: LONG_TIMEOUT_MS }),
         );
       }),
     );
-    return answer.filter(({ outcome }) => outcome === "ok").length;
+    return result.filter(({ outcome }) => outcome === "ok").length;
   }
 
   /**
    * Marks the start of a fault in the history visualization. Returns a function that marks the
    * fault's end.
    */
-  fault(label: string): () => void {
+  markFault(label: string): () => void {
     const band: OpenBand = { label, from: this.#now(), to: null };
     this.#faults.push(band);
     return () => void (band.to = this.#now());
@@ -174,30 +180,30 @@ export class SharingClients {
   async #readAll(nodeId: string): Promise<void> {
     const client = this.#newClient();
     for (const key of this.#keys) {
-      const asked = actionOf("get", key, "", null);
-      const { outcome } = await this.#ask(client, asked, nodeId, PATIENCE_AT_THE_END_MS);
+      const request = actionOf("get", key, "", null);
+      const { outcome } = await this.#send(client, request, nodeId, LONG_TIMEOUT_MS);
       expect(outcome, `the final read of ${key} at node ${nodeId}`).toBe("ok");
     }
   }
 }
 
-async function carryOut(
+async function tryAction(
   client: KeyValueClient,
-  asked: Action,
-  options: AskOptions,
-): Promise<Answered> {
+  request: Action,
+  options: RequestOptions,
+): Promise<ActionResult> {
   try {
-    return { action: await answerOf(client, asked, options), outcome: "ok" };
+    return { action: await executeAction(client, request, options), outcome: "ok" };
   } catch (error) {
     // After a connection error the outcome of the request is unknown.
-    return { action: asked, outcome: error instanceof Refusal ? error.outcome : "unknown" };
+    return { action: request, outcome: error instanceof RpcError ? error.outcome : "unknown" };
   }
 }
 
-async function answerOf(
+async function executeAction(
   client: KeyValueClient,
   action: Action,
-  options: AskOptions,
+  options: RequestOptions,
 ): Promise<Action> {
   switch (action.kind) {
     case "get": {
@@ -218,12 +224,12 @@ async function answerOf(
     case "cas": {
       const { expected } = action;
       const key = base64Of(action.key);
-      const is =
+      const comparison =
         expected === null
           ? { target: "VERSION", version: "0" }
           : { target: "VALUE", value: base64Of(expected) };
       const body = {
-        compare: [{ key, result: "EQUAL", ...is }],
+        compare: [{ key, result: "EQUAL", ...comparison }],
         success: [{ requestPut: { key, value: base64Of(action.value) } }],
       };
       const { succeeded = false } = await client.kv<{ succeeded?: boolean }>("Txn", body, options);
@@ -234,7 +240,7 @@ async function answerOf(
   }
 }
 
-interface Recorded {
+interface RecordedHistory {
   /** The name used in the report files that are written if the check fails. */
   readonly name: string;
   readonly operations: readonly Operation[];
@@ -252,7 +258,7 @@ export async function expectLinearizable({
   operations,
   faults,
   directory = join(import.meta.dirname, "../../..", REPORTS),
-}: Recorded): Promise<void> {
+}: RecordedHistory): Promise<void> {
   const history = operations.toSorted((left, right) => left.call - right.call);
   const startMs = performance.now();
   const isOutOfTime = (): boolean => performance.now() - startMs > CHECK_MS_MAX;
@@ -260,15 +266,15 @@ export async function expectLinearizable({
   if (result.verdict === "ok") return;
   await mkdir(directory, { recursive: true });
   const file = join(directory, `history-${name}.jsonl`);
-  const picture = join(directory, `history-${name}.html`);
+  const htmlFile = join(directory, `history-${name}.html`);
   const lines = history.map((_, index) => index + 1);
   await writeFile(file, formatHistory(history, faults));
-  await writeFile(picture, historyPage({ title: name, history, result, faults, lines }));
-  const [shownFile, shownPicture] = [file, picture].map((path) => relative("", path));
+  await writeFile(htmlFile, historyPage({ title: name, history, result, faults, lines }));
+  const [relativeFile, relativeHtmlFile] = [file, htmlFile].map((path) => relative("", path));
   throw new Error(
     `expected a linearizable history of ${history.length} operations; the verdict is ` +
       `${result.verdict}: ${result.sentence}\n` +
-      `history: ${shownFile}\nvisualization: ${shownPicture}\n` +
-      `to check it again: pnpm raft-client check-history ${shownFile}`,
+      `history: ${relativeFile}\nvisualization: ${relativeHtmlFile}\n` +
+      `to check it again: pnpm raft-client check-history ${relativeFile}`,
   );
 }

@@ -4,7 +4,7 @@
  */
 
 /** A preload module that makes `os.homedir()` throw. */
-const CODE = `
+const PRELOAD_SOURCE = `
 import os from "node:os";
 import { syncBuiltinESMExports } from "node:module";
 os.homedir = () => { throw new Error("uv_os_homedir returned ENOENT"); };
@@ -15,5 +15,5 @@ syncBuiltinESMExports();
  * Environment variables that make `os.homedir()` throw in a Node.js process and in its children.
  */
 export const HOMELESS = {
-  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(CODE)}`,
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(PRELOAD_SOURCE)}`,
 } as const;

@@ -14,7 +14,7 @@ import { freePorts } from "./ports.ts";
 import { end, eventually, run } from "./spawn.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const soon = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
+const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
 
 async function startThree(): Promise<TestCluster> {
   const cluster = await startCluster(3);
@@ -23,11 +23,11 @@ async function startThree(): Promise<TestCluster> {
 }
 
 function put(client: Client, key: string): Promise<unknown> {
-  return callUnary(client, KV.method.put, { key: bytes(key), value: bytes("1") }, soon());
+  return callUnary(client, KV.method.put, { key: bytes(key), value: bytes("1") }, shortDeadline());
 }
 
 /** Retries a put until it succeeds, because a request can time out on a loaded host. */
-function surelyPut(client: Client, key: string): Promise<unknown> {
+function putWithRetry(client: Client, key: string): Promise<unknown> {
   return eventually(`a put of ${key}`, () => put(client, key));
 }
 
@@ -36,11 +36,12 @@ function surelyPut(client: Client, key: string): Promise<unknown> {
  * cluster can distinguish a lost data directory from a new one.
  */
 async function untilRegistered(cluster: TestCluster): Promise<void> {
-  const lastIndexOf = async ({ client }: { client: Client }): Promise<bigint> => {
-    return (await callUnary(client, Maintenance.method.status, {}, soon())).raftAppliedIndex;
+  const appliedIndexOf = async ({ client }: { client: Client }): Promise<bigint> => {
+    return (await callUnary(client, Maintenance.method.status, {}, shortDeadline()))
+      .raftAppliedIndex;
   };
   await eventually("the directories to be registered", async () => {
-    const applied = await Promise.all(cluster.members.map(lastIndexOf));
+    const applied = await Promise.all(cluster.members.map(appliedIndexOf));
     return applied.every((index) => index >= 2n);
   });
 }
@@ -51,7 +52,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   await untilRegistered(cluster);
   await cluster.kill(3);
   const writer = await cluster.leader();
-  for (const key of ["a", "b", "c"]) await surelyPut(writer.client, key);
+  for (const key of ["a", "b", "c"]) await putWithRetry(writer.client, key);
   await cluster.kill(1);
   await cluster.kill(2);
   const lost = join(cluster.directory, "node-2");
@@ -69,7 +70,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   cluster.start(1);
   const { client } = cluster.member(1);
   const { kvs } = await eventually("nodes 1 and 3 to serve reads", () =>
-    callUnary(client, KV.method.range, { key: bytes("a"), rangeEnd: bytes("z") }, soon()),
+    callUnary(client, KV.method.range, { key: bytes("a"), rangeEnd: bytes("z") }, shortDeadline()),
   );
   expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(["a", "b", "c"]);
 
@@ -78,7 +79,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   rmSync(lost, { recursive: true });
   renameSync(`${lost}.away`, lost);
   cluster.start(2);
-  await surelyPut(second.client, "d");
+  await putWithRetry(second.client, "d");
 });
 
 test("peers that saw a node's later state reject it when it restarts from an older copy of its data directory", async () => {
@@ -86,16 +87,16 @@ test("peers that saw a node's later state reject it when it restarts from an old
   const leader = await cluster.leader();
   const other = cluster.members.find((member) => member !== leader)!;
   const dataDir = join(cluster.directory, `node-${other.id}`);
-  await surelyPut(leader.client, "before");
+  await putWithRetry(leader.client, "before");
   await cluster.kill(other.id);
   cpSync(dataDir, `${dataDir}.copy`, { recursive: true });
   cluster.start(other.id);
   // The node has acknowledged every write that it has applied, except possibly the last one.
   for (const key of ["after", "later", "last"]) {
-    await surelyPut(other.client, key);
+    await putWithRetry(other.client, key);
     await eventually(`${key} to be applied`, async () => {
       const request = { key: bytes(key), serializable: true };
-      const { kvs } = await callUnary(other.client, KV.method.range, request, soon());
+      const { kvs } = await callUnary(other.client, KV.method.range, request, shortDeadline());
       return kvs.length > 0;
     });
   }
@@ -106,7 +107,7 @@ test("peers that saw a node's later state reject it when it restarts from an old
   await eventually("the peers to reject the node", () =>
     other.process?.output().includes("its data directory is an older copy"),
   );
-  await surelyPut(leader.client, "on");
+  await putWithRetry(leader.client, "on");
 });
 
 test("a node that bootstrapped its own cluster rejects writes after it is added to another cluster", async () => {
@@ -119,19 +120,19 @@ test("a node that bootstrapped its own cluster rejects writes after it is added 
   const config = join(directory, "node4.yaml");
   const settings = { cluster: "test", id: 4, listen: address, peers: [{ id: 4, address }] };
   writeFileSync(config, stringify({ ...settings, dataDir: join(directory, "node-4") }));
-  const four = run(process.execPath, [await nodeProgram(), "--config", config]);
-  onTestFinished(() => end(four));
+  const fourthNode = run(process.execPath, [await nodeProgram(), "--config", config]);
+  onTestFinished(() => end(fourthNode));
   const client = new Client(address, credentials.createInsecure());
   onTestFinished(() => client.close());
-  await surelyPut(client, "alone");
+  await putWithRetry(client, "alone");
 
   const request = { peerURLs: [`http://${address}`], isLearner: true };
   await callUnary(leader.client, Cluster.method.memberAdd, request, {
     deadline: Date.now() + 10_000,
   });
   await eventually("node 4 to reject writes with the reason", async () => {
-    const refusal = await put(client, "alone").then(String, String);
-    return refusal.includes("it bootstrapped a cluster of its own");
+    const error = await put(client, "alone").then(String, String);
+    return error.includes("it bootstrapped a cluster of its own");
   });
-  await surelyPut((await cluster.leader()).client, "more");
+  await putWithRetry((await cluster.leader()).client, "more");
 });

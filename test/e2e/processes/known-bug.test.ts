@@ -19,16 +19,16 @@ test("with --bug votes-blindly the playground reports a leader completeness viol
   ]);
   try {
     expect(playground.running.output()).toContain("Node 1 has a bug: votes are given without");
-    const broken = await eventually(
+    const violations = await eventually(
       "an invariant violation",
       async () => {
-        await spoil();
+        await electStaleNode();
         const found = await playground.violations();
         return found.length === 0 ? undefined : found;
       },
       200_000,
     );
-    expect(broken.join("\n")).toContain("leader completeness");
+    expect(violations.join("\n")).toContain("leader completeness");
   } finally {
     await playground.close();
   }
@@ -37,20 +37,20 @@ test("with --bug votes-blindly the playground reports a leader completeness viol
    * Makes a node that missed a committed write campaign, so that it can win with the vote of the
    * buggy node 1.
    */
-  async function spoil(): Promise<void> {
+  async function electStaleNode(): Promise<void> {
     let leader = await playground.leader();
     if (leader.id === "1") {
       await playground.call("TransferLeadership", { nodeId: "2" });
       leader = await playground.leader(["1"]);
     }
-    const late = leader.id === "2" ? "3" : "2";
-    const groups = [{ nodeIds: ["1", leader.id] }, { nodeIds: [late] }];
+    const staleNodeId = leader.id === "2" ? "3" : "2";
+    const groups = [{ nodeIds: ["1", leader.id] }, { nodeIds: [staleNodeId] }];
     await playground.call("Partition", { groups });
     await playground.put("fruit", `${performance.now()}`);
     await playground.call("CrashNode", { nodeId: leader.id });
     await playground.call("Heal");
     await eventually("another leader", async () => {
-      await playground.call("Campaign", { nodeId: late });
+      await playground.call("Campaign", { nodeId: staleNodeId });
       const nodes = await playground.nodes();
       return nodes.find(({ id, role }) => id !== leader.id && role === "ROLE_LEADER");
     });

@@ -17,17 +17,17 @@ import { mountTest } from "./mounts.ts";
 import { freePorts } from "./ports.ts";
 import { eventually, run, type Running } from "./spawn.ts";
 
-const ACCOUNT = "/run/secrets/kubernetes.io/serviceaccount";
+const SERVICE_ACCOUNT_PATH = "/run/secrets/kubernetes.io/serviceaccount";
 
 /**
  * A shell script that gives a process a pod's /etc/hosts and service account, inside a private
  * mount namespace.
  */
-const INSIDE = `
+const POD_SCRIPT = `
   mount --bind "$0/hosts" /etc/hosts
   mount -t tmpfs none /run
-  mkdir -p ${ACCOUNT}
-  cp "$0/account/"* ${ACCOUNT}
+  mkdir -p ${SERVICE_ACCOUNT_PATH}
+  cp "$0/account/"* ${SERVICE_ACCOUNT_PATH}
   exec "$@"`;
 
 /** Creates a mock StatefulSet whose pods the test starts and stops. */
@@ -65,7 +65,7 @@ async function openStatefulSet() {
       stringify({ cluster: "pods", listen, dataDir: join(directory, name), peers }),
     );
     const node = [process.execPath, program, "--kubernetes", "--config", config];
-    const args = ["--mount", "sh", "-ec", INSIDE, directory, ...node];
+    const args = ["--mount", "sh", "-ec", POD_SCRIPT, directory, ...node];
     const env = {
       ...process.env,
       HOSTNAME: name,
@@ -182,8 +182,8 @@ mountTest("a container exits on SIGTERM while its node is waiting to join", asyn
     stringify({ cluster: "pods", listen, dataDir: join(directory, "d"), peers }),
   );
   const node = [await nodeProgram(), "--kubernetes", "--config", config];
-  const apart = ["--pid", "--fork", "--kill-child", process.execPath, ...node];
-  const running = run("unshare", apart, directory, { ...process.env, HOSTNAME: "pod-3" });
+  const unshareArgs = ["--pid", "--fork", "--kill-child", process.execPath, ...node];
+  const running = run("unshare", unshareArgs, directory, { ...process.env, HOSTNAME: "pod-3" });
   onTestFinished(() => void running.child.kill("SIGKILL"));
   await eventually("the node is waiting to join", () => /waiting to join/.exec(running.output()));
   const first = execFileSync("pgrep", ["-P", String(running.pid)], { encoding: "utf8" });

@@ -2,7 +2,7 @@
 import { message, observed, role, type ObservationSpec } from "@raftarium/observer/testing";
 import type { Role } from "@raftarium/raft";
 import { expect, test } from "vitest";
-import { windowsOf } from "./leaderless.ts";
+import { leaderlessIntervalsMs } from "./leaderless.ts";
 
 const became = (ms: number, nodeId: number, to: Role): ObservationSpec => [
   nodeId,
@@ -26,5 +26,5 @@ test("a leaderless interval lasts from the leader's step-down, or its last messa
     became(310, 3, "candidate"),
     became(330, 3, "leader"),
   ]);
-  expect(windowsOf(reports.toReversed())).toEqual([9, 80]);
+  expect(leaderlessIntervalsMs(reports.toReversed())).toEqual([9, 80]);
 });

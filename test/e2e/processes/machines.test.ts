@@ -15,15 +15,15 @@ afterAll(() => playground.close());
 afterEach(async () => expect(await playground.violations()).toEqual([]));
 
 /** Returns a node's current state according to the playground's observations. */
-async function seen(id: string): Promise<ClusterNode> {
+async function observedNode(id: string): Promise<ClusterNode> {
   const node = nodeById(await playground.view(), Number(id));
   if (node === undefined) throw new Error(`expected observations of node ${id}, found none`);
   return node;
 }
 
-async function shown(id: string, condition: (node: ClusterNode) => boolean): Promise<void> {
+async function waitForNode(id: string, condition: (node: ClusterNode) => boolean): Promise<void> {
   await eventually(`node ${id} satisfies ${String(condition)}`, async () =>
-    condition(await seen(id)),
+    condition(await observedNode(id)),
   );
 }
 
@@ -37,15 +37,15 @@ async function follower(): Promise<NodeStatus> {
 test("an injected disk delay slows fsync until the fault is cleared", async () => {
   const { id } = await follower();
   await playground.call("SetDisk", { nodeId: id, delayMs: 200 });
-  await shown(id, ({ disk }) => disk.delayMs === 200 && !disk.fail && !disk.full);
+  await waitForNode(id, ({ disk }) => disk.delayMs === 200 && !disk.fail && !disk.full);
   await eventually("a slow fsync", async () => {
     await playground.put("slow", "yes");
-    return (await seen(id)).lastSyncUs >= 200_000;
+    return (await observedNode(id)).lastSyncUs >= 200_000;
   });
   await playground.call("SetDisk", { nodeId: id });
   await eventually("a fast fsync", async () => {
     await playground.put("slow", "no");
-    return (await seen(id)).lastSyncUs < 200_000;
+    return (await observedNode(id)).lastSyncUs < 200_000;
   });
 });
 
@@ -56,13 +56,13 @@ test("an injected disk failure crashes the node, and the restarted node has a he
   // The write that hits the disk failure has an unknown outcome.
   await playground.put("during", "perhaps").catch(() => {});
   const ended = await eventually("the node has crashed", async () => {
-    const node = await seen(leader.id);
+    const node = await observedNode(leader.id);
     return node.health === "crashed" ? node : undefined;
   });
   expect(ended.lastWords).toContain("EIO");
   await playground.leader([leader.id]);
   await playground.call("RestartNode", { nodeId: leader.id });
-  await shown(leader.id, ({ disk }) => !disk.fail);
+  await waitForNode(leader.id, ({ disk }) => !disk.fail);
   await playground.put("after", "kept");
   expect(await playground.get("before", leader.id)).toBe("kept");
   expect(await playground.get("after", leader.id)).toBe("kept");
@@ -91,13 +91,13 @@ test("the cluster rejects writes while all disks are full and accepts them once 
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId, full: true });
   const big = "x".repeat(1_000_000);
   // Writes can still succeed until the preallocated space is used up.
-  const refusal = await eventually("a write is rejected", () =>
+  const errorMessage = await eventually("a write is rejected", () =>
     playground.put("big", big).then(
       () => undefined,
       (error: Error) => error.message,
     ),
   );
-  expect(refusal).toContain("space exceeded");
+  expect(errorMessage).toContain("space exceeded");
   expect(await playground.get("big")).toBe(big);
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId });
   await eventually("writes succeed again", async () => {
@@ -109,17 +109,23 @@ test("the cluster rejects writes while all disks are full and accepts them once 
 
 test("doubling a node's clock rate halves the tick of its election timer, even after a restart", async () => {
   const { id } = await follower();
-  const tickUs = async () => (await seen(id)).timer?.tickUs;
-  const right = await eventually("the election timer runs", tickUs);
+  const tickUs = async () => (await observedNode(id)).timer?.tickUs;
+  const normalTickUs = await eventually("the election timer runs", tickUs);
   await playground.call("SetClock", { nodeId: id, rate: 2 });
-  await shown(id, ({ clockRate }) => clockRate === 2);
-  await eventually("the tick duration is halved", async () => (await tickUs()) === right / 2);
+  await waitForNode(id, ({ clockRate }) => clockRate === 2);
+  await eventually(
+    "the tick duration is halved",
+    async () => (await tickUs()) === normalTickUs / 2,
+  );
   await playground.call("CrashNode", { nodeId: id });
   await playground.call("RestartNode", { nodeId: id });
   await eventually(
     "the tick duration is still halved after a restart",
-    async () => (await tickUs()) === right / 2,
+    async () => (await tickUs()) === normalTickUs / 2,
   );
   await playground.call("SetClock", { nodeId: id, rate: 1 });
-  await eventually("the tick duration is back to normal", async () => (await tickUs()) === right);
+  await eventually(
+    "the tick duration is back to normal",
+    async () => (await tickUs()) === normalTickUs,
+  );
 });

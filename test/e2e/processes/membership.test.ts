@@ -11,10 +11,10 @@ import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { startCluster, type TestCluster } from "./cluster.ts";
-import { expectShortWindows } from "./leaderless.ts";
+import { expectShortLeaderlessIntervals } from "./leaderless.ts";
 import { startPlayground, type NodeStatus, type Playground } from "./playground.ts";
 import { eventually } from "./spawn.ts";
-import { Pulse, Writers } from "./writers.ts";
+import { StallMonitor, Writers } from "./writers.ts";
 
 const emptyDirectory = () => mkdtempSync(join(tmpdir(), "raftarium-members-"));
 
@@ -25,7 +25,7 @@ async function start(...args: string[]): Promise<Playground> {
 }
 
 /** Calls a membership RPC with a timeout that is long enough for a loaded host. */
-function change(playground: Playground, method: string, body: object = {}) {
+function changeMembership(playground: Playground, method: string, body: object = {}) {
   return playground.call<{ nodeId: string }>(method, body, 60_000);
 }
 
@@ -33,7 +33,7 @@ async function ids(playground: Playground): Promise<string[]> {
   return (await playground.nodes()).map(({ id }) => id);
 }
 
-async function refused(call: Promise<unknown>): Promise<string> {
+async function rejectionMessage(call: Promise<unknown>): Promise<string> {
   return call.then(
     () => "the call was not rejected",
     (error: Error) => error.message,
@@ -47,15 +47,15 @@ function print(line: string): void {
 test("a cluster of one grows to five and shrinks to three while clients write", async () => {
   const playground = await start("--nodes", "1");
   const writers = new Writers(playground, "grow", 8);
-  const pulse = new Pulse(emptyDirectory());
-  await writers.more(20);
-  const begunMs = performance.now();
+  const stallMonitor = new StallMonitor(emptyDirectory());
+  await writers.waitForWrites(20);
+  const startMs = performance.now();
   let slowestMs = 0;
   for (const expected of ["2", "3", "4", "5"]) {
-    const askedMs = performance.now();
-    expect((await change(playground, "AddNode")).nodeId).toBe(expected);
-    slowestMs = Math.max(slowestMs, performance.now() - askedMs);
-    await writers.more(20);
+    const requestedMs = performance.now();
+    expect((await changeMembership(playground, "AddNode")).nodeId).toBe(expected);
+    slowestMs = Math.max(slowestMs, performance.now() - requestedMs);
+    await writers.waitForWrites(20);
   }
   const grownMs = performance.now();
   expect(await ids(playground)).toEqual(["1", "2", "3", "4", "5"]);
@@ -64,28 +64,28 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
 
   // Remove the leader first, which makes it transfer leadership.
   const first = await playground.leader();
-  await change(playground, "RemoveNode", { nodeId: first.id });
+  await changeMembership(playground, "RemoveNode", { nodeId: first.id });
   const next = await playground.leader([first.id]);
-  await writers.more(20);
+  await writers.waitForWrites(20);
   const other = (await ids(playground)).find((id) => id !== next.id) ?? "";
-  await change(playground, "RemoveNode", { nodeId: other });
-  await writers.more(20);
-  const longestMs = writers.longestSilence(begunMs);
-  const pauseMs = pulse.longestPause(begunMs);
+  await changeMembership(playground, "RemoveNode", { nodeId: other });
+  await writers.waitForWrites(20);
+  const longestMs = writers.longestWriteGapMs(startMs);
+  const pauseMs = stallMonitor.longestStallMs(startMs);
 
   // Measure a baseline: after the leader is killed, writes stall for at least an election timeout.
   const victim = await playground.leader();
   const crashedMs = performance.now();
   await playground.call("CrashNode", { nodeId: victim.id });
   await playground.leader([victim.id]);
-  await writers.more(20);
-  const electionMs = writers.longestSilence(crashedMs);
+  await writers.waitForWrites(20);
+  const electionMs = writers.longestWriteGapMs(crashedMs);
   await playground.call("RestartNode", { nodeId: victim.id });
   await writers.stop();
-  await pulse.stop();
+  await stallMonitor.stop();
 
   print(
-    `grew to five in ${Math.round(grownMs - begunMs)} ms; at most ${Math.round(longestMs)} ms ` +
+    `grew to five in ${Math.round(grownMs - startMs)} ms; at most ${Math.round(longestMs)} ms ` +
       `without an acknowledged write, ${Math.round(electionMs)} ms when the leader was killed; the host stalled for ${Math.round(pauseMs)} ms`,
   );
   expect(await ids(playground)).toHaveLength(3);
@@ -93,7 +93,7 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
   expect(longestMs).toBeLessThan(Math.max(electionMs, slowestMs / 2) + 3 * pauseMs);
   // Only the removal of the leader causes a leaderless interval, and the leadership transfer keeps
   // it short.
-  await expectShortWindows(playground, pauseMs);
+  await expectShortLeaderlessIntervals(playground, pauseMs);
   await writers.expectNothingLost();
   expect(await playground.violations()).toEqual([]);
 });
@@ -103,7 +103,7 @@ test("a wiped node rejoins as a new member and replicates the existing data", as
   await playground.put("kept", "yes");
   const before = (await playground.nodes())[1] as NodeStatus;
   expect(before.id).toBe("2");
-  expect((await change(playground, "WipeNode", { nodeId: "2" })).nodeId).toBe("4");
+  expect((await changeMembership(playground, "WipeNode", { nodeId: "2" })).nodeId).toBe("4");
   expect(await ids(playground)).toEqual(["1", "3", "4"]);
   const after = (await playground.nodes())[2] as NodeStatus;
   expect(after).toMatchObject({ address: before.address, incarnation: "1" });
@@ -111,39 +111,43 @@ test("a wiped node rejoins as a new member and replicates the existing data", as
   expect(await playground.get("kept", "4")).toBe("yes");
   // The new member is a voter, so the cluster tolerates the crash of another node.
   const leader = await playground.leader();
-  const spared = ["1", "3"].find((id) => id !== leader.id) ?? "";
-  await playground.call("CrashNode", { nodeId: spared });
+  const crashedId = ["1", "3"].find((id) => id !== leader.id) ?? "";
+  await playground.call("CrashNode", { nodeId: crashedId });
   await playground.put("kept", "still");
   expect(await playground.violations()).toEqual([]);
 });
 
 test("the playground rejects membership changes that would lose the quorum, and gives the reason", async () => {
   const playground = await start("--nodes", "1");
-  expect(await refused(change(playground, "RemoveNode", { nodeId: "1" }))).toContain(
-    "cannot remove node 1: expected another voter to remain, but it is the only one",
-  );
-  expect(await refused(change(playground, "WipeNode", { nodeId: "1" }))).toContain(
-    "cannot wipe node 1: expected another voter",
-  );
-  expect(await refused(change(playground, "RemoveNode", { nodeId: "7" }))).toContain(
-    "expected node id 1, got 7",
-  );
-  await change(playground, "AddNode");
-  await change(playground, "AddNode");
+  expect(
+    await rejectionMessage(changeMembership(playground, "RemoveNode", { nodeId: "1" })),
+  ).toContain("cannot remove node 1: expected another voter to remain, but it is the only one");
+  expect(
+    await rejectionMessage(changeMembership(playground, "WipeNode", { nodeId: "1" })),
+  ).toContain("cannot wipe node 1: expected another voter");
+  expect(
+    await rejectionMessage(changeMembership(playground, "RemoveNode", { nodeId: "7" })),
+  ).toContain("expected node id 1, got 7");
+  await changeMembership(playground, "AddNode");
+  await changeMembership(playground, "AddNode");
   await playground.leader();
   const follower = (await playground.nodes()).find(({ role }) => role === "ROLE_FOLLOWER")?.id;
   const other = (await playground.nodes()).find(
     ({ role, id }) => role === "ROLE_FOLLOWER" && id !== follower,
   )?.id;
   await playground.call("CrashNode", { nodeId: follower });
-  expect(await refused(change(playground, "RemoveNode", { nodeId: other }))).toMatch(
+  expect(
+    await rejectionMessage(changeMembership(playground, "RemoveNode", { nodeId: other })),
+  ).toMatch(
     /cannot remove node \d: expected a majority of the remaining voters \(\d and \d\) to be running, found 1 of 2/,
   );
   await playground.call("Freeze");
-  expect(await refused(change(playground, "AddNode"))).toContain("it is frozen; thaw it first");
+  expect(await rejectionMessage(changeMembership(playground, "AddNode"))).toContain(
+    "it is frozen; thaw it first",
+  );
   await playground.call("Thaw");
   // A crashed node can be removed, because the remaining nodes form a quorum.
-  await change(playground, "RemoveNode", { nodeId: follower });
+  await changeMembership(playground, "RemoveNode", { nodeId: follower });
   await playground.put("after", "yes");
 });
 
@@ -153,11 +157,11 @@ test("adding nodes preserves the playground's speed, and the membership persists
   const first = await start(...arguments_);
   await first.put("kept", "yes");
   await first.call("SetSpeed", { speed: 0.5 });
-  await change(first, "AddNode");
-  await change(first, "AddNode");
+  await changeMembership(first, "AddNode");
+  await changeMembership(first, "AddNode");
   expect(await first.call("GetCluster")).toMatchObject({ speed: 0.5 });
-  await change(first, "RemoveNode", { nodeId: "5" });
-  await change(first, "RemoveNode", { nodeId: "1" });
+  await changeMembership(first, "RemoveNode", { nodeId: "5" });
+  await changeMembership(first, "RemoveNode", { nodeId: "1" });
   const addresses = (nodes: readonly NodeStatus[]) => nodes.map(({ address }) => address);
   const before = addresses(await first.nodes());
   await first.close();
@@ -166,15 +170,15 @@ test("adding nodes preserves the playground's speed, and the membership persists
   expect(await ids(second)).toEqual(["2", "3", "4"]);
   expect(addresses(await second.nodes())).toEqual(before);
   expect(await second.get("kept", "4")).toBe("yes");
-  expect((await change(second, "AddNode")).nodeId).toBe("6");
+  expect((await changeMembership(second, "AddNode")).nodeId).toBe("6");
 });
 
 test("after a playground restart a demoted node stays a learner, and a node that was still joining is promoted", async () => {
   const directory = emptyDirectory();
   const arguments_ = ["--nodes", "3", "--data-dir", directory];
   const first = await start(...arguments_);
-  await change(first, "AddNode");
-  await change(first, "AddNode");
+  await changeMembership(first, "AddNode");
+  await changeMembership(first, "AddNode");
   const client = new Client((await first.leader()).address, credentials.createInsecure());
   onTestFinished(() => client.close());
   const voters = { nodeIds: [1n, 2n, 3n] };
@@ -214,10 +218,10 @@ test("removed nodes that keep running do not disrupt the cluster, whether or not
   const cluster = await startCluster(5, { timing });
   onTestFinished(() => cluster.close());
   const leader = await cluster.leader();
-  const [knows = 0, sleeps = 0] = cluster.members
+  const [awareId = 0, pausedId = 0] = cluster.members
     .map(({ id }) => id)
     .filter((id) => id !== leader.id);
-  const sleeper = cluster.member(sleeps).process?.child;
+  const pausedProcess = cluster.member(pausedId).process?.child;
   const remove = (id: number) =>
     callUnary(
       leader.client,
@@ -232,34 +236,34 @@ test("removed nodes that keep running do not disrupt the cluster, whether or not
       { key: Buffer.from(key), value: Buffer.from("x") },
       { deadline: Date.now() + 10_000 },
     );
-  sleeper?.kill("SIGSTOP");
-  for (const id of [sleeps, knows]) {
+  pausedProcess?.kill("SIGSTOP");
+  for (const id of [pausedId, awareId]) {
     // On a loaded host members can briefly appear inactive, which makes the leader reject the
     // removal.
     await eventually(`node ${id} is removed`, () => remove(id));
   }
   await eventually(
     "the removed node reports no leader",
-    async () => (await statusOf(cluster, knows)).leader === 0n,
+    async () => (await statusOf(cluster, awareId)).leader === 0n,
   );
   // The removed node immediately rejects requests and tells the client to use a member.
-  expect(await refused(put("x", knows))).toContain(
-    `node ${knows} was removed from the cluster; use one of its members`,
+  expect(await rejectionMessage(put("x", awareId))).toContain(
+    `node ${awareId} was removed from the cluster; use one of its members`,
   );
   const logOf = (id: number) => cluster.member(id).process?.output() ?? "";
-  expect(logOf(knows).match(/"msg":"was removed from the cluster/g)).toHaveLength(1);
+  expect(logOf(awareId).match(/"msg":"was removed from the cluster/g)).toHaveLength(1);
   expect(logOf(leader.id).match(/"msg":"became leader"/g)).toHaveLength(1);
   const { raftTerm } = await statusOf(cluster, leader.id);
-  sleeper?.kill("SIGCONT");
+  pausedProcess?.kill("SIGCONT");
   await eventually(
     "the node that was paused during its removal reports no leader",
-    async () => (await statusOf(cluster, sleeps)).leader === 0n,
+    async () => (await statusOf(cluster, pausedId)).leader === 0n,
   );
   // The resumed node learns of its removal while looking for a leader, and its error lists the
   // members' addresses.
-  const answer = await refused(put("x", sleeps));
-  expect(answer).toContain(`node ${sleeps} was removed from the cluster`);
-  expect(answer).toContain(leader.address);
+  const errorMessage = await rejectionMessage(put("x", pausedId));
+  expect(errorMessage).toContain(`node ${pausedId} was removed from the cluster`);
+  expect(errorMessage).toContain(leader.address);
   // Keep writing for two election timeouts, which gives both removed nodes time to campaign.
   const untilMs = performance.now() + 2 * timing.electionTimeoutMaxMs;
   for (let count = 0; performance.now() < untilMs; count += 1) await put(`k${count}`);
@@ -279,7 +283,7 @@ function loseDirectory(directory: string, id: string): void {
  * Writes a key and waits until all nodes have applied it and the directory ids. Returns the status
  * of node 2.
  */
-async function keep(playground: Playground): Promise<NodeStatus> {
+async function writeAndReplicate(playground: Playground): Promise<NodeStatus> {
   await playground.put("kept", "yes");
   return eventually(
     "all nodes to apply the leader's first entry, the directory ids and the write",
@@ -301,12 +305,12 @@ async function expectReplaced(playground: Playground, { address }: NodeStatus): 
   expect(await ids(playground)).toEqual(["1", "3", "4"]);
   expect(await playground.get("kept", "4")).toBe("yes");
   await eventually("the playground to log the replacement", () => {
-    const said = playground.running.output();
+    const output = playground.running.output();
     const lines = [
       "Node 2 is fenced because its data directory was lost",
       "Node 4 replaced node 2",
     ];
-    return lines.every((line) => said.includes(line));
+    return lines.every((line) => output.includes(line));
   });
   expect(await playground.violations()).toEqual([]);
 }
@@ -314,7 +318,7 @@ async function expectReplaced(playground: Playground, { address }: NodeStatus): 
 test("the playground automatically replaces a node whose data directory was deleted while the node was down", async () => {
   const directory = emptyDirectory();
   const playground = await start("--nodes", "3", "--data-dir", directory);
-  const before = await keep(playground);
+  const before = await writeAndReplicate(playground);
   // Restart node 2 first, so that its incarnation is above 1: later observations must not be
   // treated as stale.
   await playground.call("CrashNode", { nodeId: "2" });
@@ -328,7 +332,7 @@ test("the playground automatically replaces a node whose data directory was dele
 test("the playground automatically replaces a node whose data directory was deleted while the playground was stopped", async () => {
   const directory = emptyDirectory();
   const first = await start("--nodes", "3", "--data-dir", directory);
-  const before = await keep(first);
+  const before = await writeAndReplicate(first);
   await first.close();
   loseDirectory(directory, "2");
   await expectReplaced(await start("--nodes", "3", "--data-dir", directory), before);

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 /** True in CI, where a skipped test would go unnoticed. */
 const inCI = process.env["CI"] === "true";
 
-function mounted(directory: string, mebibytes: number): string {
+function tryMount(directory: string, mebibytes: number): string {
   mkdirSync(directory, { recursive: true });
   const options = ["-t", "tmpfs", "-o", `size=${mebibytes}m`, "raftarium-test", directory];
   const { status, stderr, error } = spawnSync("mount", options, { encoding: "utf8" });
@@ -17,7 +17,7 @@ function mounted(directory: string, mebibytes: number): string {
 
 /** Mounts a tmpfs of the given size at `directory`. Release it with `unmount`. */
 export function mount(directory: string, mebibytes: number): void {
-  const problem = mounted(directory, mebibytes);
+  const problem = tryMount(directory, mebibytes);
   if (problem !== "") throw new Error(`cannot mount ${directory}: ${problem}`);
 }
 
@@ -25,15 +25,15 @@ export function unmount(directory: string): void {
   spawnSync("umount", ["--lazy", directory]);
 }
 
-function whatIsMissing(): string {
+function findMissingRequirement(): string {
   if (process.platform !== "linux") return "tmpfs requires Linux";
   const directory = mkdtempSync(join(tmpdir(), "raftarium-mount-"));
-  const problem = mounted(directory, 1);
+  const problem = tryMount(directory, 1);
   if (problem === "") unmount(directory);
   return problem === "" ? "" : `requires root to mount a file system: ${problem}`;
 }
 
-const missing = whatIsMissing();
+const missing = findMissingRequirement();
 
 /**
  * Defines a test that needs to mount a file system. If mounting is not possible, the test fails in

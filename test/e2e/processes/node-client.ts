@@ -7,7 +7,7 @@ import type { DescMethodUnary, JsonValue } from "@bufbuild/protobuf";
 import { Client, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { Refusal, type AskOptions, type KeyValueClient } from "./playground.ts";
+import { RpcError, type RequestOptions, type KeyValueClient } from "./playground.ts";
 
 const { rangeStream: _, ...UNARY } = KV.method;
 const METHODS: readonly DescMethodUnary[] = Object.values(UNARY);
@@ -20,23 +20,23 @@ export class NodeClient implements KeyValueClient {
     this.#client = new Client(address, credentials.createInsecure());
   }
 
-  async kv<Answer = object>(
+  async kv<Result = object>(
     name: string,
     body: object,
-    { timeoutMs = 10_000 }: AskOptions = {},
-  ): Promise<Answer> {
+    { timeoutMs = 10_000 }: RequestOptions = {},
+  ): Promise<Result> {
     const method = METHODS.find((each) => each.name === name);
     if (method === undefined) throw new Error(`expected a method of KV, got ${name}`);
     const request = fromJson(method.input, body as JsonValue);
     const deadline = Date.now() + timeoutMs;
     try {
-      const answer = await callUnary(this.#client, method, request, { deadline });
-      return toJson(method.output, answer) as Answer;
+      const response = await callUnary(this.#client, method, request, { deadline });
+      return toJson(method.output, response) as Result;
     } catch (error) {
       const { code, details, metadata } = error as ServiceError;
       const [outcome = null] = metadata?.get("raftarium-outcome") ?? [];
       const header = outcome === null ? null : String(outcome);
-      throw new Refusal(name, Status[code] ?? "no code", details, header);
+      throw new RpcError(name, Status[code] ?? "no code", details, header);
     }
   }
 

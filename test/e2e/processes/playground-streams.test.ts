@@ -27,31 +27,31 @@ test("the playground's history excludes keys that an external client wrote direc
   client.close();
   expect(await playground.get("theirs")).toBe(null);
   expect(await playground.get("mine")).toBe("1");
-  const page = await (await fetch(`${playground.url}/history.html`)).text();
-  expect(page).toContain("<h1>Linearizable</h1>");
-  expect(page).toContain("keys excluded because of external writes: theirs<");
+  const html = await (await fetch(`${playground.url}/history.html`)).text();
+  expect(html).toContain("<h1>Linearizable</h1>");
+  expect(html).toContain("keys excluded because of external writes: theirs<");
 });
 
 test("a playground watch client fails over to another node, and a paused lock holder loses its lock", async () => {
-  const client = (name: string, does: string, key = "", nodeId = "0") =>
-    playground.call("SetClient", { name, does: `CLIENT_DEED_${does}`, key, nodeId });
-  const told = (kind: "watcher-notified" | "leases-changed", text: string) =>
+  const client = (name: string, action: string, key = "", nodeId = "0") =>
+    playground.call("SetClient", { name, does: `CLIENT_DEED_${action}`, key, nodeId });
+  const waitForObservation = (kind: "watcher-notified" | "leases-changed", text: string) =>
     eventually(`"${text}"`, async () => {
-      const said = (await playground.recorded()).filter(({ body }) => body.kind === kind);
-      return said.findLast((one) => JSON.stringify(one).includes(text))?.nodeId;
+      const observations = (await playground.recorded()).filter(({ body }) => body.kind === kind);
+      return observations.findLast((one) => JSON.stringify(one).includes(text))?.nodeId;
     });
   const { id: nodeId } = (await playground.nodes()).find(({ role }) => role !== "ROLE_LEADER")!;
   await client("reader", "WATCH", "fruit", nodeId);
   await playground.put("fruit", "pear");
-  expect(await told("watcher-notified", "fruit=pear")).toBe(Number(nodeId));
+  expect(await waitForObservation("watcher-notified", "fruit=pear")).toBe(Number(nodeId));
   await playground.call("CrashNode", { nodeId });
   await playground.put("fruit", "plum");
-  expect(await told("watcher-notified", "fruit=plum")).not.toBe(Number(nodeId));
+  expect(await waitForObservation("watcher-notified", "fruit=plum")).not.toBe(Number(nodeId));
   await playground.call("RestartNode", { nodeId });
   await client("holder", "LOCK", "jobs");
-  await told("leases-changed", "jobs/");
+  await waitForObservation("leases-changed", "jobs/");
   await client("holder", "PAUSE");
-  await told("leases-changed", '"leases":[]');
+  await waitForObservation("leases-changed", '"leases":[]');
   await client("holder", "LEAVE");
   await client("reader", "LEAVE");
   await expect(client("reader", "PAUSE")).rejects.toThrow("expected a watch or lock client");
@@ -71,10 +71,10 @@ test("the playground reports an invariant violation when a majority loses acknow
     }
   }
   await Promise.all(others.map((nodeId) => playground.call("RestartNode", { nodeId })));
-  const line = await eventually("an invariant violation", async () => {
+  const reported = await eventually("an invariant violation", async () => {
     const violations = await playground.violations();
     return violations.length > 0 ? violations : undefined;
   });
   // Which invariant is violated depends on the term in which one of the wiped nodes is elected.
-  expect(line.join("\n")).toMatch(/^(election safety|leader completeness): /);
+  expect(reported.join("\n")).toMatch(/^(election safety|leader completeness): /);
 });

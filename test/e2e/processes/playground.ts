@@ -26,10 +26,10 @@ export interface KeyValueClient {
    * Calls one etcdserverpb.KV RPC with a JSON body. Throws `RpcError` on an error response; any
    * other error means that the connection failed.
    */
-  kv<Answer = object>(method: string, body: object, options?: AskOptions): Promise<Answer>;
+  kv<Result = object>(method: string, body: object, options?: RequestOptions): Promise<Result>;
 }
 
-export interface AskOptions {
+export interface RequestOptions {
   /** The node that receives the request. Defaults to the leader. */
   readonly nodeId?: string | undefined;
   readonly timeoutMs?: number;
@@ -42,7 +42,7 @@ export interface Playground extends KeyValueClient {
    * Calls one PlaygroundService RPC with a Connect JSON body. Throws `RpcError` on an error
    * response.
    */
-  call<Answer = object>(method: string, body?: object, timeoutMs?: number): Promise<Answer>;
+  call<Result = object>(method: string, body?: object, timeoutMs?: number): Promise<Result>;
   nodes(): Promise<readonly NodeStatus[]>;
   /** Waits for a leader that a majority of the nodes follow and whose id is not in `except`. */
   leader(except?: readonly string[]): Promise<NodeStatus>;
@@ -59,7 +59,7 @@ export interface Playground extends KeyValueClient {
 }
 
 /** An error response to an RPC. */
-export class Refusal extends Error {
+export class RpcError extends Error {
   override readonly name = "RpcError";
   /** `fail` if the request definitely had no effect and never will, otherwise `unknown`. */
   readonly outcome: "fail" | "unknown";
@@ -69,9 +69,9 @@ export class Refusal extends Error {
     super(`${path}: ${code}: ${message}`);
     // The playground uses these codes for requests that it rejects without forwarding them to a
     // node.
-    const unread =
+    const notForwarded =
       outcome === null && (code === "invalid_argument" || code === "failed_precondition");
-    this.outcome = unread || outcome === "failed" ? "fail" : "unknown";
+    this.outcome = notForwarded || outcome === "failed" ? "fail" : "unknown";
   }
 }
 
@@ -84,14 +84,14 @@ const READY_MS_MAX = 200_000;
  * The number of ports to reserve: one for the web UI, up to nine for nodes, and spares for
  * replacement nodes.
  */
-const PORTS = 20;
+const PORT_COUNT = 20;
 
 /**
  * Starts the playground on free ports, as `pnpm start` or `pnpm dev` would, and waits for its ready
  * line.
  */
 export async function startPlayground(args: readonly string[] = []): Promise<Playground> {
-  const port = String(await freePortsInARow(PORTS));
+  const port = String(await freePortsInARow(PORT_COUNT));
   const main = join(root, "apps/playground/src/main.ts");
   const playground = await playgroundOf(run(process.execPath, [main, "--port", port, ...args]));
   return {
@@ -113,8 +113,8 @@ export async function playgroundOf(running: Running): Promise<Playground> {
   let url: string;
   try {
     const ready = () => READY.exec(running.output())?.[1];
-    const ended = running.ended.then((how) => {
-      throw new Error(`the playground exited (${how})`);
+    const ended = running.ended.then((exitStatus) => {
+      throw new Error(`the playground exited (${exitStatus})`);
     });
     url = await Promise.race([
       eventually("the playground's ready line", ready, READY_MS_MAX),
@@ -132,11 +132,11 @@ export const base64Of = (text: string): string => Buffer.from(text, "utf8").toSt
 export const textOf = (base64: string): string => Buffer.from(base64, "base64").toString("utf8");
 
 function playgroundAt(url: string, running: Running): Playground {
-  async function post<Answer>(
+  async function post<Result>(
     path: string,
     body: object,
-    { nodeId, timeoutMs = 10_000 }: AskOptions = {},
-  ): Promise<Answer> {
+    { nodeId, timeoutMs = 10_000 }: RequestOptions = {},
+  ): Promise<Result> {
     const response = await fetch(`${url}/${path}`, {
       method: "POST",
       headers: {
@@ -146,10 +146,10 @@ function playgroundAt(url: string, running: Running): Playground {
       },
       body: JSON.stringify(body),
     });
-    const answer = (await response.json()) as Answer & { code?: string; message?: string };
-    if (response.ok) return answer;
-    const { code = "no code", message = "" } = answer;
-    throw new Refusal(path, code, message, response.headers.get("raftarium-outcome"));
+    const result = (await response.json()) as Result & { code?: string; message?: string };
+    if (response.ok) return result;
+    const { code = "no code", message = "" } = result;
+    throw new RpcError(path, code, message, response.headers.get("raftarium-outcome"));
   }
 
   const playground: Playground = {

@@ -5,8 +5,8 @@
  */
 import { createServer, type Server } from "node:net";
 
-const FIRST = 20_000;
-const BLOCKS = 60;
+const FIRST_PORT = 20_000;
+const BLOCK_COUNT = 60;
 const BLOCK_PORTS = 200;
 
 /**
@@ -20,7 +20,7 @@ let used = 1;
  * Returns the first of `count` consecutive free ports. Successive calls cycle through the block.
  */
 export async function freePortsInARow(count: number): Promise<number> {
-  const block = await (claimed ??= claim());
+  const block = await (claimed ??= claimBlock());
   for (let tries = 0; tries * count < BLOCK_PORTS; tries += 1) {
     if (used + count > BLOCK_PORTS) used = 1;
     const ports = Array.from({ length: count }, (_, index) => block + used + index);
@@ -38,15 +38,17 @@ export async function freePorts(count: number): Promise<number[]> {
   return Array.from({ length: count }, (_, index) => first + index);
 }
 
-async function claim(): Promise<number> {
-  const begin = process.pid % BLOCKS;
-  for (let tries = 0; tries < BLOCKS; tries += 1) {
-    const block = FIRST + ((begin + tries) % BLOCKS) * BLOCK_PORTS;
+async function claimBlock(): Promise<number> {
+  const begin = process.pid % BLOCK_COUNT;
+  for (let tries = 0; tries < BLOCK_COUNT; tries += 1) {
+    const block = FIRST_PORT + ((begin + tries) % BLOCK_COUNT) * BLOCK_PORTS;
     const server = await listen(block);
     server?.unref();
     if (server !== null) return block;
   }
-  throw new Error(`expected a free port among every ${BLOCK_PORTS}th from ${FIRST} on, found none`);
+  throw new Error(
+    `expected a free port among every ${BLOCK_PORTS}th from ${FIRST_PORT} on, found none`,
+  );
 }
 
 /** Listens on a loopback port. Returns null if the port is in use. */

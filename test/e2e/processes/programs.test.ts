@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
 
-async function started() {
+async function startClusterWithClient() {
   const cluster = await startCluster(3);
   onTestFinished(() => cluster.close());
   const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 30_000 });
@@ -15,7 +15,7 @@ async function started() {
 }
 
 test("a watch misses no event and a lock keeps a single holder while each node is killed in turn", async () => {
-  const { cluster, client } = await started();
+  const { cluster, client } = await startClusterWithClient();
   const held = await lock(client, bytesOf("job"), { ttlSeconds: 20 });
   if (held.outcome !== "ok") throw new Error(held.message);
   const next = lock(client, bytesOf("job"), { ttlSeconds: 20, timeoutMs: 60_000 });
@@ -53,7 +53,7 @@ test("a watch misses no event and a lock keeps a single holder while each node i
 });
 
 test("a client that cannot renew its lease is notified before the lease expires in the cluster", async () => {
-  const { cluster, client } = await started();
+  const { cluster, client } = await startClusterWithClient();
   const held = await holdLease(client, { ttlSeconds: 3 });
   if (held.outcome !== "ok") throw new Error(held.message);
   const { id, lost } = held.value;

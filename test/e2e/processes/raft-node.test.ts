@@ -20,13 +20,13 @@ beforeAll(async () => {
 });
 
 /** Runs raft-node until it exits, and returns its exit code and output. */
-async function failing(args: readonly string[]): Promise<{ code: unknown; output: string }> {
+async function runUntilExit(args: readonly string[]): Promise<{ code: unknown; output: string }> {
   const running = run(process.execPath, [await nodeProgram(), ...args]);
   const code = await running.ended;
   return { code, output: running.output() };
 }
 
-function configOf(member: Member, change: (text: string) => string): string {
+function writeModifiedConfig(member: Member, change: (text: string) => string): string {
   const file = join(cluster.directory, `changed-${Math.random().toString(36).slice(2)}.yaml`);
   writeFileSync(file, change(readFileSync(member.config, "utf8")));
   return file;
@@ -41,17 +41,17 @@ function callRaw(client: Client, path: string, request: Buffer): Promise<Service
     client.makeUnaryRequest(
       path,
       (sent: Buffer) => sent,
-      (answer: Buffer) => answer,
+      (response: Buffer) => response,
       request,
       new Metadata(),
       { deadline: Date.now() + 10_000 },
-      (error, answer) => resolve(error ?? answer ?? Buffer.alloc(0)),
+      (error, response) => resolve(error ?? response ?? Buffer.alloc(0)),
     );
   });
 }
 
 /** Encodes `content` as a length-delimited protobuf field. */
-function tagged(field: number, content: Buffer): Buffer {
+function encodeField(field: number, content: Buffer): Buffer {
   const head = [(field << 3) | 2];
   let length = content.length;
   for (; length > 127; length >>>= 7) head.push((length & 127) | 128);
@@ -137,8 +137,10 @@ describe("a manually started cluster", () => {
 
   test("a second raft-node on the same data directory exits, and the first keeps running", async () => {
     const member = cluster.member(1);
-    const config = configOf(member, (text) => text.replace(/listen: .*/, "listen: 127.0.0.1:0"));
-    const { code, output } = await failing(["--config", config]);
+    const config = writeModifiedConfig(member, (text) =>
+      text.replace(/listen: .*/, "listen: 127.0.0.1:0"),
+    );
+    const { code, output } = await runUntilExit(["--config", config]);
     expect(code).toBe(1);
     expect(output).toContain("another process uses it");
     await callUnary(member.client, Maintenance.method.status, {});
@@ -146,17 +148,19 @@ describe("a manually started cluster", () => {
 
   test("raft-node exits and reports the address if its port is in use", async () => {
     const member = cluster.member(2);
-    const config = configOf(member, (text) =>
+    const config = writeModifiedConfig(member, (text) =>
       text.replace(/dataDir: .*/, `dataDir: ${join(cluster.directory, "elsewhere")}`),
     );
-    const { code, output } = await failing(["--config", config]);
+    const { code, output } = await runUntilExit(["--config", config]);
     expect(code).toBe(1);
-    expect(output).toContain(`expected to listen on ${member.address}, but another process listens`);
+    expect(output).toContain(
+      `expected to listen on ${member.address}, but another process listens`,
+    );
   });
 
   test("raft-node exits and reports the address if its metrics port is in use", async () => {
     const member = cluster.member(2);
-    const config = configOf(
+    const config = writeModifiedConfig(
       member,
       (text) =>
         text
@@ -164,7 +168,7 @@ describe("a manually started cluster", () => {
           .replace(/listen: .*/, "listen: 127.0.0.1:0") +
         `metrics: { listen: ${member.address} }\n`,
     );
-    const { code, output } = await failing(["--config", config]);
+    const { code, output } = await runUntilExit(["--config", config]);
     expect(code).toBe(1);
     expect(output).toContain(`expected to serve metrics on ${member.address}, but another process`);
   });
@@ -172,13 +176,13 @@ describe("a manually started cluster", () => {
   test("raft-node rejects another node's data directory and leaves it unchanged", async () => {
     const member = cluster.member(3);
     await cluster.kill(3);
-    const starts = (): string =>
+    const readIncarnation = (): string =>
       readFileSync(join(/^dataDir: (.*)$/m.exec(text)?.[1] ?? "", "incarnation"), "utf8");
     const text = readFileSync(member.config, "utf8");
-    const before = starts();
-    const config = configOf(member, (own) => own.replace(/^id: 3$/m, "id: 2"));
-    const { code, output } = await failing(["--config", config]);
-    const after = starts();
+    const before = readIncarnation();
+    const config = writeModifiedConfig(member, (own) => own.replace(/^id: 3$/m, "id: 2"));
+    const { code, output } = await runUntilExit(["--config", config]);
+    const after = readIncarnation();
     cluster.start(3);
     expect(code).toBe(1);
     expect(output).toContain('expected files of node 2 of cluster "test"');
@@ -186,10 +190,10 @@ describe("a manually started cluster", () => {
   });
 
   test("raft-node --check prints the resolved configuration and exits", async () => {
-    const file = configOf(cluster.members[0]!, (text) =>
+    const file = writeModifiedConfig(cluster.members[0]!, (text) =>
       text.replace(/dataDir: .*/, "dataDir: ~/none"),
     );
-    expect(await failing(["--check", "--config", file])).toEqual({
+    expect(await runUntilExit(["--check", "--config", file])).toEqual({
       code: 0,
       output: expect.stringContaining(`${join(homedir(), "none")} (new)`) as string,
     });
@@ -197,7 +201,7 @@ describe("a manually started cluster", () => {
 
   test("raft-node rejects etcd's flags and warns about etcd's environment variables, naming the equivalent setting", async () => {
     const args = ["--check", "--config", cluster.member(1).config];
-    expect(await failing([...args, "--data-dir=x"])).toEqual({
+    expect(await runUntilExit([...args, "--data-dir=x"])).toEqual({
       code: 64,
       output: expect.stringContaining("--data-dir: set dataDir") as string,
     });
@@ -209,14 +213,14 @@ describe("a manually started cluster", () => {
 
   test("raft-node reports each configuration error and exits with code 64", async () => {
     const member = cluster.member(1);
-    const config = configOf(member, (text) =>
+    const config = writeModifiedConfig(member, (text) =>
       `${text}colour: red\n`.replace(/^id: 1$/m, "id: one"),
     );
-    const { code, output } = await failing(["--config", config]);
+    const { code, output } = await runUntilExit(["--config", config]);
     expect(code).toBe(64);
     expect(output).toContain('id: expected a whole number from 1 to 2^53 - 1, got "one"');
     expect(output).toContain("colour: unknown key; expected one of cluster,");
-    expect((await failing([])).output).toContain("expected --config FILE");
+    expect((await runUntilExit([])).output).toContain("expected --config FILE");
   });
 });
 
@@ -261,8 +265,8 @@ describe("bad requests", () => {
   test("a node rejects malformed protobuf with the reason and keeps serving", async () => {
     const { client } = await cluster.leader();
     for (const request of [Buffer.from([0xff, 0xff, 0xff]), Buffer.from([0x0a, 0x7f, 0x01])]) {
-      const answer = await callRaw(client, "/etcdserverpb.KV/Put", request);
-      expect(answer).toMatchObject({
+      const response = await callRaw(client, "/etcdserverpb.KV/Put", request);
+      expect(response).toMatchObject({
         code: Status.INVALID_ARGUMENT,
         details: expect.stringContaining("cannot read etcdserverpb.PutRequest: expected a message"),
       });
@@ -279,7 +283,7 @@ test("a node rejects a transaction that is nested too deeply and states the limi
     let txn: Buffer = Buffer.alloc(0);
     for (let level = 0; level < depth; level += 1) {
       // RequestOp { request_txn = 4 } in TxnRequest { success = 2 }.
-      txn = tagged(2, tagged(4, txn));
+      txn = encodeField(2, encodeField(4, txn));
     }
     return callRaw(client, "/etcdserverpb.KV/Txn", txn);
   };

@@ -17,11 +17,11 @@ beforeAll(async () => {
 afterAll(() => playground.close());
 
 /** Waits until the web UI's explanation for a node contains `text`. */
-async function says(nodeId: string, words: string): Promise<void> {
-  await eventually(`node ${nodeId}: ${words}`, async () => {
+async function waitForExplanation(nodeId: string, text: string): Promise<void> {
+  await eventually(`node ${nodeId}: ${text}`, async () => {
     const view = await playground.view();
-    const why = diagnoseNode(view, Number(nodeId));
-    return why !== null && formatDiagnosis(why, view.timeUs).includes(words);
+    const diagnosis = diagnoseNode(view, Number(nodeId));
+    return diagnosis !== null && formatDiagnosis(diagnosis, view.timeUs).includes(text);
   });
 }
 
@@ -36,18 +36,18 @@ test("the web UI explains a slow disk, an isolated leader and a lost quorum", as
   const { leader, first, second } = await members();
   await playground.call("SetDisk", { nodeId: first, delayMs: 10_000 });
   await playground.put("fruit", "pear");
-  await says(first, "waits for its disk");
+  await waitForExplanation(first, "waits for its disk");
   await playground.call("SetDisk", { nodeId: first });
 
   await playground.call("Partition", {
     groups: [{ nodeIds: [leader] }, { nodeIds: [first, second] }],
   });
-  await says(leader, "reaches 1 of 3 nodes");
+  await waitForExplanation(leader, "reaches 1 of 3 nodes");
   await playground.call("Heal");
 
   await playground.call("CrashNode", { nodeId: first });
   await playground.call("CrashNode", { nodeId: second });
   // This explanation appears once the node has stepped down.
-  await says(leader, "1 of 3 nodes run; 2 must agree");
+  await waitForExplanation(leader, "1 of 3 nodes run; 2 must agree");
   expect(await playground.violations()).toEqual([]);
 });

@@ -11,7 +11,7 @@ import { run } from "./spawn.ts";
 
 const WRITERS = 8;
 /** The number of leader faults. The test alternates between killing and pausing the leader. */
-const TURNS = 4;
+const FAULT_COUNT = 4;
 
 let cluster: TestCluster;
 let client: RaftClient;
@@ -32,7 +32,7 @@ beforeAll(async () => {
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-async function opened(): Promise<WriteSession> {
+async function openWriteSession(): Promise<WriteSession> {
   const outcome = await openSession(client);
   if (outcome.outcome !== "ok") throw new Error(outcome.message);
   return outcome.value;
@@ -44,31 +44,31 @@ async function opened(): Promise<WriteSession> {
  */
 async function versions(prefix: string): Promise<number[]> {
   const key = bytes(`${prefix}/`);
-  const answer = await client.range({ key, rangeEnd: bytes(`${prefix}0`) });
-  if (answer.outcome !== "ok") throw new Error(answer.message);
-  return answer.value.kvs.map(({ version }) => Number(version));
+  const response = await client.range({ key, rangeEnd: bytes(`${prefix}0`) });
+  if (response.outcome !== "ok") throw new Error(response.message);
+  return response.value.kvs.map(({ version }) => Number(version));
 }
 
 test("a retried write is applied exactly once while leaders are killed and paused", async () => {
-  const session = await opened();
+  const session = await openWriteSession();
   const stopping = new AbortController();
-  let repeated = 0;
+  let retriedCount = 0;
   const counts = Array.from({ length: WRITERS }, () => 0);
   const writing = counts.map(async (_, writer) => {
     while (!stopping.signal.aborted) {
       const put = await session.put({ key: bytes(`w/${writer}`), value: bytes("x") });
       if (put.outcome !== "ok") throw new Error(`${put.outcome}: ${put.message}`);
       counts[writer] = (counts[writer] ?? 0) + 1;
-      if (put.attempts > 1) repeated += 1;
+      if (put.attempts > 1) retriedCount += 1;
     }
   });
-  for (let turn = 0; turn < TURNS; turn += 1) {
+  for (let round = 0; round < FAULT_COUNT; round += 1) {
     const before = counts.reduce((sum, count) => sum + count, 0);
     const leader = await cluster.leader();
     await expect
       .poll(() => counts.reduce((sum, count) => sum + count, 0))
       .toBeGreaterThan(before + 100);
-    if (turn % 2 === 0) {
+    if (round % 2 === 0) {
       await cluster.kill(leader.id);
       cluster.start(leader.id);
     } else {
@@ -83,12 +83,12 @@ test("a retried write is applied exactly once while leaders are killed and pause
   stopping.abort();
   await Promise.all(writing);
   expect(await versions("w")).toEqual(counts);
-  expect(repeated).toBeGreaterThan(0);
+  expect(retriedCount).toBeGreaterThan(0);
 });
 
 test("a session deduplicates a write after log compaction and a restart of all nodes", async () => {
-  const session = await opened();
-  const other = await opened();
+  const session = await openWriteSession();
+  const other = await openWriteSession();
   const first = await session.put({ key: bytes("s/1"), value: bytes("x"), prevKv: true });
   if (first.outcome !== "ok") throw new Error(first.message);
   // Write enough to trigger a snapshot that compacts the first write's log entry.
@@ -115,8 +115,8 @@ test("a session deduplicates a write after log compaction and a restart of all n
 test("raft-client put --once applies the write exactly once", async () => {
   const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
   const endpoints = ["--endpoints", cluster.addresses.join(",")];
-  const asked = run(process.execPath, [program, ...endpoints, "put", "--once", "c/1", "x"]);
-  asked.child.stdin?.end();
-  expect([await asked.ended, asked.output()]).toEqual([0, "OK\n"]);
+  const running = run(process.execPath, [program, ...endpoints, "put", "--once", "c/1", "x"]);
+  running.child.stdin?.end();
+  expect([await running.ended, running.output()]).toEqual([0, "OK\n"]);
   expect(await versions("c")).toEqual([1]);
 });

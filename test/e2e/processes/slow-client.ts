@@ -21,7 +21,7 @@ prefix.writeUInt32BE(request.length, 1);
 const session = connect(`http://${address}`);
 let begun = 0;
 let refused = 0;
-for (let asked = 0; asked < Number(count); asked += 1) {
+for (let sent = 0; sent < Number(count); sent += 1) {
   const stream = session.request({
     ":method": "POST",
     ":path": "/etcdserverpb.KV/Range",

@@ -76,9 +76,9 @@ test("a node serves a client with thousands of open streams, and requests above 
   for (let watch = 0; watch < 2000; watch += 1) {
     session.request({ ...headers, ":path": "/etcdserverpb.Watch/Watch" }).on("error", () => {});
   }
-  const asking = session.request({ ...headers, ":path": "/etcdserverpb.Maintenance/Status" });
-  asking.end(new Uint8Array(5));
-  expect((await once(asking, "data"))[0].length).toBeGreaterThan(5);
+  const statusStream = session.request({ ...headers, ":path": "/etcdserverpb.Maintenance/Status" });
+  statusStream.end(new Uint8Array(5));
+  expect((await once(statusStream, "data"))[0].length).toBeGreaterThan(5);
   session.destroy();
   // Concurrent requests above the stream limit must succeed too.
   const client = new Client(member.address, credentials.createInsecure());
@@ -91,9 +91,9 @@ test("a node serves a client with thousands of open streams, and requests above 
 
 test("a client that reads its responses receives all of 100 concurrent 1 MiB values", async () => {
   const client = new Client(member.address, credentials.createInsecure());
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: 100 }, () => callUnary(client, KV.method.range, { key: bytes("large") })),
   );
   client.close();
-  expect(answers.every(({ kvs }) => kvs[0]?.value.length === MIB)).toBe(true);
+  expect(responses.every(({ kvs }) => kvs[0]?.value.length === MIB)).toBe(true);
 });

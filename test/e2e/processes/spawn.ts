@@ -7,29 +7,29 @@ import { spawn, type ChildProcess } from "node:child_process";
  */
 const DEADLINE_MS = 60_000;
 
-type Nothing = false | null | undefined;
+type NotReady = false | null | undefined;
 
 /**
  * Polls `probe` until it returns a value other than false, null or undefined, and returns that
  * value. Errors from `probe` are retried, and the last one is included in the timeout error.
  */
 export async function eventually<T>(
-  what: string,
-  probe: () => Promise<T | Nothing> | T | Nothing,
+  description: string,
+  probe: () => Promise<T | NotReady> | T | NotReady,
   deadlineMs = DEADLINE_MS,
 ): Promise<T> {
   const started = performance.now();
-  let last: unknown = "none";
+  let lastError: unknown = "none";
   for (;;) {
     try {
       const found = await probe();
       if (found !== false && found !== null && found !== undefined) return found;
     } catch (error) {
-      last = error;
+      lastError = error;
     }
     if (performance.now() - started > deadlineMs) {
       throw new Error(
-        `timed out after ${deadlineMs} ms waiting for: ${what} (last error: ${String(last)})`,
+        `timed out after ${deadlineMs} ms waiting for: ${description} (last error: ${String(lastError)})`,
       );
     }
     await new Promise((resolve) => setTimeout(resolve, 20));

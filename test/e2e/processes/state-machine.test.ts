@@ -33,7 +33,7 @@ async function propose(member: Member, command: string): Promise<string> {
   );
 }
 
-async function ask(member: Member, name: string, serializable = false): Promise<string> {
+async function query(member: Member, name: string, serializable = false): Promise<string> {
   const deadline = Date.now() + 20_000;
   const request = { question: encoder.encode(name), serializable };
   const { method } = StateMachineService;
@@ -63,7 +63,7 @@ test("every node accepts commands for a custom state machine and serves lineariz
   for (const member of cluster.members) {
     sum += member.id;
     expect(await propose(member, `add apples ${member.id}`)).toBe(String(sum));
-    for (const other of cluster.members) expect(await ask(other, "apples")).toBe(String(sum));
+    for (const other of cluster.members) expect(await query(other, "apples")).toBe(String(sum));
   }
 });
 
@@ -71,7 +71,7 @@ test("a command that the state machine rejects returns a normal result and chang
   const leader = await cluster.leader();
   expect(await propose(leader, "add plums -1")).toBe("cannot take 1 from plums: it has 0");
   expect(await propose(leader, "sing")).toBe("cannot apply 'sing': expected add NAME AMOUNT");
-  expect(await ask(leader, "plums")).toBe("0");
+  expect(await query(leader, "plums")).toBe("0");
 });
 
 test("observers see a custom state machine's own descriptions of its commands and state", async () => {
@@ -84,8 +84,8 @@ test("observers see a custom state machine's own descriptions of its commands an
 
 test("the KV API returns UNIMPLEMENTED on a cluster with a custom state machine", async () => {
   const leader = await cluster.leader();
-  const refused = callUnary(leader.client, KV.method.put, { key: encoder.encode("k") });
-  const error = await refused.catch((reason: unknown) => reason as ServiceError);
+  const put = callUnary(leader.client, KV.method.put, { key: encoder.encode("k") });
+  const error = await put.catch((reason: unknown) => reason as ServiceError);
   expect(error).toMatchObject({
     code: Status.UNIMPLEMENTED,
     details: "this cluster runs a custom state machine: use StateMachineService",
@@ -103,13 +103,13 @@ test("a custom state machine survives a leader crash, and the restarted node cat
   cluster.start(crashed.id);
   await eventually(
     "the restarted node has caught up",
-    async () => (await ask(crashed, "nuts", true)) === "20",
+    async () => (await query(crashed, "nuts", true)) === "20",
   );
   // The node must have received a snapshot, because the leader has compacted the entries that it
   // missed.
   expect(Number((await viewOf(next)).firstIndex)).toBeGreaterThan(5);
-  expect(await ask(crashed, "nuts")).toBe("20");
-  expect(await ask(crashed, "apples")).toBe("6");
+  expect(await query(crashed, "nuts")).toBe("20");
+  expect(await query(crashed, "apples")).toBe("6");
 });
 
 test("a backup records the name of the state machine", async () => {

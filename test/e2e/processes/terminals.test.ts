@@ -15,10 +15,10 @@ const START = "npx --yes pnpm@12 start --port 0 --nodes 1";
  * The process ids of the playgrounds that the current test started, which are killed during
  * cleanup.
  */
-const started: number[] = [];
+const playgroundPids: number[] = [];
 
 afterEach(() => {
-  for (const pid of started.splice(0)) {
+  for (const pid of playgroundPids.splice(0)) {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
@@ -31,7 +31,7 @@ afterEach(() => {
  * A preload module that simulates a closed terminal by sending the node SIGHUP as soon as it logs
  * "listening".
  */
-const CLOSED_AT_ONCE = `
+const SIGHUP_PRELOAD = `
 const { write } = process.stdout;
 process.stdout.write = (text) => {
   const written = write.call(process.stdout, text);
@@ -40,19 +40,19 @@ process.stdout.write = (text) => {
 };`;
 
 /** Opens a pseudo-terminal with an interactive shell and types `command` into it. */
-function type(command: string): Running {
+function runInTerminal(command: string): Running {
   const terminal = run("script", ["-qfc", "bash --norc -i", "/dev/null"], root);
   terminal.child.stdin?.write(`${command}\n`);
   return terminal;
 }
 
-interface Served {
+interface RunningPlayground {
   readonly url: string;
   /** The process id of the playground itself, not of npx or the shell. */
   readonly pid: number;
 }
 
-async function ready(terminal: Running): Promise<Served> {
+async function waitUntilReady(terminal: Running): Promise<RunningPlayground> {
   const [, url = ""] = await eventually(
     "the ready line",
     () => /Raftarium is ready at (http:\S+)/.exec(terminal.output()),
@@ -65,7 +65,7 @@ async function ready(terminal: Running): Promise<Served> {
   });
   const { nodes } = (await response.json()) as { readonly nodes: readonly { pid: number }[] };
   const pid = parentOf(nodes[0]!.pid);
-  started.push(pid);
+  playgroundPids.push(pid);
   return { url, pid };
 }
 
@@ -78,35 +78,35 @@ function parentOf(pid: number): number {
   return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
 }
 
-const answers = ({ url }: Served): Promise<boolean> =>
+const isResponding = ({ url }: RunningPlayground): Promise<boolean> =>
   fetch(url).then(
     ({ ok }) => ok,
     () => false,
   );
 
-const ended = (served: Served): Promise<true> =>
-  eventually("the playground stops responding", async () => !(await answers(served)));
+const waitUntilDown = (playground: RunningPlayground): Promise<true> =>
+  eventually("the playground stops responding", async () => !(await isResponding(playground)));
 
 describe.runIf(process.platform === "linux")("a playground", () => {
   test("a background playground outlives its shell and exits when npx is terminated", async () => {
-    const terminal = type(`${START} &`);
-    const served = await ready(terminal);
+    const terminal = runInTerminal(`${START} &`);
+    const playground = await waitUntilReady(terminal);
     const [, npx = ""] = /^\[1\] (\d+)/m.exec(terminal.output()) ?? [];
     terminal.child.stdin?.write("exit\n");
     await terminal.ended;
-    expect(await answers(served)).toBe(true);
+    expect(await isResponding(playground)).toBe(true);
     process.kill(Number(npx), "SIGTERM");
-    await ended(served);
+    await waitUntilDown(playground);
   });
 
   test("a playground exits when its terminal closes, unless --keep-running is set", async () => {
-    const [terminal, other] = [type(START), type(`${START} --keep-running`)];
-    const [served, kept] = await Promise.all([ready(terminal), ready(other)]);
+    const [terminal, other] = [runInTerminal(START), runInTerminal(`${START} --keep-running`)];
+    const [playground, kept] = await Promise.all([waitUntilReady(terminal), waitUntilReady(other)]);
     for (const { child } of [terminal, other]) child.kill("SIGKILL");
-    await ended(served);
-    expect(await answers(kept)).toBe(true);
+    await waitUntilDown(playground);
+    expect(await isResponding(kept)).toBe(true);
     process.kill(kept.pid, "SIGTERM");
-    await ended(kept);
+    await waitUntilDown(kept);
   });
 });
 
@@ -122,7 +122,7 @@ describe.runIf(process.platform === "linux")("a node", () => {
       );
       // Every write to /dev/full fails, as on a full disk.
       const node = `'${process.execPath}' apps/node/src/main.ts --config ${config} ${flags}`;
-      const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(CLOSED_AT_ONCE)}`;
+      const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(SIGHUP_PRELOAD)}`;
       return run("sh", ["-c", `exec ${node} 2>/dev/full`], root, { ...process.env, NODE_OPTIONS });
     };
     const [node, kept] = [start("a", ""), start("b", "--keep-running")];

@@ -38,11 +38,11 @@ beforeAll(async () => {
 });
 
 /** Restarts a node with extra configuration, and waits until it knows a leader. */
-async function restart(id: number, more: object): Promise<void> {
+async function restart(id: number, extraSettings: object): Promise<void> {
   const member = cluster.member(id);
   await end(member.process!);
   const config = parse(readFileSync(member.config, "utf8")) as object;
-  writeFileSync(member.config, stringify({ ...config, ...more }));
+  writeFileSync(member.config, stringify({ ...config, ...extraSettings }));
   cluster.start(id);
   const { client, close } = connectNodes([member.address], { tls: ann });
   await eventually(`node ${id} has a leader`, async () => {
@@ -66,13 +66,13 @@ function startWriter(options: ConnectOptions): { stop(): Promise<Outcome<unknown
   const writing = (async () => {
     const opened = await openSession(client);
     if (opened.outcome !== "ok") return [opened];
-    const missed: Outcome<unknown>[] = [];
+    const failures: Outcome<unknown>[] = [];
     for (let n = 0; !stopping.signal.aborted; n += 1) {
       const put = await opened.value.put({ key: bytesOf("n"), value: bytesOf(`${n}`) });
-      if (put.outcome !== "ok") missed.push(put);
+      if (put.outcome !== "ok") failures.push(put);
       await setTimeout(PAUSE_MS);
     }
-    return missed;
+    return failures;
   })();
   return {
     async stop() {
@@ -101,9 +101,9 @@ test("the web UI attaches to nodes that require TLS", async () => {
   const program = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
   const files = ["--cacert", ann.trustedCaFile, "--cert", ann.certFile, "--key", ann.keyFile];
   const [one = ""] = cluster.addresses;
-  const page = await playgroundOf(run(process.execPath, [program, one, "--port", "0", ...files]));
-  expect((await page.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
-  await page.close();
+  const webUi = await playgroundOf(run(process.execPath, [program, one, "--port", "0", ...files]));
+  expect((await webUi.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
+  await webUi.close();
 });
 
 test("a client that offers h2 and http/1.1 can use gRPC and JSON on one connection", async () => {
@@ -151,16 +151,16 @@ test("etcdctl needs a client certificate and is authenticated as the user that t
 
 test("a node presents a renewed certificate without a restart", async () => {
   const [host = "", port = ""] = cluster.member(1).address.split(":");
-  const shownName = (): Promise<unknown> =>
+  const presentedName = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
       const socket = connect({ host, port: Number(port), ca: readFileSync(authority.file) }, () => {
         resolve(socket.getPeerCertificate().subject.CN);
         socket.destroy();
       }).on("error", reject);
     });
-  expect(await shownName()).toBe("node");
+  expect(await presentedName()).toBe("node");
   const renewed = authority.node("renewed");
   copyFileSync(renewed.keyFile, tls.keyFile);
   copyFileSync(renewed.certFile, tls.certFile);
-  expect(await shownName()).toBe("renewed");
+  expect(await presentedName()).toBe("renewed");
 });

@@ -41,7 +41,7 @@ test(
   async () => {
     const transport = createConnectTransport({ baseUrl: playground.url, httpVersion: "1.1" });
     const service = createClient(PlaygroundService, transport);
-    const copied = async (): Promise<ClusterCopy> =>
+    const copyCluster = async (): Promise<ClusterCopy> =>
       copiedClusterFrom<CopiedProcess, CopiedMessage>(await service.copyCluster({}));
     await service.setLoad({ requestsPerSecond: 500 });
     for (let time = 0; time < TIMES; time += 1) {
@@ -51,15 +51,15 @@ test(
       else if (time % 3 === 1) await service.pauseNode({ nodeId });
       else await service.campaign({ nodeId });
       await service.freeze({});
-      const copy = await copied();
+      const copy = await copyCluster();
 
-      const broken: string[] = [];
+      const violations: string[] = [];
       const simulated = new SimulatedCluster({
         seed: 1,
         nodeCount: 5,
         copy,
         onObservation: ({ body }) => {
-          if (body.kind === "invariant-violated") broken.push(body.explanation);
+          if (body.kind === "invariant-violated") violations.push(body.explanation);
         },
       });
       simulated.run(COPY_BEGINS_US);
@@ -67,10 +67,10 @@ test(
       expect(again).not.toBeNull();
       expect(comparable(again!)).toEqual(comparable(copy));
       simulated.run(1_000_000);
-      expect(broken).toEqual([]);
+      expect(violations).toEqual([]);
 
       // The simulation must not have changed the real cluster.
-      expect(await copied()).toEqual(copy);
+      expect(await copyCluster()).toEqual(copy);
       await service.thaw({});
       if (time % 3 === 0) await service.restartNode({ nodeId });
       else if (time % 3 === 1) await service.resumeNode({ nodeId });

@@ -16,7 +16,7 @@ export interface Store {
  * Measures stalls of the host, so that tests do not blame the cluster for delays caused by other
  * load. The monitor repeatedly writes and fsyncs a few bytes, as the nodes do.
  */
-export class Pulse {
+export class StallMonitor {
   readonly #beats: number[] = [performance.now()];
   readonly #stopping = new AbortController();
   readonly #beating: Promise<void>;
@@ -41,7 +41,7 @@ export class Pulse {
    * Returns the longest gap in ms between two probe writes since `sinceMs`, a `performance.now()`
    * timestamp.
    */
-  longestPause(sinceMs: number): number {
+  longestStallMs(sinceMs: number): number {
     return longestGap([sinceMs, ...this.#beats.filter((atMs) => atMs >= sinceMs)]);
   }
 
@@ -62,10 +62,10 @@ function longestGap(times: readonly number[]): number {
 }
 
 /** The delay between two writes of one writer. */
-const REST_MS = 10;
+const WRITE_DELAY_MS = 10;
 
 /** The number of concurrent readers that verify the acknowledged writes at the end. */
-const READERS = 8;
+const READER_COUNT = 8;
 
 export class Writers {
   readonly acknowledged = new Map<string, string>();
@@ -91,12 +91,12 @@ export class Writers {
         // The write failed or has an unknown outcome, so it does not have to be durable.
       }
       // Leave CPU time for nodes that are starting or holding an election.
-      await new Promise((resolve) => setTimeout(resolve, REST_MS));
+      await new Promise((resolve) => setTimeout(resolve, WRITE_DELAY_MS));
     }
   }
 
   /** Waits until `count` more writes have been acknowledged. */
-  more(count: number): Promise<true> {
+  waitForWrites(count: number): Promise<true> {
     const goal = this.acknowledged.size + count;
     return eventually(`${count} more acknowledged writes`, () => this.acknowledged.size >= goal);
   }
@@ -105,7 +105,7 @@ export class Writers {
    * Returns the longest gap in ms between acknowledgements since `sinceMs`, a `performance.now()`
    * timestamp.
    */
-  longestSilence(sinceMs: number): number {
+  longestWriteGapMs(sinceMs: number): number {
     return longestGap([sinceMs, ...this.#acknowledgedAt.filter((atMs) => atMs >= sinceMs)]);
   }
 
@@ -121,6 +121,6 @@ export class Writers {
     const read = async (): Promise<void> => {
       for (const [key, value] of writes) expect(await this.#store.get(key), key).toBe(value);
     };
-    await Promise.all(Array.from({ length: READERS }, read));
+    await Promise.all(Array.from({ length: READER_COUNT }, read));
   }
 }

@@ -29,13 +29,13 @@ afterAll(async () => {
  * Copies an example to the test directory and replaces its `pnpm dev` addresses with the test
  * cluster's. Returns the path of the copy.
  */
-function bring(name: string): string {
+function copyExample(name: string): string {
   const source = readFileSync(join(example, name), "utf8");
-  const usual = '"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"';
-  expect(source).toContain(usual);
-  const here = cluster.addresses.map((address) => `"${address}"`).join(", ");
+  const defaultAddresses = '"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"';
+  expect(source).toContain(defaultAddresses);
+  const testAddresses = cluster.addresses.map((address) => `"${address}"`).join(", ");
   const file = join(directory, name);
-  writeFileSync(file, source.replace(usual, here));
+  writeFileSync(file, source.replace(defaultAddresses, testAddresses));
   return file;
 }
 
@@ -45,9 +45,9 @@ function start(program: string, ...args: readonly string[]): Running {
   return started;
 }
 
-function says(program: Running, words: string | RegExp): Promise<string> {
-  return eventually(`the program prints ${words}`, () => {
-    const found = program.output().match(words)?.[0];
+function waitForOutput(program: Running, pattern: string | RegExp): Promise<string> {
+  return eventually(`the program prints ${pattern}`, () => {
+    const found = program.output().match(pattern)?.[0];
     if (found === undefined) throw new Error(program.output());
     return found;
   });
@@ -64,29 +64,29 @@ async function replaceLeader(): Promise<void> {
  * Runs a command that checks a prerequisite. Returns the reason to skip the test, or null if the
  * command succeeds.
  */
-function missing(program: string, ...args: readonly string[]): string | null {
+function skipReason(program: string, ...args: readonly string[]): string | null {
   const { status } = spawnSync(program, args, { cwd: example });
   return status === 0 ? null : `'${[program, ...args].join(" ")}' failed`;
 }
-const noGo = missing("go", "mod", "download");
-const noPython = missing("python3", "-c", "import aetcd");
+const noGo = skipReason("go", "mod", "download");
+const noPython = skipReason("python3", "-c", "import aetcd");
 
 test.skipIf(noGo !== null)(
   `election.go keeps its elected leader across a Raft leader crash${noGo ? ` (not run: ${noGo})` : ""}`,
   async () => {
-    bring("election.go");
+    copyExample("election.go");
     for (const file of ["go.mod", "go.sum"])
       copyFileSync(join(example, file), join(directory, file));
     const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
     expect(built.stderr).toBe("");
     const first = start("./election");
-    await says(first, " leading");
+    await waitForOutput(first, " leading");
     const second = start("./election");
-    await says(second, "campaigning");
+    await waitForOutput(second, "campaigning");
     await replaceLeader();
     expect(second.output()).not.toContain(" leading");
     first.child.kill("SIGINT");
-    await says(second, " leading");
+    await waitForOutput(second, " leading");
     expect(first.output().match(/campaigning/g)).toHaveLength(1);
   },
 );
@@ -100,8 +100,8 @@ test.skipIf(noPython !== null)(
         outcome: "ok",
       });
     await put("1");
-    const watching = start("python3", bring("watch.py"));
-    await says(watching, /PUT seen 1/);
+    const watching = start("python3", copyExample("watch.py"));
+    await waitForOutput(watching, /PUT seen 1/);
     for (const { id } of cluster.members) {
       await cluster.kill(id);
       await put(`without ${id}`);
@@ -109,7 +109,7 @@ test.skipIf(noPython !== null)(
       await cluster.leader();
     }
     await put("last");
-    await says(watching, /PUT seen last/);
+    await waitForOutput(watching, /PUT seen last/);
     expect(watching.output().match(/(?<=PUT seen ).*/g)).toEqual([
       "1",
       ...cluster.members.map(({ id }) => `without ${id}`),
@@ -122,7 +122,7 @@ test.skipIf(noPython !== null)(
 test("lock.ts keeps its lock across a leader crash while a second instance waits", async () => {
   const outfile = join(directory, "lock.mjs");
   await build({
-    entryPoints: [bring("lock.ts")],
+    entryPoints: [copyExample("lock.ts")],
     outfile,
     bundle: true,
     platform: "node",
@@ -134,10 +134,10 @@ test("lock.ts keeps its lock across a leader crash while a second instance waits
     },
   });
   const first = start(process.execPath, outfile);
-  await says(first, "working with the token");
+  await waitForOutput(first, "working with the token");
   const second = start(process.execPath, outfile);
-  await says(second, "waiting for the lock");
+  await waitForOutput(second, "waiting for the lock");
   await replaceLeader();
-  await says(first, `: ${(first.output().match(/working/g) ?? []).length + 1} of 60`);
+  await waitForOutput(first, `: ${(first.output().match(/working/g) ?? []).length + 1} of 60`);
   expect(second.output()).not.toContain("token");
 });

@@ -162,7 +162,7 @@ s.state({ role: "follower", term: 2, vote: 1, commit: 1 }, log);
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-helpers-"));
 
-function printedBy({ helper, file, program, commands }: Language): string {
+function compileAndRun({ helper, file, program, commands }: Language): string {
   copyFileSync(join(HELPERS, helper), join(directory, helper));
   writeFileSync(join(directory, file), program);
   let printed = "";
@@ -187,7 +187,7 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
     skip,
   }) => {
     skip(isMissing, `${compiler} is not installed, so the helper for ${name} was not tested`);
-    const printed = printedBy(language);
+    const printed = compileAndRun(language);
     expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(6);
     const fold = createFold();
     const messages: MessageSummary[] = [];

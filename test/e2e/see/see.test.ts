@@ -13,10 +13,10 @@ import { end, eventually, run } from "../processes/spawn.ts";
 const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-see-"));
 
-const leads = (node: number, term: number): string =>
+const leaderEvent = (node: number, term: number): string =>
   `${JSON.stringify({ raft: "state", node, role: "Leader", term, vote: node, commit: 0, us: term })}\n`;
-const GOOD = `=== RUN   TestGood\n${leads(0, 1)}${leads(1, 2)}my own words\n--- PASS: TestGood (0.01s)\n`;
-const BAD = `=== RUN   TestBad\n${leads(0, 1)}${leads(1, 1)}--- FAIL: TestBad (0.01s)\n`;
+const GOOD = `=== RUN   TestGood\n${leaderEvent(0, 1)}${leaderEvent(1, 2)}my own words\n--- PASS: TestGood (0.01s)\n`;
+const BAD = `=== RUN   TestBad\n${leaderEvent(0, 1)}${leaderEvent(1, 1)}--- FAIL: TestBad (0.01s)\n`;
 
 async function see(input: string, ...args: readonly string[]) {
   const child = spawn(process.execPath, [program, ...args], { stdio: ["pipe", "pipe", "pipe"] });
