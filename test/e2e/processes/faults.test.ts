@@ -4,7 +4,7 @@
  * systematic coverage.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { SharedKeyClients } from "./history.ts";
+import { SharedKeyClients } from "./linearizability.ts";
 import { NodeClient } from "./node-client.ts";
 import { startPlayground, type Playground } from "./playground.ts";
 import { eventually } from "./spawn.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { Operation } from "@raftarium/linearizability";
 import { parseHistory } from "@raftarium/linearizability";
 import { beforeEach, expect, test } from "vitest";
-import { expectLinearizable } from "./history.ts";
+import { expectLinearizable } from "./linearizability.ts";
 import { RpcError } from "./playground.ts";
 
 let directory: string;

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { HOMELESS } from "./homeless.ts";
+import { HOMELESS } from "./no-home.ts";
 import { mountTest } from "./mounts.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
 import { run } from "./spawn.ts";
