@@ -93,7 +93,7 @@ function fillUntilAlarm(member: Member): ReturnType<typeof fill> {
 
 /** Fills the rest of the node's disk with an unrelated file, and returns the file's path. */
 function exhaustDisk(id: number): string {
-  const file = join(diskOf(id), "somebody-elses");
+  const file = join(diskOf(id), "unrelated-file");
   for (const size of [MIB, 4096]) {
     for (let full = false; !full;) {
       try {
