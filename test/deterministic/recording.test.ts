@@ -1,4 +1,6 @@
-/** Recordings: any moment again, from memory and from files, whatever happened in them. */
+/**
+ * Tests that a recording reproduces the cluster's state at any time, from memory and from a file.
+ */
 import * as fc from "fast-check";
 import { createChunker, createFold, type ClusterView, type Observation } from "@raftarium/observer";
 import {
@@ -17,7 +19,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { Scene } from "../support/fixtures/scene.ts";
 
-/** What may be done to a cluster, and how long it then lives on. */
+/** A random action on the cluster, and the time for which the cluster runs afterwards. */
 const deed = fc.record({
   kind: fc.constantFrom("put", "crash", "restart", "pause", "resume", "cut", "heal"),
   nodeId: fc.integer({ min: 1, max: 3 }),
@@ -37,7 +39,10 @@ function lived(deeds: readonly Deed[], seed: number): readonly Observation[] {
   return scene.observations;
 }
 
-/** Some of what nodes send gets lost: there are holes, and messages of which nobody hears again. */
+/**
+ * A random run that loses every `lostEvery`-th observation, so the recording has gaps and messages
+ * whose delivery is never observed.
+ */
 const life = fc.record({
   deeds: fc.array(deed, { minLength: 4, maxLength: 16 }),
   lostEvery: fc.integer({ min: 5, max: 300 }),
@@ -56,7 +61,10 @@ function recorded(
   return recording;
 }
 
-/** From the first observation on, up to the first that is stamped later. */
+/**
+ * Computes the expected view by replaying all observations before the first one that is later than
+ * `timeUs`.
+ */
 function replayed(observations: readonly Observation[], timeUs: number): ClusterView {
   const folding = createFold();
   for (const observation of observations) {
@@ -88,7 +96,7 @@ const shares = fc.array(fc.double({ min: -0.01, max: 1.01, noNaN: true }), {
   maxLength: 10,
 });
 
-test("to seek any moment, in any order, is to replay from the beginning up to it", async () => {
+test("seeking to any times in any order gives the same views as replaying from the start", async () => {
   await fc.assert(
     fc.asyncProperty(life, shares, async (lives, sought) => {
       const observations = linesOf(lives);
@@ -103,7 +111,7 @@ test("to seek any moment, in any order, is to replay from the beginning up to it
   );
 });
 
-test("what is saved and opened is the same: observations, moments, and the file itself", async () => {
+test("saving and reopening a recording preserves its observations, its views and the file's bytes", async () => {
   await fc.assert(
     fc.asyncProperty(life, shares, async (lives, sought) => {
       const observations = linesOf(lives);
@@ -125,7 +133,7 @@ test("what is saved and opened is the same: observations, moments, and the file 
   );
 });
 
-describe("a file", () => {
+describe("recording files", () => {
   const observations = lived([{ kind: "crash", nodeId: 1, ms: 900 }], 1);
   const lines = `${observations.map((observation) => JSON.stringify(observation)).join("\n")}\n`;
   const bytesOf = (text: string) => new TextEncoder().encode(text);
@@ -137,7 +145,7 @@ describe("a file", () => {
     return (error as RecordingError).message;
   };
 
-  test("is the same when it is written while the run goes on", async () => {
+  test("a recording file written incrementally during a run equals one saved afterwards", async () => {
     const parts: Uint8Array<ArrayBuffer>[] = [];
     const writer = createFileWriter(1, gzipSync, (part) => void parts.push(part));
     const chunker = createChunker({ chunkSize: 64, onChunk: writer.take });
@@ -146,7 +154,7 @@ describe("a file", () => {
       chunker.append(observation);
       written.push(parts.length);
     }
-    // The first line at once, then each chunk when the next one begins.
+    // The header line is written immediately. Each chunk is written when the next chunk starts.
     expect(written).toEqual(observations.map((_, at) => 1 + Math.floor(at / 64)));
     writer.take(chunker.current());
     writer.end();
@@ -155,7 +163,7 @@ describe("a file", () => {
     );
   });
 
-  test("is one gzip file of JSON lines to every other program", async () => {
+  test("a recording file is valid gzip that contains JSON lines", async () => {
     const text = gunzipSync(await saved(await recorded(observations).packed())).toString();
     const described = text
       .trimEnd()
@@ -166,7 +174,7 @@ describe("a file", () => {
     expect(await observationsIn(bytesOf(text))).toEqual(observations);
   });
 
-  test("as /recording.jsonl serves it opens, and so does what was made of it on the way", async () => {
+  test("the output of /recording.jsonl opens as is, gzipped, or with a BOM and CRLF line endings", async () => {
     expect(await observationsIn(bytesOf(lines))).toEqual(observations);
     expect(await observationsIn(new Uint8Array(gzipSync(lines)))).toEqual(observations);
     expect(await observationsIn(bytesOf(`\uFEFF${lines.replaceAll("\n", "\r\n")}`))).toEqual(
@@ -174,7 +182,7 @@ describe("a file", () => {
     );
   });
 
-  test("that is cut off or damaged is refused, wherever it is", async () => {
+  test("a recording file that is truncated or corrupted at any offset is rejected", async () => {
     const file = await saved(await recorded(observations).packed());
     for (const share of [0.02, 0.3, 0.7, 0.99]) {
       const at = Math.floor(file.length * share);
@@ -189,7 +197,7 @@ describe("a file", () => {
     expect(await refused(new Uint8Array(gzipSync(lines)).slice(0, -9))).toContain("cut off");
   });
 
-  test("that is something else, or of a newer version, is refused with what to do", async () => {
+  test("a file of another type or a newer recording format is rejected with an explanation", async () => {
     const expected = "expected a recording of Raftarium (.jsonl.gz or .jsonl), got";
     expect(await refused(new Uint8Array())).toContain(`${expected} an empty file`);
     expect(await refused(bytesOf("<!doctype html>"))).toContain(`${expected} HTML`);
@@ -205,7 +213,7 @@ describe("a file", () => {
   });
 });
 
-test("a run that is too long keeps its beginning: what mattered, in bounds", async () => {
+test("a recording over its size limit shrinks but keeps its start and the role changes around a crash", async () => {
   const scene = new Scene({ nodeCount: 3, speed: 1, seed: 3 }).run(3000);
   const first = scene.leader();
   scene.crash(first).run(3000).restart(first);
@@ -218,7 +226,7 @@ test("a run that is too long keeps its beginning: what mattered, in bounds", asy
   const recording = recorded(observations, { chunkSize: 200, bytesMax });
   const packedCount = () => recording.summaries().reduce((sum, { count }) => sum + count, 0);
   await expect.poll(packedCount, PATIENCE).toBeGreaterThan(observations.length - 201);
-  // The newest chunk comes on top.
+  // The newest chunk does not count towards the limit, hence the 20 % margin.
   await expect
     .poll(async () => bytesOf(await recording.packed()), PATIENCE)
     .toBeLessThan(bytesMax * 1.2);

@@ -1,21 +1,24 @@
-/** What keeps people from using the page, as far as axe finds it. */
+/** Finds accessibility violations in the web UI with axe. */
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Page } from "playwright-core";
 
 type Barriers = [rule: string, elements: string[]][];
 
-/** The rules that look at colours. */
+/** The axe rules whose results depend on the colour theme. */
 const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
 
 /**
- * Rules that are broken, each with the elements that break it. Looked for with motion reduced:
- * the colours of the middle of a flash are nobody's.
+ * Returns the violated axe rules, each with the offending elements. The check runs with reduced
+ * motion so that axe does not measure colours in the middle of an animation.
  */
 export function barriersOn(page: Page): Promise<Barriers> {
   return look(page);
 }
 
-/** Of these themes, in turn; the last one stays. Only colours are looked at more than once. */
+/**
+ * Checks each theme in turn and leaves the last one active. After the first theme, only the colour
+ * rules run.
+ */
 export async function barriersInThemes(
   page: Page,
   themes: readonly ("dark" | "light")[] = ["dark", "light"],
@@ -29,10 +32,11 @@ export async function barriersInThemes(
   return found;
 }
 
-/** @param rules left out: all */
+/** @param rules the ids of the axe rules to run. Defaults to all rules. */
 async function look(page: Page, rules?: readonly string[]): Promise<Barriers> {
   await page.emulateMedia({ reducedMotion: "reduce" });
-  // What is in order is not described, only counted. The page has no frames: no other one is needed.
+  // For speed, collect details only for violations. Legacy mode avoids opening a second page, which
+  // axe needs only for iframes.
   const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ["violations"] });
   if (rules !== undefined) axe.withRules([...rules]);
   const { violations } = await axe.analyze();

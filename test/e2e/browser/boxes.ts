@@ -1,4 +1,4 @@
-/** Where things are on the page, and which of them lie over each other. */
+/** Measures the bounding boxes of elements in the web UI and detects overlaps. */
 import type { Page } from "playwright-core";
 
 export interface Box {
@@ -9,7 +9,7 @@ export interface Box {
   readonly height: number;
 }
 
-/** Every visible box of these, as the browser laid them out. */
+/** Returns the bounding box of every visible element that matches `selector`. */
 export async function boxesOf(page: Pick<Page, "locator">, selector: string): Promise<Box[]> {
   const boxes: Box[] = [];
   for (const element of await page.locator(selector).all()) {
@@ -22,7 +22,7 @@ export async function boxesOf(page: Pick<Page, "locator">, selector: string): Pr
 }
 
 export function overlaps(a: Box, b: Box): boolean {
-  // Half a pixel may be shared by rounding.
+  // Allow half a pixel of overlap for rounding errors.
   return (
     a.x + a.width > b.x + 0.5 &&
     b.x + b.width > a.x + 0.5 &&

@@ -1,4 +1,4 @@
-/** What the core can do beyond the paper's Figure 2, seen and asked for on the page. */
+/** Tests Raft features beyond Figure 2 of the paper through the web UI, on a real cluster. */
 import { lock } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { bytesOf } from "@raftarium/kv";
@@ -14,7 +14,7 @@ useLivePage(["--nodes", "3", "--speed", "1"]);
 
 const sentence = (): Locator => page.locator(".sentence");
 
-/** raftarium's own client, at the nodes' own ports. */
+/** Runs the raft-client command against the nodes' client ports. */
 async function client(...args: string[]) {
   const endpoints = (await playground.nodes()).map(({ address }) => address).join(",");
   const asked = run(process.execPath, [CLIENT, "--endpoints", endpoints, ...args]);
@@ -22,7 +22,7 @@ async function client(...args: string[]) {
   return { exitCode: await asked.ended, output: asked.output() };
 }
 
-test("a leader that is stopped hands over; the page says what its process did", async () => {
+test("stopping the leader transfers leadership, and the web UI reports a graceful shutdown", async () => {
   const leader = await playground.leader();
   await choose(leader.id, "Stop");
   const next = await playground.leader([leader.id]);
@@ -32,13 +32,14 @@ test("a leader that is stopped hands over; the page says what its process did", 
   await node(leader.id, "follower, term \\d+, running").waitFor();
 });
 
-test("a write in a session is sent until it is answered, and counts once", async () => {
+test("an exactly-once write is retried across a leader crash and applied only once", async () => {
   const leader = await playground.leader();
   await page.getByLabel("How to write").selectOption("exactly once");
   await page.getByLabel("Key", { exact: true }).fill("once");
   await page.getByRole("button", { name: "Put", exact: true }).click();
   await expect.poll(() => result().innerText()).toMatch(/revision \d+, .*session \d+, [\d.]+ m?s/);
-  // Nobody can answer: the leader has no majority, and will be gone when the others are back.
+  // Make the first attempt fail: the leader loses its majority and crashes before the followers
+  // resume.
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);
   for (const { id } of others) await playground.call("PauseNode", { nodeId: id });
   await page.getByRole("button", { name: "Put", exact: true }).click();
@@ -52,11 +53,11 @@ test("a write in a session is sent until it is answered, and counts once", async
   expect(JSON.parse(output)).toMatchObject({ kvs: [{ value: "pear", version: 2 }] });
 });
 
-test("how the leader sends to each: a stream, or a probe of one that is silent", async () => {
+test("the followers table shows replicate for a healthy follower and probe for a crashed one", async () => {
   const leader = await playground.leader();
   await node(leader.id).click();
   await page.keyboard.press("Escape");
-  // It stays open for the tests that follow.
+  // The "more" section stays open for the following tests.
   await page.getByText("more", { exact: true }).click();
   const followers = page.getByRole("table", { name: "Followers" });
   const states = () => followers.locator("tbody td:last-child").allInnerTexts();
@@ -68,9 +69,10 @@ test("how the leader sends to each: a stream, or a probe of one that is silent",
   await expect.poll(states).toEqual(["replicate", "replicate"]);
 });
 
-test("joint consensus: the page names both majorities while both must agree", async () => {
+test("the web UI names both majorities during joint consensus", async () => {
   await playground.call("SetSpeed", { speed: 0.02 });
-  // A voter at once, where nobody is: three of four go on without it.
+  // Add a voter at an address where no node listens. The other three of the four voters are still a
+  // majority.
   const added = client("--timeout", "60s", "member", "add", "127.0.0.1:1");
   await expect
     .poll(() => sentence().innerText())
@@ -85,7 +87,7 @@ test("joint consensus: the page names both majorities while both must agree", as
   await expect.poll(() => members.innerText()).toBe("members 1, 2, 3");
 });
 
-test("a program's lock is seen with its holder and its line, and what its end gives to whom", async () => {
+test("the web UI shows a lock's holder and waiter, and reports the handover on release", async () => {
   const addresses = (await playground.nodes()).map(({ address }) => address);
   const rows = () => page.locator(".client-title, .client-name").allTextContents();
   const inLine = (program: string) => {
@@ -106,7 +108,7 @@ test("a program's lock is seen with its holder and its line, and what its end gi
   await expect.poll(rows).not.toContain("Lock db");
 });
 
-test("a vote is taken and given back, by joint consensus, from the menu", async () => {
+test("the node menu demotes a voter through joint consensus and promotes it again", async () => {
   const leader = await playground.leader();
   const other = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
   await playground.call("SetSpeed", { speed: 0.02 });

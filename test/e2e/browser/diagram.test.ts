@@ -1,17 +1,17 @@
-/** The diagram of time on a recording, as a person uses it. */
+/** Tests navigation in the web UI's space-time diagram, using a recording. */
 import { expect, test } from "vitest";
 import { crashedAndPaused } from "../../support/fixtures/scenarios.ts";
 import { barriersOn } from "./barriers.ts";
 import { buildPage, launch, openRecording } from "./recorded-page.ts";
 
-test("the diagram of time leads from event to event and from message to message, by keys and clicks", async () => {
+test("the space-time diagram navigates between events and messages by keyboard and mouse", async () => {
   using built = buildPage();
   const browser = await launch();
   try {
     const { observations } = crashedAndPaused();
     const viewport = { width: 1440, height: 900 };
     const opened = await openRecording(browser, built, observations, "&at=end", { viewport });
-    const { page, complaints } = opened;
+    const { page, consoleErrors } = opened;
     await page.getByRole("tab", { name: "Time" }).click();
     const diagram = page.getByRole("application", { name: "Diagram of time" });
     await diagram.focus();
@@ -31,7 +31,7 @@ test("the diagram of time leads from event to event and from message to message,
       .getByText(/^From node \d to node \d$/)
       .waitFor();
     expect(await barriersOn(page)).toEqual([]);
-    // Nothing but the nodes is a button named Node.
+    // The diagram must not add buttons whose names start with "Node".
     expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
 
     const find = page.getByRole("searchbox", { name: "Find messages" });
@@ -49,7 +49,7 @@ test("the diagram of time leads from event to event and from message to message,
     await page.mouse.click(box.x + 30, box.y + box.height - 30);
     await expect.poll(() => moment.getAttribute("aria-valuetext")).not.toBe(atPause);
 
-    // What happened leads there, too.
+    // Selecting an entry in the event feed also seeks to that event.
     await moment.press("End");
     const events = page.getByRole("list", { name: "What happened" });
     await events
@@ -62,7 +62,7 @@ test("the diagram of time leads from event to event and from message to message,
     await page.getByRole("button", { name: /^Node \d, .*paused/ }).waitFor({ state: "detached" });
     await events.press("ArrowUp");
     await expect.poll(() => moment.getAttribute("aria-valuetext")).toBe(atPause);
-    expect(complaints).toEqual([]);
+    expect(consoleErrors).toEqual([]);
   } finally {
     await browser.close();
   }

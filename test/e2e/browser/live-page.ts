@@ -1,4 +1,7 @@
-/** A playground and its page, as all tests of a file see them, and what people do there. */
+/**
+ * A fixture that shares one playground and one browser page among the tests of a file, with common
+ * web UI actions.
+ */
 import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
@@ -8,8 +11,8 @@ export let playground: Playground;
 export let page: Page;
 
 /**
- * Both are there for the tests that follow. At the end no promise may be broken, and the console must have
- * been quiet.
+ * Starts the playground and opens its web UI before the tests. After the tests, asserts that no
+ * invariant was violated and that the browser logged no errors or warnings.
  */
 export function useLivePage(
   args: readonly string[],
@@ -24,24 +27,27 @@ export function useLivePage(
       const violations = await playground.violations();
       await browser.close();
       await playground.close();
-      expect(violations, "broken promises").toEqual([]);
-      expect(opened.complaints, "on the console").toEqual([]);
+      expect(violations, "invariant violations").toEqual([]);
+      expect(opened.consoleErrors, "browser console errors").toEqual([]);
     };
   });
 }
 
-/** The button of a node, or of any in whose label `rest` is found. */
+/**
+ * Locates the button of a node. Both `id` and `rest` are regular expression fragments that match
+ * its label.
+ */
 export const node = (id: string | number, rest = ""): Locator =>
   page.getByRole("button", { name: new RegExp(`^Node ${id}, .*${rest}`) });
 
-/** The id of the node that the page shows as the one running leader. */
+/** Waits until the web UI shows exactly one running leader, and returns its id. */
 export async function leaderShown(): Promise<string> {
   const leader = node("\\d+", "leader, term \\d+, running");
   await expect.poll(() => leader.count()).toBe(1);
   return /\d+/.exec((await leader.getAttribute("aria-label")) ?? "")?.[0] ?? "";
 }
 
-/** From the menu of a node. */
+/** Opens a node's menu and clicks `item`. */
 export async function choose(id: string, item: string): Promise<void> {
   await node(id).click();
   await page.getByRole("menuitem", { name: item, exact: true }).click();

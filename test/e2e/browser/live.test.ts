@@ -1,6 +1,6 @@
 /**
- * The page on a real cluster: five processes, started as the README says, seen and broken from a
- * browser.
+ * Tests the web UI on a real five-process cluster, started as the README describes, with faults
+ * injected from the browser.
  */
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
@@ -27,7 +27,7 @@ async function put(key: string, value: string): Promise<void> {
   await result().getByText("revision").waitFor();
 }
 
-/** Asks once, and reads the answer to that (or why there is none). */
+/** Sends one get request and returns the displayed result or error. */
 async function get(key: string): Promise<string> {
   await form().getByLabel("Key", { exact: true }).fill(key);
   await form().getByRole("button", { name: "Get" }).click();
@@ -36,13 +36,13 @@ async function get(key: string): Promise<string> {
   return (await result().textContent()) ?? "";
 }
 
-test("five nodes, one leader, no barrier in either theme", async () => {
+test("the web UI shows five nodes and one leader, with no accessibility violations in either theme", async () => {
   await leaderShown();
   expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
   expect(await barriersInThemes(page)).toEqual([]);
 });
 
-test("a write outlives the leader that took it", async () => {
+test("a write survives a crash of the leader that accepted it", async () => {
   const first = await leaderShown();
   await put("fruit", "pear");
   await choose(first, "Crash");
@@ -58,7 +58,7 @@ test("a write outlives the leader that took it", async () => {
   await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
 
-test("the hammer: one click crashes, one more restarts", async () => {
+test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
   const leader = await leaderShown();
   const victim = leader === "1" ? "2" : "1";
   await page.getByRole("button", { name: /^Hammer/ }).click();
@@ -72,7 +72,7 @@ test("the hammer: one click crashes, one more restarts", async () => {
   await page.keyboard.press("Escape");
 });
 
-test("a leader that is cut off is replaced, and joins again when all is healed", async () => {
+test("an isolated leader is replaced and rejoins as a follower when the partition heals", async () => {
   const old = await leaderShown();
   await choose(old, "Isolate");
   await page.locator(".wall-label", { hasText: "cut off" }).waitFor();
@@ -83,7 +83,7 @@ test("a leader that is cut off is replaced, and joins again when all is healed",
   await put("fruit", "plum");
 });
 
-test("a paused process keeps its place, and goes on when it is resumed", async () => {
+test("a node is shown as paused after Pause and as running after Resume", async () => {
   const leader = await leaderShown();
   const victim = leader === "1" ? "2" : "1";
   await choose(victim, "Pause");
@@ -92,7 +92,7 @@ test("a paused process keeps its place, and goes on when it is resumed", async (
   await node(victim, "running").waitFor();
 });
 
-test("what is refused is said in words", async () => {
+test("the leader's menu disables leadership transfer and gives the reason", async () => {
   await node(await leaderShown()).click();
   const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
   expect(await item.getAttribute("aria-disabled")).toBe("true");
@@ -100,10 +100,10 @@ test("what is refused is said in words", async () => {
   await page.keyboard.press("Escape");
 });
 
-test("seven tabs of one browser all work, each up to date", async () => {
+test("seven tabs of one browser all show the new leader after a failover", async () => {
   const context = page.context();
   const tabs: Page[] = [];
-  // With this one more than the connections that a browser opens to one host.
+  // Together with the first tab, this exceeds the browser's limit of six connections per host.
   while (tabs.length < 6) {
     const tab = await context.newPage();
     await tab.setViewportSize({ width: 390, height: 600 });
@@ -127,7 +127,7 @@ test("seven tabs of one browser all work, each up to date", async () => {
   await node(old, "follower, term \\d+, running").waitFor();
 });
 
-test("a lesson happens on real processes, too", async () => {
+test("a lesson runs to completion on real processes", async () => {
   await page.goto(`${playground.url}/?lesson=a-write&real`);
   const lesson = page.getByRole("region", { name: "Lesson" });
   const button = (name: string) => lesson.getByRole("button", { name, exact: true });

@@ -1,4 +1,6 @@
-/** The playground ends while the page is open, and comes back: the page says so, and recovers. */
+/**
+ * Tests that the web UI reports a lost connection to the playground and reconnects after a restart.
+ */
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
@@ -24,7 +26,10 @@ afterAll(async () => {
   await playground?.close();
 });
 
-/** What cannot act now can be pressed all the same. */
+/**
+ * Clicks Put. The click is forced because the button is aria-disabled while disconnected but still
+ * handles clicks.
+ */
 const put = () =>
   page
     .getByRole("form", { name: "Client" })
@@ -33,7 +38,7 @@ const put = () =>
 const result = () => page.getByRole("region", { name: "Result" }).textContent();
 const sentence = () => page.locator(".sentence").textContent();
 
-test("it says that nobody answers, and sends nothing that could be taken", async () => {
+test("the web UI reports that the playground is unreachable and rejects actions", async () => {
   await put();
   await expect.poll(result).toMatch(/revision \d+/);
   await playground.close();
@@ -44,7 +49,7 @@ test("it says that nobody answers, and sends nothing that could be taken", async
   await page.locator(".notice", { hasText: "The playground does not answer" }).waitFor();
 });
 
-test("it finds the next one on the same port by itself, and forgets the last", async () => {
+test("the web UI reconnects to a new playground on the same port and discards the old events", async () => {
   const { port } = new URL(playground.url);
   playground = await startPlayground([...ARGUMENTS, "--port", port]);
   await expect.poll(sentence).toMatch(/^Node \d leads term \d+\. All 3 running/);

@@ -1,4 +1,7 @@
-/** Nodes that join and leave, on the page; processes/membership.test.ts has clients that write meanwhile. */
+/**
+ * Tests adding and removing nodes in the web UI. processes/membership.test.ts covers membership
+ * changes with concurrent writes.
+ */
 import { expect, test } from "vitest";
 import { choose, leaderShown, node, page, useLivePage } from "./live-page.ts";
 
@@ -11,7 +14,7 @@ async function idsShown(): Promise<string[]> {
   return labels.map((label) => /\d+/.exec(label)?.[0] ?? "").toSorted();
 }
 
-test("a cluster of one grows to four; its leader leaves, and another leads", async () => {
+test("a one-node cluster grows to four nodes and elects a new leader when its leader is removed", async () => {
   await node("1", "leader").waitFor();
   for (const id of ["2", "3", "4"]) {
     await page.getByRole("button", { name: "Add node" }).click();
@@ -25,7 +28,7 @@ test("a cluster of one grows to four; its leader leaves, and another leads", asy
   expect(await idsShown()).toEqual(["1", "2", "3", "4"].filter((id) => id !== first));
 });
 
-test("a wiped node comes back as a new one", async () => {
+test("a node whose disk is wiped rejoins with a new id", async () => {
   const before = await idsShown();
   const leader = await leaderShown();
   const victim = before.find((id) => id !== leader) ?? "";
@@ -35,7 +38,7 @@ test("a wiped node comes back as a new one", async () => {
   expect(await idsShown()).toEqual([...before.filter((id) => id !== victim), "5"]);
 });
 
-test("the last that votes can't leave, and the menu says why", async () => {
+test("the menu disables removal of the last voter and gives the reason", async () => {
   for (let left = 3; left > 1; left -= 1) {
     const leader = await leaderShown();
     const victim = (await idsShown()).find((id) => id !== leader) ?? "";

@@ -1,4 +1,7 @@
-/** What a Raft of somebody's own printed, dropped on the public page: known by its content, and explained. */
+/**
+ * Tests that the static site recognizes the output of a third-party Raft implementation by its
+ * content and explains it.
+ */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -40,19 +43,19 @@ async function drop(page: Page, text: string): Promise<void> {
   await page.dispatchEvent("body", "drop", { dataTransfer: dropped });
 }
 
-test("a dropped text opens at the moment at which a promise broke, and says why", async () => {
-  const { page, complaints } = await openPage(browser, site.url, DESK);
+test("a dropped third-party log opens at the invariant violation and explains it", async () => {
+  const { page, consoleErrors } = await openPage(browser, site.url, DESK);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   await drop(page, printed("--bug", "votes-blindly"));
   await page.locator(".output-sentence.broken", { hasText: /is broken at \d/ }).waitFor();
-  // Nodes are called as their program calls them, and nothing can be done to them.
+  // Nodes keep the ids that the third-party program uses, and the web UI offers no actions on them.
   await page.getByRole("button", { name: /^Node 0, / }).waitFor();
   expect(await page.getByRole("button", { name: /^Node 3, / }).count()).toBe(0);
   for (const word of ["process", "disk", "Crash", "Freeze", "Put"]) {
     expect(await page.getByText(word, { exact: false }).count(), word).toBe(0);
   }
   expect(await barriersInThemes(page)).toEqual([]);
-  // Another run, far down in the text, and what it did.
+  // Select a later run from the same log and inspect its events.
   const runs = page.getByRole("navigation", { name: /^Runs/ }).getByRole("button");
   await runs.filter({ hasText: "pass" }).last().click();
   await page.getByRole("button", { name: "All that happened" }).click();
@@ -62,12 +65,12 @@ test("a dropped text opens at the moment at which a promise broke, and says why"
     .waitFor();
   await page.getByRole("tab", { name: "Log" }).click();
   await page.getByRole("grid", { name: "Logs of all nodes" }).waitFor();
-  expect(complaints).toEqual([]);
+  expect(consoleErrors).toEqual([]);
   await page.context().close();
 });
 
-test("chosen and pasted, too; what is neither is refused with a sentence", async () => {
-  const { page, complaints } = await openPage(browser, `${site.url}?output`, DESK);
+test("a third-party log can be pasted or chosen as a file, and unrelated text is rejected with an error", async () => {
+  const { page, consoleErrors } = await openPage(browser, `${site.url}?output`, DESK);
   const field = page.getByLabel("What your Raft printed");
   await field.fill("Dear diary\ntoday nobody led\n");
   await page.getByRole("button", { name: "Read it" }).click();
@@ -82,6 +85,6 @@ test("chosen and pasted, too; what is neither is refused with a sentence", async
   await page.getByRole("button", { name: "Choose a file" }).click();
   await (await asked).setFiles(path);
   await page.getByText(/^No Raft invariant was violated/).waitFor();
-  expect(complaints).toEqual([]);
+  expect(consoleErrors).toEqual([]);
   await page.context().close();
 });

@@ -1,4 +1,4 @@
-/** The panels: client, inspector, what happened, logs, stores and the tape. */
+/** Tests the web UI's panels: client, inspector, event feed, logs, stores and timeline. */
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, describe, expect, test } from "vitest";
 import { barriersInThemes } from "./barriers.ts";
@@ -7,7 +7,7 @@ import type { Scene } from "../../support/fixtures/scene.ts";
 import { choose, form, node, page, playground, result, useLivePage } from "./live-page.ts";
 import { buildPage, launch, openRecording, type BuiltPage } from "./recorded-page.ts";
 
-describe("on a real cluster", () => {
+describe("panels on a real cluster", () => {
   useLivePage(["--speed", "0.5"]);
 
   const happened = () => page.getByRole("region", { name: "What happened" }).textContent();
@@ -21,7 +21,7 @@ describe("on a real cluster", () => {
     form().getByRole("combobox", { name: "Which node to ask" }).selectOption(id);
   const said = (pattern: RegExp) => expect.poll(() => result().textContent()).toMatch(pattern);
 
-  test("a put, a get, a delete, and what came of each", async () => {
+  test("the client panel shows the results of a put, a get and a delete", async () => {
     await ask("Put", "fruit", "pear");
     await said(/^put fruit = pear ?revision \d+, 5 of 5 on disk, node \d, \d/);
     await ask("Get", "fruit");
@@ -33,7 +33,7 @@ describe("on a real cluster", () => {
     await form().getByText("Earlier (3)").waitFor();
   });
 
-  test("Enter puts, and a follower that is asked forwards", async () => {
+  test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
     const leader = await playground.leader();
     const follower = leader.id === "1" ? "2" : "1";
     await chooseNode(follower);
@@ -50,19 +50,19 @@ describe("on a real cluster", () => {
     await chooseNode("");
   });
 
-  test("what cannot be asked is explained before it is sent", async () => {
+  test("the client panel explains an empty key or an oversized value before sending the request", async () => {
     await ask("Get", "");
     await said(/^To get, name a key\.$/);
     const focused = await page.evaluate("document.activeElement.getAttribute('name')");
     expect(focused).toBe("key");
     await form().getByRole("textbox", { name: "Key" }).fill("big");
-    // To type two million letters takes a while.
+    // Set the value directly, because typing two million characters is slow.
     await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
     await form().getByRole("button", { name: "Put", exact: true }).click();
     await said(/1\.5 MiB together; these have 2\.0 MiB/);
   });
 
-  test("keys and values are only ever text", async () => {
+  test("HTML in keys and values is rendered as text", async () => {
     const value = "<img src=x onerror=document.title='broken'>";
     await ask("Put", "<b id=evil>", value);
     await said(/^put <b id=evil> = <img.*revision/);
@@ -74,7 +74,7 @@ describe("on a real cluster", () => {
     await page.getByRole("tab", { name: "Log" }).click();
   });
 
-  test("'Connect your program' names the nodes, and its programs do, too", async () => {
+  test("the 'Connect your program' panel uses the nodes' addresses in its endpoints and sample code", async () => {
     const opener = form().getByRole("button", { name: "Connect your program" });
     await opener.click();
     const panel = page.getByRole("region", { name: "Connect your program" });
@@ -89,7 +89,7 @@ describe("on a real cluster", () => {
     expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
   });
 
-  test("a dead node shows how it died, and can be restarted from the inspector", async () => {
+  test("the inspector shows how a crashed node exited and can restart it", async () => {
     const leader = await playground.leader();
     const victim = leader.id === "1" ? "2" : "1";
     await choose(victim, "Crash");
@@ -105,9 +105,10 @@ describe("on a real cluster", () => {
     await expect.poll(happened).toContain(`Node ${victim} is up`);
   });
 
-  test("of a write that was rolled back it says that it was", async () => {
+  test("the client panel reports that an uncommitted write was overwritten and did not take effect", async () => {
     const leader = await playground.leader();
-    // So slow that it believes to lead until the write is in its log, on a slow machine, too.
+    // Slow down cluster time so that the isolated leader appends the write before it steps down,
+    // even on a slow host.
     await playground.call("SetSpeed", { speed: 0.01 });
     await choose(leader.id, "Isolate");
     await page.locator(".wall-label").waitFor();
@@ -127,7 +128,7 @@ describe("on a real cluster", () => {
     await chooseNode("");
   });
 
-  test("the tape leads back into the past and out of it", async () => {
+  test("the timeline seeks into the past and returns to the live view", async () => {
     const slider = page.getByRole("slider", { name: "Moment shown" });
     const live = page.getByRole("button", { name: "Live", exact: true });
     await slider.press("Home");
@@ -143,7 +144,7 @@ describe("on a real cluster", () => {
     await expect.poll(() => live.getAttribute("aria-pressed")).toBe("true");
   });
 
-  test("no barrier with the store, the followers and the earlier requests open", async () => {
+  test("axe finds no accessibility violations with the store, followers and request history open", async () => {
     await page.getByRole("tab", { name: "Store" }).click();
     await form()
       .getByText(/^Earlier/)
@@ -155,7 +156,7 @@ describe("on a real cluster", () => {
   });
 });
 
-describe("on recordings", () => {
+describe("panels on recordings", () => {
   let browser: Browser;
   let built: BuiltPage;
   beforeAll(async () => {
@@ -175,14 +176,14 @@ describe("on recordings", () => {
     const opened = await openRecording(browser, built, observations, "&at=end", { viewport });
     try {
       await act(opened.page);
-      expect(opened.complaints).toEqual([]);
+      expect(opened.consoleErrors).toEqual([]);
     } finally {
       await opened.page.context().close();
     }
   }
   const DESK = { width: 1440, height: 900 };
 
-  test("of a long log only the columns in sight exist; the newest are followed", async () => {
+  test("the log panel renders only the visible columns of a long log and can jump back to the newest entries", async () => {
     await on(busy(4, 1000), DESK, async (page) => {
       const grid = page.getByRole("grid", { name: "Logs of all nodes" });
       const cells = grid.getByRole("gridcell");
@@ -192,7 +193,8 @@ describe("on recordings", () => {
       expect(await newest.count()).toBe(0);
       const last = () => grid.getByRole("columnheader").last().textContent().then(Number);
       const before = await last();
-      // The first column is whole: empty ones at the right give the room.
+      // The first column must not be clipped. Empty columns on the right provide the space for
+      // that.
       const name = await grid.getByRole("rowheader").first().boundingBox();
       const lefts = await Promise.all((await cells.all()).map((cell) => cell.boundingBox()));
       const first = Math.min(...lefts.map((box) => box?.x ?? Infinity));
@@ -206,7 +208,7 @@ describe("on recordings", () => {
     });
   });
 
-  test("the log can be read by keyboard, entry by entry", async () => {
+  test("the log panel can be navigated entry by entry with the keyboard", async () => {
     await on(evening(), DESK, async (page) => {
       await page.getByRole("grid", { name: "Logs of all nodes" }).focus();
       const tip = page.getByRole("tooltip");
@@ -226,7 +228,7 @@ describe("on recordings", () => {
     });
   });
 
-  test("an evening is painted on the tape: terms, gaps, a kill", async () => {
+  test("the timeline draws term bands and a crash marker for the evening scenario", async () => {
     await on(evening(), DESK, async (page) => {
       const painted = (what: string) => page.locator(`.tape-paint ${what}`).count();
       await expect.poll(() => painted(".band")).toBeGreaterThanOrEqual(3);
@@ -234,7 +236,7 @@ describe("on recordings", () => {
     });
   });
 
-  test("on a phone logs, stores and the tape are sheets that open and close", async () => {
+  test("on a phone, the log, store and timeline panels are sheets that open on demand", async () => {
     await on(evening(), { width: 390, height: 844 }, async (page) => {
       const grid = page.getByRole("grid", { name: "Logs of all nodes" });
       const store = page.getByRole("region", { name: "Stores of all nodes" });
@@ -252,7 +254,7 @@ describe("on recordings", () => {
     });
   });
 
-  test("a recording cannot be asked, and says so", async () => {
+  test("the client panel explains that a recording cannot serve requests", async () => {
     await on(evening(), DESK, async (page) => {
       await page.getByRole("button", { name: "Put", exact: true }).click({ force: true });
       const result = page.getByRole("region", { name: "Result" });

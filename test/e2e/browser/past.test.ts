@@ -1,4 +1,7 @@
-/** Whoever opens the page, whenever, sees the same past: what was done, and how it looked then. */
+/**
+ * Tests that every client of the web UI sees the same event history and past states, regardless of
+ * when it connects.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
@@ -13,32 +16,35 @@ const clockOf = (of: Page) => of.locator(".tape-clock").textContent();
 const seconds = (clock: string | null) =>
   (clock ?? "").split(":").reduce((sum, part) => sum * 60 + Number(part), 0);
 
-/** Presses a key on the tape, and waits until another moment is shown. */
+/** Presses a key on the timeline slider and waits until the displayed time changes. */
 async function scrub(of: Page, key: string): Promise<void> {
   const before = await tapeOf(of).getAttribute("aria-valuetext");
   await tapeOf(of).press(key);
   await expect.poll(() => tapeOf(of).getAttribute("aria-valuetext")).not.toBe(before);
 }
 
-/** The lines of the feed, with their times. */
+/** Returns the entries of the event feed, including their timestamps. */
 function feedOf(of: Page): Promise<string[]> {
   return of.getByRole("region", { name: "What happened" }).locator("li").allTextContents();
 }
 
-/** When this happened, as the feed has it: in seconds, as the tape's clock counts them. */
+/**
+ * Returns the time, in seconds on the timeline's clock, of the first event feed entry that contains
+ * `text`.
+ */
 async function timeOf(of: Page, words: string): Promise<number> {
   const feed = of.getByRole("region", { name: "What happened" });
   const line = feed.getByRole("listitem").filter({ hasText: words });
   return seconds(await line.first().locator("time").textContent());
 }
 
-test("a reload forgets nothing, and a stranger sees the same", async () => {
+test("a reloaded page and a new visitor both see the complete history", async () => {
   const leader = await playground.leader();
   await playground.put("fruit", "pear");
   await page.getByRole("gridcell", { name: "fruit" }).first().waitFor();
-  // A while after the write all nodes have it.
+  // Two seconds after the write, every node has applied it.
   const pearAt = (await timeOf(page, "put fruit = pear")) + 2;
-  // The tape goes in steps of a second.
+  // Leave a margin before the next event, because the timeline moves in one-second steps.
   await expect.poll(async () => seconds(await clockOf(page))).toBeGreaterThan(pearAt + 2);
 
   await playground.call("CrashNode", { nodeId: leader.id });
@@ -48,9 +54,9 @@ test("a reload forgets nothing, and a stranger sees the same", async () => {
   await page.getByRole("button", { name: `Node ${leader.id}, follower` }).waitFor();
 
   const browser = page.context().browser()!;
-  const { page: stranger, complaints } = await openPage(browser, "about:blank", SIZE);
+  const { page: stranger, consoleErrors } = await openPage(browser, "about:blank", SIZE);
   await Promise.all([page.reload(), stranger.goto(playground.url)]);
-  // The clock is right from the first picture on.
+  // The clock must be correct from the first rendered frame.
   await stranger
     .getByRole("button", { name: /^Node \d/ })
     .first()
@@ -61,7 +67,7 @@ test("a reload forgets nothing, and a stranger sees the same", async () => {
       .poll(async () => (await feedOf(reader)).join("\n"))
       .toMatch(/put fruit = plum[^]*SIGKILL[^]*put fruit = pear/);
   }
-  // One of them may hear a moment later what has just happened.
+  // Poll, because the two pages may receive the latest event at slightly different times.
   await expect
     .poll(async () => [await feedOf(stranger), await feedOf(page)])
     .toSatisfy(([one, other]) => isDeepStrictEqual(one, other));
@@ -74,9 +80,9 @@ test("a reload forgets nothing, and a stranger sees the same", async () => {
     const store = reader.getByRole("row", { name: /fruit/ });
     await expect.poll(() => store.textContent()).toContain("pear");
     expect(await store.textContent()).not.toContain("plum");
-    // And back to now.
+    // Return to the live view.
     await scrub(reader, "End");
     await expect.poll(() => store.textContent()).toContain("plum");
   }
-  expect(complaints).toEqual([]);
+  expect(consoleErrors).toEqual([]);
 });

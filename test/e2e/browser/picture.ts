@@ -1,16 +1,16 @@
 /**
- * `pnpm picture`: the README's pictures, and the one that those see who get a link to the public
- * page, taken from the running page of a running cluster.
+ * `pnpm picture` takes the README's screenshots and the static site's link preview image from the
+ * web UI of a running cluster.
  */
 import { join } from "node:path";
 import { chromium, type Page } from "playwright-core";
 import { startPlayground, type Playground } from "../processes/playground.ts";
 import { eventually } from "../processes/spawn.ts";
-import { bringBrowser, findBrowser } from "./find-browser.ts";
+import { installBrowser, findBrowser } from "./find-browser.ts";
 import { PATIENCE_MS, settled } from "./recorded-page.ts";
 
 const SIZE = { width: 1440, height: 900 };
-/** As sites show a link. */
+/** The standard size of a link preview image. */
 const PREVIEW_SIZE = { width: 1200, height: 630 };
 const WORDS = ["a=1", "b=7", "k=q", "a=2", "b=8", "z=0", "a=3", "fig=1", "b=9", "n=4"];
 
@@ -19,7 +19,7 @@ async function put(playground: Playground, word: string): Promise<void> {
   await playground.put(key, value);
 }
 
-/** Some history: three terms with a few writes each, at full speed. */
+/** Builds up some history at full speed: three terms with a few writes each. */
 async function live(playground: Playground): Promise<void> {
   await playground.call("SetSpeed", { speed: 1 });
   for (const [position, word] of WORDS.entries()) {
@@ -33,8 +33,8 @@ async function live(playground: Playground): Promise<void> {
 }
 
 /**
- * People's own programs: a lock with a line, and one that wants to hear of what is written. In slow motion
- * their leases last, however busy the machine is.
+ * Starts three demo clients: a watcher, a lock holder and a lock waiter. The cluster must be in
+ * slow motion so that their leases do not expire on a busy host.
  */
 async function programs(
   playground: Playground,
@@ -49,14 +49,16 @@ async function programs(
   await page.getByText("pg1 has the lock", { exact: true }).waitFor();
   await begin("pg2", "LOCK", "db/leader", leaderId);
   await page.getByText("pg2 waits", { exact: true }).waitFor();
-  // How they asked for it is no news any more.
+  // Wait until the label of the clients' last request has disappeared.
   await page
     .getByText(/^get .*: answered$/)
     .first()
     .waitFor({ state: "hidden" });
 }
 
-/** One node killed, one cut off and asking for votes, a write on its way. */
+/**
+ * Sets up the screenshot: one crashed node, one isolated pre-candidate and one uncommitted write.
+ */
 async function breakThings(playground: Playground, page: Page): Promise<void> {
   const leader = await playground.leader();
   const [killed = "", isolated = "", ...rest] = (await playground.nodes())
@@ -75,13 +77,13 @@ async function breakThings(playground: Playground, page: Page): Promise<void> {
   await page.getByLabel("Key", { exact: true }).fill("fruit");
   await page.getByLabel("Value", { exact: true }).fill("pear");
   await page.getByRole("button", { name: "Put", exact: true }).click();
-  await eventually("the write on its way to the followers", async () => {
+  await eventually("the leader to append the write", async () => {
     const status = (await playground.nodes()).find(({ id }) => id === leader.id);
     return Number(status?.lastIndex) > Number(status?.commitIndex);
   });
 }
 
-const browserPath = findBrowser() ?? (await bringBrowser());
+const browserPath = findBrowser() ?? (await installBrowser());
 if (browserPath === null) throw new Error("expected a Chromium: install one, or set CHROMIUM");
 const playground = await startPlayground(["--nodes", "5"]);
 const browser = await chromium.launch({
@@ -100,7 +102,8 @@ try {
     ["light", "page-light.png"],
   ] as const) {
     await page.emulateMedia({ colorScheme: scheme });
-    // The colours fade into each other, a moment later: none of them may still be on its way.
+    // The theme transition starts after a short delay. Wait until no CSS transition has run for 200
+    // ms.
     await page.waitForFunction(`(() => {
       const fading = document.getAnimations().some((moving) => moving instanceof CSSTransition);
       if (fading || window.fadedTo !== "${scheme}") window.fadedAtMs = performance.now();

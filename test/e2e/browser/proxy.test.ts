@@ -1,6 +1,6 @@
 /**
- * The page for others: behind a reverse proxy as nginx is by default (Host is the target's, no sockets
- * pass), by an address with a token.
+ * Tests the web UI with a token URL behind a reverse proxy. The proxy behaves like nginx's default
+ * configuration: it rewrites the Host header and does not forward WebSocket upgrades.
  */
 import { once } from "node:events";
 import { createServer, request, type Server } from "node:http";
@@ -10,13 +10,16 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
 import { launch, openPage } from "./recorded-page.ts";
 
-/** A page of another site: by its host, as browsers tell sites apart. */
+/**
+ * The path of a mock webmail page. The test loads it under another host name, so the browser treats
+ * its link as cross-site.
+ */
 const MAIL = "/mail";
 const SIZE = { width: 1280, height: 720 };
 
 let proxy: Server;
 let port: number;
-/** What the printed address ends with. */
+/** The query string of the URL that the playground prints, which contains the access token. */
 let token: string;
 let playground: Playground;
 let browser: Browser;
@@ -60,7 +63,7 @@ afterAll(async () => {
   proxy.close();
 });
 
-test("by the address that was named the page works, clicked in a mail, too", async () => {
+test("the web UI works behind a proxy at an allowed origin when opened from a cross-site link", async () => {
   const { page } = await openPage(browser, `http://localhost:${port}${MAIL}`, SIZE);
   await page.getByRole("link").click();
   await page.getByRole("button", { name: /^Node 1, leader/ }).waitFor();
@@ -68,7 +71,7 @@ test("by the address that was named the page works, clicked in a mail, too", asy
   await page.getByRole("button", { name: "Put" }).click();
   await page.getByRole("region", { name: "Result" }).getByText("revision").waitFor();
 
-  // Whoever looks at the past stays there when the proxy ends the connection.
+  // A user who is viewing the past must stay at the same time when the proxy drops the connection.
   const tape = page.getByRole("slider", { name: "Moment shown" });
   await tape.press("Home");
   const shown = await tape.getAttribute("aria-valuetext");
@@ -79,7 +82,7 @@ test("by the address that was named the page works, clicked in a mail, too", asy
   expect(await tape.getAttribute("aria-valuetext")).toBe(shown);
 });
 
-test("by another it says what was refused, and how to allow it", async () => {
+test("at an origin that is not allowed, the web UI shows the --allow-origin flag to use", async () => {
   const address = `http://localhost:${port}`;
   const { page } = await openPage(browser, `${address}/${token}`, SIZE);
   await page.getByText(`--allow-origin ${address} `).waitFor();

@@ -1,4 +1,4 @@
-/** `pnpm build:static`, on a file server that knows nothing but files. */
+/** Builds the static site (`pnpm build:static`) and serves it from a plain file server. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -8,10 +8,13 @@ import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { TYPES } from "./recorded-page.ts";
 
-/** Not at the root. */
+/**
+ * The base path of the site. A subdirectory verifies that the site does not depend on being served
+ * from the root.
+ */
 export const BASE = "/some/where/";
 
-/** Knows files, and nothing else. */
+/** Starts an HTTP server that serves only the static files in `directory`. */
 function serve(directory: string): Promise<Server> {
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? "/", "http://localhost");
@@ -29,7 +32,7 @@ function serve(directory: string): Promise<Server> {
 }
 
 export interface Site {
-  /** Where its files are. */
+  /** The directory that contains the built files. */
   readonly directory: string;
   readonly url: string;
   close(): void;
@@ -39,7 +42,8 @@ export async function buildSite(): Promise<Site> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-public-"));
   const script = join(import.meta.dirname, "../../../apps/web/bin/build-static.ts");
   const built = spawnSync(process.execPath, [script, "--out", directory], { encoding: "utf8" });
-  if (built.stderr !== "") throw new Error(`the page could not be built: ${built.stderr}`);
+  if (built.stderr !== "")
+    throw new Error(`expected the static site to build, got: ${built.stderr}`);
   const server = await serve(directory);
   return {
     directory,

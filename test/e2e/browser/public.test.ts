@@ -1,4 +1,7 @@
-/** `pnpm build:static`: the page on a plain file server, under a path, with nothing behind it. */
+/**
+ * Tests the static site (`pnpm build:static`), served from a subdirectory of a plain file server
+ * with no backend.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -23,7 +26,10 @@ afterAll(async () => {
   site?.close();
 });
 
-/** A browser of a person's own. */
+/**
+ * Runs `act` on the site in a fresh browser context, and asserts that no console errors were
+ * logged.
+ */
 async function visit<Result>(
   act: (page: Page, context: BrowserContext) => Promise<Result>,
   address = url,
@@ -32,11 +38,11 @@ async function visit<Result>(
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE_MS);
-  const complaints = complaintsOf(page);
+  const consoleErrors = complaintsOf(page);
   await page.goto(address);
   try {
     const result = await act(page, context);
-    expect(complaints).toEqual([]);
+    expect(consoleErrors).toEqual([]);
     return result;
   } finally {
     await context.close();
@@ -46,7 +52,7 @@ async function visit<Result>(
 const crashed = (page: Page) => page.getByRole("button", { name: /^Node \d, .*crashed/ });
 const leader = (page: Page) => page.getByRole("button", { name: /^Node \d, leader/ });
 
-/** "Node 3"; empty: nobody leads. */
+/** Returns the leader's name, such as "Node 3", or an empty string if there is no leader. */
 async function leaderName(page: Page): Promise<string> {
   const labels = await leader(page).evaluateAll((nodes) =>
     nodes.map((node) => node.getAttribute("aria-label") ?? ""),
@@ -54,7 +60,7 @@ async function leaderName(page: Page): Promise<string> {
   return labels[0]?.split(",")[0] ?? "";
 }
 
-/** Goes back to the moment of the latest line that says so, under 'What happened'. */
+/** Seeks to the latest event feed entry that contains `text`. */
 async function goBackTo(page: Page, words: string): Promise<void> {
   const lines = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
   await lines.filter({ hasText: words }).first().getByTitle("Show this moment").click();
@@ -65,7 +71,7 @@ async function choose(page: Page, node: string, item: string): Promise<void> {
   await page.getByRole("menuitem", { name: item }).click();
 }
 
-test("little is loaded before the first picture, the simulator included", async () => {
+test("the static site loads under 300 kB of gzipped code, simulator included, before it shows a leader", async () => {
   const loaded = await visit(async (page) => {
     const names = new Set<string>();
     page.on("request", (request) => names.add(new URL(request.url()).pathname.slice(BASE.length)));
@@ -78,7 +84,7 @@ test("little is loaded before the first picture, the simulator included", async 
   expect(packed.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(300_000);
 });
 
-test("a cluster is there, answers, and survives its leader; its past has another future", async () => {
+test("the simulated cluster serves a write, survives a leader crash and can branch from a past state", async () => {
   await visit(async (page) => {
     await leader(page).first().waitFor();
     const first = await leaderName(page);
@@ -91,7 +97,8 @@ test("a cluster is there, answers, and survives its leader; its past has another
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));
 
-    // Before the crash it still leads. There another node is killed: it never happened.
+    // Before the crash, the first node is still the leader. Crashing another node there starts a
+    // branch in which the first crash never happens.
     await goBackTo(page, "fruit");
     await expect.poll(() => leaderName(page)).toBe(first);
     const other = first === "Node 1" ? "Node 2" : "Node 1";
@@ -102,7 +109,7 @@ test("a cluster is there, answers, and survives its leader; its past has another
   });
 });
 
-test("a link opens the same moment elsewhere", async () => {
+test("a copied link opens the same simulation state in another browser, and a damaged link is reported", async () => {
   const { link, shown } = await visit(async (page) => {
     await leader(page).first().waitFor();
     await page.getByRole("button", { name: "Freeze" }).click();
@@ -121,9 +128,9 @@ test("a link opens the same moment elsewhere", async () => {
       await crashed(page).waitFor();
       await expect.poll(() => nodeLabels(page)).toEqual(shown);
       expect(await page.getByText("it may differ").count()).toBe(0);
-      // The moment stays.
+      // The simulation opens frozen at the linked time.
       await page.getByRole("button", { name: "Thaw" }).waitFor();
-      // As pages of courses write it.
+      // Course websites often HTML-escape the ampersands in a link.
     },
     link.replaceAll("&", "&amp;"),
   );
@@ -135,7 +142,7 @@ test("a link opens the same moment elsewhere", async () => {
   );
 });
 
-test("an election, and another one in its past: the winner's requests are dropped", async () => {
+test("replaying an election with the winner's pre-vote requests dropped elects another node", async () => {
   await visit(async (page) => {
     const due = page.getByRole("region", { name: "Due next" });
     await due.waitFor();
@@ -150,11 +157,13 @@ test("an election, and another one in its past: the winner's requests are droppe
     await goBackTo(page, `${dead} was killed`);
     await expect.poll(() => leaderName(page)).toBe("");
     const requests = due.getByRole("button", { name: `${winner}'s request for a pre-vote` });
-    // However quick the steps are: the first begins the other future, the next ones go on in it.
+    // Even two steps in quick succession must create only one branch: the first step creates it and
+    // the second continues in it.
     const futures = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
     await due.getByRole("button", { name: "Step" }).dblclick();
     await expect.poll(() => futures.count()).toBeGreaterThan(1);
-    // Each step is seen before the next: one too many would deliver the first of the requests.
+    // Wait for each step to render before the next, because one extra step would deliver the first
+    // pre-vote request.
     for (let shown = await due.innerText(); (await requests.count()) === 0;) {
       await due.getByRole("button", { name: "Step" }).click();
       await expect.poll(() => due.innerText()).not.toBe(shown);
@@ -170,14 +179,17 @@ test("an election, and another one in its past: the winner's requests are droppe
     await page.getByRole("button", { name: "Thaw" }).click();
     await page.getByRole("button", { name: new RegExp(`^${other}, leader`) }).waitFor();
     expect(await futures.count()).toBe(2);
-    // Frozen at a moment that the address names, it is the same election on every machine.
+    // The URL fixes the seed and the frozen start time, so the election is the same on every host.
   }, `${url}?simulate=42&at=1`);
 });
 
-/** Each has something that the others have not; packages/lessons plays all that there are. */
+/**
+ * The lessons to play in the browser, each of which uses a feature that the others do not. The
+ * tests in packages/lessons play every lesson.
+ */
 const PLAYED = ["how-many", "two-leaders", "a-snapshot", "new-members", "missing-nothing"];
 
-/** Has a lesson done from its first step to the answer to its question. */
+/** Plays the current lesson from its first step to its conclusion. */
 async function playLesson(page: Page): Promise<void> {
   const lesson = page.getByRole("region", { name: "Lesson" });
   const button = (name: string) => lesson.getByRole("button", { name, exact: true });
@@ -192,7 +204,7 @@ async function playLesson(page: Page): Promise<void> {
   }
 }
 
-/** The same in a lecture, with nothing but the keys of a presenter's remote. */
+/** Plays the current lesson in lecture mode, using only the keys of a presentation remote. */
 async function giveLecture(page: Page): Promise<void> {
   const lesson = page.getByRole("region", { name: "Lesson" });
   await lesson.getByRole("img", { name: /^Step 1 of/ }).waitFor();
@@ -207,12 +219,12 @@ async function giveLecture(page: Page): Promise<void> {
   expect(await page.locator(":root[data-lecture]").count()).toBe(1);
 }
 
-test("lessons happen, from the first step to the answer", { timeout: 600_000 }, async () => {
+test("lessons run from the first step to the conclusion", { timeout: 600_000 }, async () => {
   await visit(async (page) => {
     const lesson = page.getByRole("region", { name: "Lesson" });
     const heading = lesson.getByRole("heading", { level: 2 });
     const following = lesson.getByRole("link", { name: "Next lesson" });
-    // Who is here for the first time is offered the first one.
+    // A first-time visitor is offered the first lesson.
     const first = page.locator(".first-visit").getByRole("link");
     const title = await first.innerText();
     await first.click();
@@ -245,7 +257,7 @@ function nodeLabels(page: Page): Promise<(string | null)[]> {
     .evaluateAll((nodes) => nodes.map((node) => node.getAttribute("aria-label")));
 }
 
-test("once it was open it needs no network", async () => {
+test("the static site works offline after the first visit", async () => {
   await visit(async (page, context) => {
     await leader(page).first().waitFor();
     await page.evaluate("navigator.serviceWorker.ready.then(() => true)");
@@ -256,7 +268,7 @@ test("once it was open it needs no network", async () => {
   });
 });
 
-test("a reload brings back the cluster, what was done to it, and the moment", async () => {
+test("a reload restores the simulated cluster, the injected faults and the current time", async () => {
   await visit(async (page) => {
     await leader(page).first().waitFor();
     await page.getByRole("button", { name: "Crash the leader" }).click();
@@ -268,7 +280,7 @@ test("a reload brings back the cluster, what was done to it, and the moment", as
         .evaluateAll((all) => all.map((node) => node.getAttribute("aria-label")));
     await page.getByRole("button", { name: "Thaw" }).waitFor();
     const before = await nodes();
-    // It is kept once a second.
+    // The simulation is saved to sessionStorage once per second.
     await expect
       .poll(() => page.evaluate(() => sessionStorage.getItem("raftarium.simulated")))
       .toContain('"frozen":true');
@@ -278,7 +290,7 @@ test("a reload brings back the cluster, what was done to it, and the moment", as
   });
 });
 
-test("a part that can't be loaded says so, can be tried again, and leaves the rest alone", async () => {
+test("a panel whose code fails to load shows an error and can be retried while the rest keeps working", async () => {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE_MS);
@@ -295,7 +307,7 @@ test("a part that can't be loaded says so, can be tried again, and leaves the re
   await context.close();
 });
 
-test("where its scripts can't run the page says why", async () => {
+test("the static site explains that it cannot run from a file URL or in a sandboxed iframe", async () => {
   const page = await browser.newPage();
   await page.goto(pathToFileURL(join(directory, "index.html")).href);
   await page.getByText("can't run from a file").waitFor();

@@ -1,4 +1,7 @@
-/** The built page, fed with a recording: no cluster, no server. */
+/**
+ * Helpers that launch Chromium, build the web UI and open it on a recording without a cluster or a
+ * server.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -6,7 +9,7 @@ import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import type { Observation } from "@raftarium/observer";
 import { chromium, type Browser, type BrowserContextOptions, type Page } from "playwright-core";
-import { bringBrowser, findBrowser } from "./find-browser.ts";
+import { installBrowser, findBrowser } from "./find-browser.ts";
 
 const WEB = join(import.meta.dirname, "../../../apps/web");
 const VITE = join(WEB, "node_modules/.bin/vite");
@@ -32,9 +35,9 @@ const ARGUMENTS = [
 ];
 
 export async function launch(): Promise<Browser> {
-  const executablePath = findBrowser() ?? (await bringBrowser());
+  const executablePath = findBrowser() ?? (await installBrowser());
   if (executablePath === null) {
-    throw new Error("expected a Chromium, found none: install one, or name it in CHROMIUM");
+    throw new Error("expected a Chromium, found none: install one, or set CHROMIUM to its path");
   }
   return await chromium.launch({ executablePath, args: ARGUMENTS });
 }
@@ -44,8 +47,8 @@ export interface BuiltPage extends Disposable {
 }
 
 /**
- * Builds the page into a directory of its own, which goes when it is disposed of; or takes the one that
- * was built for all test files: `BUILT_PAGE` names its directory.
+ * Builds the web UI into a temporary directory that is removed on disposal. If the `BUILT_PAGE`
+ * environment variable is set, reuses the shared build in that directory instead.
  */
 export function buildPage(): BuiltPage {
   const built = process.env["BUILT_PAGE"];
@@ -56,31 +59,36 @@ export function buildPage(): BuiltPage {
   const remove = () => rmSync(directory, { recursive: true, force: true });
   if (status !== 0) {
     remove();
-    throw new Error(`expected the page to build, got: ${stderr}`);
+    throw new Error(`expected the web UI to build, got: ${stderr}`);
   }
   return { directory, [Symbol.dispose]: remove };
 }
 
 export interface OpenedPage {
   readonly page: Page;
-  /** What it has complained of so far. */
-  readonly complaints: readonly string[];
+  /** The console errors, console warnings and uncaught exceptions so far. */
+  readonly consoleErrors: readonly string[];
 }
 
-/** From now on: what the page says on its console that is not just talk, and errors it throws. */
+/**
+ * Returns an array that collects the page's future console errors, console warnings and uncaught
+ * exceptions.
+ */
 export function complaintsOf(page: Page): readonly string[] {
-  const complaints: string[] = [];
+  const consoleErrors: string[] = [];
   page.on("console", (message) => {
-    if (message.type() === "error" || message.type() === "warning") complaints.push(message.text());
+    if (message.type() === "error" || message.type() === "warning") consoleErrors.push(message.text());
   });
-  page.on("pageerror", (error) => complaints.push(error.message));
-  return complaints;
+  page.on("pageerror", (error) => consoleErrors.push(error.message));
+  return consoleErrors;
 }
 
-/** For each step on a page: browsers have a lot to do, and a busy machine takes its time. */
+/**
+ * The timeout of each Playwright action. It is generous because browsers are slow on a busy host.
+ */
 export const PATIENCE_MS = 120_000;
 
-/** Opens a playground's page in a context of its own. */
+/** Opens `url` in a new browser context. */
 export async function openPage(
   browser: Browser,
   url: string,
@@ -89,19 +97,22 @@ export async function openPage(
   const context = await browser.newContext({ viewport });
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE_MS);
-  const complaints = complaintsOf(page);
+  const consoleErrors = complaintsOf(page);
   await page.goto(url);
-  return { page, complaints };
+  return { page, consoleErrors };
 }
 
-/** Waits two frames, and for whatever they set in motion. */
+/** Waits for two animation frames and then for all running animations to finish. */
 export async function settled(page: Page): Promise<void> {
   await page.evaluate(`new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))
     .then(() => Promise.allSettled(document.getAnimations().map((moving) => moving.finished)))
     .then(() => true)`);
 }
 
-/** Opens the page on a recording. `query` is what recorded.ts understands: "&at=end". */
+/**
+ * Opens the web UI on a recording of `observations`. `query` holds additional URL parameters, such
+ * as "&at=end".
+ */
 export async function openRecording(
   browser: Pick<Browser, "newContext">,
   built: BuiltPage,
@@ -124,10 +135,10 @@ export async function openRecording(
   });
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE_MS);
-  const complaints = complaintsOf(page);
+  const consoleErrors = complaintsOf(page);
   await page.goto(`${ORIGIN}/?recording=/recording.jsonl${query}`);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   await page.evaluate("document.fonts.ready.then(() => true)");
   await settled(page);
-  return { page, complaints };
+  return { page, consoleErrors };
 }

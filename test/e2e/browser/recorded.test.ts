@@ -1,4 +1,7 @@
-/** The page on recordings: what must hold at every size and in every state, with no cluster. */
+/**
+ * Tests the web UI's layout, accessibility and interactions at several sizes, using recordings
+ * instead of a cluster.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -39,14 +42,17 @@ afterAll(async () => {
   built[Symbol.dispose]();
 });
 
-/** Opens the end of a story, does something there, and closes the page whatever happens. */
+/**
+ * Opens a scenario's recording at its end, runs `act` and asserts that no console errors were
+ * logged. Always closes the page.
+ */
 async function on(
   story: () => Scene,
   options: Parameters<typeof openRecording>[4],
   act: (page: Page) => Promise<void>,
 ): Promise<void> {
   const { observations } = story();
-  const { page, complaints } = await openRecording(
+  const { page, consoleErrors } = await openRecording(
     browser,
     built,
     observations,
@@ -55,7 +61,7 @@ async function on(
   );
   try {
     await act(page);
-    expect(complaints).toEqual([]);
+    expect(consoleErrors).toEqual([]);
   } finally {
     await page.context().close();
   }
@@ -63,26 +69,29 @@ async function on(
 
 const DESK = { viewport: { width: 1440, height: 900 } };
 
-test("what the page loads at first is made for use, and under 250 kB as it is sent", () => {
+test("the web UI's initial scripts are a production build and under 250 kB gzipped", () => {
   const page = readFileSync(join(built.directory, "index.html"), "utf8");
   const names = [...page.matchAll(/(?:src|href)="\/([^"]+\.js)"/g)].map(([, name]) => name ?? "");
   const scripts = names.map((name) => readFileSync(join(built.directory, name), "utf8"));
   const bytes = scripts.map((script) => gzipSync(script).length).reduce((a, b) => a + b, 0);
   expect(bytes).toBeGreaterThan(50_000);
   expect(bytes).toBeLessThan(250_000);
-  // React's development version, which is larger and much slower.
+  // `jsxDEV` indicates React's development build, which is larger and much slower.
   expect(scripts.filter((script) => script.includes("jsxDEV"))).toEqual([]);
 });
 
-describe("no barrier in either theme: axe finds nothing", () => {
+describe("accessibility", () => {
   const stories = { healthy, splitVote, crashedAndPaused, lostDirectory, slowLink };
-  test.each(Object.entries(stories))("%s", async (_name, story) => {
-    await on(story, DESK, async (page) => {
-      expect(await barriersInThemes(page)).toEqual([]);
-    });
-  });
+  test.each(Object.entries(stories))(
+    "axe finds no accessibility violations in either theme in the %s scenario",
+    async (_name, story) => {
+      await on(story, DESK, async (page) => {
+        expect(await barriersInThemes(page)).toEqual([]);
+      });
+    },
+  );
 
-  test("with a menu, the help and a link open", async () => {
+  test("axe finds no accessibility violations with a node menu, a link's settings or the help open", async () => {
     await on(healthy, DESK, async (page) => {
       await page.getByRole("button", { name: /^Node 1,/ }).click();
       expect(await barriersInThemes(page)).toEqual([]);
@@ -99,14 +108,15 @@ describe("no barrier in either theme: axe finds nothing", () => {
 const CLIENTS =
   ".clients-title, .clients-count, .client-title, .client-name, .client-note, .client-state, .client";
 
-describe("nothing overlaps, nothing is cut off", () => {
+describe("layout", () => {
   for (const viewport of SIZES) {
-    test(`at ${viewport.width}x${viewport.height}`, async () => {
+    test(`no elements overlap or overflow at ${viewport.width}x${viewport.height}`, async () => {
       await on(
         () => programs(isolated()),
         { viewport },
         async (page) => {
-          // On a phone the log and the tape are sheets: they may lie over the rest.
+          // On a phone, the log and the timeline are sheets, which are allowed to cover other
+          // regions.
           const sheets = viewport.width < 500 ? "" : ", .log-area, .tape-area";
           const regions = `.top, .stage-area, .side${sheets}`;
           expect(overlapping(await boxesOf(page, regions))).toEqual([]);
@@ -132,7 +142,10 @@ describe("nothing overlaps, nothing is cut off", () => {
   }
 });
 
-/** What must stand apart wherever a cluster is shown. */
+/**
+ * Asserts that the nodes and their labels lie inside `frame`, and that labels of the same kind do
+ * not overlap.
+ */
 async function expectWhole(page: Pick<Page, "locator">, frame: Box): Promise<void> {
   const nodes = await boxesOf(page, ".node-button, .node .ring");
   expect(nodes.length).toBeGreaterThanOrEqual(5);
@@ -147,7 +160,7 @@ async function expectWhole(page: Pick<Page, "locator">, frame: Box): Promise<voi
   }
 }
 
-test("on a slide, in a frame of 640x360, the cluster is whole, and nothing scrolls", async () => {
+test("the whole cluster and the timeline fit in a 640x360 iframe", async () => {
   await on(healthy, { viewport: { width: 700, height: 400 } }, async (page) => {
     const address = page.url();
     await page.setContent(
@@ -157,16 +170,17 @@ test("on a slide, in a frame of 640x360, the cluster is whole, and nothing scrol
     await slide.getByRole("button", { name: /^Node 1,/ }).waitFor();
     const [frame] = await boxesOf(page, "iframe");
     const [tape] = await boxesOf(slide, ".tape-area");
-    if (frame === undefined || tape === undefined) throw new Error("expected a frame and a tape");
+    if (frame === undefined || tape === undefined)
+      throw new Error("expected an iframe and a timeline");
     expect(tape.y + tape.height).toBeLessThanOrEqual(frame.y + frame.height);
     await expectWhole(slide, { ...frame, height: tape.y - frame.y });
     expect(overlapping(await boxesOf(slide, ".node-button"))).toEqual([]);
   });
 });
 
-test("on paper the stage and the logs are whole, on one sheet", async () => {
+test("the cluster and the logs fit on one printed page, in the light theme", async () => {
   await on(partition, { ...DESK, colorScheme: "dark" }, async (page) => {
-    // A4 and Letter, without their margins.
+    // The printable areas of A4 and Letter paper, in pixels.
     for (const [width, height] of [
       [1046, 718],
       [740, 980],
@@ -188,7 +202,7 @@ test("on paper the stage and the logs are whole, on one sheet", async () => {
   });
 });
 
-test("in the system's contrast themes entries, the commit line and the chosen tab are seen", async () => {
+test("log entries, the commit line and the selected tab are visible in forced-colors mode", async () => {
   const forced = { ...DESK, colorScheme: "dark", forcedColors: "active" } as const;
   await on(healthy, forced, async (page) => {
     const colour = (selector: string, property: string) =>
@@ -202,7 +216,7 @@ test("in the system's contrast themes entries, the commit line and the chosen ta
   });
 });
 
-test("the sentence keeps its line, and the page its place, whatever it says", async () => {
+test("a long status line is truncated, expands on focus and never shifts the layout", async () => {
   for (const viewport of [
     { width: 1280, height: 720 },
     { width: 390, height: 844 },
@@ -223,7 +237,7 @@ test("the sentence keeps its line, and the page its place, whatever it says", as
   }
 });
 
-test("beside the bar's buttons a sentence has two lines", async () => {
+test("on a desktop, the status line wraps to two lines next to the toolbar buttons", async () => {
   await on(partition, DESK, async (page) => {
     const line = "document.querySelector('.sentence')";
     await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(4)`);
@@ -232,7 +246,7 @@ test("beside the bar's buttons a sentence has two lines", async () => {
   });
 });
 
-test("a node's menu hides no other node", async () => {
+test("a node's menu does not cover any node", async () => {
   await on(healthy, { viewport: { width: 1280, height: 720 } }, async (page) => {
     for (const nodeId of [1, 2, 3, 4, 5]) {
       await page.getByRole("button", { name: new RegExp(`^Node ${nodeId},`) }).click();
@@ -245,8 +259,8 @@ test("a node's menu hides no other node", async () => {
   });
 });
 
-describe("by keyboard", () => {
-  test("a node's menu opens, moves by arrows, closes, and gives the focus back", async () => {
+describe("keyboard control", () => {
+  test("a node's menu opens with Enter, moves with the arrow keys and restores focus on Escape", async () => {
     await on(crashedAndPaused, DESK, async (page) => {
       const node = page.getByRole("button", { name: /^Node 1,/ });
       await node.focus();
@@ -272,7 +286,7 @@ describe("by keyboard", () => {
     });
   });
 
-  test("K takes up the hammer and lays it down, but not while somebody writes", async () => {
+  test("the K key toggles the hammer tool, except while a text field has focus", async () => {
     await on(healthy, DESK, async (page) => {
       const hammer = page.getByRole("button", { name: /^Hammer/ });
       await page.keyboard.press("k");
@@ -285,7 +299,7 @@ describe("by keyboard", () => {
   });
 });
 
-test("each node, and nothing else, is a button named Node", async () => {
+test("the buttons whose names start with Node are exactly the five nodes", async () => {
   await on(partition, DESK, async (page) => {
     const names = await page
       .getByRole("button", { name: /^Node / })
@@ -295,7 +309,7 @@ test("each node, and nothing else, is a button named Node", async () => {
   });
 });
 
-test("a node that lost its data directory says so: on the stage, in its box and in its name", async () => {
+test("a lost data directory is reported on the stage, in the inspector and in the node's accessible name", async () => {
   await on(lostDirectory, DESK, async (page) => {
     const why = "is excluded: its data directory was lost";
     await page.getByRole("button", { name: new RegExp(`^Node \\d, ${why}, term`) }).click();
@@ -306,14 +320,14 @@ test("a node that lost its data directory says so: on the stage, in its box and 
   });
 });
 
-test("what cannot be done now says why", async () => {
+test("clicking a control that is unavailable on a recording shows the reason", async () => {
   await on(healthy, DESK, async (page) => {
     await page.getByRole("button", { name: "Freeze" }).click({ force: true });
     await page.getByText("nothing can be asked of it").waitFor();
   });
 });
 
-test("a message says what it carries when it is clicked", async () => {
+test("clicking a message in flight shows its type, sender and receiver", async () => {
   const folding = createFold();
   for (const observation of healthy().observations) folding.apply(observation);
   const view = folding.snapshot();
@@ -333,7 +347,7 @@ test("a message says what it carries when it is clicked", async () => {
   });
 });
 
-/** What an SVG document says of these parts, in its order. */
+/** Returns the style attributes of each SVG element with the class `part`, in document order. */
 function looksOf(svg: string, part: string): Record<string, string>[] {
   return [...svg.matchAll(new RegExp(`<\\w+ class="${part}"[^>]*>`, "g"))].map(([element]) =>
     Object.fromEntries(
@@ -344,7 +358,7 @@ function looksOf(svg: string, part: string): Record<string, string>[] {
   );
 }
 
-test("the page draws its nodes and links as the exported picture does", async () => {
+test("the web UI draws nodes and links with the same styles as the exported SVG", async () => {
   for (const story of [splitVote, crashedAndPaused]) {
     const folding = createFold();
     for (const observation of story().observations) folding.apply(observation);
@@ -363,7 +377,7 @@ test("the page draws its nodes and links as the exported picture does", async ()
   }
 });
 
-test("a stroke across a link asks for its cut, a stroke across nothing does not", async () => {
+test("dragging across a link requests a cut, and dragging across empty space does not", async () => {
   await on(healthy, DESK, async (page) => {
     const stage = await page.locator(".stage").boundingBox();
     const line = await page.getByRole("button", { name: /^Link between 3 and 4/ }).boundingBox();
@@ -383,7 +397,7 @@ test("a stroke across a link asks for its cut, a stroke across nothing does not"
   });
 });
 
-test("the theme is kept", async () => {
+test("the selected theme persists across a reload", async () => {
   await on(healthy, { ...DESK, colorScheme: "dark" }, async (page) => {
     const theme = () => page.evaluate("document.documentElement.dataset.theme");
     expect(await theme()).toBe("dark");

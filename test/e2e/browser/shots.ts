@@ -1,6 +1,8 @@
 /**
- * Pictures of every state of the page, at several sizes, in both themes, for people to look at:
- * `node test/e2e/browser/shots.ts [DIRECTORY] [STORY...]`; SIZE and THEME choose among them.
+ * Takes screenshots of every state of the web UI, at several sizes and in both themes, for manual
+ * review.
+ * Usage: `node test/e2e/browser/screenshots.ts [DIRECTORY] [NAME...]`. The SIZE and THEME
+ * environment variables select one size or theme.
  */
 import { mkdir, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -30,7 +32,7 @@ const THEMES = ["dark", "light"] as const;
 
 interface Shot {
   readonly story: () => Scene;
-  /** What to do on the page before the picture. */
+  /** An action to perform before the screenshot is taken. */
   readonly act?: (page: Page) => Promise<void>;
 }
 
@@ -78,7 +80,7 @@ try {
     for (const { name: sizeName, width, height } of sizes) {
       for (const colorScheme of themes) {
         const viewport = { width, height };
-        const { page, complaints } = await openRecording(browser, built, observations, "&at=end", {
+        const { page, consoleErrors } = await openRecording(browser, built, observations, "&at=end", {
           viewport,
           colorScheme,
           deviceScaleFactor: width < 500 ? 2 : 1,
@@ -87,7 +89,7 @@ try {
         await settled(page);
         const path = join(directory, `${name}-${sizeName}-${colorScheme}.png`);
         await page.screenshot({ path });
-        for (const complaint of complaints) process.stderr.write(`${name}: ${complaint}\n`);
+        for (const complaint of consoleErrors) process.stderr.write(`${name}: ${complaint}\n`);
         await page.context().close();
       }
     }

@@ -1,6 +1,7 @@
 /**
- * A seed is one life, whoever runs it: the simulator, bundled for the page and run in Chromium,
- * gives the same trace as here. Only integers and exactly rounded operations make that so.
+ * Tests that the simulator is deterministic across runtimes: a seed produces the same trace in
+ * Chromium as in Node.js. This holds because the simulator uses only integers and exactly rounded
+ * operations.
  */
 import type { TimedAction } from "@raftarium/faults";
 import { simulate } from "@raftarium/simulator";
@@ -10,7 +11,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { launch } from "./recorded-page.ts";
 
-const WORLDS = [
+const CONFIGS = [
   { seed: 1, nodeCount: 3, seconds: 10 },
   { seed: 2, nodeCount: 5, seconds: 10 },
   { seed: 43, nodeCount: 5, seconds: 10 },
@@ -28,8 +29,8 @@ beforeAll(async () => {
         contents: `import { simulate } from "@raftarium/simulator";
           import { momentOf } from "@raftarium/simulator/cluster";
           globalThis.momentOf = momentOf;
-          globalThis.traceOf = (world) => {
-            const { traceHash, eventCount } = simulate(world);
+          globalThis.traceOf = (config) => {
+            const { traceHash, eventCount } = simulate(config);
             return { traceHash, eventCount };
           };`,
         resolveDir: import.meta.dirname,
@@ -51,25 +52,29 @@ afterAll(async () => {
   await browser?.close();
 });
 
-test("a seed has the same trace in Node.js and in Chromium", { timeout: 120_000 }, async () => {
-  const page = await browser.newPage();
-  await page.addScriptTag({ content: bundle });
-  for (const world of WORLDS) {
-    const there = await page.evaluate(
-      (asked) =>
-        (
-          globalThis as unknown as {
-            traceOf(world: object): { traceHash: string; eventCount: number };
-          }
-        ).traceOf(asked),
-      world,
-    );
-    const { traceHash, eventCount } = simulate(world);
-    expect(there, `seed ${world.seed}`).toEqual({ traceHash, eventCount });
-    expect(eventCount).toBeGreaterThan(1000);
-  }
-  await page.close();
-});
+test(
+  "a seed produces the same trace in Node.js and in Chromium",
+  { timeout: 120_000 },
+  async () => {
+    const page = await browser.newPage();
+    await page.addScriptTag({ content: bundle });
+    for (const config of CONFIGS) {
+      const there = await page.evaluate(
+        (asked) =>
+          (
+            globalThis as unknown as {
+              traceOf(config: object): { traceHash: string; eventCount: number };
+            }
+          ).traceOf(asked),
+        config,
+      );
+      const { traceHash, eventCount } = simulate(config);
+      expect(there, `seed ${config.seed}`).toEqual({ traceHash, eventCount });
+      expect(eventCount).toBeGreaterThan(1000);
+    }
+    await page.close();
+  },
+);
 
 const ACTIONS: readonly TimedAction[] = [
   { atUs: 1_000_000, action: { kind: "load", requestsPerSecond: 40 } },
@@ -79,7 +84,7 @@ const ACTIONS: readonly TimedAction[] = [
   { atUs: 5_500_000, action: { kind: "restart", nodeId: 2 } },
 ];
 
-test("what people do to a cluster leads to the same moment here and there", async () => {
+test("a list of timed actions produces the same trace in Node.js and in Chromium", async () => {
   const page = await browser.newPage();
   await page.addScriptTag({ content: bundle });
   const run = { seed: 42, nodeCount: 5, actions: ACTIONS };

@@ -1,4 +1,4 @@
-/** Time by hand, and everything that can be set, on real processes. */
+/** Tests single-stepping, frozen time and the network settings of the web UI on real processes. */
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { dueOf } from "@raftarium/observer";
@@ -9,7 +9,7 @@ import { eventually } from "../processes/spawn.ts";
 import { barriersOn } from "./barriers.ts";
 import { node, page, playground, result, useLivePage } from "./live-page.ts";
 
-/** An election takes about ten. */
+/** The step limit. An election takes about ten steps. */
 const STEPS_MAX = 50;
 
 useLivePage(["--nodes", "3", "--speed", "0.5"]);
@@ -17,21 +17,27 @@ useLivePage(["--nodes", "3", "--speed", "0.5"]);
 const button = (name: string | RegExp): Locator => page.getByRole("button", { name });
 const due = (): Locator => page.getByRole("region", { name: "Due next" });
 
-/** What waits, first things first, once the page shows what the playground knows. */
+/**
+ * Waits until the web UI's list of pending events matches the playground's, and returns it with the
+ * earliest event first.
+ */
 async function whatWaits(): Promise<readonly string[]> {
-  return await eventually("the page to show what waits", async () => {
+  return await eventually("the web UI to show the pending events", async () => {
     const waiting = dueOf(await playground.view()).map(dueText);
     const shown = await due().locator("li > button").allInnerTexts();
     return isDeepStrictEqual(shown, waiting) ? shown : undefined;
   });
 }
 
-/** Presses N until this is what happens next. @returns its words. */
+/**
+ * Presses N to step until the next pending event matches `text`, and returns that event's
+ * description.
+ */
 async function stepUpTo(text: RegExp): Promise<string> {
   for (let steps = 0; steps < STEPS_MAX; steps += 1) {
     const [first = ""] = await whatWaits();
     if (text.test(first)) return first;
-    // The list changes several times during a step: it is over when it is answered.
+    // The list changes several times during a step, so wait for the Step response.
     const answered = page.waitForResponse(/PlaygroundService\/Step$/);
     await page.keyboard.press("n");
     await (await answered).finished();
@@ -39,14 +45,14 @@ async function stepUpTo(text: RegExp): Promise<string> {
   throw new Error(`expected ${text} within ${STEPS_MAX} steps`);
 }
 
-/** Does this to what waits in that line, and to nothing else. */
+/** Clicks the action `choice` on the pending event whose description is `line`. */
 async function choose(line: string, choice: string): Promise<void> {
   await due().getByRole("button", { name: line }).click();
   const choices = due().getByRole("group", { name: line, exact: true });
   await choices.getByRole("button", { name: choice, exact: true }).click();
 }
 
-test("an election by hand: the winning vote is dropped, and another node leads", async () => {
+test("dropping the winning vote while stepping through an election lets another node become leader", async () => {
   const old = await playground.leader();
   await button("Freeze").click();
   await due().waitFor();
@@ -60,26 +66,28 @@ test("an election by hand: the winning vote is dropped, and another node leads",
   await due().getByText(vote).waitFor({ state: "detached" });
   await button(new RegExp(`^Node ${candidate}, candidate`)).waitFor();
 
-  // If both had asked, a refusal may still be on its way, and would count against the next try.
+  // If both nodes campaigned, a vote rejection may still be in flight and would count against the
+  // next attempt.
   await stepUpTo(/^Node \d's timer ends$/);
   await choose(`Node ${voter}'s timer ends`, "now");
-  // It has begun: what follows is in the order in which it is due.
+  // Once the voter has started to campaign, the remaining events can run in their scheduled order.
   await due().getByText(`Node ${voter}'s request for a pre-vote`).waitFor();
   await page.getByLabel("Run until").selectOption("leader");
   await node(voter, "leader, .*running").waitFor();
 });
 
-test("what if: a copy goes on from here, and the real nodes stay as they are", async () => {
+test("What if continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
   const leads = button(/^Node \d, leader, .*running/);
   const leader = (await leads.getAttribute("aria-label")) ?? "";
   const before = await playground.nodes();
-  // However long the copy takes: what is done meanwhile does not reach the real ones.
+  // Delay the copy request to verify that actions taken in the meantime do not reach the real
+  // nodes.
   const held: Route[] = [];
   await page.route(/CopyCluster$/, (route) => void held.push(route), { times: 1 });
   await button("What if…").click();
   await button("Crash the leader").click({ force: true });
   await page.getByText("The cluster is being copied").first().waitFor();
-  await (await eventually("the request for a copy", () => held[0])).continue();
+  await (await eventually("the CopyCluster request", () => held[0])).continue();
   await page.getByText(/^Simulated from your cluster at \d\d:\d\d:\d\d$/).waitFor();
   await button(leader).click();
   await page.getByRole("menuitem", { name: "Crash" }).click();
@@ -91,20 +99,20 @@ test("what if: a copy goes on from here, and the real nodes stay as they are", a
   await page.getByText("Real processes").waitFor();
 });
 
-test("frozen time may last: nobody loses patience, no request and no node", async () => {
+test("neither requests nor election timers time out while time is frozen", async () => {
   await page.getByLabel("Run until").waitFor();
   const leader = await button(/^Node \d, leader, .*running/).getAttribute("aria-label");
   await page.getByLabel("Value", { exact: true }).fill("frozen");
   await button("Put").click();
   const frozenMs = performance.now();
-  // Twice as long as the longest election timeout.
+  // Stay frozen for twice the longest election timeout.
   await expect.poll(() => performance.now() - frozenMs).toBeGreaterThan(2400);
   await button("Thaw").click();
   await result().getByText("revision").waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
 });
 
-test("network, disks, times and load are set in one place, and healed at once", async () => {
+test("one panel sets network, disk, timing and load options, and Heal all resets the faults", async () => {
   await button("Network and time").click();
   await page.getByLabel("Loss").selectOption("0.05");
   await button("Network and time · each link 5 % lost").waitFor();
@@ -130,7 +138,7 @@ test("network, disks, times and load are set in one place, and healed at once", 
   expect(kinds.slice(-8, -4)).toEqual(["links", "disk", "timing", "load"]);
 });
 
-test("two nodes that time out at once, where the leader is gone, split the vote", async () => {
+test("two nodes that campaign simultaneously after a leader crash become candidates in the same term", async () => {
   for (const { id, health } of await playground.nodes()) {
     if (health !== "HEALTH_RUNNING") await playground.call("RestartNode", { nodeId: id });
   }

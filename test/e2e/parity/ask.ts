@@ -1,4 +1,7 @@
-/** The key-value machine's requests as etcd's messages, and the answers to be compared. */
+/**
+ * Sends key-value requests to a server as etcd messages and normalizes the responses for
+ * comparison.
+ */
 import { Metadata, status as Status, type Client, type ServiceError } from "@grpc/grpc-js";
 import { create, fromJson, toJson } from "@bufbuild/protobuf";
 import type {
@@ -21,10 +24,13 @@ import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
 import { callUnary, httpPathsOf } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 
-/** How a server is asked: as its gRPC clients do, or by HTTP and JSON on the same port. */
+/** The protocol of a request: gRPC, or HTTP with JSON on the same port. */
 export type Way = "grpc" | "json";
 
-/** The answer as JSON without what differs between the servers, or code and text of the refusal. */
+/**
+ * Calls `method` and returns the response as JSON with the server-specific header fields blanked.
+ * Returns the status code and message if the call fails.
+ */
 export async function answerOf<I extends DescMessage, O extends DescMessage>(
   client: Client,
   method: DescMethodUnary<I, O>,
@@ -51,7 +57,10 @@ function metadataWith(token: string | undefined): Metadata {
   return metadata;
 }
 
-/** Rejects as a call by gRPC does. */
+/**
+ * Calls `method` through the HTTP/JSON API. On failure, throws an error with the same fields as a
+ * gRPC error.
+ */
 async function callByJson<I extends DescMessage, O extends DescMessage>(
   client: Client,
   method: DescMethodUnary<I, O>,
@@ -124,7 +133,8 @@ const TARGETS = {
 function rangeToWire(request: RangeRequest): MessageInitShape<typeof KV.method.range.input> {
   const { key, rangeEnd = new Uint8Array(0), keysOnly = false, countOnly = false } = request;
   const { sortTarget = "key", sortOrder = "none" } = request;
-  // With a target but no order, etcd limits before it sorts: asked for the order, both agree.
+  // Given a sort target but no order, etcd applies the limit before sorting. With an explicit
+  // order, both servers agree.
   const order = sortTarget !== "key" && sortOrder === "none" ? "ascend" : sortOrder;
   return {
     key,
@@ -187,8 +197,9 @@ function operationToWire(operation: Operation): MessageInitShape<typeof RequestO
 }
 
 /**
- * What etcd does not survive: a put that keeps the value or lease of a key that its txn has deleted before; and,
- * from 3.6 on, a compaction at a revision that deleted a key and put it anew.
+ * Returns true if the request could crash etcd. One case is a put that keeps the value or lease of
+ * a key that the same txn has deleted. The other, since etcd 3.6, is a txn that deletes and
+ * recreates a key, which crashes a later compaction at that revision.
  */
 export function endsEtcd(request: KeyCommand | RangeRequest, minor: number): boolean {
   if (request.kind !== "txn") return false;

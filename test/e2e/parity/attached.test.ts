@@ -1,3 +1,4 @@
+/** Tests the playground when it is attached to a real etcd. */
 import { join } from "node:path";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -9,7 +10,7 @@ import { installed, startBoth } from "./both.ts";
 const attach = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
 
 test.skipIf(!installed)(
-  "a page on a real etcd shows what that reports, and invents nothing",
+  "a playground attached to a real etcd emits only observations that etcd's API supports",
   async () => {
     const both = await startBoth();
     onTestFinished(() => both.close());
@@ -19,20 +20,20 @@ test.skipIf(!installed)(
 
     await page.put("fruit", "pear");
     const { raftIndex, raftTerm } = await callUnary(both.theirs, Maintenance.method.status, {});
-    const node = await eventually("the page shows the put", async () => {
+    const node = await eventually("the playground to show the put", async () => {
       const [first] = await page.nodes();
       return first?.commitIndex === String(raftIndex) ? first : undefined;
     });
     expect(node).toMatchObject({ address, role: "ROLE_LEADER", term: String(raftTerm) });
 
-    // What a page does: it names its requests.
+    // Send a request id header, as the web UI does.
     const answer = await fetch(`${page.url}/etcdserverpb.KV/Put`, {
       method: "POST",
       headers: { "content-type": "application/json", "raftarium-request-id": "page-test-1" },
       body: JSON.stringify({ key: base64Of("fruit"), value: base64Of("plum") }),
     });
     expect(answer.status).toBe(200);
-    const seen = await eventually("the watch hears of both puts", async () => {
+    const seen = await eventually("the watch to receive both puts", async () => {
       const bodies = (await page.recorded()).map(({ body }) => body);
       const heard = bodies.filter((body) => body.kind === "watcher-notified");
       const isAll = heard.reduce((sum, { count }) => sum + count, 0) === 2;

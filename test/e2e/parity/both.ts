@@ -1,4 +1,4 @@
-/** etcd itself, the one on PATH, and a raft-node, each alone and empty. */
+/** Starts the etcd on PATH and a raft-node, each as an empty single-node cluster. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,15 +16,15 @@ export const installed = spawnSync("etcd", ["--version"]).status === 0;
 export interface Both {
   readonly theirs: Client;
   readonly ours: Client;
-  /** 7 of 3.7.4. */
+  /** The minor version of etcd, such as 7 for 3.7.4. */
   readonly theirMinor: number;
   close(): Promise<void>;
 }
 
-/** As the tests of a file see them that uses them. */
+/** The servers that the tests of one file share. Set by `useServerPair`. */
 export let both: Both;
 
-/** For all tests of the file, where etcd is installed. */
+/** Starts both servers for all tests of the calling file, if etcd is installed. */
 export function useBoth(): void {
   beforeAll(async () => {
     if (!installed) return;
@@ -53,7 +53,7 @@ export async function startBoth(): Promise<Both> {
   const theirs = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
   const cluster = await startCluster(1);
   const ours = (await cluster.leader()).client;
-  const { version } = await eventually("etcd leads itself", async () => {
+  const { version } = await eventually("etcd to elect itself leader", async () => {
     const status = await callUnary(theirs, Maintenance.method.status, {});
     return status.leader === 0n ? undefined : status;
   });

@@ -1,4 +1,7 @@
-/** Our client at real ports: one behind which all falls silent, and one with very many watches. */
+/**
+ * Tests the client library over real sockets, with an unresponsive connection and with very many
+ * watches.
+ */
 import { setMaxListeners } from "node:events";
 import { connect as connectSocket, createServer, type Socket } from "node:net";
 import { Server } from "@grpc/grpc-js";
@@ -12,7 +15,10 @@ import { expect, onTestFinished, test, vi } from "vitest";
 
 const key = Uint8Array.of(1);
 
-/** A node whose history has one change at each revision up to `newest`. */
+/**
+ * Starts a mock node whose history has one event at each revision up to `newest`, and returns its
+ * address.
+ */
 async function serve(newest: number): Promise<string> {
   const server = new Server(SERVER_OPTIONS);
   addService(server, Watch, {
@@ -30,7 +36,10 @@ async function serve(newest: number): Promise<string> {
   return bind(server);
 }
 
-/** Hands on what comes until it is told to fall silent; nobody hears that a connection is over. */
+/**
+ * Starts a TCP proxy that forwards data until `blackhole` is called. The sockets then stay open, so
+ * neither side detects the failure.
+ */
 async function relayTo(address: string) {
   const sockets: Socket[] = [];
   const server = createServer((near) => {
@@ -45,11 +54,11 @@ async function relayTo(address: string) {
   });
   return {
     address: `127.0.0.1:${await listen(server)}`,
-    fallSilent: () => sockets.forEach((socket) => socket.unpipe().pause()),
+    blackhole: () => sockets.forEach((socket) => socket.unpipe().pause()),
   };
 }
 
-test("a watch goes on at another node when its own says nothing more, not even that it is gone", async () => {
+test("a watch resumes on another node when its connection stops responding without closing", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
   const relay = await relayTo(await serve(2));
@@ -58,7 +67,7 @@ test("a watch goes on at another node when its own says nothing more, not even t
   const changes = watch(client, { key, fromRevision: 1n });
   const next = async (): Promise<bigint> => (await changes.next()).value!.revision;
   expect([await next(), await next()]).toEqual([1n, 2n]);
-  relay.fallSilent();
+  relay.blackhole();
   const third = next();
   const heard = vi.fn();
   void third.then(heard);
@@ -70,7 +79,7 @@ test("a watch goes on at another node when its own says nothing more, not even t
   expect(await third).toBe(3n);
 });
 
-test("a program may have more watches than a node takes requests on one connection", async () => {
+test("a client can open more watches than a node's limit of concurrent requests per connection", async () => {
   const { client, close } = connectNodes([await serve(1)]);
   onTestFinished(close);
   const ending = new AbortController();

@@ -1,6 +1,7 @@
 /**
- * etcd's Go client knows an error by its whole text: `errors.Is(err, rpctypes.ErrNoSpace)` is false for
- * a text with one word more. `etcd-errors.txt` has those of etcd's api/v3rpc/rpctypes.
+ * Tests that error strings match etcd's exactly. etcd's Go client identifies an error by its full
+ * text, so one extra word makes `errors.Is(err, rpctypes.ErrNoSpace)` false. `etcd-errors.txt`
+ * lists the errors in etcd's api/v3rpc/rpctypes.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,10 +12,10 @@ const known = readFileSync(join(import.meta.dirname, "etcd-errors.txt"), "utf8")
   .trim()
   .split("\n");
 
-/** etcd has it, but no client knows it. */
+/** Errors that the etcd server returns but that rpctypes does not define. */
 const UNKNOWN_TO_CLIENTS = ["etcdserver: request timed out, leader transfer took too long"];
 
-test("what a node says in etcd's name is one of etcd's errors, to the letter", () => {
+test("every error string with the etcdserver prefix exactly matches one of etcd's errors", () => {
   const files = globSync("packages/{server,kv}/src/**/*.ts", { cwd: root });
   const sources = files.filter((file) => !file.endsWith(".test.ts"));
   const said = sources.flatMap((file) => {

@@ -1,6 +1,7 @@
 /**
- * The same random requests to etcd itself, the one on PATH, and to a raft-node: the same answers,
- * revisions and refusals. Tried with 3.4.23 and 3.7.4; what differs by version is in `isOtherRefusal`.
+ * Sends the same random requests to the etcd on PATH and to a raft-node, and compares responses,
+ * revisions and errors. Verified with etcd 3.4.23 and 3.7.4; `isAmbiguousTxnError` describes the
+ * differences between versions.
  */
 import { join } from "node:path";
 import type { Client } from "@grpc/grpc-js";
@@ -21,14 +22,17 @@ const requestsArbitrary = fc.array(
   { minLength: 1200, maxLength: 1200, size: "max" },
 );
 
-/** So each is compared with itself, too: by HTTP and JSON it says what it says by gRPC. */
+/**
+ * The protocols to use for etcd and for the raft-node. Mixing them also verifies that the HTTP/JSON
+ * API agrees with gRPC.
+ */
 const WAYS: readonly (readonly [Way, Way])[] = [
   ["grpc", "grpc"],
   ["grpc", "json"],
   ["json", "json"],
 ];
 
-/** Refusals that depend on what is stored. */
+/** Errors that depend on the stored data. */
 const OF_STATE = new Set([
   "etcdserver: key not found",
   "etcdserver: mvcc: required revision has been compacted",
@@ -37,23 +41,27 @@ const OF_STATE = new Set([
 ]);
 
 /**
- * A txn with two reasons to refuse it is refused by all, but they name different ones: etcd up to 3.5 looks at
- * the puts first and then at the ranges, and so do we; from 3.6 on at each in its turn. Of a put, 3.4 looks for
- * its key before it looks for its lease, later ones the other way round, and so do we.
+ * Returns true if both servers rejected a txn because of the stored data. If a txn has two such
+ * errors, the one reported depends on the version. Raftarium and etcd up to 3.5 check all puts
+ * before the ranges, whereas 3.6 and later check operations in order. For a put, etcd 3.4 checks
+ * the key before the lease, whereas Raftarium and later versions check the lease first.
  */
 function isOtherRefusal(request: KeyCommand | RangeRequest, answers: readonly unknown[]): boolean {
-  const names = answers.map((answer) => (answer as { readonly details?: string }).details ?? "");
+  const names = answers.map((response) => (response as { readonly details?: string }).details ?? "");
   return request.kind === "txn" && names.every((name) => OF_STATE.has(name));
 }
 
-/** From 3.7 on, etcd leaves out the leases where keys only were asked for. */
-function asComparable(answer: unknown): unknown {
-  if (both.theirMinor < 7) return answer;
+/**
+ * Strips lease fields when comparing with etcd 3.7 or later, which omits them from keys-only
+ * responses.
+ */
+function asComparable(response: unknown): unknown {
+  if (both.theirMinor < 7) return response;
   const isKept = (name: string, value: unknown): unknown => (name === "lease" ? undefined : value);
-  return JSON.parse(JSON.stringify(answer, isKept));
+  return JSON.parse(JSON.stringify(response, isKept));
 }
 
-const title = `etcd and a raft-node answer the same requests alike${
+const title = `etcd and a raft-node return the same responses to random KV and lease requests${
   installed ? "" : " (etcd is not installed)"
 }`;
 test.skipIf(!installed)(title, async () => {
@@ -66,11 +74,15 @@ test.skipIf(!installed)(title, async () => {
     const answers = [ask(theirs, request, theirWay), ask(ours, request, ourWay)];
     const [expected, found] = (await Promise.all(answers)).map(asComparable);
     if (!isOtherRefusal(request, [expected, found])) {
-      expect({ position, request, answer: found }).toEqual({ position, request, answer: expected });
+      expect({ position, request, response: found }).toEqual({
+        position,
+        request,
+        response: expected,
+      });
     }
     kinds.add((expected as { details?: string }).details ?? "ok");
   }
-  // The comparison is worth something only if most of the rules were touched.
+  // The comparison is meaningful only if the random requests triggered most of the error cases.
   expect([...kinds].toSorted()).toEqual([
     "etcdserver: duplicate key given in txn request",
     "etcdserver: key not found",
@@ -82,76 +94,84 @@ test.skipIf(!installed)(title, async () => {
   ]);
 });
 
-test.skipIf(!installed)("what operators ask for", async () => {
-  const { alarm, defragment, downgrade, hash, hashKV, status } = Maintenance.method;
-  const { theirs, ours, theirMinor } = both;
-  const newest = Number((await callUnary(ours, status, {})).header?.revision);
-  /** Hashes are compared among our own nodes only. */
-  const withoutHash = (answer: unknown) => ({ ...(answer as object), hash: 0, hashRevision: "" });
-  const same = async (ask: (client: Client) => Promise<unknown>): Promise<void> => {
-    const [expected, found] = await Promise.all([theirs, ours].map(ask));
-    expect(found).toEqual(expected);
-  };
-  for (const revision of [0, 1, newest, newest + 1]) {
-    await same(async (client) =>
-      withoutHash(await answerOf(client, hashKV, { revision: BigInt(revision) })),
+test.skipIf(!installed)(
+  "etcd and a raft-node return the same responses to hash, alarm, defragment and downgrade requests",
+  async () => {
+    const { alarm, defragment, downgrade, hash, hashKV, status } = Maintenance.method;
+    const { theirs, ours, theirMinor } = both;
+    const newest = Number((await callUnary(ours, status, {})).header?.revision);
+    /** Blanks the hash, which is comparable only between Raftarium nodes. */
+    const withoutHash = (response: unknown) => ({ ...(response as object), hash: 0, hashRevision: "" });
+    const same = async (ask: (client: Client) => Promise<unknown>): Promise<void> => {
+      const [expected, found] = await Promise.all([theirs, ours].map(ask));
+      expect(found).toEqual(expected);
+    };
+    for (const revision of [0, 1, newest, newest + 1]) {
+      await same(async (client) =>
+        withoutHash(await answerOf(client, hashKV, { revision: BigInt(revision) })),
+      );
+    }
+    await same(async (client) => withoutHash(await answerOf(client, hash, {})));
+    // Older etcd versions omit the revision from the headers of these responses.
+    const withoutHeader = (response: unknown) => ({ ...(response as object), header: null });
+    await same(async (client) => withoutHeader(await answerOf(client, alarm, {})));
+    await same(async (client) => withoutHeader(await answerOf(client, defragment, {})));
+    // etcd 3.5 rejects the cancellation of a downgrade that is not in progress.
+    if (theirMinor < 6) return;
+    for (const [action, version] of [
+      [2, ""],
+      [0, "three"],
+      [0, "2.0"],
+      [1, "2.0"],
+    ] as const) {
+      await same(async (client) => {
+        const response = (await answerOf(client, downgrade, { action, version })) as object;
+        return "version" in response ? { ...response, version: "" } : response;
+      });
+    }
+  },
+);
+
+test.skipIf(!installed)(
+  "the import command copies keys and leases from etcd to a raft-node and back",
+  async () => {
+    const { theirs, ours } = both;
+    const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+    const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
+    const move = (from: Client, to: Client, ...more: string[]) => {
+      const places = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
+      return run(process.execPath, [program, ...places, "--replace", ...more]);
+    };
+    const put = (client: Client, key: string, lease = 0n) =>
+      callUnary(client, KV.method.put, { key: bytesOf(key), value: bytesOf(key), lease });
+    const stored = async (client: Client) => {
+      const all = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
+      const { kvs } = await callUnary(client, KV.method.range, all);
+      return kvs.map(({ key, value, lease }) => [textOf(key), textOf(value), lease]);
+    };
+    const ID = 2n ** 62n + 1n;
+    await callUnary(theirs, Lease.method.leaseGrant, { ID, TTL: 600n });
+    await put(theirs, "leased", ID);
+    await put(theirs, "short");
+    await put(ours, "not theirs");
+
+    const moving = move(theirs, ours);
+    await eventually("the import to copy all keys", () =>
+      moving.output().includes("All keys are copied"),
     );
-  }
-  await same(async (client) => withoutHash(await answerOf(client, hash, {})));
-  // Those of earlier versions carry no revision.
-  const withoutHeader = (answer: unknown) => ({ ...(answer as object), header: null });
-  await same(async (client) => withoutHeader(await answerOf(client, alarm, {})));
-  await same(async (client) => withoutHeader(await answerOf(client, defragment, {})));
-  // 3.5 refuses to cancel a downgrade that isn't under way.
-  if (theirMinor < 6) return;
-  for (const [action, version] of [
-    [2, ""],
-    [0, "three"],
-    [0, "2.0"],
-    [1, "2.0"],
-  ] as const) {
-    await same(async (client) => {
-      const answer = (await answerOf(client, downgrade, { action, version })) as object;
-      return "version" in answer ? { ...answer, version: "" } : answer;
-    });
-  }
-});
+    await put(theirs, "late");
+    await callUnary(theirs, KV.method.deleteRange, { key: bytesOf("short") });
+    moving.child.kill("SIGINT");
+    expect(await moving.ended, moving.output()).toBe(0);
+    expect(moving.output()).toContain("The source has not changed since");
+    const moved = await stored(ours);
+    expect(moved).toEqual(await stored(theirs));
+    expect(moved).toContainEqual(["leased", "leased", ID]);
+    expect(moved.map(([key]) => key)).toContain("late");
 
-test.skipIf(!installed)("keys and leases move here from an etcd, and back", async () => {
-  const { theirs, ours } = both;
-  const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
-  const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
-  const move = (from: Client, to: Client, ...more: string[]) => {
-    const places = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
-    return run(process.execPath, [program, ...places, "--replace", ...more]);
-  };
-  const put = (client: Client, key: string, lease = 0n) =>
-    callUnary(client, KV.method.put, { key: bytesOf(key), value: bytesOf(key), lease });
-  const stored = async (client: Client) => {
-    const all = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-    const { kvs } = await callUnary(client, KV.method.range, all);
-    return kvs.map(({ key, value, lease }) => [textOf(key), textOf(value), lease]);
-  };
-  const ID = 2n ** 62n + 1n;
-  await callUnary(theirs, Lease.method.leaseGrant, { ID, TTL: 600n });
-  await put(theirs, "leased", ID);
-  await put(theirs, "short");
-  await put(ours, "not theirs");
-
-  const moving = move(theirs, ours);
-  await eventually("all is copied", () => moving.output().includes("All keys are copied"));
-  await put(theirs, "late");
-  await callUnary(theirs, KV.method.deleteRange, { key: bytesOf("short") });
-  moving.child.kill("SIGINT");
-  expect(await moving.ended, moving.output()).toBe(0);
-  expect(moving.output()).toContain("The source has not changed since");
-  const moved = await stored(ours);
-  expect(moved).toEqual(await stored(theirs));
-  expect(moved).toContainEqual(["leased", "leased", ID]);
-  expect(moved.map(([key]) => key)).toContain("late");
-
-  await put(ours, "new");
-  const back = move(ours, theirs, "--once");
-  expect(await back.ended, back.output()).toBe(0);
-  expect(await stored(theirs)).toEqual(await stored(ours));
-});
+    await put(ours, "new");
+    const back = move(ours, theirs, "--once");
+    expect(await back.ended, back.output()).toBe(0);
+    expect(await stored(theirs)).toEqual(await stored(ours));
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * The port is grpc-js's; any gRPC client must be able to talk to it. Here: grpc-js's own client,
- * connect-node's, and buf curl, which knows nothing but what it has by reflection.
+ * Tests that the gRPC server interoperates with three clients: grpc-js, connect-node, and buf curl,
+ * which relies on reflection alone.
  */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -45,13 +45,14 @@ beforeEach(async () => {
 
 afterEach(async () => {
   health.close();
-  // Completes only when no call is left: a leaked stream fails the test that leaked it.
+  // A graceful shutdown completes only when no call is open, so a test that leaks a stream fails
+  // here.
   await new Promise<void>((resolve, reject) => {
     server.tryShutdown((error) => (error === undefined ? resolve() : reject(error)));
   });
 });
 
-test("a grpc-js client checks health, and hears what an unknown service is", async () => {
+test("a grpc-js client checks health and gets NOT_FOUND for an unknown service", async () => {
   const client = new Client(address, credentials.createInsecure());
   try {
     const answer = await callUnary(client, Health.method.check, { service: "" });
@@ -67,7 +68,7 @@ test("a grpc-js client checks health, and hears what an unknown service is", asy
   }
 });
 
-test("a grpc-js client can cancel a call by a signal", async () => {
+test("a grpc-js client can cancel a call with an AbortSignal", async () => {
   const client = new Client(address, credentials.createInsecure());
   try {
     const call = callUnary(client, Health.method.check, {}, { signal: AbortSignal.abort() });
@@ -77,7 +78,7 @@ test("a grpc-js client can cancel a call by a signal", async () => {
   }
 });
 
-test("a grpc-js client watches health change", async () => {
+test("a grpc-js client that watches health receives status changes", async () => {
   const client = new Client(address, credentials.createInsecure());
   const call = callServerStream(client, Health.method.watch, { service: "kv" });
   const seen: number[] = [];
@@ -96,7 +97,7 @@ test("a grpc-js client watches health change", async () => {
   expect(seen).toEqual([ServingStatus.SERVICE_UNKNOWN, ServingStatus.SERVING]);
 });
 
-test("what a handler throws is the status: as it is, or INTERNAL with its message", async () => {
+test("a handler's StatusError keeps its status code, and any other error becomes INTERNAL", async () => {
   let thrown: unknown = null;
   const fail = unary((): never => {
     throw thrown;
@@ -121,7 +122,7 @@ test("what a handler throws is the status: as it is, or INTERNAL with its messag
   }
 });
 
-test("a connect-node client checks health and watches it change", async () => {
+test("a connect-node client checks health and receives status changes", async () => {
   const transport = createGrpcTransport({ baseUrl: `http://${address}` });
   const client = createClient(Health, transport);
   expect((await client.check({})).status).toBe(ServingStatus.SERVING);
@@ -158,7 +159,7 @@ test("buf curl finds services, methods and messages by reflection", async () => 
   const methods = await run(buf, [...curl, "--list-methods", `http://${address}`]);
   expect(methods.stdout).toContain("raftarium.playground.v1.PlaygroundService/SetLink");
   const url = `http://${address}/grpc.health.v1.Health/Check`;
-  // Postman, grpcui and evans still ask by the older name.
+  // Postman, grpcui and evans still use the v1alpha reflection service.
   for (const protocol of ["grpc-v1", "grpc-v1alpha"]) {
     const by = ["--reflect-protocol", protocol];
     const checked = await run(buf, [...curl, ...by, "-d", '{"service":""}', url]);
@@ -166,7 +167,7 @@ test("buf curl finds services, methods and messages by reflection", async () => 
   }
 });
 
-test("buf curl hears that a service is not served here", async () => {
+test("buf curl fails with an error that names an unknown service", async () => {
   const url = `http://${address}/mvccpb.Nothing/Get`;
   await expect(run(buf, [...curl, url])).rejects.toThrow(/mvccpb\.Nothing/);
 });

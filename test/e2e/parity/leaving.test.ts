@@ -1,15 +1,18 @@
-/** Our client at real nodes' ports, one of which leaves while requests are on their way to it. */
+/**
+ * Tests the client library over real sockets when a server shuts down gracefully with requests in
+ * flight.
+ */
 import { connectNodes } from "@raftarium/client/connect";
 import { servePuts, type Put } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test("a node that leaves costs no write: each is carried out once, there or elsewhere", async () => {
+test("every write is applied exactly once when a server shuts down gracefully with requests in flight", async () => {
   const done: number[] = [];
   const put: Put = (call, answer) => {
     done.push(Number(new TextDecoder().decode(call.request.key)));
-    // Some turns later, so that the node has several when it leaves.
+    // Delay the response so that several requests are pending when the server shuts down.
     setTimeout(() => answer(null, {}), 2);
   };
   const [leaving, staying] = [await servePuts(put), await servePuts(put)];
@@ -25,6 +28,6 @@ test("a node that leaves costs no write: each is carried out once, there or else
   const answers = await Promise.all(results);
   expect(answers.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
   expect(done.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 301 }, (_, at) => at));
-  // Otherwise nothing was on its way.
+  // At least one retry proves that requests were in flight during the shutdown.
   expect(answers.filter(({ attempts }) => attempts > 1).length).toBeGreaterThan(0);
 });

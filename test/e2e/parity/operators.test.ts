@@ -1,6 +1,6 @@
 /**
- * The same random requests about members and maintenance, by gRPC and by JSON, to etcd itself, the one on PATH,
- * and to a raft-node: the same answers. Tried with 3.4.23 and 3.7.4.
+ * Sends the same random membership and maintenance requests, over gRPC and HTTP/JSON, to the etcd
+ * on PATH and to a raft-node, and compares the responses. Verified with etcd 3.4.23 and 3.7.4.
  */
 import type { Client } from "@grpc/grpc-js";
 import type { DescMethodUnary } from "@bufbuild/protobuf";
@@ -17,24 +17,27 @@ const { memberAdd, memberList, memberPromote, memberRemove, memberUpdate } = Clu
 const { alarm, defragment, hash, hashKV, moveLeader, status } = Maintenance.method;
 
 const URLS = ["http://10.9.0.1:1", "http://10.9.0.2:1", "http://10.9.0.3:1", "http://node:7"];
-/** etcd takes anything for a member that is there already, where nodes would then look for it. */
+/**
+ * Valid peer URLs. Updates use only these, because etcd does not validate the new URLs of an
+ * existing member.
+ */
 const validArbitrary = fc.shuffledSubarray(URLS, { minLength: 1, maxLength: 3 });
 const urlsArbitrary = fc.oneof(
   { weight: 5, arbitrary: validArbitrary },
   { weight: 1, arbitrary: fc.constantFrom([], ["nowhere"], [URLS[0]!, "http://10.9.0.1:1/path"]) },
 );
-/** The one that runs, one that was added, or nobody. */
+/** The member that a request targets: the running node, the added learner or an unknown id. */
 const whoArbitrary = fc.constantFrom("self", "other", "other", "nobody");
 const stepArbitrary = fc.oneof(
   fc.constant({ do: "list" as const }),
   fc.record({ do: fc.constant("add" as const), urls: urlsArbitrary }),
-  fc.record({ do: fc.constant("update" as const), who: whoArbitrary, urls: validArbitrary }),
-  fc.record({ do: fc.constantFrom("remove", "promote"), who: whoArbitrary }),
+  fc.record({ do: fc.constant("update" as const), target: whoArbitrary, urls: validArbitrary }),
+  fc.record({ do: fc.constantFrom("remove", "promote"), target: whoArbitrary }),
   fc.record({
     do: fc.constant("maintain" as const),
     method: fc.constantFrom(alarm, defragment, hash, hashKV, status),
   }),
-  fc.record({ do: fc.constant("move" as const), who: whoArbitrary }),
+  fc.record({ do: fc.constant("move" as const), target: whoArbitrary }),
 );
 type Step = typeof stepArbitrary extends fc.Arbitrary<infer Each> ? Each : never;
 
@@ -50,44 +53,50 @@ async function membersOf(client: Client): Promise<readonly Seen[]> {
   return members;
 }
 
-/** null: not now. */
+/**
+ * Returns the method and request for a step, or null if the step must be skipped in the current
+ * membership.
+ */
 function requestOf(step: Step, members: readonly Seen[]): [DescMethodUnary, object] | null {
   const self = members.find(({ isLearner = false }) => !isLearner)!;
   const other = members.find(({ isLearner }) => isLearner);
-  const idOf = (who: string) => BigInt({ self: self.ID, other: other?.ID }[who] ?? 77);
+  const idOf = (target: string) => BigInt({ self: self.ID, other: other?.ID }[target] ?? 77);
   switch (step.do) {
     case "list":
       return [memberList, {}];
     case "add":
-      // etcd takes one learner at a time.
+      // etcd allows only one learner at a time.
       return other === undefined ? [memberAdd, { peerURLs: step.urls, isLearner: true }] : null;
     case "update": {
-      // etcd then forgets that it is a learner.
-      if (step.who === "other" && other !== undefined) return null;
-      // To lose one is a move here, for which others must be there.
-      const kept = step.who === "self" ? self.peerURLs : [];
+      // Skip updates of the learner, because etcd clears its learner flag on update.
+      if (step.target === "other" && other !== undefined) return null;
+      // Keep the running node's URLs. Raftarium treats dropping one as an address change, which
+      // requires other members.
+      const kept = step.target === "self" ? self.peerURLs : [];
       const peerURLs = [...new Set([...kept, ...step.urls])];
-      return [memberUpdate, { ID: idOf(step.who), peerURLs }];
+      return [memberUpdate, { ID: idOf(step.target), peerURLs }];
     }
     case "maintain":
       return [step.method, {}];
     case "move":
-      return [moveLeader, { targetID: idOf(step.who) }];
+      return [moveLeader, { targetID: idOf(step.target) }];
     default:
-      if (step.who === "self") return null;
-      return [step.do === "remove" ? memberRemove : memberPromote, { ID: idOf(step.who) }];
+      if (step.target === "self") return null;
+      return [step.do === "remove" ? memberRemove : memberPromote, { ID: idOf(step.target) }];
   }
 }
 
-/** Without what is each server's own. */
-function comparable(answer: unknown): unknown {
+/**
+ * Reduces a response to the fields that must match, without server-specific ids, names and URLs.
+ */
+function comparable(response: unknown): unknown {
   const textOf = ({ name = "", peerURLs, isLearner = false }: Seen): string =>
     [
       name !== "",
       isLearner,
       ...peerURLs.map((url) => (URLS.includes(url) ? url : "own")).toSorted(),
     ].join();
-  const { members, member, code, details, alarms } = answer as {
+  const { members, member, code, details, alarms } = response as {
     readonly members?: readonly Seen[];
     readonly member?: Seen;
     readonly code?: string;
@@ -95,7 +104,7 @@ function comparable(answer: unknown): unknown {
     readonly alarms?: object;
   };
   return {
-    refusal: [code, details],
+    error: [code, details],
     members: members?.map(textOf).toSorted(),
     member: member && textOf(member),
     alarms,
@@ -108,7 +117,7 @@ const WAYS: readonly (readonly [Way, Way])[] = [
   ["json", "json"],
 ];
 
-const title = `operators hear the same of etcd and of a raft-node${installed ? "" : " (etcd is not installed)"}`;
+const title = `etcd and a raft-node return the same responses to membership and maintenance requests${installed ? "" : " (etcd is not installed)"}`;
 test.skipIf(!installed)(title, async () => {
   const steps = fc.array(stepArbitrary, { minLength: 250, maxLength: 250, size: "max" });
   const refusals = new Set<string>();
@@ -123,8 +132,8 @@ test.skipIf(!installed)(title, async () => {
         : comparable(await answerOf(client, request[0], request[1] as never, way));
     };
     const [expected, found] = [await ask(theirs, theirWay), await ask(ours, ourWay)];
-    expect({ position, step, answer: found }).toEqual({ position, step, answer: expected });
-    refusals.add((expected as { refusal?: string[] }).refusal?.[1] ?? "ok");
+    expect({ position, step, response: found }).toEqual({ position, step, response: expected });
+    refusals.add((expected as { error?: string[] }).error?.[1] ?? "ok");
   }
   expect([...refusals].toSorted()).toEqual([
     "etcdserver: Peer URLs already exists",

@@ -1,6 +1,7 @@
 /**
- * Users, roles and rights: the same requests, by the same users, to etcd itself, the one on PATH, and to a
- * raft-node. Tried with 3.4.23 and 3.7.4: where etcd got stricter, the newer one counts.
+ * Compares authentication and RBAC with the etcd on PATH by sending the same requests as the same
+ * users. Verified with etcd 3.4.23 and 3.7.4; where etcd became stricter, Raftarium follows the
+ * newer version.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Client } from "@grpc/grpc-js";
@@ -23,7 +24,10 @@ const range = (from: string, to: string | Uint8Array = "") => ({
   rangeEnd: typeof to === "string" ? bytesOf(to) : to,
 });
 const NO_END = new Uint8Array(1);
-/** Not so in etcd 3.4. */
+/**
+ * Marks a step on which etcd 3.4 behaves differently. Such a step runs only against etcd 3.7 or
+ * later.
+ */
 const NEW = "new";
 const may = (name: string, permType: Permission_Type, from: string, to?: string | Uint8Array) =>
   [auth.roleGrantPermission, { name, perm: { permType, ...range(from, to) } }] as const;
@@ -82,7 +86,7 @@ const BEFORE: readonly Step[] = [
   [auth.authEnable, {}],
 ];
 
-/** Asked by all users, in any order: none of these changes anything. */
+/** Requests that change no state, so each user can send them concurrently. */
 const READS: readonly Step[] = [
   [KV.method.range, range("b")],
   [KV.method.range, range("b", "d")],
@@ -124,7 +128,7 @@ const READS: readonly Step[] = [
   [auth.authEnable, {}],
 ];
 
-/** Asked by all users, one after the other. */
+/** Requests that may change state, so authenticated users send them sequentially. */
 const WRITES: readonly Step[] = [
   [KV.method.put, { key: key("c"), value: key("2") }],
   [KV.method.put, { key: key("c1"), value: key("2"), prevKv: true }],
@@ -176,7 +180,7 @@ function logIn(name: string, password: string): Promise<string[]> {
 
 const NOBODY = [undefined, undefined];
 
-const title = `etcd and a raft-node let the same users do the same${
+const title = `etcd and a raft-node grant and deny the same requests to the same users${
   installed ? "" : " (etcd is not installed)"
 }`;
 test.skipIf(!installed)(title, async () => {
@@ -189,14 +193,14 @@ test.skipIf(!installed)(title, async () => {
     Promise.all(steps.map((step) => compare(step, ...as)));
   await ask(READS, "ann", ann);
   await ask(READS, "root", root);
-  // Nobody changes anything.
+  // Without a valid token even the writes change nothing, so they can run concurrently.
   await ask([...READS, ...WRITES], "nobody", NOBODY, "json");
-  await ask([...READS, ...WRITES], "a stranger", strange);
+  await ask([...READS, ...WRITES], "invalid token", strange);
   for (const step of WRITES) {
     await compare(step, "ann", ann);
     await compare(step, "root", root);
   }
-  // Another password, and no user any more: tokens of before are invalid.
+  // Changing a user's password or deleting the user invalidates existing tokens.
   await compare([auth.userChangePassword, { name: "ann", password: "c" }], "root", root);
   await compare([KV.method.range, range("b")], "ann", ann);
   ann = await logIn("ann", "c");

@@ -1,6 +1,6 @@
 /**
- * The same random writes and watches to etcd itself and to a raft-node, and to that by JSON, too: the same
- * events, each once.
+ * Sends the same random writes and watches to etcd and to a raft-node, and checks that both deliver
+ * the same events exactly once. The raft-node is also watched over HTTP/JSON.
  */
 import type { Client } from "@grpc/grpc-js";
 import { create as createMessage, fromJson, toJson } from "@bufbuild/protobuf";
@@ -31,13 +31,13 @@ interface EventJson {
 
 type Union = NonNullable<MessageInitShape<typeof Watch.method.watch.input>["requestUnion"]>;
 
-/** One stream, and what came on it, by watch. */
+/** A gRPC watch stream that records the received notices and events by watch id. */
 class Stream {
   readonly #call;
   readonly heard = new Map<bigint, object[]>();
-  /** The watch that was created last, and where what it heard begins. */
+  /** The most recently created watch, and the index of its first entry in `received`. */
   last: { readonly watchId: bigint; readonly from: number } | null = null;
-  /** Requests that have no answer yet. */
+  /** The number of requests that have no response yet. */
   #waiting = 0;
 
   constructor(client: Client) {
@@ -63,7 +63,7 @@ class Stream {
     return responses.some(({ created }) => created) && !responses.some(({ canceled }) => canceled);
   }
 
-  /** One revision deleted a key and put it. */
+  /** Returns true if some revision both deleted and put the same key. */
   heardAnew(): boolean {
     const events = [...this.heard.values()].flat() as Partial<EventJson>[];
     const textOf = ({ kv }: Partial<EventJson>) => `${kv?.key} at ${kv?.modRevision}`;
@@ -79,11 +79,12 @@ class Stream {
     const { watchId, created, canceled, compactRevision, events, header } = answer;
     const list = this.heard.get(watchId) ?? [];
     this.heard.set(watchId, list);
-    // Where nothing is to be sent of the past, a client goes on from this revision.
+    // Create and cancel responses complete a request. A cancellation caused by compaction is
+    // unsolicited.
     if (created || (canceled && compactRevision === 0n)) this.#waiting -= 1;
     list.push(...entriesOf(answer));
     if (created && !canceled) this.last = { watchId, from: list.length - 1 };
-    // No revision is parted, and the header never names what is still to come.
+    // The header's revision must never be older than the events in the same response.
     const last = events.at(-1)?.kv?.modRevision;
     if (last !== undefined) expect(header!.revision).toBeGreaterThanOrEqual(last);
   }
@@ -95,7 +96,7 @@ function entriesOf(answer: WatchResponse): object[] {
   return [...notices, ...events.map((event) => toJson(EventSchema, event) as object)];
 }
 
-/** The same by HTTP and JSON, on a connection of its own. */
+/** A watch over HTTP/JSON, on its own connection, that records the received notices and events. */
 class JsonWatch {
   readonly heard: object[] = [];
   readonly #ending = new AbortController();
@@ -130,7 +131,9 @@ class JsonWatch {
 const watchArbitrary = fc.record({
   key: fc.oneof(keyArbitrary, fc.constant(new Uint8Array(0))),
   rangeEnd: fc.oneof(fc.constant(new Uint8Array(0)), fc.constant(new Uint8Array(1)), keyArbitrary),
-  /** Before the newest revision; null: from now on. */
+  /**
+   * How many revisions before the newest one the watch starts, or null to watch only future events.
+   */
   back: fc.option(fc.integer({ min: -3, max: 25 }), { freq: 3 }),
   prevKv: fc.boolean(),
   filters: fc.subarray([Filter.NOPUT, Filter.NODELETE]),
@@ -144,7 +147,7 @@ const stepArbitrary = fc.oneof(
   { weight: 1, arbitrary: fc.nat(6).map((id) => ({ do: "cancel" as const, id: BigInt(id) })) },
 );
 
-const title = `etcd and a raft-node answer the same to the same watches${
+const title = `etcd and a raft-node deliver the same events to the same watches${
   installed ? "" : " (etcd is not installed)"
 }`;
 test.skipIf(!installed)(title, async () => {
@@ -155,7 +158,7 @@ test.skipIf(!installed)(title, async () => {
     const ours = new Stream(both.ours);
     const send = async (requestUnion: Union): Promise<void> => {
       for (const stream of [theirs, ours]) stream.send(requestUnion);
-      // What is written next must find the same watches on both sides.
+      // Wait for both responses so that the next write sees the same watches on both servers.
       for (const stream of [theirs, ours]) await stream.answered();
     };
     const jsonWatches: [NonNullable<Stream["last"]>, JsonWatch][] = [];
@@ -163,7 +166,8 @@ test.skipIf(!installed)(title, async () => {
     for (const step of sequence) {
       if (step.do === "write") {
         if (endsEtcd(step.command, both.theirMinor)) continue;
-        // etcd catches up with the past for all watches together, every 100 ms: one more is sent when all are.
+        // etcd syncs all lagging watches together every 100 ms. Before compacting, create one more
+        // watch on a past revision: when it has its event, all watches have caught up.
         if (step.command.kind === "compact") {
           await Promise.all([both.theirs, both.ours].map((client) => ask(client, MARK)));
           const value = { key: MARK.key, startRevision: BigInt(await newest()) };
@@ -173,7 +177,8 @@ test.skipIf(!installed)(title, async () => {
         await Promise.all([ask(both.theirs, step.command), ask(both.ours, step.command)]);
         continue;
       }
-      // One that ended because of a compaction says so first.
+      // Wait for pending responses first, including the cancellations of watches whose revision was
+      // compacted.
       await same();
       if (step.do === "cancel") {
         if (theirs.isOpen(step.id)) {
@@ -204,7 +209,7 @@ test.skipIf(!installed)(title, async () => {
       json.close();
     }
     for (const each of [...theirs.heard.values()].flat()) kinds.add(kindOf(each));
-    if (theirs.heardAnew()) kinds.add("deleted and put anew");
+    if (theirs.heardAnew()) kinds.add("deleted and recreated");
     theirs.close();
     ours.close();
   }
@@ -214,8 +219,8 @@ test.skipIf(!installed)(title, async () => {
     "created",
     "created, canceled, mvcc: duplicate watch ID provided on the WatchStream",
     "created, canceled, mvcc: watcher range is empty",
-    // From 3.6 on etcd is spared those.
-    ...(both.theirMinor < 6 ? ["deleted and put anew"] : []),
+    // `crashesEtcd` filters out these transactions for etcd 3.6 and later.
+    ...(both.theirMinor < 6 ? ["deleted and recreated"] : []),
     "event",
   ]);
 });
