@@ -20,16 +20,16 @@ import { describe, expect, test } from "vitest";
 import { Scene } from "../support/fixtures/scene.ts";
 
 /** A random action on the cluster, and the time for which the cluster runs afterwards. */
-const deed = fc.record({
+const actionArbitrary = fc.record({
   kind: fc.constantFrom("put", "crash", "restart", "pause", "resume", "cut", "heal"),
   nodeId: fc.integer({ min: 1, max: 3 }),
   ms: fc.integer({ min: 1, max: 2500 }),
 });
-type Deed = typeof deed extends fc.Arbitrary<infer Value> ? Value : never;
+type Action = typeof actionArbitrary extends fc.Arbitrary<infer Value> ? Value : never;
 
-function lived(deeds: readonly Deed[], seed: number): readonly Observation[] {
+function runActions(actions: readonly Action[], seed: number): readonly Observation[] {
   const scene = new Scene({ nodeCount: 3, speed: 0.5, seed }).run(1500);
-  for (const { kind, nodeId, ms } of deeds) {
+  for (const { kind, nodeId, ms } of actions) {
     if (kind === "put") scene.put(`key${nodeId}`, String(ms));
     else if (kind === "cut") scene.link(nodeId, (nodeId % 3) + 1, { cut: true });
     else if (kind === "heal") scene.heal();
@@ -43,16 +43,22 @@ function lived(deeds: readonly Deed[], seed: number): readonly Observation[] {
  * A random run that loses every `lostEvery`-th observation, so the recording has gaps and messages
  * whose delivery is never observed.
  */
-const life = fc.record({
-  deeds: fc.array(deed, { minLength: 4, maxLength: 16 }),
+const runArbitrary = fc.record({
+  deeds: fc.array(actionArbitrary, { minLength: 4, maxLength: 16 }),
   lostEvery: fc.integer({ min: 5, max: 300 }),
 });
 
-function linesOf({ deeds, lostEvery }: { deeds: readonly Deed[]; lostEvery: number }) {
-  return lived(deeds, lostEvery).filter((_, at) => at < 50 || at % lostEvery !== 0);
+function lossyObservationsOf({
+  actions,
+  lostEvery,
+}: {
+  actions: readonly Action[];
+  lostEvery: number;
+}) {
+  return runActions(actions, lostEvery).filter((_, at) => at < 50 || at % lostEvery !== 0);
 }
 
-function recorded(
+function createRecordingFrom(
   observations: readonly Observation[],
   options: { readonly chunkSize?: number; readonly bytesMax?: number } = {},
 ): Recording {
@@ -65,46 +71,49 @@ function recorded(
  * Computes the expected view by replaying all observations before the first one that is later than
  * `timeUs`.
  */
-function replayed(observations: readonly Observation[], timeUs: number): ClusterView {
-  const folding = createFold();
+function replayUntil(observations: readonly Observation[], timeUs: number): ClusterView {
+  const fold = createFold();
   for (const observation of observations) {
     if (observation.timeUs > timeUs) break;
-    folding.apply(observation);
+    fold.apply(observation);
   }
-  return folding.snapshot();
+  return fold.snapshot();
 }
 
-const PATIENCE = { timeout: 60_000, interval: 5 };
+const POLL_OPTIONS = { timeout: 60_000, interval: 5 };
 
 async function viewAt(playback: Playback, timeUs: number): Promise<ClusterView> {
-  await expect.poll(() => playback.at(timeUs), PATIENCE).not.toBeNull();
+  await expect.poll(() => playback.at(timeUs), POLL_OPTIONS).not.toBeNull();
   return playback.at(timeUs) as ClusterView;
 }
 
-async function saved(chunks: readonly CompressedChunk[]): Promise<Uint8Array<ArrayBuffer>> {
+async function serialize(chunks: readonly CompressedChunk[]): Promise<Uint8Array<ArrayBuffer>> {
   const parts = await recordingFile(chunks, 1);
   return new Uint8Array(await new Blob([...parts]).arrayBuffer());
 }
 
-function momentsOf(observations: readonly Observation[], shares: readonly number[]): number[] {
+function timesAtFractions(
+  observations: readonly Observation[],
+  fractions: readonly number[],
+): number[] {
   const [first = 0, last = 0] = [observations[0]?.timeUs, observations.at(-1)?.timeUs];
-  return shares.map((share) => Math.round(first + (last - first) * share));
+  return fractions.map((fraction) => Math.round(first + (last - first) * fraction));
 }
 
-const shares = fc.array(fc.double({ min: -0.01, max: 1.01, noNaN: true }), {
+const fractionsArbitrary = fc.array(fc.double({ min: -0.01, max: 1.01, noNaN: true }), {
   minLength: 5,
   maxLength: 10,
 });
 
 test("seeking to any times in any order gives the same views as replaying from the start", async () => {
   await fc.assert(
-    fc.asyncProperty(life, shares, async (lives, sought) => {
-      const observations = linesOf(lives);
-      const recording = recorded(observations);
+    fc.asyncProperty(runArbitrary, fractionsArbitrary, async (run, seekFractions) => {
+      const observations = lossyObservationsOf(run);
+      const recording = createRecordingFrom(observations);
       await recording.packed();
       const playback = recording.playback();
-      for (const timeUs of momentsOf(observations, sought)) {
-        expect(await viewAt(playback, timeUs)).toEqual(replayed(observations, timeUs));
+      for (const timeUs of timesAtFractions(observations, seekFractions)) {
+        expect(await viewAt(playback, timeUs)).toEqual(replayUntil(observations, timeUs));
       }
     }),
     { numRuns: 15 },
@@ -113,9 +122,9 @@ test("seeking to any times in any order gives the same views as replaying from t
 
 test("saving and reopening a recording preserves its observations, its views and the file's bytes", async () => {
   await fc.assert(
-    fc.asyncProperty(life, shares, async (lives, sought) => {
-      const observations = linesOf(lives);
-      const file = await saved(await recorded(observations).packed());
+    fc.asyncProperty(runArbitrary, fractionsArbitrary, async (run, seekFractions) => {
+      const observations = lossyObservationsOf(run);
+      const file = await serialize(await createRecordingFrom(observations).packed());
       const { begunUs, chunks, start, observations: last } = await openRecording(file);
       expect(begunUs).toBe(1);
       const all = await openRecording(file, (count) => count);
@@ -124,22 +133,22 @@ test("saving and reopening a recording preserves its observations, its views and
       const recording = createRecording({ start, before: chunks, chunkSize: Infinity });
       for (const observation of last) recording.append(observation);
       const playback = recording.playback();
-      for (const timeUs of momentsOf(observations, sought)) {
-        expect(await viewAt(playback, timeUs)).toEqual(replayed(observations, timeUs));
+      for (const timeUs of timesAtFractions(observations, seekFractions)) {
+        expect(await viewAt(playback, timeUs)).toEqual(replayUntil(observations, timeUs));
       }
-      expect(await saved(await recording.packed())).toEqual(file);
+      expect(await serialize(await recording.packed())).toEqual(file);
     }),
     { numRuns: 8 },
   );
 });
 
 describe("recording files", () => {
-  const observations = lived([{ kind: "crash", nodeId: 1, ms: 900 }], 1);
+  const observations = runActions([{ kind: "crash", nodeId: 1, ms: 900 }], 1);
   const lines = `${observations.map((observation) => JSON.stringify(observation)).join("\n")}\n`;
   const bytesOf = (text: string) => new TextEncoder().encode(text);
   const observationsIn = async (file: Uint8Array<ArrayBuffer>) =>
     (await openRecording(file, (count) => count)).observations;
-  const refused = async (file: Uint8Array<ArrayBuffer>) => {
+  const rejectionMessageOf = async (file: Uint8Array<ArrayBuffer>) => {
     const error: unknown = await openRecording(file).catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(RecordingError);
     return (error as RecordingError).message;
@@ -159,18 +168,20 @@ describe("recording files", () => {
     writer.take(chunker.current());
     writer.end();
     expect(new Uint8Array(Buffer.concat(parts))).toEqual(
-      await saved(await recorded(observations).packed()),
+      await serialize(await createRecordingFrom(observations).packed()),
     );
   });
 
   test("a recording file is valid gzip that contains JSON lines", async () => {
-    const text = gunzipSync(await saved(await recorded(observations).packed())).toString();
-    const described = text
+    const text = gunzipSync(
+      await serialize(await createRecordingFrom(observations).packed()),
+    ).toString();
+    const records = text
       .trimEnd()
       .split("\n")
       .map((line) => JSON.parse(line) as object);
-    expect(described[0]).toEqual({ raftarium: "recording", version: 1, begunUs: 1 });
-    expect(described.filter((line) => "body" in line)).toEqual(observations);
+    expect(records[0]).toEqual({ raftarium: "recording", version: 1, begunUs: 1 });
+    expect(records.filter((line) => "body" in line)).toEqual(observations);
     expect(await observationsIn(bytesOf(text))).toEqual(observations);
   });
 
@@ -183,31 +194,37 @@ describe("recording files", () => {
   });
 
   test("a recording file that is truncated or corrupted at any offset is rejected", async () => {
-    const file = await saved(await recorded(observations).packed());
-    for (const share of [0.02, 0.3, 0.7, 0.99]) {
-      const at = Math.floor(file.length * share);
-      expect(await refused(file.slice(0, at))).toMatch(
+    const file = await serialize(await createRecordingFrom(observations).packed());
+    for (const fraction of [0.02, 0.3, 0.7, 0.99]) {
+      const at = Math.floor(file.length * fraction);
+      expect(await rejectionMessageOf(file.slice(0, at))).toMatch(
         /(cut off|damaged).*; copy or download it again$/,
       );
       const damaged = file.slice();
       damaged[at] = (damaged[at] ?? 0) ^ 0x55;
-      expect(await refused(damaged)).toMatch(/damaged.*; copy or download it again$/);
+      expect(await rejectionMessageOf(damaged)).toMatch(/damaged.*; copy or download it again$/);
     }
-    expect(await refused(bytesOf(lines.slice(0, -20)))).toContain("it ends in the middle of line");
-    expect(await refused(new Uint8Array(gzipSync(lines)).slice(0, -9))).toContain("cut off");
+    expect(await rejectionMessageOf(bytesOf(lines.slice(0, -20)))).toContain(
+      "it ends in the middle of line",
+    );
+    expect(await rejectionMessageOf(new Uint8Array(gzipSync(lines)).slice(0, -9))).toContain(
+      "cut off",
+    );
   });
 
   test("a file of another type or a newer recording format is rejected with an explanation", async () => {
     const expected = "expected a recording of Raftarium (.jsonl.gz or .jsonl), got";
-    expect(await refused(new Uint8Array())).toContain(`${expected} an empty file`);
-    expect(await refused(bytesOf("<!doctype html>"))).toContain(`${expected} HTML`);
-    expect(await refused(bytesOf('{"name":"x"}\n'))).toContain(`${expected} other JSON`);
-    expect(await refused(bytesOf("Dear diary,\n"))).toContain(`${expected} other text`);
-    expect(await refused(new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0, 1]))).toContain("no text");
-    const asked = '{"client":1,"op":"put","key":"x","value":"1","call":10}\n';
-    expect(await refused(bytesOf(asked))).toContain("raft-client check-history");
+    expect(await rejectionMessageOf(new Uint8Array())).toContain(`${expected} an empty file`);
+    expect(await rejectionMessageOf(bytesOf("<!doctype html>"))).toContain(`${expected} HTML`);
+    expect(await rejectionMessageOf(bytesOf('{"name":"x"}\n'))).toContain(`${expected} other JSON`);
+    expect(await rejectionMessageOf(bytesOf("Dear diary,\n"))).toContain(`${expected} other text`);
+    expect(await rejectionMessageOf(new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0, 1]))).toContain(
+      "no text",
+    );
+    const historyLine = '{"client":1,"op":"put","key":"x","value":"1","call":10}\n';
+    expect(await rejectionMessageOf(bytesOf(historyLine))).toContain("raft-client check-history");
     const header = '{"raftarium":"recording","version":7,"begunUs":1}\n';
-    expect(await refused(bytesOf(header + lines))).toContain(
+    expect(await rejectionMessageOf(bytesOf(header + lines))).toContain(
       "format 7, which a newer Raftarium wrote",
     );
   });
@@ -219,28 +236,28 @@ test("a recording over its size limit shrinks but keeps its start and the role c
   scene.crash(first).run(3000).restart(first);
   for (let at = 0; at < 120; at += 1) scene.put(`key${at % 9}`, String(at)).run(30);
   const { observations } = scene;
-  const whole = await recorded(observations, { chunkSize: 200 }).packed();
+  const allChunks = await createRecordingFrom(observations, { chunkSize: 200 }).packed();
   const bytesOf = (chunks: readonly CompressedChunk[]) =>
     chunks.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  const bytesMax = bytesOf(whole) / 2;
-  const recording = recorded(observations, { chunkSize: 200, bytesMax });
+  const bytesMax = bytesOf(allChunks) / 2;
+  const recording = createRecordingFrom(observations, { chunkSize: 200, bytesMax });
   const packedCount = () => recording.summaries().reduce((sum, { count }) => sum + count, 0);
-  await expect.poll(packedCount, PATIENCE).toBeGreaterThan(observations.length - 201);
+  await expect.poll(packedCount, POLL_OPTIONS).toBeGreaterThan(observations.length - 201);
   // The newest chunk does not count towards the limit, hence the 20 % margin.
   await expect
-    .poll(async () => bytesOf(await recording.packed()), PATIENCE)
+    .poll(async () => bytesOf(await recording.packed()), POLL_OPTIONS)
     .toBeLessThan(bytesMax * 1.2);
   expect(recording.firstUs()).toBe(observations[0]?.timeUs);
 
-  const standing = ({ lostCount, nodes }: ClusterView) => ({
+  const summaryOf = ({ lostCount, nodes }: ClusterView) => ({
     lostCount,
     nodes: nodes.map(({ health, role, term }) => ({ health, role, term })),
   });
   const killedUs = recording.summaries().flatMap(({ tape }) => tape.kills)[0]?.atUs ?? 0;
   const playback = recording.playback();
   for (const timeUs of [killedUs - 100_000, killedUs + 100_000, killedUs + 2_500_000]) {
-    expect(standing(await viewAt(playback, timeUs))).toEqual(
-      standing(replayed(observations, timeUs)),
+    expect(summaryOf(await viewAt(playback, timeUs))).toEqual(
+      summaryOf(replayUntil(observations, timeUs)),
     );
   }
 });

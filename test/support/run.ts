@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { setPriority } from "node:os";
 import { resolve } from "node:path";
-import { bringBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
+import { installBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
 import { runChecks } from "./check.ts";
 import { print } from "./command.ts";
 import { VERSION_TESTS, installNodeVersions } from "./node-versions.ts";
@@ -35,7 +35,7 @@ rmSync(REPORTS, { recursive: true, force: true });
 mkdirSync(REPORTS, { recursive: true });
 
 const nodeVersions = installNodeVersions();
-const browser = findBrowser() ?? (await bringBrowser());
+const browser = findBrowser() ?? (await installBrowser());
 if (browser === null) {
   print(
     "The browser tests need Chromium: install it (Debian: apt-get install chromium-headless-shell) or set CHROMIUM.",

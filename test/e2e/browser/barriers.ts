@@ -2,7 +2,7 @@
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Page } from "playwright-core";
 
-type Barriers = [rule: string, elements: string[]][];
+type AxeViolations = [rule: string, elements: string[]][];
 
 /** The axe rules whose results depend on the colour theme. */
 const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
@@ -11,29 +11,29 @@ const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
  * Returns the violated axe rules, each with the offending elements. The check runs with reduced
  * motion so that axe does not measure colours in the middle of an animation.
  */
-export function barriersOn(page: Page): Promise<Barriers> {
-  return look(page);
+export function findAxeViolations(page: Page): Promise<AxeViolations> {
+  return runAxe(page);
 }
 
 /**
  * Checks each theme in turn and leaves the last one active. After the first theme, only the colour
  * rules run.
  */
-export async function barriersInThemes(
+export async function findAxeViolationsInThemes(
   page: Page,
   themes: readonly ("dark" | "light")[] = ["dark", "light"],
-): Promise<Barriers> {
-  const found: Barriers = [];
+): Promise<AxeViolations> {
+  const found: AxeViolations = [];
   for (const [at, colorScheme] of themes.entries()) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     await page.locator(`html[data-theme=${colorScheme}]`).waitFor();
-    found.push(...(await look(page, at === 0 ? undefined : COLOUR_RULES)));
+    found.push(...(await runAxe(page, at === 0 ? undefined : COLOUR_RULES)));
   }
   return found;
 }
 
 /** @param rules the ids of the axe rules to run. Defaults to all rules. */
-async function look(page: Page, rules?: readonly string[]): Promise<Barriers> {
+async function runAxe(page: Page, rules?: readonly string[]): Promise<AxeViolations> {
   await page.emulateMedia({ reducedMotion: "reduce" });
   // For speed, collect details only for violations. Legacy mode avoids opening a second page, which
   // axe needs only for iframes.

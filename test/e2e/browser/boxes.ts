@@ -31,7 +31,7 @@ export function overlaps(a: Box, b: Box): boolean {
   );
 }
 
-export function overlapping(boxes: readonly Box[]): string[] {
+export function findOverlaps(boxes: readonly Box[]): string[] {
   const found: string[] = [];
   boxes.forEach((a, at) => {
     for (const b of boxes.slice(at + 1)) {

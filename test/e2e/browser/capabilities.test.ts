@@ -6,29 +6,29 @@ import { expect, onTestFinished, test } from "vitest";
 import { join } from "node:path";
 import type { Locator } from "playwright-core";
 import { run } from "../processes/spawn.ts";
-import { choose, node, page, playground, result, useLivePage } from "./live-page.ts";
+import { clickNodeMenuItem, node, page, playground, result, useLivePage } from "./live-page.ts";
 
-const CLIENT = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+const CLI_PATH = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
 
 useLivePage(["--nodes", "3", "--speed", "1"]);
 
-const sentence = (): Locator => page.locator(".sentence");
+const statusLine = (): Locator => page.locator(".sentence");
 
 /** Runs the raft-client command against the nodes' client ports. */
-async function client(...args: string[]) {
+async function runCli(...args: string[]) {
   const endpoints = (await playground.nodes()).map(({ address }) => address).join(",");
-  const asked = run(process.execPath, [CLIENT, "--endpoints", endpoints, ...args]);
-  asked.child.stdin?.end();
-  return { exitCode: await asked.ended, output: asked.output() };
+  const cli = run(process.execPath, [CLI_PATH, "--endpoints", endpoints, ...args]);
+  cli.child.stdin?.end();
+  return { exitCode: await cli.ended, output: cli.output() };
 }
 
 test("stopping the leader transfers leadership, and the web UI reports a graceful shutdown", async () => {
   const leader = await playground.leader();
-  await choose(leader.id, "Stop");
+  await clickNodeMenuItem(leader.id, "Stop");
   const next = await playground.leader([leader.id]);
   await page.getByText("left in good order").first().waitFor();
   await node(next.id, "leader").waitFor();
-  await choose(leader.id, "Restart");
+  await clickNodeMenuItem(leader.id, "Restart");
   await node(leader.id, "follower, term \\d+, running").waitFor();
 });
 
@@ -49,7 +49,7 @@ test("an exactly-once write is retried across a leader crash and applied only on
   await expect.poll(() => result().innerText()).toMatch(/session \d+, sent \d+ times/);
   await playground.call("RestartNode", { nodeId: leader.id });
   await playground.leader();
-  const { output } = await client("--output", "json", "get", "once");
+  const { output } = await runCli("--output", "json", "get", "once");
   expect(JSON.parse(output)).toMatchObject({ kvs: [{ value: "pear", version: 2 }] });
 });
 
@@ -62,10 +62,10 @@ test("the followers table shows replicate for a healthy follower and probe for a
   const followers = page.getByRole("table", { name: "Followers" });
   const states = () => followers.locator("tbody td:last-child").allInnerTexts();
   await expect.poll(states).toEqual(["replicate", "replicate"]);
-  const silent = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
-  await playground.call("CrashNode", { nodeId: silent });
+  const crashedId = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
+  await playground.call("CrashNode", { nodeId: crashedId });
   await expect.poll(states).toContain("probe");
-  await playground.call("RestartNode", { nodeId: silent });
+  await playground.call("RestartNode", { nodeId: crashedId });
   await expect.poll(states).toEqual(["replicate", "replicate"]);
 });
 
@@ -73,34 +73,34 @@ test("the web UI names both majorities during joint consensus", async () => {
   await playground.call("SetSpeed", { speed: 0.02 });
   // Add a voter at an address where no node listens. The other three of the four voters are still a
   // majority.
-  const added = client("--timeout", "60s", "member", "add", "127.0.0.1:1");
+  const added = runCli("--timeout", "60s", "member", "add", "127.0.0.1:1");
   await expect
-    .poll(() => sentence().innerText())
+    .poll(() => statusLine().innerText())
     .toMatch(/Joint consensus: a majority of 1, 2, 3 and one of 1, 2, 3, 4\./);
   await page.getByText("1, 2, 3, 4, jointly with 1, 2, 3").first().waitFor();
   expect(await added).toMatchObject({ exitCode: 0 });
   await playground.call("SetSpeed", { speed: 1 });
-  await expect.poll(() => sentence().innerText()).not.toContain("Joint");
+  await expect.poll(() => statusLine().innerText()).not.toContain("Joint");
   const members = page.locator(".facts .wide");
   await expect.poll(() => members.innerText()).toBe("members 1, 2, 3, 4");
-  expect(await client("member", "remove", "4")).toMatchObject({ exitCode: 0 });
+  expect(await runCli("member", "remove", "4")).toMatchObject({ exitCode: 0 });
   await expect.poll(() => members.innerText()).toBe("members 1, 2, 3");
 });
 
 test("the web UI shows a lock's holder and waiter, and reports the handover on release", async () => {
   const addresses = (await playground.nodes()).map(({ address }) => address);
   const rows = () => page.locator(".client-title, .client-name").allTextContents();
-  const inLine = (program: string) => {
-    const { client: own, close } = connectNodes(addresses, { program, timeoutMs: 60_000 });
+  const acquireLock = (program: string) => {
+    const { client: lockClient, close } = connectNodes(addresses, { program, timeoutMs: 60_000 });
     onTestFinished(close);
-    return lock(own, bytesOf("db"), { ttlSeconds: 20 });
+    return lock(lockClient, bytesOf("db"), { ttlSeconds: 20 });
   };
-  const first = await inLine("orders");
+  const first = await acquireLock("orders");
   await expect.poll(rows).toContain("orders has the lock");
-  const second = inLine("billing");
+  const second = acquireLock("billing");
   await expect.poll(rows).toContain("billing waits");
-  const places = (await rows()).slice(1, 4);
-  expect(places).toEqual(["Lock db", "orders has the lock", "billing waits"]);
+  const lockRows = (await rows()).slice(1, 4);
+  expect(lockRows).toEqual(["Lock db", "orders has the lock", "billing waits"]);
   if (first.outcome === "ok") await first.value.release();
   await page.getByText("orders gave back the lock db: billing has it now").waitFor();
   const held = await second;
@@ -112,13 +112,13 @@ test("the node menu demotes a voter through joint consensus and promotes it agai
   const leader = await playground.leader();
   const other = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
   await playground.call("SetSpeed", { speed: 0.02 });
-  await choose(other, "Take its vote");
+  await clickNodeMenuItem(other, "Take its vote");
   await expect
-    .poll(() => sentence().innerText())
+    .poll(() => statusLine().innerText())
     .toMatch(/Joint consensus: a majority of 1, 2, 3 and one of \d, \d\./);
   await playground.call("SetSpeed", { speed: 1 });
   await node(other, "learner, term \\d+, running").waitFor();
-  await choose(other, "Let it vote");
+  await clickNodeMenuItem(other, "Let it vote");
   await node(other, "follower, term \\d+, running").waitFor();
   await expect.poll(() => page.locator(".facts .wide").innerText()).toBe("members 1, 2, 3");
 });

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-const PLACES = [
+const BROWSER_PATHS = [
   // The headless shell is preferred because it renders no windows and opens a page in half the CPU
   // time.
   "/usr/bin/chromium-headless-shell",
@@ -20,16 +20,17 @@ const PLACES = [
 /** An npm package that bundles a headless Chromium for Linux x64. */
 const PACKAGE = "@sparticuz/chromium";
 const VERSION = "153.0.0";
-const BROUGHT = join(import.meta.dirname, "../../node_modules/.browser");
+const INSTALL_DIRECTORY = join(import.meta.dirname, "../../node_modules/.browser");
 
 /**
  * Returns the path in the CHROMIUM environment variable if it is set, or else the path of an
  * installed browser. Returns null if the executable does not exist.
  */
 export function findBrowser(): string | null {
-  const named = process.env["CHROMIUM"];
-  const candidates = named === undefined || named === "" ? PLACES : [named];
-  return candidates.find((place) => existsSync(place)) ?? null;
+  const configuredPath = process.env["CHROMIUM"];
+  const candidates =
+    configuredPath === undefined || configuredPath === "" ? BROWSER_PATHS : [configuredPath];
+  return candidates.find((path) => existsSync(path)) ?? null;
 }
 
 /**
@@ -38,9 +39,15 @@ export function findBrowser(): string | null {
  */
 export async function installBrowser(): Promise<string | null> {
   if (process.platform !== "linux" || process.arch !== "x64") return null;
-  const folder = join(BROUGHT, "node_modules", PACKAGE);
+  const folder = join(INSTALL_DIRECTORY, "node_modules", PACKAGE);
   if (!existsSync(folder)) {
-    const install = ["install", "--prefix", BROUGHT, "--no-save", `${PACKAGE}@${VERSION}`];
+    const install = [
+      "install",
+      "--prefix",
+      INSTALL_DIRECTORY,
+      "--no-save",
+      `${PACKAGE}@${VERSION}`,
+    ];
     if (spawnSync("npm", install, { stdio: "ignore" }).status !== 0) return null;
   }
   try {

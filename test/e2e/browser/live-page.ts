@@ -41,14 +41,14 @@ export const node = (id: string | number, rest = ""): Locator =>
   page.getByRole("button", { name: new RegExp(`^Node ${id}, .*${rest}`) });
 
 /** Waits until the web UI shows exactly one running leader, and returns its id. */
-export async function leaderShown(): Promise<string> {
+export async function displayedLeaderId(): Promise<string> {
   const leader = node("\\d+", "leader, term \\d+, running");
   await expect.poll(() => leader.count()).toBe(1);
   return /\d+/.exec((await leader.getAttribute("aria-label")) ?? "")?.[0] ?? "";
 }
 
 /** Opens a node's menu and clicks `item`. */
-export async function choose(id: string, item: string): Promise<void> {
+export async function clickNodeMenuItem(id: string, item: string): Promise<void> {
   await node(id).click();
   await page.getByRole("menuitem", { name: item, exact: true }).click();
 }

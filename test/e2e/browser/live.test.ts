@@ -4,11 +4,11 @@
  */
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { barriersInThemes } from "./barriers.ts";
+import { findAxeViolationsInThemes } from "./barriers.ts";
 import {
-  choose,
+  clickNodeMenuItem,
   form,
-  leaderShown,
+  displayedLeaderId,
   node,
   page,
   playground,
@@ -37,29 +37,29 @@ async function get(key: string): Promise<string> {
 }
 
 test("the web UI shows five nodes and one leader, with no accessibility violations in either theme", async () => {
-  await leaderShown();
+  await displayedLeaderId();
   expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
-  expect(await barriersInThemes(page)).toEqual([]);
+  expect(await findAxeViolationsInThemes(page)).toEqual([]);
 });
 
 test("a write survives a crash of the leader that accepted it", async () => {
-  const first = await leaderShown();
+  const first = await displayedLeaderId();
   await put("fruit", "pear");
-  await choose(first, "Crash");
+  await clickNodeMenuItem(first, "Crash");
   await node(first, "crashed").waitFor();
-  await expect.poll(leaderShown).not.toBe(first);
+  await expect.poll(displayedLeaderId).not.toBe(first);
   await expect.poll(() => get("fruit")).toContain("pear");
   const crashed = (await playground.nodes()).find((node) => node.id === first);
   expect(crashed?.health).toBe("HEALTH_CRASHED");
 
-  await choose(first, "Restart");
+  await clickNodeMenuItem(first, "Restart");
   await node(first, "follower, term \\d+, running").waitFor();
   const applied = async () => (await playground.nodes()).map(({ appliedIndex }) => appliedIndex);
   await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
 
 test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
-  const leader = await leaderShown();
+  const leader = await displayedLeaderId();
   const victim = leader === "1" ? "2" : "1";
   await page.getByRole("button", { name: /^Hammer/ }).click();
   await node(victim).click();
@@ -73,27 +73,27 @@ test("with the hammer tool, one click crashes a node and a second click restarts
 });
 
 test("an isolated leader is replaced and rejoins as a follower when the partition heals", async () => {
-  const old = await leaderShown();
-  await choose(old, "Isolate");
+  const oldLeader = await displayedLeaderId();
+  await clickNodeMenuItem(oldLeader, "Isolate");
   await page.locator(".wall-label", { hasText: "cut off" }).waitFor();
-  await node(`[^${old}]`, "leader, .*running").waitFor();
+  await node(`[^${oldLeader}]`, "leader, .*running").waitFor();
   await page.getByRole("button", { name: "Heal all" }).click();
   await page.locator(".wall").first().waitFor({ state: "detached" });
-  await node(old, "follower, term \\d+, running").waitFor();
+  await node(oldLeader, "follower, term \\d+, running").waitFor();
   await put("fruit", "plum");
 });
 
 test("a node is shown as paused after Pause and as running after Resume", async () => {
-  const leader = await leaderShown();
+  const leader = await displayedLeaderId();
   const victim = leader === "1" ? "2" : "1";
-  await choose(victim, "Pause");
+  await clickNodeMenuItem(victim, "Pause");
   await node(victim, "paused").waitFor();
-  await choose(victim, "Resume");
+  await clickNodeMenuItem(victim, "Resume");
   await node(victim, "running").waitFor();
 });
 
 test("the leader's menu disables leadership transfer and gives the reason", async () => {
-  await node(await leaderShown()).click();
+  await node(await displayedLeaderId()).click();
   const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
   expect(await item.getAttribute("aria-disabled")).toBe("true");
   expect(await item.getAttribute("aria-description")).toBe("it leads");
@@ -112,19 +112,19 @@ test("seven tabs of one browser all show the new leader after a failover", async
     tabs.push(tab);
   }
   await put("fruit", "fig");
-  const old = await leaderShown();
-  await choose(old, "Crash");
-  await expect.poll(leaderShown).not.toBe(old);
+  const oldLeader = await displayedLeaderId();
+  await clickNodeMenuItem(oldLeader, "Crash");
+  await expect.poll(displayedLeaderId).not.toBe(oldLeader);
   const leaderIn = (tab: Page) =>
     tab.getByRole("button", { name: LEADER }).getAttribute("aria-label");
   for (const tab of tabs) {
     await expect
       .poll(async () => [await leaderIn(tab), await leaderIn(page)])
-      .toSatisfy(([there, here]) => there === here);
+      .toSatisfy(([inTab, inFirstTab]) => inTab === inFirstTab);
     await tab.close();
   }
-  await choose(old, "Restart");
-  await node(old, "follower, term \\d+, running").waitFor();
+  await clickNodeMenuItem(oldLeader, "Restart");
+  await node(oldLeader, "follower, term \\d+, running").waitFor();
 });
 
 test("a lesson runs to completion on real processes", async () => {

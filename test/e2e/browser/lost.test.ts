@@ -4,7 +4,7 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
-import { PATIENCE_MS, launch } from "./recorded-page.ts";
+import { ACTION_TIMEOUT_MS, launch } from "./recorded-page.ts";
 
 const ARGUMENTS = ["--nodes", "3", "--speed", "1"];
 
@@ -17,7 +17,7 @@ beforeAll(async () => {
   [playground, browser] = await Promise.all([startPlayground(ARGUMENTS), launch()]);
   const context = await browser.newContext({ viewport: { width: 1280, height: 720 } });
   page = await context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   page.on("pageerror", (error) => errors.push(error.message));
   await page.goto(playground.url);
 });
@@ -36,13 +36,13 @@ const put = () =>
     .getByRole("button", { name: "Put" })
     .click({ force: true });
 const result = () => page.getByRole("region", { name: "Result" }).textContent();
-const sentence = () => page.locator(".sentence").textContent();
+const statusLine = () => page.locator(".sentence").textContent();
 
 test("the web UI reports that the playground is unreachable and rejects actions", async () => {
   await put();
   await expect.poll(result).toMatch(/revision \d+/);
   await playground.close();
-  await expect.poll(sentence).toContain("The playground does not answer");
+  await expect.poll(statusLine).toContain("The playground does not answer");
   await put();
   await expect.poll(result).toBe("The playground does not answer. Is it still running?");
   await page.getByRole("button", { name: "Freeze" }).click({ force: true });
@@ -52,7 +52,7 @@ test("the web UI reports that the playground is unreachable and rejects actions"
 test("the web UI reconnects to a new playground on the same port and discards the old events", async () => {
   const { port } = new URL(playground.url);
   playground = await startPlayground([...ARGUMENTS, "--port", port]);
-  await expect.poll(sentence).toMatch(/^Node \d leads term \d+\. All 3 running/);
+  await expect.poll(statusLine).toMatch(/^Node \d leads term \d+\. All 3 running/);
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("put fruit = pear");
   await put();

@@ -7,12 +7,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { barriersInThemes } from "./barriers.ts";
+import { findAxeViolationsInThemes } from "./barriers.ts";
 import { buildSite, type Site } from "./public-page.ts";
 import { launch, openPage } from "./recorded-page.ts";
 
 const EXAMPLE = join(import.meta.dirname, "../../../examples/your-own-raft/typescript/run.ts");
-const DESK = { width: 1440, height: 900 };
+const DESKTOP = { width: 1440, height: 900 };
 
 let site: Site;
 let browser: Browser;
@@ -25,7 +25,7 @@ afterAll(async () => {
   site.close();
 });
 
-function printed(...options: string[]): string {
+function runExample(...options: string[]): string {
   const { stdout, status } = spawnSync(process.execPath, [EXAMPLE, ...options], {
     encoding: "utf8",
     maxBuffer: 2 ** 28,
@@ -44,9 +44,9 @@ async function drop(page: Page, text: string): Promise<void> {
 }
 
 test("a dropped third-party log opens at the invariant violation and explains it", async () => {
-  const { page, consoleErrors } = await openPage(browser, site.url, DESK);
+  const { page, consoleErrors } = await openPage(browser, site.url, DESKTOP);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
-  await drop(page, printed("--bug", "votes-blindly"));
+  await drop(page, runExample("--bug", "votes-blindly"));
   await page.locator(".output-sentence.broken", { hasText: /is broken at \d/ }).waitFor();
   // Nodes keep the ids that the third-party program uses, and the web UI offers no actions on them.
   await page.getByRole("button", { name: /^Node 0, / }).waitFor();
@@ -54,7 +54,7 @@ test("a dropped third-party log opens at the invariant violation and explains it
   for (const word of ["process", "disk", "Crash", "Freeze", "Put"]) {
     expect(await page.getByText(word, { exact: false }).count(), word).toBe(0);
   }
-  expect(await barriersInThemes(page)).toEqual([]);
+  expect(await findAxeViolationsInThemes(page)).toEqual([]);
   // Select a later run from the same log and inspect its events.
   const runs = page.getByRole("navigation", { name: /^Runs/ }).getByRole("button");
   await runs.filter({ hasText: "pass" }).last().click();
@@ -70,20 +70,20 @@ test("a dropped third-party log opens at the invariant violation and explains it
 });
 
 test("a third-party log can be pasted or chosen as a file, and unrelated text is rejected with an error", async () => {
-  const { page, consoleErrors } = await openPage(browser, `${site.url}?output`, DESK);
+  const { page, consoleErrors } = await openPage(browser, `${site.url}?output`, DESKTOP);
   const field = page.getByLabel("What your Raft printed");
   await field.fill("Dear diary\ntoday nobody led\n");
   await page.getByRole("button", { name: "Read it" }).click();
   await page.getByText(/^Cannot open pasted text: expected .* got other text/).waitFor();
-  await field.fill(printed("--runs", "1"));
+  await field.fill(runExample("--runs", "1"));
   await page.getByRole("button", { name: "Read it" }).click();
   await page.getByText(/^No Raft invariant was violated/).waitFor();
   await page.goto(`${site.url}?output`);
   const path = join(site.directory, "chosen.txt");
-  writeFileSync(path, printed("--runs", "1"));
-  const asked = page.waitForEvent("filechooser");
+  writeFileSync(path, runExample("--runs", "1"));
+  const fileChooser = page.waitForEvent("filechooser");
   await page.getByRole("button", { name: "Choose a file" }).click();
-  await (await asked).setFiles(path);
+  await (await fileChooser).setFiles(path);
   await page.getByText(/^No Raft invariant was violated/).waitFor();
   expect(consoleErrors).toEqual([]);
   await page.context().close();

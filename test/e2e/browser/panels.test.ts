@@ -1,35 +1,48 @@
 /** Tests the web UI's panels: client, inspector, event feed, logs, stores and timeline. */
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, describe, expect, test } from "vitest";
-import { barriersInThemes } from "./barriers.ts";
+import { findAxeViolationsInThemes } from "./barriers.ts";
 import { busy, evening } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
-import { choose, form, node, page, playground, result, useLivePage } from "./live-page.ts";
+import {
+  clickNodeMenuItem,
+  form,
+  node,
+  page,
+  playground,
+  result,
+  useLivePage,
+} from "./live-page.ts";
 import { buildPage, launch, openRecording, type BuiltPage } from "./recorded-page.ts";
 
 describe("panels on a real cluster", () => {
   useLivePage(["--speed", "0.5"]);
 
-  const happened = () => page.getByRole("region", { name: "What happened" }).textContent();
+  const eventFeedText = () => page.getByRole("region", { name: "What happened" }).textContent();
 
-  async function ask(button: "Put" | "Get" | "Delete", key: string, value = ""): Promise<void> {
+  async function sendRequest(
+    button: "Put" | "Get" | "Delete",
+    key: string,
+    value = "",
+  ): Promise<void> {
     await form().getByRole("textbox", { name: "Key" }).fill(key);
     await form().getByRole("textbox", { name: "Value" }).fill(value);
     await form().getByRole("button", { name: button, exact: true }).click();
   }
   const chooseNode = (id: string) =>
     form().getByRole("combobox", { name: "Which node to ask" }).selectOption(id);
-  const said = (pattern: RegExp) => expect.poll(() => result().textContent()).toMatch(pattern);
+  const expectResult = (pattern: RegExp) =>
+    expect.poll(() => result().textContent()).toMatch(pattern);
 
   test("the client panel shows the results of a put, a get and a delete", async () => {
-    await ask("Put", "fruit", "pear");
-    await said(/^put fruit = pear ?revision \d+, 5 of 5 on disk, node \d, \d/);
-    await ask("Get", "fruit");
-    await said(/^get fruit ?pear ?revision \d+, node \d/);
-    await ask("Delete", "fruit");
-    await said(/^delete fruit ?deleted ?revision \d+/);
-    await ask("Get", "fruit");
-    await said(/^get fruit ?no such key/);
+    await sendRequest("Put", "fruit", "pear");
+    await expectResult(/^put fruit = pear ?revision \d+, 5 of 5 on disk, node \d, \d/);
+    await sendRequest("Get", "fruit");
+    await expectResult(/^get fruit ?pear ?revision \d+, node \d/);
+    await sendRequest("Delete", "fruit");
+    await expectResult(/^delete fruit ?deleted ?revision \d+/);
+    await sendRequest("Get", "fruit");
+    await expectResult(/^get fruit ?no such key/);
     await form().getByText("Earlier (3)").waitFor();
   });
 
@@ -40,9 +53,11 @@ describe("panels on a real cluster", () => {
     await form().getByRole("textbox", { name: "Key" }).fill("fig");
     await form().getByRole("textbox", { name: "Value" }).fill("1");
     await page.keyboard.press("Enter");
-    await said(new RegExp(`^put fig = 1 ?revision .*node ${follower} via node ${leader.id}`));
+    await expectResult(
+      new RegExp(`^put fig = 1 ?revision .*node ${follower} via node ${leader.id}`),
+    );
     await expect
-      .poll(happened)
+      .poll(eventFeedText)
       .toContain(
         `A client asked node ${follower} to put fig = 1; ` +
           `node ${follower} forwarded it to node ${leader.id}`,
@@ -51,24 +66,24 @@ describe("panels on a real cluster", () => {
   });
 
   test("the client panel explains an empty key or an oversized value before sending the request", async () => {
-    await ask("Get", "");
-    await said(/^To get, name a key\.$/);
+    await sendRequest("Get", "");
+    await expectResult(/^To get, name a key\.$/);
     const focused = await page.evaluate("document.activeElement.getAttribute('name')");
     expect(focused).toBe("key");
     await form().getByRole("textbox", { name: "Key" }).fill("big");
     // Set the value directly, because typing two million characters is slow.
     await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
     await form().getByRole("button", { name: "Put", exact: true }).click();
-    await said(/1\.5 MiB together; these have 2\.0 MiB/);
+    await expectResult(/1\.5 MiB together; these have 2\.0 MiB/);
   });
 
   test("HTML in keys and values is rendered as text", async () => {
     const value = "<img src=x onerror=document.title='broken'>";
-    await ask("Put", "<b id=evil>", value);
-    await said(/^put <b id=evil> = <img.*revision/);
+    await sendRequest("Put", "<b id=evil>", value);
+    await expectResult(/^put <b id=evil> = <img.*revision/);
     await page.getByRole("tab", { name: "Store" }).click();
     await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
-    await expect.poll(happened).toContain(value);
+    await expect.poll(eventFeedText).toContain(value);
     expect(await page.locator("#evil").count()).toBe(0);
     expect(await page.title()).toBe("Raftarium");
     await page.getByRole("tab", { name: "Log" }).click();
@@ -84,7 +99,7 @@ describe("panels on a real cluster", () => {
     for (let step = 0; step < 6; step += 1) await page.keyboard.press("ArrowRight");
     await panel.getByText(`{${addresses.map((address) => `"${address}"`).join(", ")}}`).waitFor();
     await panel.getByRole("button", { name: "Now crash the leader here" }).waitFor();
-    expect(await barriersInThemes(page)).toEqual([]);
+    expect(await findAxeViolationsInThemes(page)).toEqual([]);
     await panel.getByRole("button", { name: "close" }).click();
     expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
   });
@@ -92,17 +107,17 @@ describe("panels on a real cluster", () => {
   test("the inspector shows how a crashed node exited and can restart it", async () => {
     const leader = await playground.leader();
     const victim = leader.id === "1" ? "2" : "1";
-    await choose(victim, "Crash");
+    await clickNodeMenuItem(victim, "Crash");
     const inspector = page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*killed`) });
     await inspector.getByText(/killed \d+ s ago, signal 9/).waitFor();
-    await expect.poll(happened).toContain(`Node ${victim} was killed (SIGKILL)`);
+    await expect.poll(eventFeedText).toContain(`Node ${victim} was killed (SIGKILL)`);
     await chooseNode(victim);
-    await ask("Put", "a", "1");
-    await said(/failed: .*Nothing was changed/);
+    await sendRequest("Put", "a", "1");
+    await expectResult(/failed: .*Nothing was changed/);
     await chooseNode("");
     await inspector.getByRole("button", { name: "Restart" }).click();
     await page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*follower`) }).waitFor();
-    await expect.poll(happened).toContain(`Node ${victim} is up`);
+    await expect.poll(eventFeedText).toContain(`Node ${victim} is up`);
   });
 
   test("the client panel reports that an uncommitted write was overwritten and did not take effect", async () => {
@@ -110,20 +125,20 @@ describe("panels on a real cluster", () => {
     // Slow down cluster time so that the isolated leader appends the write before it steps down,
     // even on a slow host.
     await playground.call("SetSpeed", { speed: 0.01 });
-    await choose(leader.id, "Isolate");
+    await clickNodeMenuItem(leader.id, "Isolate");
     await page.locator(".wall-label").waitFor();
     await chooseNode(leader.id);
-    await ask("Put", "lost", "write");
-    await said(new RegExp(`waiting for node ${leader.id}`));
+    await sendRequest("Put", "lost", "write");
+    await expectResult(new RegExp(`waiting for node ${leader.id}`));
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
     await page.getByRole("button", { name: "Stop waiting" }).click();
-    await said(/unknown: it may or may not have taken effect \(you stopped waiting\)/);
+    await expectResult(/unknown: it may or may not have taken effect \(you stopped waiting\)/);
     await playground.call("SetSpeed", { speed: 0.5 });
     await playground.leader([leader.id]);
     await page.getByRole("button", { name: "Heal all" }).click();
-    await said(/it did not take effect, another entry was committed at index \d+/);
+    await expectResult(/it did not take effect, another entry was committed at index \d+/);
     await expect
-      .poll(happened)
+      .poll(eventFeedText)
       .toMatch(new RegExp(`Node ${leader.id} took back index \\d+.*, never committed`));
     await chooseNode("");
   });
@@ -134,10 +149,10 @@ describe("panels on a real cluster", () => {
     await slider.press("Home");
     await expect.poll(() => slider.getAttribute("aria-valuetext")).toMatch(/^00:\d\d\.\d, in the/);
     expect(await live.getAttribute("aria-pressed")).toBe("false");
-    await expect.poll(happened).not.toContain("was killed");
+    await expect.poll(eventFeedText).not.toContain("was killed");
     await slider.press("End");
     await expect.poll(() => live.getAttribute("aria-pressed")).toBe("true");
-    await expect.poll(happened).toContain("was killed");
+    await expect.poll(eventFeedText).toContain("was killed");
     await page.getByRole("button", { name: "Pause here" }).click();
     await expect.poll(() => live.getAttribute("aria-pressed")).toBe("false");
     await live.click();
@@ -152,7 +167,7 @@ describe("panels on a real cluster", () => {
     await node((await playground.leader()).id).click();
     await page.keyboard.press("Escape");
     await page.getByText("more", { exact: true }).click();
-    expect(await barriersInThemes(page)).toEqual([]);
+    expect(await findAxeViolationsInThemes(page)).toEqual([]);
   });
 });
 
@@ -168,7 +183,7 @@ describe("panels on recordings", () => {
     };
   });
 
-  async function on(
+  async function withRecording(
     { observations }: Scene,
     viewport: { width: number; height: number },
     act: (page: Page) => Promise<void>,
@@ -181,10 +196,10 @@ describe("panels on recordings", () => {
       await opened.page.context().close();
     }
   }
-  const DESK = { width: 1440, height: 900 };
+  const DESKTOP = { width: 1440, height: 900 };
 
   test("the log panel renders only the visible columns of a long log and can jump back to the newest entries", async () => {
-    await on(busy(4, 1000), DESK, async (page) => {
+    await withRecording(busy(4, 1000), DESKTOP, async (page) => {
       const grid = page.getByRole("grid", { name: "Logs of all nodes" });
       const cells = grid.getByRole("gridcell");
       await cells.first().waitFor();
@@ -196,8 +211,8 @@ describe("panels on recordings", () => {
       // The first column must not be clipped. Empty columns on the right provide the space for
       // that.
       const name = await grid.getByRole("rowheader").first().boundingBox();
-      const lefts = await Promise.all((await cells.all()).map((cell) => cell.boundingBox()));
-      const first = Math.min(...lefts.map((box) => box?.x ?? Infinity));
+      const cellBoxes = await Promise.all((await cells.all()).map((cell) => cell.boundingBox()));
+      const first = Math.min(...cellBoxes.map((box) => box?.x ?? Infinity));
       expect(first).toBeCloseTo((name?.x ?? 0) + (name?.width ?? 0));
       await grid.hover();
       await page.mouse.wheel(-50_000, 0);
@@ -209,7 +224,7 @@ describe("panels on recordings", () => {
   });
 
   test("the log panel can be navigated entry by entry with the keyboard", async () => {
-    await on(evening(), DESK, async (page) => {
+    await withRecording(evening(), DESKTOP, async (page) => {
       await page.getByRole("grid", { name: "Logs of all nodes" }).focus();
       const tip = page.getByRole("tooltip");
       await expect.poll(() => tip.textContent()).toMatch(/^Index \d+, term \d/);
@@ -229,15 +244,15 @@ describe("panels on recordings", () => {
   });
 
   test("the timeline draws term bands and a crash marker for the evening scenario", async () => {
-    await on(evening(), DESK, async (page) => {
-      const painted = (what: string) => page.locator(`.tape-paint ${what}`).count();
-      await expect.poll(() => painted(".band")).toBeGreaterThanOrEqual(3);
-      expect(await painted(".kill")).toBe(1);
+    await withRecording(evening(), DESKTOP, async (page) => {
+      const countMarks = (selector: string) => page.locator(`.tape-paint ${selector}`).count();
+      await expect.poll(() => countMarks(".band")).toBeGreaterThanOrEqual(3);
+      expect(await countMarks(".kill")).toBe(1);
     });
   });
 
   test("on a phone, the log, store and timeline panels are sheets that open on demand", async () => {
-    await on(evening(), { width: 390, height: 844 }, async (page) => {
+    await withRecording(evening(), { width: 390, height: 844 }, async (page) => {
       const grid = page.getByRole("grid", { name: "Logs of all nodes" });
       const store = page.getByRole("region", { name: "Stores of all nodes" });
       const tape = page.getByRole("slider", { name: "Moment shown" });
@@ -255,7 +270,7 @@ describe("panels on recordings", () => {
   });
 
   test("the client panel explains that a recording cannot serve requests", async () => {
-    await on(evening(), DESK, async (page) => {
+    await withRecording(evening(), DESKTOP, async (page) => {
       await page.getByRole("button", { name: "Put", exact: true }).click({ force: true });
       const result = page.getByRole("region", { name: "Result" });
       await expect.poll(() => result.textContent()).toContain("nothing can be asked of it");

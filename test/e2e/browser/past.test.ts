@@ -11,30 +11,30 @@ import { openPage } from "./recorded-page.ts";
 const SIZE = { width: 1280, height: 720 };
 useLivePage(["--nodes", "3", "--speed", "0.5"], SIZE);
 
-const tapeOf = (of: Page) => of.getByRole("slider", { name: "Moment shown" });
-const clockOf = (of: Page) => of.locator(".tape-clock").textContent();
+const timelineOf = (tab: Page) => tab.getByRole("slider", { name: "Moment shown" });
+const clockOf = (tab: Page) => tab.locator(".tape-clock").textContent();
 const seconds = (clock: string | null) =>
   (clock ?? "").split(":").reduce((sum, part) => sum * 60 + Number(part), 0);
 
 /** Presses a key on the timeline slider and waits until the displayed time changes. */
-async function scrub(of: Page, key: string): Promise<void> {
-  const before = await tapeOf(of).getAttribute("aria-valuetext");
-  await tapeOf(of).press(key);
-  await expect.poll(() => tapeOf(of).getAttribute("aria-valuetext")).not.toBe(before);
+async function scrub(tab: Page, key: string): Promise<void> {
+  const before = await timelineOf(tab).getAttribute("aria-valuetext");
+  await timelineOf(tab).press(key);
+  await expect.poll(() => timelineOf(tab).getAttribute("aria-valuetext")).not.toBe(before);
 }
 
 /** Returns the entries of the event feed, including their timestamps. */
-function feedOf(of: Page): Promise<string[]> {
-  return of.getByRole("region", { name: "What happened" }).locator("li").allTextContents();
+function feedOf(tab: Page): Promise<string[]> {
+  return tab.getByRole("region", { name: "What happened" }).locator("li").allTextContents();
 }
 
 /**
  * Returns the time, in seconds on the timeline's clock, of the first event feed entry that contains
  * `text`.
  */
-async function timeOf(of: Page, words: string): Promise<number> {
-  const feed = of.getByRole("region", { name: "What happened" });
-  const line = feed.getByRole("listitem").filter({ hasText: words });
+async function timeOf(tab: Page, text: string): Promise<number> {
+  const feed = tab.getByRole("region", { name: "What happened" });
+  const line = feed.getByRole("listitem").filter({ hasText: text });
   return seconds(await line.first().locator("time").textContent());
 }
 
@@ -43,9 +43,11 @@ test("a reloaded page and a new visitor both see the complete history", async ()
   await playground.put("fruit", "pear");
   await page.getByRole("gridcell", { name: "fruit" }).first().waitFor();
   // Two seconds after the write, every node has applied it.
-  const pearAt = (await timeOf(page, "put fruit = pear")) + 2;
+  const pearWrittenSeconds = (await timeOf(page, "put fruit = pear")) + 2;
   // Leave a margin before the next event, because the timeline moves in one-second steps.
-  await expect.poll(async () => seconds(await clockOf(page))).toBeGreaterThan(pearAt + 2);
+  await expect
+    .poll(async () => seconds(await clockOf(page)))
+    .toBeGreaterThan(pearWrittenSeconds + 2);
 
   await playground.call("CrashNode", { nodeId: leader.id });
   await playground.leader([leader.id]);
@@ -54,34 +56,34 @@ test("a reloaded page and a new visitor both see the complete history", async ()
   await page.getByRole("button", { name: `Node ${leader.id}, follower` }).waitFor();
 
   const browser = page.context().browser()!;
-  const { page: stranger, consoleErrors } = await openPage(browser, "about:blank", SIZE);
-  await Promise.all([page.reload(), stranger.goto(playground.url)]);
+  const { page: newVisitor, consoleErrors } = await openPage(browser, "about:blank", SIZE);
+  await Promise.all([page.reload(), newVisitor.goto(playground.url)]);
   // The clock must be correct from the first rendered frame.
-  await stranger
+  await newVisitor
     .getByRole("button", { name: /^Node \d/ })
     .first()
     .waitFor();
-  expect(seconds(await clockOf(stranger))).toBeGreaterThan(pearAt);
-  for (const reader of [page, stranger]) {
+  expect(seconds(await clockOf(newVisitor))).toBeGreaterThan(pearWrittenSeconds);
+  for (const viewer of [page, newVisitor]) {
     await expect
-      .poll(async () => (await feedOf(reader)).join("\n"))
+      .poll(async () => (await feedOf(viewer)).join("\n"))
       .toMatch(/put fruit = plum[^]*SIGKILL[^]*put fruit = pear/);
   }
   // Poll, because the two pages may receive the latest event at slightly different times.
   await expect
-    .poll(async () => [await feedOf(stranger), await feedOf(page)])
+    .poll(async () => [await feedOf(newVisitor), await feedOf(page)])
     .toSatisfy(([one, other]) => isDeepStrictEqual(one, other));
 
-  for (const reader of [page, stranger]) {
-    await scrub(reader, "Home");
-    while (seconds(await clockOf(reader)) < pearAt) await scrub(reader, "ArrowRight");
-    await reader.getByRole("button", { name: `Node ${leader.id}, leader` }).waitFor();
-    await reader.getByRole("tab", { name: "Store" }).click();
-    const store = reader.getByRole("row", { name: /fruit/ });
+  for (const viewer of [page, newVisitor]) {
+    await scrub(viewer, "Home");
+    while (seconds(await clockOf(viewer)) < pearWrittenSeconds) await scrub(viewer, "ArrowRight");
+    await viewer.getByRole("button", { name: `Node ${leader.id}, leader` }).waitFor();
+    await viewer.getByRole("tab", { name: "Store" }).click();
+    const store = viewer.getByRole("row", { name: /fruit/ });
     await expect.poll(() => store.textContent()).toContain("pear");
     expect(await store.textContent()).not.toContain("plum");
     // Return to the live view.
-    await scrub(reader, "End");
+    await scrub(viewer, "End");
     await expect.poll(() => store.textContent()).toContain("plum");
   }
   expect(consoleErrors).toEqual([]);

@@ -7,23 +7,23 @@ import { chromium, type Page } from "playwright-core";
 import { startPlayground, type Playground } from "../processes/playground.ts";
 import { eventually } from "../processes/spawn.ts";
 import { installBrowser, findBrowser } from "./find-browser.ts";
-import { PATIENCE_MS, settled } from "./recorded-page.ts";
+import { ACTION_TIMEOUT_MS, waitForAnimations } from "./recorded-page.ts";
 
 const SIZE = { width: 1440, height: 900 };
 /** The standard size of a link preview image. */
 const PREVIEW_SIZE = { width: 1200, height: 630 };
-const WORDS = ["a=1", "b=7", "k=q", "a=2", "b=8", "z=0", "a=3", "fig=1", "b=9", "n=4"];
+const WRITES = ["a=1", "b=7", "k=q", "a=2", "b=8", "z=0", "a=3", "fig=1", "b=9", "n=4"];
 
-async function put(playground: Playground, word: string): Promise<void> {
-  const [key = "", value = ""] = word.split("=");
+async function put(playground: Playground, assignment: string): Promise<void> {
+  const [key = "", value = ""] = assignment.split("=");
   await playground.put(key, value);
 }
 
 /** Builds up some history at full speed: three terms with a few writes each. */
-async function live(playground: Playground): Promise<void> {
+async function createHistory(playground: Playground): Promise<void> {
   await playground.call("SetSpeed", { speed: 1 });
-  for (const [position, word] of WORDS.entries()) {
-    await put(playground, word);
+  for (const [position, assignment] of WRITES.entries()) {
+    await put(playground, assignment);
     if (position !== 3 && position !== 6) continue;
     const leader = await playground.leader();
     const next = (Number(leader.id) % 5) + 1;
@@ -36,18 +36,18 @@ async function live(playground: Playground): Promise<void> {
  * Starts three demo clients: a watcher, a lock holder and a lock waiter. The cluster must be in
  * slow motion so that their leases do not expire on a busy host.
  */
-async function programs(
+async function startDemoClients(
   playground: Playground,
   page: Page,
   leaderId: string,
   nodeId: string,
 ): Promise<void> {
-  const begin = (name: string, does: string, key: string, asked: string) =>
-    playground.call("SetClient", { name, does: `CLIENT_DEED_${does}`, key, nodeId: asked });
-  await begin("billing", "WATCH", "fruit", nodeId);
-  await begin("pg1", "LOCK", "db/leader", leaderId);
+  const startClient = (name: string, does: string, key: string, targetNodeId: string) =>
+    playground.call("SetClient", { name, does: `CLIENT_DEED_${does}`, key, nodeId: targetNodeId });
+  await startClient("billing", "WATCH", "fruit", nodeId);
+  await startClient("pg1", "LOCK", "db/leader", leaderId);
   await page.getByText("pg1 has the lock", { exact: true }).waitFor();
-  await begin("pg2", "LOCK", "db/leader", leaderId);
+  await startClient("pg2", "LOCK", "db/leader", leaderId);
   await page.getByText("pg2 waits", { exact: true }).waitFor();
   // Wait until the label of the clients' last request has disappeared.
   await page
@@ -59,7 +59,7 @@ async function programs(
 /**
  * Sets up the screenshot: one crashed node, one isolated pre-candidate and one uncommitted write.
  */
-async function breakThings(playground: Playground, page: Page): Promise<void> {
+async function injectFaults(playground: Playground, page: Page): Promise<void> {
   const leader = await playground.leader();
   const [killed = "", isolated = "", ...rest] = (await playground.nodes())
     .map(({ id }) => id)
@@ -73,7 +73,7 @@ async function breakThings(playground: Playground, page: Page): Promise<void> {
     .getByRole("button", { name: new RegExp(`^Node ${isolated}, pre-candidate`) })
     .waitFor();
   await playground.call("SetSpeed", { speed: 0.05 });
-  await programs(playground, page, leader.id, rest[0] ?? leader.id);
+  await startDemoClients(playground, page, leader.id, rest[0] ?? leader.id);
   await page.getByLabel("Key", { exact: true }).fill("fruit");
   await page.getByLabel("Value", { exact: true }).fill("pear");
   await page.getByRole("button", { name: "Put", exact: true }).click();
@@ -92,11 +92,11 @@ const browser = await chromium.launch({
 });
 try {
   const page = await browser.newPage({ viewport: SIZE, colorScheme: "dark", bypassCSP: true });
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   await page.goto(playground.url);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
-  await live(playground);
-  await breakThings(playground, page);
+  await createHistory(playground);
+  await injectFaults(playground, page);
   for (const [scheme, file] of [
     ["dark", "page-dark.png"],
     ["light", "page-light.png"],
@@ -114,7 +114,7 @@ try {
   }
   await page.emulateMedia({ colorScheme: "dark" });
   await page.setViewportSize(PREVIEW_SIZE);
-  await settled(page);
+  await waitForAnimations(page);
   await page.screenshot({ path: join(import.meta.dirname, "../../../apps/web/bin/preview.png") });
 } finally {
   await browser.close();

@@ -14,7 +14,7 @@ import { launch, openPage } from "./recorded-page.ts";
  * The path of a mock webmail page. The test loads it under another host name, so the browser treats
  * its link as cross-site.
  */
-const MAIL = "/mail";
+const MAIL_PATH = "/mail";
 const SIZE = { width: 1280, height: 720 };
 
 let proxy: Server;
@@ -27,30 +27,30 @@ let browser: Browser;
 beforeAll(async () => {
   proxy = createServer((incoming, outgoing) => {
     const { method, url: path } = incoming;
-    if (path === MAIL) {
+    if (path === MAIL_PATH) {
       outgoing.writeHead(200, { "content-type": "text/html" });
       outgoing.end(`<a href="http://127.0.0.1:${port}/${token}">Look at my cluster</a>`);
       return;
     }
     const { upgrade: _, ...headers } = incoming.headers;
     const { host, port: target } = new URL(playground.url);
-    const asked = { host: "127.0.0.1", port: target, method, path };
-    const passed = request(
-      { ...asked, headers: { ...headers, host, connection: "close" } },
-      (answer) => {
-        outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
-        answer.pipe(outgoing);
+    const upstreamOptions = { host: "127.0.0.1", port: target, method, path };
+    const upstreamRequest = request(
+      { ...upstreamOptions, headers: { ...headers, host, connection: "close" } },
+      (response) => {
+        outgoing.writeHead(response.statusCode ?? 502, response.headers);
+        response.pipe(outgoing);
       },
     );
-    passed.on("error", () => outgoing.destroy());
-    outgoing.on("close", () => passed.destroy());
-    incoming.pipe(passed);
+    upstreamRequest.on("error", () => outgoing.destroy());
+    outgoing.on("close", () => upstreamRequest.destroy());
+    incoming.pipe(upstreamRequest);
   }).listen(0, "127.0.0.1");
   await once(proxy, "listening");
   ({ port } = proxy.address() as AddressInfo);
-  const open = ["--listen", "0.0.0.0", "--allow-origin", `http://127.0.0.1:${port}`];
+  const exposeArgs = ["--listen", "0.0.0.0", "--allow-origin", `http://127.0.0.1:${port}`];
   [playground, browser] = await Promise.all([
-    startPlayground(["--nodes", "1", "--speed", "1", ...open]),
+    startPlayground(["--nodes", "1", "--speed", "1", ...exposeArgs]),
     launch(),
   ]);
   token = new URL(playground.url).search;
@@ -64,7 +64,7 @@ afterAll(async () => {
 });
 
 test("the web UI works behind a proxy at an allowed origin when opened from a cross-site link", async () => {
-  const { page } = await openPage(browser, `http://localhost:${port}${MAIL}`, SIZE);
+  const { page } = await openPage(browser, `http://localhost:${port}${MAIL_PATH}`, SIZE);
   await page.getByRole("link").click();
   await page.getByRole("button", { name: /^Node 1, leader/ }).waitFor();
   expect(page.url()).toBe(`http://127.0.0.1:${port}/`);
@@ -72,14 +72,14 @@ test("the web UI works behind a proxy at an allowed origin when opened from a cr
   await page.getByRole("region", { name: "Result" }).getByText("revision").waitFor();
 
   // A user who is viewing the past must stay at the same time when the proxy drops the connection.
-  const tape = page.getByRole("slider", { name: "Moment shown" });
-  await tape.press("Home");
-  const shown = await tape.getAttribute("aria-valuetext");
-  const again = page.waitForResponse(/recording\.jsonl\.gz/);
+  const timeline = page.getByRole("slider", { name: "Moment shown" });
+  await timeline.press("Home");
+  const shown = await timeline.getAttribute("aria-valuetext");
+  const reloadResponse = page.waitForResponse(/recording\.jsonl\.gz/);
   proxy.closeAllConnections();
-  await (await again).finished();
+  await (await reloadResponse).finished();
   await page.getByRole("button", { name: "Put" }).waitFor();
-  expect(await tape.getAttribute("aria-valuetext")).toBe(shown);
+  expect(await timeline.getAttribute("aria-valuetext")).toBe(shown);
 });
 
 test("at an origin that is not allowed, the web UI shows the --allow-origin flag to use", async () => {

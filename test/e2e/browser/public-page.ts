@@ -6,25 +6,27 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
-import { TYPES } from "./recorded-page.ts";
+import { CONTENT_TYPES } from "./recorded-page.ts";
 
 /**
  * The base path of the site. A subdirectory verifies that the site does not depend on being served
  * from the root.
  */
-export const BASE = "/some/where/";
+export const BASE_PATH = "/some/where/";
 
 /** Starts an HTTP server that serves only the static files in `directory`. */
 function serve(directory: string): Promise<Server> {
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? "/", "http://localhost");
-    const name = pathname === BASE ? "index.html" : pathname.slice(BASE.length);
-    const answer = async () => {
-      if (!pathname.startsWith(BASE)) throw new Error("outside");
+    const name = pathname === BASE_PATH ? "index.html" : pathname.slice(BASE_PATH.length);
+    const respond = async () => {
+      if (!pathname.startsWith(BASE_PATH)) throw new Error("outside");
       const body = await readFile(join(directory, name));
-      response.writeHead(200, { "content-type": TYPES[extname(name)] ?? "text/plain" }).end(body);
+      response
+        .writeHead(200, { "content-type": CONTENT_TYPES[extname(name)] ?? "text/plain" })
+        .end(body);
     };
-    answer().catch(() => response.writeHead(404).end());
+    respond().catch(() => response.writeHead(404).end());
   });
   return new Promise((resolve) => {
     server.listen(0, "127.0.0.1", () => resolve(server));
@@ -47,7 +49,7 @@ export async function buildSite(): Promise<Site> {
   const server = await serve(directory);
   return {
     directory,
-    url: `http://localhost:${(server.address() as AddressInfo).port}${BASE}`,
+    url: `http://localhost:${(server.address() as AddressInfo).port}${BASE_PATH}`,
     close() {
       server.close();
       rmSync(directory, { recursive: true, force: true });

@@ -8,9 +8,9 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { barriersOn } from "./barriers.ts";
-import { BASE, buildSite, type Site } from "./public-page.ts";
-import { PATIENCE_MS, complaintsOf, launch } from "./recorded-page.ts";
+import { findAxeViolations } from "./barriers.ts";
+import { BASE_PATH, buildSite, type Site } from "./public-page.ts";
+import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
 
 let site: Site;
 let directory: string;
@@ -37,8 +37,8 @@ async function visit<Result>(
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   const page = await context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
-  const consoleErrors = complaintsOf(page);
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  const consoleErrors = collectConsoleErrors(page);
   await page.goto(address);
   try {
     const result = await act(page, context);
@@ -61,12 +61,12 @@ async function leaderName(page: Page): Promise<string> {
 }
 
 /** Seeks to the latest event feed entry that contains `text`. */
-async function goBackTo(page: Page, words: string): Promise<void> {
+async function goBackTo(page: Page, text: string): Promise<void> {
   const lines = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
-  await lines.filter({ hasText: words }).first().getByTitle("Show this moment").click();
+  await lines.filter({ hasText: text }).first().getByTitle("Show this moment").click();
 }
 
-async function choose(page: Page, node: string, item: string): Promise<void> {
+async function clickNodeMenuItem(page: Page, node: string, item: string): Promise<void> {
   await page.getByRole("button", { name: new RegExp(`^${node},`) }).click();
   await page.getByRole("menuitem", { name: item }).click();
 }
@@ -74,14 +74,16 @@ async function choose(page: Page, node: string, item: string): Promise<void> {
 test("the static site loads under 300 kB of gzipped code, simulator included, before it shows a leader", async () => {
   const loaded = await visit(async (page) => {
     const names = new Set<string>();
-    page.on("request", (request) => names.add(new URL(request.url()).pathname.slice(BASE.length)));
+    page.on("request", (request) =>
+      names.add(new URL(request.url()).pathname.slice(BASE_PATH.length)),
+    );
     await page.reload();
     await leader(page).first().waitFor();
     return [...names].filter((name) => /\.(js|css)$/.test(name));
   });
   expect(loaded.some((name) => name.includes("worker"))).toBe(true);
-  const packed = loaded.map((name) => gzipSync(readFileSync(join(directory, name))).length);
-  expect(packed.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(300_000);
+  const gzippedSizes = loaded.map((name) => gzipSync(readFileSync(join(directory, name))).length);
+  expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(300_000);
 });
 
 test("the simulated cluster serves a write, survives a leader crash and can branch from a past state", async () => {
@@ -93,7 +95,7 @@ test("the simulated cluster serves a write, survives a leader crash and can bran
     await expect
       .poll(() => page.getByRole("region", { name: "Result" }).innerText())
       .toMatch(/fruit = pear\s*revision 2/);
-    await choose(page, first, "Crash");
+    await clickNodeMenuItem(page, first, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));
 
@@ -102,10 +104,10 @@ test("the simulated cluster serves a write, survives a leader crash and can bran
     await goBackTo(page, "fruit");
     await expect.poll(() => leaderName(page)).toBe(first);
     const other = first === "Node 1" ? "Node 2" : "Node 1";
-    await choose(page, other, "Crash");
+    await clickNodeMenuItem(page, other, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${other}, .*crashed`) }).waitFor();
     expect(await leaderName(page)).toBe(first);
-    expect(await barriersOn(page)).toEqual([]);
+    expect(await findAxeViolations(page)).toEqual([]);
   });
 });
 
@@ -115,7 +117,7 @@ test("a copied link opens the same simulation state in another browser, and a da
     await page.getByRole("button", { name: "Freeze" }).click();
     await page.getByRole("button", { name: "Thaw" }).waitFor();
     await page.getByRole("button", { name: "Put", exact: true }).click();
-    await choose(page, await leaderName(page), "Crash");
+    await clickNodeMenuItem(page, await leaderName(page), "Crash");
     await crashed(page).waitFor();
     await page.getByRole("button", { name: "copy link to this moment" }).click();
     await page.getByText("The link is copied").waitFor();
@@ -148,7 +150,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
     await due.waitFor();
     await leader(page).first().waitFor();
     const dead = await leaderName(page);
-    await choose(page, dead, "Crash");
+    await clickNodeMenuItem(page, dead, "Crash");
     await crashed(page).waitFor();
     await due.getByLabel("Run until").selectOption({ label: "another node leads" });
     await leader(page).first().waitFor();
@@ -159,9 +161,9 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
     const requests = due.getByRole("button", { name: `${winner}'s request for a pre-vote` });
     // Even two steps in quick succession must create only one branch: the first step creates it and
     // the second continues in it.
-    const futures = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
+    const branches = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
     await due.getByRole("button", { name: "Step" }).dblclick();
-    await expect.poll(() => futures.count()).toBeGreaterThan(1);
+    await expect.poll(() => branches.count()).toBeGreaterThan(1);
     // Wait for each step to render before the next, because one extra step would deliver the first
     // pre-vote request.
     for (let shown = await due.innerText(); (await requests.count()) === 0;) {
@@ -170,15 +172,15 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
       shown = await due.innerText();
     }
     const other = ["Node 1", "Node 2", "Node 3"].find((node) => node !== dead && node !== winner);
-    await choose(page, other ?? "", "Time out now");
-    for (let left = await requests.count(); left > 0; left -= 1) {
+    await clickNodeMenuItem(page, other ?? "", "Time out now");
+    for (let remaining = await requests.count(); remaining > 0; remaining -= 1) {
       await requests.first().click();
       await due.getByRole("button", { name: "drop", exact: true }).click();
-      await expect.poll(() => requests.count()).toBe(left - 1);
+      await expect.poll(() => requests.count()).toBe(remaining - 1);
     }
     await page.getByRole("button", { name: "Thaw" }).click();
     await page.getByRole("button", { name: new RegExp(`^${other}, leader`) }).waitFor();
-    expect(await futures.count()).toBe(2);
+    expect(await branches.count()).toBe(2);
     // The URL fixes the seed and the frozen start time, so the election is the same on every host.
   }, `${url}?simulate=42&at=1`);
 });
@@ -187,7 +189,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
  * The lessons to play in the browser, each of which uses a feature that the others do not. The
  * tests in packages/lessons play every lesson.
  */
-const PLAYED = ["how-many", "two-leaders", "a-snapshot", "new-members", "missing-nothing"];
+const LESSONS_TO_PLAY = ["how-many", "two-leaders", "a-snapshot", "new-members", "missing-nothing"];
 
 /** Plays the current lesson from its first step to its conclusion. */
 async function playLesson(page: Page): Promise<void> {
@@ -197,8 +199,8 @@ async function playLesson(page: Page): Promise<void> {
   await page.getByLabel("Speed").selectOption("1");
   for (;;) {
     await button("Do it for me").click();
-    const place = (await lesson.locator("h2, h3").allInnerTexts()).join(": ");
-    await expect.poll(() => lesson.getByText("Seen.").count(), { message: place }).toBe(1);
+    const stepTitle = (await lesson.locator("h2, h3").allInnerTexts()).join(": ");
+    await expect.poll(() => lesson.getByText("Seen.").count(), { message: stepTitle }).toBe(1);
     if ((await button("Next").count()) === 0) return;
     await button("Next").click();
   }
@@ -223,7 +225,7 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
   await visit(async (page) => {
     const lesson = page.getByRole("region", { name: "Lesson" });
     const heading = lesson.getByRole("heading", { level: 2 });
-    const following = lesson.getByRole("link", { name: "Next lesson" });
+    const nextLessonLink = lesson.getByRole("link", { name: "Next lesson" });
     // A first-time visitor is offered the first lesson.
     const first = page.locator(".first-visit").getByRole("link");
     const title = await first.innerText();
@@ -231,8 +233,8 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     await heading.getByText(title).waitFor();
     await lesson.getByText("Lesson 1 of").waitFor();
     await playLesson(page);
-    expect(await barriersOn(page)).toEqual([]);
-    await following.click();
+    expect(await findAxeViolations(page)).toEqual([]);
+    await nextLessonLink.click();
     await lesson.getByText("Lesson 2 of").waitFor();
     await lesson.getByText("Say something to the leader").waitFor();
     await page.getByRole("button", { name: "Put", exact: true }).click();
@@ -241,11 +243,11 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     await page.goto(`${url}?lesson=a-write&lecture`);
     await giveLecture(page);
 
-    for (const name of PLAYED) {
+    for (const name of LESSONS_TO_PLAY) {
       await page.goto(`${url}?lesson=${name}`);
       await playLesson(page);
     }
-    await following.click();
+    await nextLessonLink.click();
     await playLesson(page);
     await lesson.getByRole("link", { name: "Now play" }).waitFor();
   });
@@ -293,7 +295,7 @@ test("a reload restores the simulated cluster, the injected faults and the curre
 test("a panel whose code fails to load shows an error and can be retried while the rest keeps working", async () => {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   const page = await context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   await page.goto(url);
   await leader(page).first().waitFor();
   await page.route("**/*", (route) => route.abort());

@@ -15,7 +15,7 @@ const WEB = join(import.meta.dirname, "../../../apps/web");
 const VITE = join(WEB, "node_modules/.bin/vite");
 const ORIGIN = "http://raftarium.localhost";
 
-export const TYPES: Record<string, string> = {
+export const CONTENT_TYPES: Record<string, string> = {
   ".html": "text/html",
   ".js": "text/javascript",
   ".css": "text/css",
@@ -24,7 +24,7 @@ export const TYPES: Record<string, string> = {
   ".png": "image/png",
 };
 
-const ARGUMENTS = [
+const CHROMIUM_ARGS = [
   "--no-sandbox",
   "--disable-gpu",
   "--disable-quic",
@@ -39,7 +39,7 @@ export async function launch(): Promise<Browser> {
   if (executablePath === null) {
     throw new Error("expected a Chromium, found none: install one, or set CHROMIUM to its path");
   }
-  return await chromium.launch({ executablePath, args: ARGUMENTS });
+  return await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
 }
 
 export interface BuiltPage extends Disposable {
@@ -74,10 +74,11 @@ export interface OpenedPage {
  * Returns an array that collects the page's future console errors, console warnings and uncaught
  * exceptions.
  */
-export function complaintsOf(page: Page): readonly string[] {
+export function collectConsoleErrors(page: Page): readonly string[] {
   const consoleErrors: string[] = [];
   page.on("console", (message) => {
-    if (message.type() === "error" || message.type() === "warning") consoleErrors.push(message.text());
+    if (message.type() === "error" || message.type() === "warning")
+      consoleErrors.push(message.text());
   });
   page.on("pageerror", (error) => consoleErrors.push(error.message));
   return consoleErrors;
@@ -86,7 +87,7 @@ export function complaintsOf(page: Page): readonly string[] {
 /**
  * The timeout of each Playwright action. It is generous because browsers are slow on a busy host.
  */
-export const PATIENCE_MS = 120_000;
+export const ACTION_TIMEOUT_MS = 120_000;
 
 /** Opens `url` in a new browser context. */
 export async function openPage(
@@ -96,14 +97,14 @@ export async function openPage(
 ): Promise<OpenedPage> {
   const context = await browser.newContext({ viewport });
   const page = await context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
-  const consoleErrors = complaintsOf(page);
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  const consoleErrors = collectConsoleErrors(page);
   await page.goto(url);
   return { page, consoleErrors };
 }
 
 /** Waits for two animation frames and then for all running animations to finish. */
-export async function settled(page: Page): Promise<void> {
+export async function waitForAnimations(page: Page): Promise<void> {
   await page.evaluate(`new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))
     .then(() => Promise.allSettled(document.getAnimations().map((moving) => moving.finished)))
     .then(() => true)`);
@@ -131,14 +132,14 @@ export async function openRecording(
     const name = pathname === "/" ? "/index.html" : pathname;
     const body = await readFile(join(built.directory, name)).catch(() => null);
     if (body === null) await route.fulfill({ status: 404, body: "not found" });
-    else await route.fulfill({ body, contentType: TYPES[extname(name)] ?? "text/plain" });
+    else await route.fulfill({ body, contentType: CONTENT_TYPES[extname(name)] ?? "text/plain" });
   });
   const page = await context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
-  const consoleErrors = complaintsOf(page);
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  const consoleErrors = collectConsoleErrors(page);
   await page.goto(`${ORIGIN}/?recording=/recording.jsonl${query}`);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   await page.evaluate("document.fonts.ready.then(() => true)");
-  await settled(page);
+  await waitForAnimations(page);
   return { page, consoleErrors };
 }

@@ -9,8 +9,8 @@ import { createFold } from "@raftarium/observer";
 import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { barriersInThemes } from "./barriers.ts";
-import { boxesOf, overlapping, overlaps, type Box } from "./boxes.ts";
+import { findAxeViolationsInThemes } from "./barriers.ts";
+import { boxesOf, findOverlaps, overlaps, type Box } from "./boxes.ts";
 import {
   crashedAndPaused,
   healthy,
@@ -22,7 +22,13 @@ import {
   splitVote,
 } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
-import { buildPage, launch, openRecording, settled, type BuiltPage } from "./recorded-page.ts";
+import {
+  buildPage,
+  launch,
+  openRecording,
+  waitForAnimations,
+  type BuiltPage,
+} from "./recorded-page.ts";
 
 const SIZES = [
   { width: 1280, height: 720 },
@@ -46,12 +52,12 @@ afterAll(async () => {
  * Opens a scenario's recording at its end, runs `act` and asserts that no console errors were
  * logged. Always closes the page.
  */
-async function on(
-  story: () => Scene,
+async function withScenario(
+  scenario: () => Scene,
   options: Parameters<typeof openRecording>[4],
   act: (page: Page) => Promise<void>,
 ): Promise<void> {
-  const { observations } = story();
+  const { observations } = scenario();
   const { page, consoleErrors } = await openRecording(
     browser,
     built,
@@ -67,7 +73,7 @@ async function on(
   }
 }
 
-const DESK = { viewport: { width: 1440, height: 900 } };
+const DESKTOP = { viewport: { width: 1440, height: 900 } };
 
 test("the web UI's initial scripts are a production build and under 250 kB gzipped", () => {
   const page = readFileSync(join(built.directory, "index.html"), "utf8");
@@ -81,37 +87,37 @@ test("the web UI's initial scripts are a production build and under 250 kB gzipp
 });
 
 describe("accessibility", () => {
-  const stories = { healthy, splitVote, crashedAndPaused, lostDirectory, slowLink };
-  test.each(Object.entries(stories))(
+  const scenarios = { healthy, splitVote, crashedAndPaused, lostDirectory, slowLink };
+  test.each(Object.entries(scenarios))(
     "axe finds no accessibility violations in either theme in the %s scenario",
-    async (_name, story) => {
-      await on(story, DESK, async (page) => {
-        expect(await barriersInThemes(page)).toEqual([]);
+    async (_name, scenario) => {
+      await withScenario(scenario, DESKTOP, async (page) => {
+        expect(await findAxeViolationsInThemes(page)).toEqual([]);
       });
     },
   );
 
   test("axe finds no accessibility violations with a node menu, a link's settings or the help open", async () => {
-    await on(healthy, DESK, async (page) => {
+    await withScenario(healthy, DESKTOP, async (page) => {
       await page.getByRole("button", { name: /^Node 1,/ }).click();
-      expect(await barriersInThemes(page)).toEqual([]);
+      expect(await findAxeViolationsInThemes(page)).toEqual([]);
       await page.keyboard.press("Escape");
       await page.getByRole("button", { name: /^Link between 1 and 2/ }).press("Enter");
-      expect(await barriersInThemes(page)).toEqual([]);
+      expect(await findAxeViolationsInThemes(page)).toEqual([]);
       await page.keyboard.press("Escape");
       await page.keyboard.press("?");
-      expect(await barriersInThemes(page)).toEqual([]);
+      expect(await findAxeViolationsInThemes(page)).toEqual([]);
     });
   });
 });
 
-const CLIENTS =
+const CLIENT_SELECTORS =
   ".clients-title, .clients-count, .client-title, .client-name, .client-note, .client-state, .client";
 
 describe("layout", () => {
   for (const viewport of SIZES) {
     test(`no elements overlap or overflow at ${viewport.width}x${viewport.height}`, async () => {
-      await on(
+      await withScenario(
         () => programs(isolated()),
         { viewport },
         async (page) => {
@@ -119,15 +125,15 @@ describe("layout", () => {
           // regions.
           const sheets = viewport.width < 500 ? "" : ", .log-area, .tape-area";
           const regions = `.top, .stage-area, .side${sheets}`;
-          expect(overlapping(await boxesOf(page, regions))).toEqual([]);
-          expect(overlapping(await boxesOf(page, ".top button, .speed, .wordmark"))).toEqual([]);
-          expect(overlapping(await boxesOf(page, ".node-button"))).toEqual([]);
-          expect(overlapping(await boxesOf(page, ".node .name, .legend"))).toEqual([]);
-          expect(overlapping(await boxesOf(page, ".node .word, .legend"))).toEqual([]);
-          expect(overlapping(await boxesOf(page, ".node .name, .node-button"))).toEqual([]);
-          const clients = await boxesOf(page, `${CLIENTS}, .node .name, .legend`);
+          expect(findOverlaps(await boxesOf(page, regions))).toEqual([]);
+          expect(findOverlaps(await boxesOf(page, ".top button, .speed, .wordmark"))).toEqual([]);
+          expect(findOverlaps(await boxesOf(page, ".node-button"))).toEqual([]);
+          expect(findOverlaps(await boxesOf(page, ".node .name, .legend"))).toEqual([]);
+          expect(findOverlaps(await boxesOf(page, ".node .word, .legend"))).toEqual([]);
+          expect(findOverlaps(await boxesOf(page, ".node .name, .node-button"))).toEqual([]);
+          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .name, .legend`);
           expect(clients.some(({ name }) => /clients/i.test(name))).toBe(true);
-          expect(overlapping(clients)).toEqual([]);
+          expect(findOverlaps(clients)).toEqual([]);
           const scrolls = await page.evaluate(
             "document.documentElement.scrollWidth > document.documentElement.clientWidth",
           );
@@ -146,13 +152,13 @@ describe("layout", () => {
  * Asserts that the nodes and their labels lie inside `frame`, and that labels of the same kind do
  * not overlap.
  */
-async function expectWhole(page: Pick<Page, "locator">, frame: Box): Promise<void> {
+async function expectClusterFits(page: Pick<Page, "locator">, frame: Box): Promise<void> {
   const nodes = await boxesOf(page, ".node-button, .node .ring");
   expect(nodes.length).toBeGreaterThanOrEqual(5);
   const names = await boxesOf(page, ".node .name");
-  const words = await boxesOf(page, ".node .word");
-  for (const each of [names, words]) expect(overlapping(each)).toEqual([]);
-  for (const box of [...nodes, ...names, ...words]) {
+  const statusLabels = await boxesOf(page, ".node .word");
+  for (const each of [names, statusLabels]) expect(findOverlaps(each)).toEqual([]);
+  for (const box of [...nodes, ...names, ...statusLabels]) {
     expect(box.x, box.name).toBeGreaterThanOrEqual(frame.x);
     expect(box.y, box.name).toBeGreaterThanOrEqual(frame.y);
     expect(box.x + box.width, box.name).toBeLessThanOrEqual(frame.x + frame.width);
@@ -161,7 +167,7 @@ async function expectWhole(page: Pick<Page, "locator">, frame: Box): Promise<voi
 }
 
 test("the whole cluster and the timeline fit in a 640x360 iframe", async () => {
-  await on(healthy, { viewport: { width: 700, height: 400 } }, async (page) => {
+  await withScenario(healthy, { viewport: { width: 700, height: 400 } }, async (page) => {
     const address = page.url();
     await page.setContent(
       `<iframe src="${address}" width="640" height="360" style="border: 0"></iframe>`,
@@ -169,17 +175,17 @@ test("the whole cluster and the timeline fit in a 640x360 iframe", async () => {
     const slide = page.frameLocator("iframe");
     await slide.getByRole("button", { name: /^Node 1,/ }).waitFor();
     const [frame] = await boxesOf(page, "iframe");
-    const [tape] = await boxesOf(slide, ".tape-area");
-    if (frame === undefined || tape === undefined)
+    const [timeline] = await boxesOf(slide, ".tape-area");
+    if (frame === undefined || timeline === undefined)
       throw new Error("expected an iframe and a timeline");
-    expect(tape.y + tape.height).toBeLessThanOrEqual(frame.y + frame.height);
-    await expectWhole(slide, { ...frame, height: tape.y - frame.y });
-    expect(overlapping(await boxesOf(slide, ".node-button"))).toEqual([]);
+    expect(timeline.y + timeline.height).toBeLessThanOrEqual(frame.y + frame.height);
+    await expectClusterFits(slide, { ...frame, height: timeline.y - frame.y });
+    expect(findOverlaps(await boxesOf(slide, ".node-button"))).toEqual([]);
   });
 });
 
 test("the cluster and the logs fit on one printed page, in the light theme", async () => {
-  await on(partition, { ...DESK, colorScheme: "dark" }, async (page) => {
+  await withScenario(partition, { ...DESKTOP, colorScheme: "dark" }, async (page) => {
     // The printable areas of A4 and Letter paper, in pixels.
     for (const [width, height] of [
       [1046, 718],
@@ -187,32 +193,32 @@ test("the cluster and the logs fit on one printed page, in the light theme", asy
     ] as const) {
       await page.emulateMedia({ media: "print" });
       await page.setViewportSize({ width, height });
-      await settled(page);
+      await waitForAnimations(page);
       const sheet = { name: "sheet", x: 0, y: 0, width, height };
-      await expectWhole(page, sheet);
+      await expectClusterFits(page, sheet);
       const logs = await boxesOf(page, ".log-row");
       expect(logs).toHaveLength(5);
       for (const { name, x, y, ...size } of logs) {
         expect(x + size.width, name).toBeLessThanOrEqual(width);
         expect(y + size.height, name).toBeLessThanOrEqual(height);
       }
-      expect(overlapping(await boxesOf(page, ".stage, .log-area"))).toEqual([]);
+      expect(findOverlaps(await boxesOf(page, ".stage, .log-area"))).toEqual([]);
       expect(await page.evaluate("document.documentElement.dataset.theme")).toBe("light");
     }
   });
 });
 
 test("log entries, the commit line and the selected tab are visible in forced-colors mode", async () => {
-  const forced = { ...DESK, colorScheme: "dark", forcedColors: "active" } as const;
-  await on(healthy, forced, async (page) => {
+  const forced = { ...DESKTOP, colorScheme: "dark", forcedColors: "active" } as const;
+  await withScenario(healthy, forced, async (page) => {
     const colour = (selector: string, property: string) =>
       page.evaluate(`getComputedStyle(document.querySelector('${selector}')).${property}`);
-    const ground = await colour("body", "backgroundColor");
-    expect(await colour(".cell.committed", "backgroundColor")).not.toBe(ground);
-    expect(await colour(".commit-line", "backgroundColor")).not.toBe(ground);
+    const background = await colour("body", "backgroundColor");
+    expect(await colour(".cell.committed", "backgroundColor")).not.toBe(background);
+    expect(await colour(".commit-line", "backgroundColor")).not.toBe(background);
     const [chosen, other] = ["[aria-selected=true]", "[aria-selected=false]"];
-    expect(await colour(`[role=tab]${other}`, "borderBottomColor")).toBe(ground);
-    expect(await colour(`[role=tab]${chosen}`, "borderBottomColor")).not.toBe(ground);
+    expect(await colour(`[role=tab]${other}`, "borderBottomColor")).toBe(background);
+    expect(await colour(`[role=tab]${chosen}`, "borderBottomColor")).not.toBe(background);
   });
 });
 
@@ -221,14 +227,14 @@ test("a long status line is truncated, expands on focus and never shifts the lay
     { width: 1280, height: 720 },
     { width: 390, height: 844 },
   ]) {
-    await on(healthy, { viewport }, async (page) => {
+    await withScenario(healthy, { viewport }, async (page) => {
       const line = "document.querySelector('.sentence')";
-      const isCut = `${line}.scrollWidth > ${line}.clientWidth || ${line}.scrollHeight > 60`;
+      const isTruncated = `${line}.scrollWidth > ${line}.clientWidth || ${line}.scrollHeight > 60`;
       const top = async () => (await page.locator(".stage-area").boundingBox())?.y;
       const before = await top();
       await page.evaluate(`${line}.textContent = "Nobody leads. ".repeat(20)`);
       expect(await top()).toBe(before);
-      expect(await page.evaluate(isCut)).toBe(true);
+      expect(await page.evaluate(isTruncated)).toBe(true);
       await page.locator(".sentence").focus();
       await page.locator(".sentence[data-whole]").waitFor();
       expect(await page.evaluate(`${line}.scrollHeight > ${line}.clientHeight`)).toBe(false);
@@ -238,7 +244,7 @@ test("a long status line is truncated, expands on focus and never shifts the lay
 });
 
 test("on a desktop, the status line wraps to two lines next to the toolbar buttons", async () => {
-  await on(partition, DESK, async (page) => {
+  await withScenario(partition, DESKTOP, async (page) => {
     const line = "document.querySelector('.sentence')";
     await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(4)`);
     const heights = `[${line}.scrollWidth - ${line}.clientWidth, ${line}.scrollHeight, ${line}.clientHeight]`;
@@ -247,7 +253,7 @@ test("on a desktop, the status line wraps to two lines next to the toolbar butto
 });
 
 test("a node's menu does not cover any node", async () => {
-  await on(healthy, { viewport: { width: 1280, height: 720 } }, async (page) => {
+  await withScenario(healthy, { viewport: { width: 1280, height: 720 } }, async (page) => {
     for (const nodeId of [1, 2, 3, 4, 5]) {
       await page.getByRole("button", { name: new RegExp(`^Node ${nodeId},`) }).click();
       const [menu] = await boxesOf(page, ".menu");
@@ -261,7 +267,7 @@ test("a node's menu does not cover any node", async () => {
 
 describe("keyboard control", () => {
   test("a node's menu opens with Enter, moves with the arrow keys and restores focus on Escape", async () => {
-    await on(crashedAndPaused, DESK, async (page) => {
+    await withScenario(crashedAndPaused, DESKTOP, async (page) => {
       const node = page.getByRole("button", { name: /^Node 1,/ });
       await node.focus();
       await page.keyboard.press("Enter");
@@ -287,7 +293,7 @@ describe("keyboard control", () => {
   });
 
   test("the K key toggles the hammer tool, except while a text field has focus", async () => {
-    await on(healthy, DESK, async (page) => {
+    await withScenario(healthy, DESKTOP, async (page) => {
       const hammer = page.getByRole("button", { name: /^Hammer/ });
       await page.keyboard.press("k");
       expect(await hammer.getAttribute("aria-pressed")).toBe("true");
@@ -300,7 +306,7 @@ describe("keyboard control", () => {
 });
 
 test("the buttons whose names start with Node are exactly the five nodes", async () => {
-  await on(partition, DESK, async (page) => {
+  await withScenario(partition, DESKTOP, async (page) => {
     const names = await page
       .getByRole("button", { name: /^Node / })
       .evaluateAll((buttons) => buttons.map((button) => button.getAttribute("aria-label")));
@@ -310,28 +316,28 @@ test("the buttons whose names start with Node are exactly the five nodes", async
 });
 
 test("a lost data directory is reported on the stage, in the inspector and in the node's accessible name", async () => {
-  await on(lostDirectory, DESK, async (page) => {
-    const why = "is excluded: its data directory was lost";
-    await page.getByRole("button", { name: new RegExp(`^Node \\d, ${why}, term`) }).click();
+  await withScenario(lostDirectory, DESKTOP, async (page) => {
+    const reason = "is excluded: its data directory was lost";
+    await page.getByRole("button", { name: new RegExp(`^Node \\d, ${reason}, term`) }).click();
     await page.keyboard.press("Escape");
-    await page.getByText(`It ${why}.`).waitFor();
+    await page.getByText(`It ${reason}.`).waitFor();
     await page.locator(".stage .node.gone", { hasText: "excluded: data lost" }).waitFor();
     await page.getByText(/^Node \d is excluded: its data directory was lost$/).waitFor();
   });
 });
 
 test("clicking a control that is unavailable on a recording shows the reason", async () => {
-  await on(healthy, DESK, async (page) => {
+  await withScenario(healthy, DESKTOP, async (page) => {
     await page.getByRole("button", { name: "Freeze" }).click({ force: true });
     await page.getByText("nothing can be asked of it").waitFor();
   });
 });
 
 test("clicking a message in flight shows its type, sender and receiver", async () => {
-  const folding = createFold();
-  for (const observation of healthy().observations) folding.apply(observation);
-  const view = folding.snapshot();
-  await on(healthy, DESK, async (page) => {
+  const fold = createFold();
+  for (const observation of healthy().observations) fold.apply(observation);
+  const view = fold.snapshot();
+  await withScenario(healthy, DESKTOP, async (page) => {
     const stage = await page.locator(".stage").boundingBox();
     if (stage === null) throw new Error("expected a stage");
     const options = { expectedFlightUs: 240_000, marksMax: 240 };
@@ -339,16 +345,16 @@ test("clicking a message in flight shows its type, sender and receiver", async (
     const mark = motion.messages.find(({ flight }) => flight.message.reply && flight.end === null);
     if (mark === undefined) throw new Error("expected a reply in flight");
     await page.mouse.click(stage.x + mark.x, stage.y + mark.y);
-    const said = page.getByRole("dialog", { name: "A message" });
-    await said.getByText("AppendEntries, reply").waitFor();
-    await said.getByText(`${mark.flight.source} → ${mark.flight.target}`).waitFor();
+    const dialog = page.getByRole("dialog", { name: "A message" });
+    await dialog.getByText("AppendEntries, reply").waitFor();
+    await dialog.getByText(`${mark.flight.source} → ${mark.flight.target}`).waitFor();
     await page.mouse.click(stage.x + 5, stage.y + stage.height - 5);
-    await said.waitFor({ state: "detached" });
+    await dialog.waitFor({ state: "detached" });
   });
 });
 
 /** Returns the style attributes of each SVG element with the class `part`, in document order. */
-function looksOf(svg: string, part: string): Record<string, string>[] {
+function styleAttributesOf(svg: string, part: string): Record<string, string>[] {
   return [...svg.matchAll(new RegExp(`<\\w+ class="${part}"[^>]*>`, "g"))].map(([element]) =>
     Object.fromEntries(
       [...element.matchAll(/([\w-]+)="([^"]*)"/g)]
@@ -359,26 +365,26 @@ function looksOf(svg: string, part: string): Record<string, string>[] {
 }
 
 test("the web UI draws nodes and links with the same styles as the exported SVG", async () => {
-  for (const story of [splitVote, crashedAndPaused]) {
-    const folding = createFold();
-    for (const observation of story().observations) folding.apply(observation);
-    const view = folding.snapshot();
-    await on(story, { ...DESK, colorScheme: "light" }, async (page) => {
+  for (const scenario of [splitVote, crashedAndPaused]) {
+    const fold = createFold();
+    for (const observation of scenario().observations) fold.apply(observation);
+    const view = fold.snapshot();
+    await withScenario(scenario, { ...DESKTOP, colorScheme: "light" }, async (page) => {
       const size = await page.locator(".stage").boundingBox();
       if (size === null) throw new Error("expected a stage");
       const options = { expectedFlightUs: 240_000, marksMax: 240 };
       const picture = toSvg(sceneOf(view, view.timeUs, size, options), LIGHT);
       const shown = await page.locator(".stage > svg").innerHTML();
       for (const part of ["ring", "term", "name", "link-line"]) {
-        expect(looksOf(picture, part).length).toBeGreaterThan(4);
-        expect(looksOf(shown, part)).toEqual(looksOf(picture, part));
+        expect(styleAttributesOf(picture, part).length).toBeGreaterThan(4);
+        expect(styleAttributesOf(shown, part)).toEqual(styleAttributesOf(picture, part));
       }
     });
   }
 });
 
 test("dragging across a link requests a cut, and dragging across empty space does not", async () => {
-  await on(healthy, DESK, async (page) => {
+  await withScenario(healthy, DESKTOP, async (page) => {
     const stage = await page.locator(".stage").boundingBox();
     const line = await page.getByRole("button", { name: /^Link between 3 and 4/ }).boundingBox();
     if (stage === null || line === null) throw new Error("expected a stage and a link");
@@ -388,17 +394,17 @@ test("dragging across a link requests a cut, and dragging across empty space doe
       await page.mouse.move(x, toY, { steps: 6 });
       await page.mouse.up();
     };
-    const refused = page.locator(".notice", { hasText: "This is a recording" });
+    const rejectionNotice = page.locator(".notice", { hasText: "This is a recording" });
     await stroke(stage.x + 40, stage.y + 150, stage.y + 250);
-    expect(await refused.count()).toBe(0);
+    expect(await rejectionNotice.count()).toBe(0);
     const [x, y] = [line.x + line.width / 2, line.y + line.height / 2];
     await stroke(x, y - 30, y + 30);
-    await refused.first().waitFor();
+    await rejectionNotice.first().waitFor();
   });
 });
 
 test("the selected theme persists across a reload", async () => {
-  await on(healthy, { ...DESK, colorScheme: "dark" }, async (page) => {
+  await withScenario(healthy, { ...DESKTOP, colorScheme: "dark" }, async (page) => {
     const theme = () => page.evaluate("document.documentElement.dataset.theme");
     expect(await theme()).toBe("dark");
     await page.getByRole("button", { name: "Use the light theme" }).click();

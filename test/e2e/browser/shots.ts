@@ -19,7 +19,7 @@ import {
   splitVote,
 } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
-import { buildPage, launch, openRecording, settled } from "./recorded-page.ts";
+import { buildPage, launch, openRecording, waitForAnimations } from "./recorded-page.ts";
 
 const SIZES = [
   { name: "1280x720", width: 1280, height: 720 },
@@ -30,8 +30,8 @@ const SIZES = [
 ];
 const THEMES = ["dark", "light"] as const;
 
-interface Shot {
-  readonly story: () => Scene;
+interface Screenshot {
+  readonly scenario: () => Scene;
   /** An action to perform before the screenshot is taken. */
   readonly act?: (page: Page) => Promise<void>;
 }
@@ -49,24 +49,24 @@ async function openLink(page: Page): Promise<void> {
   await page.keyboard.press("Enter");
 }
 
-const SHOTS: Record<string, Shot> = {
-  healthy: { story: healthy },
-  "split-vote": { story: splitVote },
-  partition: { story: partition },
-  isolated: { story: isolated },
-  "crashed-and-paused": { story: crashedAndPaused },
-  "slow-link": { story: slowLink },
-  "lost-directory": { story: lostDirectory },
-  evening: { story: evening },
-  "nine-nodes": { story: () => healthy({ nodeCount: 9, seed: 4 }) },
-  "three-nodes": { story: () => healthy({ nodeCount: 3, seed: 4 }) },
-  menu: { story: healthy, act: openMenu },
-  link: { story: slowLink, act: openLink },
-  help: { story: healthy, act: openHelp },
+const SCREENSHOTS: Record<string, Screenshot> = {
+  healthy: { scenario: healthy },
+  "split-vote": { scenario: splitVote },
+  partition: { scenario: partition },
+  isolated: { scenario: isolated },
+  "crashed-and-paused": { scenario: crashedAndPaused },
+  "slow-link": { scenario: slowLink },
+  "lost-directory": { scenario: lostDirectory },
+  evening: { scenario: evening },
+  "nine-nodes": { scenario: () => healthy({ nodeCount: 9, seed: 4 }) },
+  "three-nodes": { scenario: () => healthy({ nodeCount: 3, seed: 4 }) },
+  menu: { scenario: healthy, act: openMenu },
+  link: { scenario: slowLink, act: openLink },
+  help: { scenario: healthy, act: openHelp },
 };
 
-const [asked, ...wanted] = process.argv.slice(2);
-const directory = asked ?? (await mkdtemp(join(tmpdir(), "raftarium-shots-")));
+const [directoryArgument, ...selectedNames] = process.argv.slice(2);
+const directory = directoryArgument ?? (await mkdtemp(join(tmpdir(), "raftarium-shots-")));
 await mkdir(directory, { recursive: true });
 const sizes = SIZES.filter((size) => !process.env["SIZE"] || size.name === process.env["SIZE"]);
 const themes = THEMES.filter((theme) => !process.env["THEME"] || theme === process.env["THEME"]);
@@ -74,22 +74,28 @@ const themes = THEMES.filter((theme) => !process.env["THEME"] || theme === proce
 using built = buildPage();
 const browser = await launch();
 try {
-  for (const [name, shot] of Object.entries(SHOTS)) {
-    if (wanted.length > 0 && !wanted.includes(name)) continue;
-    const { observations } = shot.story();
+  for (const [name, screenshot] of Object.entries(SCREENSHOTS)) {
+    if (selectedNames.length > 0 && !selectedNames.includes(name)) continue;
+    const { observations } = screenshot.scenario();
     for (const { name: sizeName, width, height } of sizes) {
       for (const colorScheme of themes) {
         const viewport = { width, height };
-        const { page, consoleErrors } = await openRecording(browser, built, observations, "&at=end", {
-          viewport,
-          colorScheme,
-          deviceScaleFactor: width < 500 ? 2 : 1,
-        });
-        await shot.act?.(page);
-        await settled(page);
+        const { page, consoleErrors } = await openRecording(
+          browser,
+          built,
+          observations,
+          "&at=end",
+          {
+            viewport,
+            colorScheme,
+            deviceScaleFactor: width < 500 ? 2 : 1,
+          },
+        );
+        await screenshot.act?.(page);
+        await waitForAnimations(page);
         const path = join(directory, `${name}-${sizeName}-${colorScheme}.png`);
         await page.screenshot({ path });
-        for (const complaint of consoleErrors) process.stderr.write(`${name}: ${complaint}\n`);
+        for (const error of consoleErrors) process.stderr.write(`${name}: ${error}\n`);
         await page.context().close();
       }
     }

@@ -59,17 +59,17 @@ test(
     const page = await browser.newPage();
     await page.addScriptTag({ content: bundle });
     for (const config of CONFIGS) {
-      const there = await page.evaluate(
-        (asked) =>
+      const inBrowser = await page.evaluate(
+        (options) =>
           (
             globalThis as unknown as {
               traceOf(config: object): { traceHash: string; eventCount: number };
             }
-          ).traceOf(asked),
+          ).traceOf(options),
         config,
       );
       const { traceHash, eventCount } = simulate(config);
-      expect(there, `seed ${config.seed}`).toEqual({ traceHash, eventCount });
+      expect(inBrowser, `seed ${config.seed}`).toEqual({ traceHash, eventCount });
       expect(eventCount).toBeGreaterThan(1000);
     }
     await page.close();
@@ -88,12 +88,13 @@ test("a list of timed actions produces the same trace in Node.js and in Chromium
   const page = await browser.newPage();
   await page.addScriptTag({ content: bundle });
   const run = { seed: 42, nodeCount: 5, actions: ACTIONS };
-  const there = await page.evaluate(
-    (asked) =>
-      (globalThis as unknown as { momentOf: typeof momentOf }).momentOf(asked, 8_000_000).traceHash,
+  const inBrowser = await page.evaluate(
+    (options) =>
+      (globalThis as unknown as { momentOf: typeof momentOf }).momentOf(options, 8_000_000)
+        .traceHash,
     run,
   );
-  expect(there).toBe(momentOf(run, 8_000_000).traceHash);
-  expect(there).not.toBe(momentOf({ ...run, actions: [] }, 8_000_000).traceHash);
+  expect(inBrowser).toBe(momentOf(run, 8_000_000).traceHash);
+  expect(inBrowser).not.toBe(momentOf({ ...run, actions: [] }, 8_000_000).traceHash);
   await page.close();
 });

@@ -6,7 +6,7 @@ import { dueText } from "@raftarium/narration";
 import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
-import { barriersOn } from "./barriers.ts";
+import { findAxeViolations } from "./barriers.ts";
 import { node, page, playground, result, useLivePage } from "./live-page.ts";
 
 /** The step limit. An election takes about ten steps. */
@@ -15,16 +15,16 @@ const STEPS_MAX = 50;
 useLivePage(["--nodes", "3", "--speed", "0.5"]);
 
 const button = (name: string | RegExp): Locator => page.getByRole("button", { name });
-const due = (): Locator => page.getByRole("region", { name: "Due next" });
+const pendingPanel = (): Locator => page.getByRole("region", { name: "Due next" });
 
 /**
  * Waits until the web UI's list of pending events matches the playground's, and returns it with the
  * earliest event first.
  */
-async function whatWaits(): Promise<readonly string[]> {
+async function pendingEvents(): Promise<readonly string[]> {
   return await eventually("the web UI to show the pending events", async () => {
     const waiting = dueOf(await playground.view()).map(dueText);
-    const shown = await due().locator("li > button").allInnerTexts();
+    const shown = await pendingPanel().locator("li > button").allInnerTexts();
     return isDeepStrictEqual(shown, waiting) ? shown : undefined;
   });
 }
@@ -35,50 +35,50 @@ async function whatWaits(): Promise<readonly string[]> {
  */
 async function stepUpTo(text: RegExp): Promise<string> {
   for (let steps = 0; steps < STEPS_MAX; steps += 1) {
-    const [first = ""] = await whatWaits();
+    const [first = ""] = await pendingEvents();
     if (text.test(first)) return first;
     // The list changes several times during a step, so wait for the Step response.
-    const answered = page.waitForResponse(/PlaygroundService\/Step$/);
+    const stepResponse = page.waitForResponse(/PlaygroundService\/Step$/);
     await page.keyboard.press("n");
-    await (await answered).finished();
+    await (await stepResponse).finished();
   }
   throw new Error(`expected ${text} within ${STEPS_MAX} steps`);
 }
 
 /** Clicks the action `choice` on the pending event whose description is `line`. */
-async function choose(line: string, choice: string): Promise<void> {
-  await due().getByRole("button", { name: line }).click();
-  const choices = due().getByRole("group", { name: line, exact: true });
+async function actOnPendingEvent(line: string, choice: string): Promise<void> {
+  await pendingPanel().getByRole("button", { name: line }).click();
+  const choices = pendingPanel().getByRole("group", { name: line, exact: true });
   await choices.getByRole("button", { name: choice, exact: true }).click();
 }
 
 test("dropping the winning vote while stepping through an election lets another node become leader", async () => {
-  const old = await playground.leader();
+  const oldLeader = await playground.leader();
   await button("Freeze").click();
-  await due().waitFor();
-  await playground.call("CrashNode", { nodeId: old.id });
-  await node(old.id, "crashed").waitFor();
+  await pendingPanel().waitFor();
+  await playground.call("CrashNode", { nodeId: oldLeader.id });
+  await node(oldLeader.id, "crashed").waitFor();
 
   const vote = await stepUpTo(/^Node \d's vote reaches node \d$/);
   const [voter = "", candidate = ""] = vote.match(/\d/g) ?? [];
-  expect(await barriersOn(page)).toEqual([]);
-  await choose(vote, "drop");
-  await due().getByText(vote).waitFor({ state: "detached" });
+  expect(await findAxeViolations(page)).toEqual([]);
+  await actOnPendingEvent(vote, "drop");
+  await pendingPanel().getByText(vote).waitFor({ state: "detached" });
   await button(new RegExp(`^Node ${candidate}, candidate`)).waitFor();
 
   // If both nodes campaigned, a vote rejection may still be in flight and would count against the
   // next attempt.
   await stepUpTo(/^Node \d's timer ends$/);
-  await choose(`Node ${voter}'s timer ends`, "now");
+  await actOnPendingEvent(`Node ${voter}'s timer ends`, "now");
   // Once the voter has started to campaign, the remaining events can run in their scheduled order.
-  await due().getByText(`Node ${voter}'s request for a pre-vote`).waitFor();
+  await pendingPanel().getByText(`Node ${voter}'s request for a pre-vote`).waitFor();
   await page.getByLabel("Run until").selectOption("leader");
   await node(voter, "leader, .*running").waitFor();
 });
 
 test("What if continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
-  const leads = button(/^Node \d, leader, .*running/);
-  const leader = (await leads.getAttribute("aria-label")) ?? "";
+  const leaderButton = button(/^Node \d, leader, .*running/);
+  const leader = (await leaderButton.getAttribute("aria-label")) ?? "";
   const before = await playground.nodes();
   // Delay the copy request to verify that actions taken in the meantime do not reach the real
   // nodes.
@@ -92,7 +92,7 @@ test("What if continues in a simulated copy of the cluster and leaves the real n
   await button(leader).click();
   await page.getByRole("menuitem", { name: "Crash" }).click();
   await button(new RegExp(`^${leader.slice(0, 6)}, .*crashed`)).waitFor();
-  expect(await barriersOn(page)).toEqual([]);
+  expect(await findAxeViolations(page)).toEqual([]);
   expect(await playground.nodes()).toEqual(before);
   await button("back to the live one").click();
   await button(leader).waitFor();
@@ -121,7 +121,7 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
   await page.getByText("Touchy: one lost heartbeat").waitFor();
   await page.getByLabel("Writes").selectOption("10 a second");
   await page.getByText(/Reached: [1-9]\d* a second/).waitFor();
-  expect(await barriersOn(page)).toEqual([]);
+  expect(await findAxeViolations(page)).toEqual([]);
   await button("Heal all").click();
   await page.getByText("Stable: a follower misses").waitFor();
   expect(await page.getByLabel("Loss").inputValue()).toBe("0");
@@ -142,16 +142,16 @@ test("two nodes that campaign simultaneously after a leader crash become candida
   for (const { id, health } of await playground.nodes()) {
     if (health !== "HEALTH_RUNNING") await playground.call("RestartNode", { nodeId: id });
   }
-  const old = await playground.leader();
-  const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== old.id);
+  const oldLeader = await playground.leader();
+  const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== oldLeader.id);
   for (const id of others) await node(id, "follower, .*running").waitFor();
   await playground.call("Freeze");
-  await playground.call("CrashNode", { nodeId: old.id });
-  await node(old.id, "crashed").waitFor();
+  await playground.call("CrashNode", { nodeId: oldLeader.id });
+  await node(oldLeader.id, "crashed").waitFor();
   for (const id of others) await playground.call("Campaign", { nodeId: id });
-  const term = Number(old.term) + 1;
+  const term = Number(oldLeader.term) + 1;
   for (const id of others)
     await button(new RegExp(`^Node ${id}, candidate, term ${term},`)).waitFor();
   await playground.call("Thaw");
-  await playground.leader([old.id]);
+  await playground.leader([oldLeader.id]);
 });

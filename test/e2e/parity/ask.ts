@@ -25,22 +25,22 @@ import { callUnary, httpPathsOf } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 
 /** The protocol of a request: gRPC, or HTTP with JSON on the same port. */
-export type Way = "grpc" | "json";
+export type Protocol = "grpc" | "json";
 
 /**
  * Calls `method` and returns the response as JSON with the server-specific header fields blanked.
  * Returns the status code and message if the call fails.
  */
-export async function answerOf<I extends DescMessage, O extends DescMessage>(
+export async function callNormalized<I extends DescMessage, O extends DescMessage>(
   client: Client,
   method: DescMethodUnary<I, O>,
   request: MessageInitShape<I>,
-  way: Way = "grpc",
+  protocol: Protocol = "grpc",
   token?: string,
 ): Promise<unknown> {
   try {
     const response =
-      way === "grpc"
+      protocol === "grpc"
         ? await callUnary(client, method, request, { metadata: metadataWith(token) })
         : await callByJson(client, method, request, token);
     const json = toJson(method.output, response) as { header?: object };
@@ -69,38 +69,43 @@ async function callByJson<I extends DescMessage, O extends DescMessage>(
 ): Promise<MessageShape<O>> {
   const host = client.getChannel().getTarget().replace(/^dns:/, "");
   const body = toJson(method.input, create(method.input, request), { useProtoFieldName: true });
-  const answer = await fetch(`http://${host}${httpPathsOf(method)[0]}`, {
+  const response = await fetch(`http://${host}${httpPathsOf(method)[0]}`, {
     method: "POST",
     headers: token === undefined ? {} : { authorization: token },
     body: JSON.stringify(body),
   });
-  const json = (await answer.json()) as { readonly code: number; readonly message: string };
-  if (!answer.ok) throw Object.assign(new Error(), { code: json.code, details: json.message });
+  const json = (await response.json()) as { readonly code: number; readonly message: string };
+  if (!response.ok) throw Object.assign(new Error(), { code: json.code, details: json.message });
   return fromJson(method.output, json);
 }
 
-export function ask(
+export function sendKvRequest(
   client: Client,
   request: KeyCommand | RangeRequest,
-  way: Way = "grpc",
+  protocol: Protocol = "grpc",
 ): Promise<unknown> {
   switch (request.kind) {
     case "range":
-      return answerOf(client, KV.method.range, rangeToWire(request), way);
+      return callNormalized(client, KV.method.range, rangeToWire(request), protocol);
     case "put":
-      return answerOf(client, KV.method.put, request, way);
+      return callNormalized(client, KV.method.put, request, protocol);
     case "delete-range":
-      return answerOf(client, KV.method.deleteRange, request, way);
+      return callNormalized(client, KV.method.deleteRange, request, protocol);
     case "txn":
-      return answerOf(client, KV.method.txn, txnToWire(request), way);
+      return callNormalized(client, KV.method.txn, txnToWire(request), protocol);
     case "compact":
-      return answerOf(client, KV.method.compact, { revision: BigInt(request.revision) }, way);
+      return callNormalized(
+        client,
+        KV.method.compact,
+        { revision: BigInt(request.revision) },
+        protocol,
+      );
     case "lease-grant": {
       const grant = { ID: request.id, TTL: BigInt(request.ttl) };
-      return answerOf(client, Lease.method.leaseGrant, grant, way);
+      return callNormalized(client, Lease.method.leaseGrant, grant, protocol);
     }
     case "lease-revoke":
-      return answerOf(client, Lease.method.leaseRevoke, { ID: request.id }, way);
+      return callNormalized(client, Lease.method.leaseRevoke, { ID: request.id }, protocol);
   }
 }
 
@@ -201,15 +206,17 @@ function operationToWire(operation: Operation): MessageInitShape<typeof RequestO
  * a key that the same txn has deleted. The other, since etcd 3.6, is a txn that deletes and
  * recreates a key, which crashes a later compaction at that revision.
  */
-export function endsEtcd(request: KeyCommand | RangeRequest, minor: number): boolean {
+export function crashesEtcd(request: KeyCommand | RangeRequest, minor: number): boolean {
   if (request.kind !== "txn") return false;
   const { success, failure } = request;
-  return putsDeletedKey(request) && (minor >= 6 || [...success, ...failure].some(keepsPart));
+  return (
+    putsDeletedKey(request) && (minor >= 6 || [...success, ...failure].some(keepsValueOrLease))
+  );
 }
 
-function keepsPart(operation: Operation): boolean {
+function keepsValueOrLease(operation: Operation): boolean {
   if (operation.kind === "txn") {
-    return [...operation.success, ...operation.failure].some(keepsPart);
+    return [...operation.success, ...operation.failure].some(keepsValueOrLease);
   }
   return (
     operation.kind === "put" && (operation.ignoreValue === true || operation.ignoreLease === true)

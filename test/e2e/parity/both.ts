@@ -11,9 +11,9 @@ import { startCluster } from "../processes/cluster.ts";
 import { freePorts } from "../processes/ports.ts";
 import { end, eventually, run } from "../processes/spawn.ts";
 
-export const installed = spawnSync("etcd", ["--version"]).status === 0;
+export const isEtcdInstalled = spawnSync("etcd", ["--version"]).status === 0;
 
-export interface Both {
+export interface ServerPair {
   readonly theirs: Client;
   readonly ours: Client;
   /** The minor version of etcd, such as 7 for 3.7.4. */
@@ -22,18 +22,18 @@ export interface Both {
 }
 
 /** The servers that the tests of one file share. Set by `useServerPair`. */
-export let both: Both;
+export let both: ServerPair;
 
 /** Starts both servers for all tests of the calling file, if etcd is installed. */
-export function useBoth(): void {
+export function useServerPair(): void {
   beforeAll(async () => {
-    if (!installed) return;
-    both = await startBoth();
+    if (!isEtcdInstalled) return;
+    both = await startServerPair();
     return () => both.close();
   });
 }
 
-export async function startBoth(): Promise<Both> {
+export async function startServerPair(): Promise<ServerPair> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-etcd-"));
   const [port = 0, peerPort = 0] = await freePorts(2);
   const address = `http://127.0.0.1:${port}`;
@@ -46,7 +46,7 @@ export async function startBoth(): Promise<Both> {
     "initial-advertise-peer-urls": peer,
     "initial-cluster": `default=${peer}`,
   };
-  const etcd = run(
+  const etcdProcess = run(
     "etcd",
     Object.entries(options).map(([name, value]) => `--${name}=${value}`),
   );
@@ -64,7 +64,7 @@ export async function startBoth(): Promise<Both> {
     async close() {
       theirs.close();
       await cluster.close();
-      await end(etcd);
+      await end(etcdProcess);
     },
   };
 }

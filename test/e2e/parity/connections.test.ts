@@ -40,13 +40,13 @@ async function serve(newest: number): Promise<string> {
  * Starts a TCP proxy that forwards data until `blackhole` is called. The sockets then stay open, so
  * neither side detects the failure.
  */
-async function relayTo(address: string) {
+async function startProxy(address: string) {
   const sockets: Socket[] = [];
-  const server = createServer((near) => {
-    const far = connectSocket(Number(address.split(":")[1]), "127.0.0.1");
-    for (const socket of [near, far]) sockets.push(socket.on("error", () => undefined));
-    near.pipe(far);
-    far.pipe(near);
+  const server = createServer((downstream) => {
+    const upstream = connectSocket(Number(address.split(":")[1]), "127.0.0.1");
+    for (const socket of [downstream, upstream]) sockets.push(socket.on("error", () => undefined));
+    downstream.pipe(upstream);
+    upstream.pipe(downstream);
   });
   onTestFinished(() => {
     server.close();
@@ -61,32 +61,32 @@ async function relayTo(address: string) {
 test("a watch resumes on another node when its connection stops responding without closing", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
-  const relay = await relayTo(await serve(2));
-  const { client, close } = connectNodes([relay.address, await serve(3)]);
+  const proxy = await startProxy(await serve(2));
+  const { client, close } = connectNodes([proxy.address, await serve(3)]);
   onTestFinished(close);
   const changes = watch(client, { key, fromRevision: 1n });
   const next = async (): Promise<bigint> => (await changes.next()).value!.revision;
   expect([await next(), await next()]).toEqual([1n, 2n]);
-  relay.blackhole();
+  proxy.blackhole();
   const third = next();
-  const heard = vi.fn();
-  void third.then(heard);
-  for (let seconds = 0; seconds < 60 && heard.mock.calls.length === 0; seconds += 1) {
+  const onEvent = vi.fn();
+  void third.then(onEvent);
+  for (let seconds = 0; seconds < 60 && onEvent.mock.calls.length === 0; seconds += 1) {
     await vi.advanceTimersByTimeAsync(1000);
     await new Promise<void>((resolve) => void setImmediate(resolve));
   }
-  expect(heard).toHaveBeenCalledOnce();
+  expect(onEvent).toHaveBeenCalledOnce();
   expect(await third).toBe(3n);
 });
 
 test("a client can open more watches than a node's limit of concurrent requests per connection", async () => {
   const { client, close } = connectNodes([await serve(1)]);
   onTestFinished(close);
-  const ending = new AbortController();
-  onTestFinished(() => ending.abort());
-  setMaxListeners(0, ending.signal);
+  const abortController = new AbortController();
+  onTestFinished(() => abortController.abort());
+  setMaxListeners(0, abortController.signal);
   const watches = Array.from({ length: 1100 }, () =>
-    watch(client, { key, fromRevision: 1n, signal: ending.signal }).next(),
+    watch(client, { key, fromRevision: 1n, signal: abortController.signal }).next(),
   );
   expect(await Promise.all(watches)).toHaveLength(1100);
 });

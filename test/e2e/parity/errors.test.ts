@@ -18,11 +18,11 @@ const UNKNOWN_TO_CLIENTS = ["etcdserver: request timed out, leader transfer took
 test("every error string with the etcdserver prefix exactly matches one of etcd's errors", () => {
   const files = globSync("packages/{server,kv}/src/**/*.ts", { cwd: root });
   const sources = files.filter((file) => !file.endsWith(".test.ts"));
-  const said = sources.flatMap((file) => {
+  const errorStrings = sources.flatMap((file) => {
     const text = readFileSync(join(root, file), "utf8");
     return [...text.matchAll(/["`](etcdserver: [^"`]*)["`]/g)].map(([, found]) => found);
   });
-  expect(said.length).toBeGreaterThan(25);
+  expect(errorStrings.length).toBeGreaterThan(25);
   const allowed = new Set([...known, ...UNKNOWN_TO_CLIENTS]);
-  expect(said.filter((text) => text !== undefined && !allowed.has(text))).toEqual([]);
+  expect(errorStrings.filter((text) => text !== undefined && !allowed.has(text))).toEqual([]);
 });

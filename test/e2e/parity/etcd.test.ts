@@ -12,10 +12,10 @@ import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testi
 import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { eventually, run } from "../processes/spawn.ts";
-import { answerOf, ask, endsEtcd, type Way } from "./ask.ts";
-import { both, installed, useBoth } from "./both.ts";
+import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./ask.ts";
+import { both, isEtcdInstalled, useServerPair } from "./both.ts";
 
-useBoth();
+useServerPair();
 
 const requestsArbitrary = fc.array(
   fc.oneof({ weight: 3, arbitrary: commandArbitrary }, { weight: 1, arbitrary: rangeArbitrary }),
@@ -26,14 +26,14 @@ const requestsArbitrary = fc.array(
  * The protocols to use for etcd and for the raft-node. Mixing them also verifies that the HTTP/JSON
  * API agrees with gRPC.
  */
-const WAYS: readonly (readonly [Way, Way])[] = [
+const PROTOCOL_PAIRS: readonly (readonly [Protocol, Protocol])[] = [
   ["grpc", "grpc"],
   ["grpc", "json"],
   ["json", "json"],
 ];
 
 /** Errors that depend on the stored data. */
-const OF_STATE = new Set([
+const STATE_DEPENDENT_ERRORS = new Set([
   "etcdserver: key not found",
   "etcdserver: mvcc: required revision has been compacted",
   "etcdserver: mvcc: required revision is a future revision",
@@ -46,9 +46,14 @@ const OF_STATE = new Set([
  * before the ranges, whereas 3.6 and later check operations in order. For a put, etcd 3.4 checks
  * the key before the lease, whereas Raftarium and later versions check the lease first.
  */
-function isOtherRefusal(request: KeyCommand | RangeRequest, answers: readonly unknown[]): boolean {
-  const names = answers.map((response) => (response as { readonly details?: string }).details ?? "");
-  return request.kind === "txn" && names.every((name) => OF_STATE.has(name));
+function isAmbiguousTxnError(
+  request: KeyCommand | RangeRequest,
+  responses: readonly unknown[],
+): boolean {
+  const messages = responses.map(
+    (response) => (response as { readonly details?: string }).details ?? "",
+  );
+  return request.kind === "txn" && messages.every((name) => STATE_DEPENDENT_ERRORS.has(name));
 }
 
 /**
@@ -62,18 +67,21 @@ function asComparable(response: unknown): unknown {
 }
 
 const title = `etcd and a raft-node return the same responses to random KV and lease requests${
-  installed ? "" : " (etcd is not installed)"
+  isEtcdInstalled ? "" : " (etcd is not installed)"
 }`;
-test.skipIf(!installed)(title, async () => {
+test.skipIf(!isEtcdInstalled)(title, async () => {
   const [requests = []] = fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
   const kinds = new Set<string>();
   const { theirs, ours } = both;
   for (const [position, request] of requests.entries()) {
-    if (endsEtcd(request, both.theirMinor)) continue;
-    const [theirWay, ourWay] = WAYS[position % WAYS.length]!;
-    const answers = [ask(theirs, request, theirWay), ask(ours, request, ourWay)];
-    const [expected, found] = (await Promise.all(answers)).map(asComparable);
-    if (!isOtherRefusal(request, [expected, found])) {
+    if (crashesEtcd(request, both.theirMinor)) continue;
+    const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
+    const responses = [
+      sendKvRequest(theirs, request, etcdProtocol),
+      sendKvRequest(ours, request, raftariumProtocol),
+    ];
+    const [expected, found] = (await Promise.all(responses)).map(asComparable);
+    if (!isAmbiguousTxnError(request, [expected, found])) {
       expect({ position, request, response: found }).toEqual({
         position,
         request,
@@ -94,28 +102,36 @@ test.skipIf(!installed)(title, async () => {
   ]);
 });
 
-test.skipIf(!installed)(
+test.skipIf(!isEtcdInstalled)(
   "etcd and a raft-node return the same responses to hash, alarm, defragment and downgrade requests",
   async () => {
     const { alarm, defragment, downgrade, hash, hashKV, status } = Maintenance.method;
     const { theirs, ours, theirMinor } = both;
     const newest = Number((await callUnary(ours, status, {})).header?.revision);
     /** Blanks the hash, which is comparable only between Raftarium nodes. */
-    const withoutHash = (response: unknown) => ({ ...(response as object), hash: 0, hashRevision: "" });
-    const same = async (ask: (client: Client) => Promise<unknown>): Promise<void> => {
+    const withoutHash = (response: unknown) => ({
+      ...(response as object),
+      hash: 0,
+      hashRevision: "",
+    });
+    const expectSameResponse = async (ask: (client: Client) => Promise<unknown>): Promise<void> => {
       const [expected, found] = await Promise.all([theirs, ours].map(ask));
       expect(found).toEqual(expected);
     };
     for (const revision of [0, 1, newest, newest + 1]) {
-      await same(async (client) =>
-        withoutHash(await answerOf(client, hashKV, { revision: BigInt(revision) })),
+      await expectSameResponse(async (client) =>
+        withoutHash(await callNormalized(client, hashKV, { revision: BigInt(revision) })),
       );
     }
-    await same(async (client) => withoutHash(await answerOf(client, hash, {})));
+    await expectSameResponse(async (client) => withoutHash(await callNormalized(client, hash, {})));
     // Older etcd versions omit the revision from the headers of these responses.
     const withoutHeader = (response: unknown) => ({ ...(response as object), header: null });
-    await same(async (client) => withoutHeader(await answerOf(client, alarm, {})));
-    await same(async (client) => withoutHeader(await answerOf(client, defragment, {})));
+    await expectSameResponse(async (client) =>
+      withoutHeader(await callNormalized(client, alarm, {})),
+    );
+    await expectSameResponse(async (client) =>
+      withoutHeader(await callNormalized(client, defragment, {})),
+    );
     // etcd 3.5 rejects the cancellation of a downgrade that is not in progress.
     if (theirMinor < 6) return;
     for (const [action, version] of [
@@ -124,23 +140,23 @@ test.skipIf(!installed)(
       [0, "2.0"],
       [1, "2.0"],
     ] as const) {
-      await same(async (client) => {
-        const response = (await answerOf(client, downgrade, { action, version })) as object;
+      await expectSameResponse(async (client) => {
+        const response = (await callNormalized(client, downgrade, { action, version })) as object;
         return "version" in response ? { ...response, version: "" } : response;
       });
     }
   },
 );
 
-test.skipIf(!installed)(
+test.skipIf(!isEtcdInstalled)(
   "the import command copies keys and leases from etcd to a raft-node and back",
   async () => {
     const { theirs, ours } = both;
     const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
     const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
-    const move = (from: Client, to: Client, ...more: string[]) => {
-      const places = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
-      return run(process.execPath, [program, ...places, "--replace", ...more]);
+    const startImport = (from: Client, to: Client, ...more: string[]) => {
+      const args = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
+      return run(process.execPath, [program, ...args, "--replace", ...more]);
     };
     const put = (client: Client, key: string, lease = 0n) =>
       callUnary(client, KV.method.put, { key: bytesOf(key), value: bytesOf(key), lease });
@@ -155,23 +171,23 @@ test.skipIf(!installed)(
     await put(theirs, "short");
     await put(ours, "not theirs");
 
-    const moving = move(theirs, ours);
+    const importProcess = startImport(theirs, ours);
     await eventually("the import to copy all keys", () =>
-      moving.output().includes("All keys are copied"),
+      importProcess.output().includes("All keys are copied"),
     );
     await put(theirs, "late");
     await callUnary(theirs, KV.method.deleteRange, { key: bytesOf("short") });
-    moving.child.kill("SIGINT");
-    expect(await moving.ended, moving.output()).toBe(0);
-    expect(moving.output()).toContain("The source has not changed since");
-    const moved = await stored(ours);
-    expect(moved).toEqual(await stored(theirs));
-    expect(moved).toContainEqual(["leased", "leased", ID]);
-    expect(moved.map(([key]) => key)).toContain("late");
+    importProcess.child.kill("SIGINT");
+    expect(await importProcess.ended, importProcess.output()).toBe(0);
+    expect(importProcess.output()).toContain("The source has not changed since");
+    const imported = await stored(ours);
+    expect(imported).toEqual(await stored(theirs));
+    expect(imported).toContainEqual(["leased", "leased", ID]);
+    expect(imported.map(([key]) => key)).toContain("late");
 
     await put(ours, "new");
-    const back = move(ours, theirs, "--once");
-    expect(await back.ended, back.output()).toBe(0);
+    const reverseImport = startImport(ours, theirs, "--once");
+    expect(await reverseImport.ended, reverseImport.output()).toBe(0);
     expect(await stored(theirs)).toEqual(await stored(ours));
   },
 );

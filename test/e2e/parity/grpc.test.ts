@@ -55,8 +55,8 @@ afterEach(async () => {
 test("a grpc-js client checks health and gets NOT_FOUND for an unknown service", async () => {
   const client = new Client(address, credentials.createInsecure());
   try {
-    const answer = await callUnary(client, Health.method.check, { service: "" });
-    expect(answer.status).toBe(ServingStatus.SERVING);
+    const response = await callUnary(client, Health.method.check, { service: "" });
+    expect(response.status).toBe(ServingStatus.SERVING);
     await expect(callUnary(client, Health.method.check, { service: "nobody" })).rejects.toThrow(
       expect.objectContaining({
         code: status.NOT_FOUND,
@@ -85,8 +85,8 @@ test("a grpc-js client that watches health receives status changes", async () =>
   try {
     await new Promise<void>((resolve) => {
       call.on("error", () => resolve());
-      call.on("data", (answer: HealthCheckResponse) => {
-        seen.push(answer.status);
+      call.on("data", (response: HealthCheckResponse) => {
+        seen.push(response.status);
         if (seen.length === 1) health.setServing("kv", true);
         else call.cancel();
       });
@@ -126,8 +126,8 @@ test("a connect-node client checks health and receives status changes", async ()
   const transport = createGrpcTransport({ baseUrl: `http://${address}` });
   const client = createClient(Health, transport);
   expect((await client.check({})).status).toBe(ServingStatus.SERVING);
-  const refused = client.check({ service: "nobody" });
-  await expect(refused).rejects.toSatisfy(
+  const rejected = client.check({ service: "nobody" });
+  await expect(rejected).rejects.toSatisfy(
     (error) => error instanceof ConnectError && error.code === Code.NotFound,
   );
 
@@ -161,8 +161,8 @@ test("buf curl finds services, methods and messages by reflection", async () => 
   const url = `http://${address}/grpc.health.v1.Health/Check`;
   // Postman, grpcui and evans still use the v1alpha reflection service.
   for (const protocol of ["grpc-v1", "grpc-v1alpha"]) {
-    const by = ["--reflect-protocol", protocol];
-    const checked = await run(buf, [...curl, ...by, "-d", '{"service":""}', url]);
+    const protocolArgs = ["--reflect-protocol", protocol];
+    const checked = await run(buf, [...curl, ...protocolArgs, "-d", '{"service":""}', url]);
     expect(JSON.parse(checked.stdout)).toEqual({ status: "SERVING" });
   }
 });

@@ -6,28 +6,28 @@ import { connectNodes } from "@raftarium/client/connect";
 import { servePuts, type Put } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 
-const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
+const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test("every write is applied exactly once when a server shuts down gracefully with requests in flight", async () => {
-  const done: number[] = [];
-  const put: Put = (call, answer) => {
-    done.push(Number(new TextDecoder().decode(call.request.key)));
+  const applied: number[] = [];
+  const put: Put = (call, respond) => {
+    applied.push(Number(new TextDecoder().decode(call.request.key)));
     // Delay the response so that several requests are pending when the server shuts down.
-    setTimeout(() => answer(null, {}), 2);
+    setTimeout(() => respond(null, {}), 2);
   };
-  const [leaving, staying] = [await servePuts(put), await servePuts(put)];
-  const { client, close } = connectNodes([leaving.address, staying.address]);
+  const [stopping, surviving] = [await servePuts(put), await servePuts(put)];
+  const { client, close } = connectNodes([stopping.address, surviving.address]);
   onTestFinished(close);
   await client.put({ key: new TextEncoder().encode("0") });
   const results: ReturnType<typeof client.put>[] = [];
   for (let count = 1; count <= 300; count += 1) {
     results.push(client.put({ key: new TextEncoder().encode(`${count}`) }));
-    if (count === 100) leaving.server.tryShutdown(() => undefined);
-    if (count % 5 === 0) await turn();
+    if (count === 100) stopping.server.tryShutdown(() => undefined);
+    if (count % 5 === 0) await yieldToEventLoop();
   }
-  const answers = await Promise.all(results);
-  expect(answers.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
-  expect(done.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 301 }, (_, at) => at));
+  const responses = await Promise.all(results);
+  expect(responses.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
+  expect(applied.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 301 }, (_, at) => at));
   // At least one retry proves that requests were in flight during the shutdown.
-  expect(answers.filter(({ attempts }) => attempts > 1).length).toBeGreaterThan(0);
+  expect(responses.filter(({ attempts }) => attempts > 1).length).toBeGreaterThan(0);
 });

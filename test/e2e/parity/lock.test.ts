@@ -5,29 +5,34 @@ import { KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { answerOf } from "./ask.ts";
-import { both, installed, useBoth } from "./both.ts";
+import { callNormalized } from "./ask.ts";
+import { both, isEtcdInstalled, useServerPair } from "./both.ts";
 
-useBoth();
+useServerPair();
 
-interface Answer {
+interface NormalizedResponse {
   readonly details?: string;
   readonly header?: unknown;
 }
 
-test.skipIf(!installed)(
+test.skipIf(!isEtcdInstalled)(
   "etcd and a raft-node return the same responses to lock and election requests",
   async () => {
-    const answers: unknown[] = [];
-    const same = async <I extends DescMessage, O extends DescMessage>(
+    const responses: unknown[] = [];
+    const expectSameResponse = async <I extends DescMessage, O extends DescMessage>(
       method: DescMethodUnary<I, O>,
       request: MessageInitShape<I>,
     ): Promise<void> => {
       // Alternate between gRPC and HTTP/JSON.
-      const way = answers.length % 2 === 0 ? "grpc" : "json";
+      const protocol = responses.length % 2 === 0 ? "grpc" : "json";
       const [theirs, ours] = await Promise.all(
         [both.theirs, both.ours].map(async (client) => {
-          const response = (await answerOf(client, method, request, way)) as Answer;
+          const response = (await callNormalized(
+            client,
+            method,
+            request,
+            protocol,
+          )) as NormalizedResponse;
           // Compare only the message, because etcd uses the code UNKNOWN for every error of these
           // services.
           if (response.details !== undefined) return response.details;
@@ -40,38 +45,42 @@ test.skipIf(!installed)(
         method: method.name,
         response: theirs,
       });
-      answers.push(ours);
+      responses.push(ours);
     };
     const all = { key: bytesOf("a"), rangeEnd: bytesOf("z") };
     const name = bytesOf("job");
     const [one, two] = [0x1234n, 2n ** 62n + 1n];
-    for (const ID of [one, two]) await same(Lease.method.leaseGrant, { ID, TTL: 600n });
-    await same(Lock.method.lock, { name, lease: one });
-    await same(KV.method.range, all);
-    await same(Lock.method.unlock, { key: bytesOf("job/1234") });
-    await same(Lock.method.unlock, { key: bytesOf("job/1234") });
-    await same(Lock.method.lock, { name, lease: 77n });
+    for (const ID of [one, two])
+      await expectSameResponse(Lease.method.leaseGrant, { ID, TTL: 600n });
+    await expectSameResponse(Lock.method.lock, { name, lease: one });
+    await expectSameResponse(KV.method.range, all);
+    await expectSameResponse(Lock.method.unlock, { key: bytesOf("job/1234") });
+    await expectSameResponse(Lock.method.unlock, { key: bytesOf("job/1234") });
+    await expectSameResponse(Lock.method.lock, { name, lease: 77n });
     const { campaign, leader, proclaim, resign } = Election.method;
-    await same(leader, { name });
-    await same(campaign, { name, lease: two, value: bytesOf("one") });
-    await same(campaign, { name, lease: two, value: bytesOf("two") });
-    await same(leader, { name });
+    await expectSameResponse(leader, { name });
+    await expectSameResponse(campaign, { name, lease: two, value: bytesOf("one") });
+    await expectSameResponse(campaign, { name, lease: two, value: bytesOf("two") });
+    await expectSameResponse(leader, { name });
     const key = bytesOf(`job/${two.toString(16)}`);
     const [rev] = [4n];
-    await same(proclaim, { leader: { name, key, rev, lease: two }, value: bytesOf("three") });
-    await same(proclaim, {
+    await expectSameResponse(proclaim, {
+      leader: { name, key, rev, lease: two },
+      value: bytesOf("three"),
+    });
+    await expectSameResponse(proclaim, {
       leader: { name, key, rev: rev + 1n, lease: two },
       value: bytesOf("no"),
     });
-    await same(proclaim, { value: bytesOf("no") });
-    await same(KV.method.range, all);
-    await same(resign, { leader: { name, key, rev: rev + 1n, lease: two } });
-    await same(resign, { leader: { name, key, rev, lease: two } });
-    await same(leader, { name });
+    await expectSameResponse(proclaim, { value: bytesOf("no") });
+    await expectSameResponse(KV.method.range, all);
+    await expectSameResponse(resign, { leader: { name, key, rev: rev + 1n, lease: two } });
+    await expectSameResponse(resign, { leader: { name, key, rev, lease: two } });
+    await expectSameResponse(leader, { name });
     // A repeated Lock call keeps its position in the wait queue. Raftarium writes the key again, so
     // the revisions differ from here on.
-    await same(Lock.method.lock, { name, lease: one });
-    await same(Lock.method.lock, { name, lease: one });
-    expect(answers).toHaveLength(20);
+    await expectSameResponse(Lock.method.lock, { name, lease: one });
+    await expectSameResponse(Lock.method.lock, { name, lease: one });
+    expect(responses).toHaveLength(20);
   },
 );

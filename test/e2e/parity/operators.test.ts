@@ -8,10 +8,10 @@ import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { answerOf, type Way } from "./ask.ts";
-import { both, installed, useBoth } from "./both.ts";
+import { callNormalized, type Protocol } from "./ask.ts";
+import { both, isEtcdInstalled, useServerPair } from "./both.ts";
 
-useBoth();
+useServerPair();
 
 const { memberAdd, memberList, memberPromote, memberRemove, memberUpdate } = Cluster.method;
 const { alarm, defragment, hash, hashKV, moveLeader, status } = Maintenance.method;
@@ -27,29 +27,31 @@ const urlsArbitrary = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom([], ["nowhere"], [URLS[0]!, "http://10.9.0.1:1/path"]) },
 );
 /** The member that a request targets: the running node, the added learner or an unknown id. */
-const whoArbitrary = fc.constantFrom("self", "other", "other", "nobody");
+const targetArbitrary = fc.constantFrom("self", "other", "other", "nobody");
 const stepArbitrary = fc.oneof(
   fc.constant({ do: "list" as const }),
   fc.record({ do: fc.constant("add" as const), urls: urlsArbitrary }),
-  fc.record({ do: fc.constant("update" as const), target: whoArbitrary, urls: validArbitrary }),
-  fc.record({ do: fc.constantFrom("remove", "promote"), target: whoArbitrary }),
+  fc.record({ do: fc.constant("update" as const), target: targetArbitrary, urls: validArbitrary }),
+  fc.record({ do: fc.constantFrom("remove", "promote"), target: targetArbitrary }),
   fc.record({
     do: fc.constant("maintain" as const),
     method: fc.constantFrom(alarm, defragment, hash, hashKV, status),
   }),
-  fc.record({ do: fc.constant("move" as const), target: whoArbitrary }),
+  fc.record({ do: fc.constant("move" as const), target: targetArbitrary }),
 );
 type Step = typeof stepArbitrary extends fc.Arbitrary<infer Each> ? Each : never;
 
-interface Seen {
+interface MemberJson {
   readonly ID: string;
   readonly name?: string;
   readonly peerURLs: readonly string[];
   readonly isLearner?: boolean;
 }
 
-async function membersOf(client: Client): Promise<readonly Seen[]> {
-  const { members } = (await answerOf(client, memberList, {})) as { members: readonly Seen[] };
+async function membersOf(client: Client): Promise<readonly MemberJson[]> {
+  const { members } = (await callNormalized(client, memberList, {})) as {
+    members: readonly MemberJson[];
+  };
   return members;
 }
 
@@ -57,7 +59,7 @@ async function membersOf(client: Client): Promise<readonly Seen[]> {
  * Returns the method and request for a step, or null if the step must be skipped in the current
  * membership.
  */
-function requestOf(step: Step, members: readonly Seen[]): [DescMethodUnary, object] | null {
+function requestOf(step: Step, members: readonly MemberJson[]): [DescMethodUnary, object] | null {
   const self = members.find(({ isLearner = false }) => !isLearner)!;
   const other = members.find(({ isLearner }) => isLearner);
   const idOf = (target: string) => BigInt({ self: self.ID, other: other?.ID }[target] ?? 77);
@@ -90,15 +92,15 @@ function requestOf(step: Step, members: readonly Seen[]): [DescMethodUnary, obje
  * Reduces a response to the fields that must match, without server-specific ids, names and URLs.
  */
 function comparable(response: unknown): unknown {
-  const textOf = ({ name = "", peerURLs, isLearner = false }: Seen): string =>
+  const textOf = ({ name = "", peerURLs, isLearner = false }: MemberJson): string =>
     [
       name !== "",
       isLearner,
       ...peerURLs.map((url) => (URLS.includes(url) ? url : "own")).toSorted(),
     ].join();
   const { members, member, code, details, alarms } = response as {
-    readonly members?: readonly Seen[];
-    readonly member?: Seen;
+    readonly members?: readonly MemberJson[];
+    readonly member?: MemberJson;
     readonly code?: string;
     readonly details?: string;
     readonly alarms?: object;
@@ -111,31 +113,34 @@ function comparable(response: unknown): unknown {
   };
 }
 
-const WAYS: readonly (readonly [Way, Way])[] = [
+const PROTOCOL_PAIRS: readonly (readonly [Protocol, Protocol])[] = [
   ["grpc", "grpc"],
   ["grpc", "json"],
   ["json", "json"],
 ];
 
-const title = `etcd and a raft-node return the same responses to membership and maintenance requests${installed ? "" : " (etcd is not installed)"}`;
-test.skipIf(!installed)(title, async () => {
+const title = `etcd and a raft-node return the same responses to membership and maintenance requests${isEtcdInstalled ? "" : " (etcd is not installed)"}`;
+test.skipIf(!isEtcdInstalled)(title, async () => {
   const steps = fc.array(stepArbitrary, { minLength: 250, maxLength: 250, size: "max" });
-  const refusals = new Set<string>();
+  const outcomes = new Set<string>();
   const { theirs, ours } = both;
   await callUnary(ours, status, {});
   for (const [position, step] of fc.sample(steps, { numRuns: 1, seed: 3 })[0]!.entries()) {
-    const [theirWay, ourWay] = WAYS[position % WAYS.length]!;
-    const ask = async (client: Client, way: Way): Promise<unknown> => {
+    const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
+    const send = async (client: Client, protocol: Protocol): Promise<unknown> => {
       const request = requestOf(step, await membersOf(client));
       return request === null
         ? {}
-        : comparable(await answerOf(client, request[0], request[1] as never, way));
+        : comparable(await callNormalized(client, request[0], request[1] as never, protocol));
     };
-    const [expected, found] = [await ask(theirs, theirWay), await ask(ours, ourWay)];
+    const [expected, found] = [
+      await send(theirs, etcdProtocol),
+      await send(ours, raftariumProtocol),
+    ];
     expect({ position, step, response: found }).toEqual({ position, step, response: expected });
-    refusals.add((expected as { error?: string[] }).error?.[1] ?? "ok");
+    outcomes.add((expected as { error?: string[] }).error?.[1] ?? "ok");
   }
-  expect([...refusals].toSorted()).toEqual([
+  expect([...outcomes].toSorted()).toEqual([
     "etcdserver: Peer URLs already exists",
     "etcdserver: bad leader transferee",
     "etcdserver: can only promote a learner member which is in sync with leader",

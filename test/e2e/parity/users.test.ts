@@ -11,10 +11,10 @@ import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { answerOf, type Way } from "./ask.ts";
-import { both, installed, useBoth } from "./both.ts";
+import { callNormalized, type Protocol } from "./ask.ts";
+import { both, isEtcdInstalled, useServerPair } from "./both.ts";
 
-useBoth();
+useServerPair();
 
 const { READ, WRITE, READWRITE } = Permission_Type;
 const auth = Auth.method;
@@ -28,16 +28,16 @@ const NO_END = new Uint8Array(1);
  * Marks a step on which etcd 3.4 behaves differently. Such a step runs only against etcd 3.7 or
  * later.
  */
-const NEW = "new";
-const may = (name: string, permType: Permission_Type, from: string, to?: string | Uint8Array) =>
+const NEW_ETCD_ONLY = "new";
+const grant = (name: string, permType: Permission_Type, from: string, to?: string | Uint8Array) =>
   [auth.roleGrantPermission, { name, perm: { permType, ...range(from, to) } }] as const;
 
 const nested = (value: object) => ({ success: [{ request: { case: "requestTxn", value } }] });
 
-type Step = readonly [DescMethodUnary, object, typeof NEW?];
+type Step = readonly [DescMethodUnary, object, typeof NEW_ETCD_ONLY?];
 
-const BEFORE: readonly Step[] = [
-  [auth.authStatus, {}, NEW],
+const SETUP: readonly Step[] = [
+  [auth.authStatus, {}, NEW_ETCD_ONLY],
   [auth.authenticate, { name: "root", password: "r" }],
   [auth.authEnable, {}],
   [auth.userAdd, { name: "", password: "x" }],
@@ -55,15 +55,15 @@ const BEFORE: readonly Step[] = [
   [auth.roleAdd, { name: "some" }],
   [auth.roleAdd, { name: "é" }],
   [auth.roleAdd, { name: "a" }],
-  may("none", READ, "b"),
-  may("some", READ, "b", "c"),
-  may("some", READWRITE, "c", "d"),
-  may("some", WRITE, "c"),
-  may("some", READ, "b", "c"),
-  may("some", READ, "x", NO_END),
-  [...may("some", READ, "d", "c"), NEW],
-  [...may("some", READ, ""), NEW],
-  [auth.roleGrantPermission, { name: "some" }, NEW],
+  grant("none", READ, "b"),
+  grant("some", READ, "b", "c"),
+  grant("some", READWRITE, "c", "d"),
+  grant("some", WRITE, "c"),
+  grant("some", READ, "b", "c"),
+  grant("some", READ, "x", NO_END),
+  [...grant("some", READ, "d", "c"), NEW_ETCD_ONLY],
+  [...grant("some", READ, ""), NEW_ETCD_ONLY],
+  [auth.roleGrantPermission, { name: "some" }, NEW_ETCD_ONLY],
   [auth.roleRevokePermission, { role: "some", key: key("x") }],
   [auth.roleRevokePermission, { role: "none", key: key("x") }],
   [auth.roleGet, { role: "some" }],
@@ -82,7 +82,7 @@ const BEFORE: readonly Step[] = [
   [KV.method.put, { key: key("a"), value: key("1") }],
   [Lease.method.leaseGrant, { ID: 7n, TTL: 100n }],
   [KV.method.put, { key: key("b"), value: key("1"), lease: 7n }],
-  [auth.authStatus, {}, NEW],
+  [auth.authStatus, {}, NEW_ETCD_ONLY],
   [auth.authEnable, {}],
 ];
 
@@ -107,13 +107,13 @@ const READS: readonly Step[] = [
   [
     KV.method.txn,
     nested({ failure: [{ request: { case: "requestRange", value: range("a") } }] }),
-    NEW,
+    NEW_ETCD_ONLY,
   ],
-  [Lease.method.leaseTimeToLive, { ID: 9n, keys: true }, NEW],
-  [Lease.method.leaseTimeToLive, { ID: 9n }, NEW],
-  [Lease.method.leaseLeases, {}, NEW],
-  [Maintenance.method.alarm, {}, NEW],
-  [auth.authStatus, {}, NEW],
+  [Lease.method.leaseTimeToLive, { ID: 9n, keys: true }, NEW_ETCD_ONLY],
+  [Lease.method.leaseTimeToLive, { ID: 9n }, NEW_ETCD_ONLY],
+  [Lease.method.leaseLeases, {}, NEW_ETCD_ONLY],
+  [Maintenance.method.alarm, {}, NEW_ETCD_ONLY],
+  [auth.authStatus, {}, NEW_ETCD_ONLY],
   [auth.userGet, { name: "ann" }],
   [auth.userGet, { name: "root" }],
   [auth.userGet, { name: "eve" }],
@@ -139,13 +139,13 @@ const WRITES: readonly Step[] = [
   [KV.method.deleteRange, { ...range("c", "d"), prevKv: true }],
   [KV.method.deleteRange, range("c", "e")],
   [KV.method.txn, { failure: [{ request: { case: "requestPut", value: { key: key("a") } } }] }],
-  [Lease.method.leaseRevoke, { ID: 7n }, NEW],
-  [Lease.method.leaseGrant, { ID: 7n, TTL: 100n }, NEW],
-  [KV.method.compact, { revision: 1n }, NEW],
-  [Maintenance.method.alarm, { action: 2 }, NEW],
+  [Lease.method.leaseRevoke, { ID: 7n }, NEW_ETCD_ONLY],
+  [Lease.method.leaseGrant, { ID: 7n, TTL: 100n }, NEW_ETCD_ONLY],
+  [KV.method.compact, { revision: 1n }, NEW_ETCD_ONLY],
+  [Maintenance.method.alarm, { action: 2 }, NEW_ETCD_ONLY],
 ];
 
-const DURING: readonly Step[] = [
+const FAILED_LOGINS: readonly Step[] = [
   [auth.authenticate, { name: "ann", password: "b" }],
   [auth.authenticate, { name: "eve", password: "" }],
 ];
@@ -156,12 +156,12 @@ async function compare(
   [method, request, since]: Step,
   user: string,
   tokens: readonly (string | undefined)[],
-  way: Way = "grpc",
+  protocol: Protocol = "grpc",
 ): Promise<void> {
-  if (since === NEW && both.theirMinor < 7) return;
+  if (since === NEW_ETCD_ONLY && both.theirMinor < 7) return;
   const [expected, found] = await Promise.all(
     [both.theirs, both.ours].map((client, side) =>
-      answerOf(client, method as never, request as never, way, tokens[side]),
+      callNormalized(client, method as never, request as never, protocol, tokens[side]),
     ),
   );
   if (!isDeepStrictEqual(found, expected)) {
@@ -178,24 +178,26 @@ function logIn(name: string, password: string): Promise<string[]> {
   );
 }
 
-const NOBODY = [undefined, undefined];
+const NO_TOKENS = [undefined, undefined];
 
 const title = `etcd and a raft-node grant and deny the same requests to the same users${
-  installed ? "" : " (etcd is not installed)"
+  isEtcdInstalled ? "" : " (etcd is not installed)"
 }`;
-test.skipIf(!installed)(title, async () => {
-  for (const step of BEFORE) await compare(step, "anybody", NOBODY);
+test.skipIf(!isEtcdInstalled)(title, async () => {
+  for (const step of SETUP) await compare(step, "anybody", NO_TOKENS);
   const root = await logIn("root", "r");
   let ann = await logIn("ann", "a");
-  const strange = ["strange.1", "strange"];
-  for (const step of DURING) await compare(step, "nobody", NOBODY);
-  const ask = (steps: readonly Step[], ...as: [string, readonly (string | undefined)[], Way?]) =>
-    Promise.all(steps.map((step) => compare(step, ...as)));
-  await ask(READS, "ann", ann);
-  await ask(READS, "root", root);
+  const invalidTokens = ["strange.1", "strange"];
+  for (const step of FAILED_LOGINS) await compare(step, "nobody", NO_TOKENS);
+  const compareAll = (
+    steps: readonly Step[],
+    ...as: [string, readonly (string | undefined)[], Protocol?]
+  ) => Promise.all(steps.map((step) => compare(step, ...as)));
+  await compareAll(READS, "ann", ann);
+  await compareAll(READS, "root", root);
   // Without a valid token even the writes change nothing, so they can run concurrently.
-  await ask([...READS, ...WRITES], "nobody", NOBODY, "json");
-  await ask([...READS, ...WRITES], "invalid token", strange);
+  await compareAll([...READS, ...WRITES], "nobody", NO_TOKENS, "json");
+  await compareAll([...READS, ...WRITES], "invalid token", invalidTokens);
   for (const step of WRITES) {
     await compare(step, "ann", ann);
     await compare(step, "root", root);
@@ -211,7 +213,7 @@ test.skipIf(!installed)(title, async () => {
   await compare([auth.userDelete, { name: "ann" }], "root", root);
   await compare([KV.method.range, range("b")], "ann", ann);
   await compare([auth.authDisable, {}], "root", root);
-  await compare([KV.method.range, range("b")], "nobody", NOBODY);
-  await compare([auth.authStatus, {}, NEW], "nobody", NOBODY);
+  await compare([KV.method.range, range("b")], "nobody", NO_TOKENS);
+  await compare([auth.authStatus, {}, NEW_ETCD_ONLY], "nobody", NO_TOKENS);
   expect(differences).toEqual([]);
 });

@@ -87,7 +87,7 @@ try {
     if (values.steady) await context.addInitScript(STEADY_CLOCK_SCRIPT);
     return context;
   };
-  const { page, complaints } = await openRecording({ newContext }, built, observations, query, {
+  const { page, consoleErrors } = await openRecording({ newContext }, built, observations, query, {
     viewport: { width: 1440, height: 900 },
     colorScheme: "dark",
   });
@@ -124,7 +124,7 @@ try {
     meanMs: meanByActivity(frames),
     worstTenthMs: meanByActivity(worst),
     rasterMs: rounded(rasterMs(traceEvents) / Math.max(1, frames.length)),
-    complaints,
+    complaints: consoleErrors,
   };
   if (values.json) process.stdout.write(`${JSON.stringify(result)}\n`);
   else {
@@ -139,9 +139,9 @@ try {
         `  mean of the slowest 10 %: ${formatTimes(result.worstTenthMs)} ms\n`,
     );
   }
-  if (frames.length === 0 || complaints.length > 0) {
+  if (frames.length === 0 || consoleErrors.length > 0) {
     process.stderr.write(
-      `expected at least one frame and no console errors: ${complaints.join("; ")}\n`,
+      `expected at least one frame and no console errors: ${consoleErrors.join("; ")}\n`,
     );
     process.exitCode = 1;
   }
