@@ -16,7 +16,7 @@ export const VERSION_TESTS = [
   "packages/transport/src/peer-stream.test.ts",
   "packages/transport/src/forwarding.test.ts",
   "packages/disk/src/disk.test.ts",
-  "test/e2e/parity/leaving.test.ts",
+  "test/e2e/parity/graceful-shutdown.test.ts",
 ] as const;
 
 export interface NodeVersion {

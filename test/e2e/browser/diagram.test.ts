@@ -1,7 +1,7 @@
 /** Tests navigation in the web UI's space-time diagram, using a recording. */
 import { expect, test } from "vitest";
 import { crashedAndPaused } from "../../support/fixtures/scenarios.ts";
-import { findAxeViolations } from "./barriers.ts";
+import { findAxeViolations } from "./accessibility.ts";
 import { buildPage, launch, openRecording } from "./recorded-page.ts";
 
 test("the space-time diagram navigates between events and messages by keyboard and mouse", async () => {

@@ -4,7 +4,7 @@
  */
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { findAxeViolationsInThemes } from "./barriers.ts";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
 import {
   clickNodeMenuItem,
   form,

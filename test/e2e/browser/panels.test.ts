@@ -1,7 +1,7 @@
 /** Tests the web UI's panels: client, inspector, event feed, logs, stores and timeline. */
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, describe, expect, test } from "vitest";
-import { findAxeViolationsInThemes } from "./barriers.ts";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { busy, evening } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import {

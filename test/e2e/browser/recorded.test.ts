@@ -9,8 +9,8 @@ import { createFold } from "@raftarium/observer";
 import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findAxeViolationsInThemes } from "./barriers.ts";
-import { boxesOf, findOverlaps, overlaps, type Box } from "./boxes.ts";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
+import { boxesOf, findOverlaps, overlaps, type Box } from "./bounding-boxes.ts";
 import {
   crashedAndPaused,
   healthy,

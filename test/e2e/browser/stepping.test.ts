@@ -6,7 +6,7 @@ import { dueText } from "@raftarium/narration";
 import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
-import { findAxeViolations } from "./barriers.ts";
+import { findAxeViolations } from "./accessibility.ts";
 import { node, page, playground, result, useLivePage } from "./live-page.ts";
 
 /** The step limit. An election takes about ten steps. */

@@ -5,7 +5,7 @@ import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished, test } from "vitest";
 import { base64Of, playgroundOf } from "../processes/playground.ts";
 import { eventually, run } from "../processes/spawn.ts";
-import { isEtcdInstalled, startServerPair } from "./both.ts";
+import { isEtcdInstalled, startServerPair } from "./server-pair.ts";
 
 const ATTACH_MAIN_PATH = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
 

@@ -12,8 +12,8 @@ import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testi
 import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { eventually, run } from "../processes/spawn.ts";
-import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./ask.ts";
-import { both, isEtcdInstalled, useServerPair } from "./both.ts";
+import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
+import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 

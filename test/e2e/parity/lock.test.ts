@@ -5,8 +5,8 @@ import { KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { callNormalized } from "./ask.ts";
-import { both, isEtcdInstalled, useServerPair } from "./both.ts";
+import { callNormalized } from "./requests.ts";
+import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 

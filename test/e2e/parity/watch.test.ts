@@ -17,8 +17,8 @@ import { callBidiStream, callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { commandArbitrary, keyArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
-import { sendKvRequest, crashesEtcd } from "./ask.ts";
-import { both, isEtcdInstalled, useServerPair } from "./both.ts";
+import { sendKvRequest, crashesEtcd } from "./requests.ts";
+import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 

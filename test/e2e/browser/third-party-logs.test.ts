@@ -7,8 +7,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findAxeViolationsInThemes } from "./barriers.ts";
-import { buildSite, type Site } from "./public-page.ts";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
+import { buildSite, type Site } from "./static-site.ts";
 import { launch, openPage } from "./recorded-page.ts";
 
 const EXAMPLE = join(import.meta.dirname, "../../../examples/your-own-raft/typescript/run.ts");

@@ -8,8 +8,8 @@ import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { callNormalized, type Protocol } from "./ask.ts";
-import { both, isEtcdInstalled, useServerPair } from "./both.ts";
+import { callNormalized, type Protocol } from "./requests.ts";
+import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 

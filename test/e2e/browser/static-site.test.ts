@@ -8,8 +8,8 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findAxeViolations } from "./barriers.ts";
-import { BASE_PATH, buildSite, type Site } from "./public-page.ts";
+import { findAxeViolations } from "./accessibility.ts";
+import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
 import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
 
 let site: Site;

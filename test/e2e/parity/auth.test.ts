@@ -11,8 +11,8 @@ import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { callNormalized, type Protocol } from "./ask.ts";
-import { both, isEtcdInstalled, useServerPair } from "./both.ts";
+import { callNormalized, type Protocol } from "./requests.ts";
+import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
