@@ -44,7 +44,7 @@ function runActions(actions: readonly Action[], seed: number): readonly Observat
  * whose delivery is never observed.
  */
 const runArbitrary = fc.record({
-  deeds: fc.array(actionArbitrary, { minLength: 4, maxLength: 16 }),
+  actions: fc.array(actionArbitrary, { minLength: 4, maxLength: 16 }),
   lostEvery: fc.integer({ min: 5, max: 300 }),
 });
 

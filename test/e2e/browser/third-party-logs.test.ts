@@ -72,7 +72,7 @@ test("a dropped third-party log opens at the invariant violation and explains it
 test("a third-party log can be pasted or chosen as a file, and unrelated text is rejected with an error", async () => {
   const { page, consoleErrors } = await openPage(browser, `${site.url}?output`, DESKTOP);
   const field = page.getByLabel("What your Raft printed");
-  await field.fill("Dear diary\ntoday nobody led\n");
+  await field.fill("Dear diary\ntoday it rained\n");
   await page.getByRole("button", { name: "Read it" }).click();
   await page.getByText(/^Cannot open pasted text: expected .* got other text/).waitFor();
   await field.fill(runExample("--runs", "1"));

@@ -44,7 +44,7 @@ const SETUP: readonly Step[] = [
   [auth.userAdd, { name: "root", password: "r" }],
   [auth.userAdd, { name: "root", password: "r" }],
   [auth.authEnable, {}],
-  [auth.userGrantRole, { user: "nobody", role: "root" }],
+  [auth.userGrantRole, { user: "unknown", role: "root" }],
   [auth.userGrantRole, { user: "root", role: "some" }],
   [auth.userGrantRole, { user: "root", role: "root" }],
   [auth.userGrantRole, { user: "root", role: "root" }],
@@ -184,11 +184,11 @@ const title = `etcd and a raft-node grant and deny the same requests to the same
   isEtcdInstalled ? "" : " (etcd is not installed)"
 }`;
 test.skipIf(!isEtcdInstalled)(title, async () => {
-  for (const step of SETUP) await compare(step, "anybody", NO_TOKENS);
+  for (const step of SETUP) await compare(step, "anonymous", NO_TOKENS);
   const root = await logIn("root", "r");
   let ann = await logIn("ann", "a");
   const invalidTokens = ["strange.1", "strange"];
-  for (const step of FAILED_LOGINS) await compare(step, "nobody", NO_TOKENS);
+  for (const step of FAILED_LOGINS) await compare(step, "anonymous", NO_TOKENS);
   const compareAll = (
     steps: readonly Step[],
     ...as: [string, readonly (string | undefined)[], Protocol?]
@@ -196,7 +196,7 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
   await compareAll(READS, "ann", ann);
   await compareAll(READS, "root", root);
   // Without a valid token even the writes change nothing, so they can run concurrently.
-  await compareAll([...READS, ...WRITES], "nobody", NO_TOKENS, "json");
+  await compareAll([...READS, ...WRITES], "anonymous", NO_TOKENS, "json");
   await compareAll([...READS, ...WRITES], "invalid token", invalidTokens);
   for (const step of WRITES) {
     await compare(step, "ann", ann);
@@ -213,7 +213,7 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
   await compare([auth.userDelete, { name: "ann" }], "root", root);
   await compare([KV.method.range, range("b")], "ann", ann);
   await compare([auth.authDisable, {}], "root", root);
-  await compare([KV.method.range, range("b")], "nobody", NO_TOKENS);
-  await compare([auth.authStatus, {}, NEW_ETCD_ONLY], "nobody", NO_TOKENS);
+  await compare([KV.method.range, range("b")], "anonymous", NO_TOKENS);
+  await compare([auth.authStatus, {}, NEW_ETCD_ONLY], "anonymous", NO_TOKENS);
   expect(differences).toEqual([]);
 });

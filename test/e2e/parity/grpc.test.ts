@@ -57,10 +57,10 @@ test("a grpc-js client checks health and gets NOT_FOUND for an unknown service",
   try {
     const response = await callUnary(client, Health.method.check, { service: "" });
     expect(response.status).toBe(ServingStatus.SERVING);
-    await expect(callUnary(client, Health.method.check, { service: "nobody" })).rejects.toThrow(
+    await expect(callUnary(client, Health.method.check, { service: "unknown" })).rejects.toThrow(
       expect.objectContaining({
         code: status.NOT_FOUND,
-        details: 'cannot check "nobody": expected one of ""',
+        details: 'cannot check "unknown": expected one of ""',
       }),
     );
   } finally {
@@ -126,7 +126,7 @@ test("a connect-node client checks health and receives status changes", async ()
   const transport = createGrpcTransport({ baseUrl: `http://${address}` });
   const client = createClient(Health, transport);
   expect((await client.check({})).status).toBe(ServingStatus.SERVING);
-  const rejected = client.check({ service: "nobody" });
+  const rejected = client.check({ service: "unknown" });
   await expect(rejected).rejects.toSatisfy(
     (error) => error instanceof ConnectError && error.code === Code.NotFound,
   );

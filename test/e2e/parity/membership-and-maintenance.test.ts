@@ -27,7 +27,7 @@ const urlsArbitrary = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom([], ["nowhere"], [URLS[0]!, "http://10.9.0.1:1/path"]) },
 );
 /** The member that a request targets: the running node, the added learner or an unknown id. */
-const targetArbitrary = fc.constantFrom("self", "other", "other", "nobody");
+const targetArbitrary = fc.constantFrom("self", "other", "other", "unknown");
 const stepArbitrary = fc.oneof(
   fc.constant({ do: "list" as const }),
   fc.record({ do: fc.constant("add" as const), urls: urlsArbitrary }),
