@@ -7,7 +7,7 @@ import { rejectionOf } from "../testing/scripted-node.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { Passwords } from "./passwords.ts";
 
-const { authenticate, userAdd, userChangePassword } = Auth.method;
+const { authenticate, authStatus, userAdd, userChangePassword } = Auth.method;
 const BCRYPT_HASH = btoa("$2b$04$abcdefghijklmnopqrstuusf96eeUQLgQWR72RBesvIE8CjOJNM9O");
 const never = (): boolean => false;
 
@@ -75,6 +75,26 @@ test("a login with the hasleader header waits for an election", async () => {
   const metadata = new Metadata();
   metadata.set("hasleader", "true");
   expect((await callUnary(node.client, authenticate, ROOT_LOGIN, { metadata })).token).not.toBe("");
+});
+
+test("a login outwaits the request timeout while there is no leader", async () => {
+  let requestTimeoutMs = 60_000;
+  await using node = await serveWithAuth({ requestTimeoutMs: () => requestTimeoutMs });
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  requestTimeoutMs = 1;
+  node.leaderId = null;
+  let attempts = 0;
+  node.onRead = (done) => {
+    attempts += 1;
+    done({ kind: "refused", reason: "no-leader", leaderId: null });
+  };
+  const login = callUnary(node.client, authenticate, ROOT_LOGIN);
+  await expect.poll(() => attempts).toBeGreaterThan(0);
+  // An ordinary request that starts later has timed out by the time that a leader appears.
+  expect(await rejectionOf(callUnary(node.client, authStatus, {}, asRoot))).toContain("no leader");
+  node.onRead = null;
+  node.leaderId = 1;
+  expect((await login).token).not.toBe("");
 });
 
 test("a cached password is valid only for its own account, and admits no other password", async () => {

@@ -164,10 +164,10 @@ export class AuthService {
       const request = new Request(requests, Auth.method.authenticate, call, done);
       request.start(() => ({ description: "log in", write: false, serializable: false }));
       if (request.finished) return;
+      // Only the client's deadline applies. etcd's Go client ends its watches when a login fails,
+      // and a retry would start again at the end of the password queue.
+      request.deadlineMs = Infinity;
       writes.dispatcher.read(request, () => {
-        // The request timeout limits the wait for a leader. In the password queue only the client's
-        // deadline applies: a retry would start again at the end of the queue.
-        request.deadlineMs = Infinity;
         request.lastFailure = null;
         request.respond(this.#logIn(call.request, () => request.over));
       });
