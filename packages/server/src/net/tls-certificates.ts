@@ -98,9 +98,9 @@ export function isNodeCertificate(
   }
   // Clients' certificates often lack the extension too, but only a node needs a name to be dialled by.
   if (!/(^|, )(DNS|IP Address):/.test(certificate.subjectAltName ?? "")) return false;
-  const sharesCaWithClients = peerFilesOf(config).trustedCaFile === config.tls?.trustedCaFile;
-  if (!sharesCaWithClients || !hasExtendedKeyUsage(certificateOf(own))) return true;
-  // This CA marks its nodes' certificates, so an unmarked one must name a configured peer.
+  if (!hasExtendedKeyUsage(certificateOf(own))) return true;
+  // This CA marks its nodes' certificates, so an unmarked one must name a configured peer. That holds
+  // with a separate CA file for peers too, because the two files may contain the same CA.
   const addresses = config.peers.flatMap(({ address }) => endpointsOf(address));
   return addresses.some((address) => coversAddress(certificate, address));
 }
