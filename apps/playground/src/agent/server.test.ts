@@ -1,4 +1,4 @@
-/** Tests the agent's HTTPS server. */
+/** Tests the agent's server. */
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,6 +7,7 @@ import { connect } from "node:tls";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { createSupervisor } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
+import { createAgentClient } from "../attached/agent-client.ts";
 import { serve } from "./server.ts";
 
 test("the agent presents a renewed certificate on the next connection", async () => {
@@ -28,4 +29,15 @@ test("the agent presents a renewed certificate on the next connection", async ()
   copyFileSync(renewed.certFile, tls.certFile);
   copyFileSync(renewed.keyFile, tls.keyFile);
   expect(await presentedSubject()).toBe("CN=renewed");
+});
+
+test("attach sends the token to an agent on loopback that has no TLS", async () => {
+  const supervisor = createSupervisor({ onChange: () => undefined });
+  const token = "a-token-that-is-long-enough";
+  const options = { files: [], host: "127.0.0.1", port: 0, token, tls: null };
+  const { port, close } = await serve(supervisor, options);
+  onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
+  const client = createAgentClient(`http:${port}`, "127.0.0.1:7101", { agentToken: token });
+  // Only an authenticated request gets as far as looking for the node.
+  await expect(client.perform("pause", 7)).rejects.toThrow(/through the agent at \S+ .*\b7\b/);
 });

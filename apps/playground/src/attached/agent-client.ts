@@ -5,6 +5,7 @@ import { ConnectError, createClient, type Client, type Interceptor } from "@conn
 import { createConnectTransport } from "@connectrpc/connect-node";
 import type { Health } from "@raftarium/observer";
 import { healths } from "@raftarium/protocol";
+import { isLoopback, splitAddress } from "@raftarium/server/base/address";
 import { readCertificates } from "@raftarium/system/bounded-files";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { unavailable } from "../base/errors.ts";
@@ -49,17 +50,18 @@ export function createAgentClient(
   access: AgentCredentials,
 ): AgentClient {
   const [scheme = "", port = ""] = endpoint.split(":");
+  const { host } = splitAddress(address);
   const baseUrl = `${scheme}://${address.slice(0, address.lastIndexOf(":"))}:${port}`;
   const { agentToken, cacert } = access;
   const addToken: Interceptor = (next) => (request) => {
-    // This interceptor is installed only with TLS, which authenticates the recipient of the token.
     if (agentToken !== undefined) request.header.set("authorization", `Bearer ${agentToken}`);
     return next(request);
   };
   const transport = createConnectTransport({
     baseUrl,
     httpVersion: "1.1",
-    interceptors: scheme === "https" ? [addToken] : [],
+    // The token never crosses a network in plain text.
+    interceptors: scheme === "https" || isLoopback(host) ? [addToken] : [],
     nodeOptions: { agent: false, ...(cacert !== undefined && { ca: readCertificates(cacert) }) },
   });
   const agent = createClient(PlaygroundService, transport);
