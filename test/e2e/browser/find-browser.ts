@@ -20,7 +20,7 @@ const BROWSER_PATHS = [
 /** An npm package that bundles a headless Chromium for Linux x64. */
 const PACKAGE = "@sparticuz/chromium";
 const VERSION = "153.0.0";
-const INSTALL_DIRECTORY = join(import.meta.dirname, "../../node_modules/.browser");
+const INSTALL_DIRECTORY = join(import.meta.dirname, "../../../node_modules/.browser");
 
 /**
  * Returns the path in the CHROMIUM environment variable if it is set, or else the path of an
